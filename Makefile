@@ -37,7 +37,7 @@ plots: core-deps build ## latency of the four paths, with figures (2 min; RUN_FL
 	@$(BIN) plot $(RUN) --out $(PLOTS) --quiet > /dev/null
 	@echo "Figures saved to $(PLOTS). Details: $(BIN) plot $(RUN) --details"
 
-review: core-deps build ## one page for your service (5 min; REVIEW_FLAGS='--config service.yaml')
+review: core-deps build ## one page for your service (3 min; REVIEW_FLAGS='--config service.yaml')
 	$(BIN) review --out $(RUN) $(REVIEW_FLAGS) $(OR_INCONCLUSIVE)
 
 CHECK = $(BIN) check --config bench/safety/check/examples/go/lockcost.yaml --quiet

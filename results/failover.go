@@ -86,6 +86,10 @@ type Timing string
 const (
 	FirstWrite Timing = "first_write" // from the fault until the servers accept a write again
 	Outage     Timing = "outage"      // longest time without a grant
+
+	// Only the planned failover of a review has these two.
+	OldPrimary Timing = "old_primary" // from the promotion until the last grant by the old primary; mean of the clients
+	Split      Timing = "split"       // how long the two clients got their locks from different primaries
 )
 
 // Timings lists the timings in the order of the tables.
@@ -126,8 +130,6 @@ type Trial struct {
 
 	// HeldAtFault is how many locks were held when the fault was injected.
 	HeldAtFault int64 `json:"held_at_fault"`
-	// Strata is set only in a trial with the Traffic of a service.
-	Strata []StratumCounts `json:"strata,omitempty"`
 	// Liveness is nil if the trial ended early.
 	Liveness *Liveness `json:"liveness,omitempty"`
 }

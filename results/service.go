@@ -14,12 +14,16 @@ type Service struct {
 	Endpoint bool `json:"endpoint,omitempty"`
 	// DatabaseOnly means that a job has no effect but its write to the ledger.
 	DatabaseOnly bool `json:"database_only,omitempty"`
+	// NoProviderKeys means that the payment provider does not support idempotency keys.
+	NoProviderKeys bool `json:"no_provider_keys,omitempty"`
 
 	Replicas     int   `json:"replicas"`
 	DownAfterNS  int64 `json:"down_after_ns"`
 	ClientRTTNS  int64 `json:"client_rtt_ns"`
 	ReplicaRTTNS int64 `json:"replica_rtt_ns"`
 	LedgerRTTNS  int64 `json:"ledger_rtt_ns"`
+	// ReplicationLagNS is how far the replica is behind when the primary crashes.
+	ReplicationLagNS int64 `json:"replication_lag_ns"`
 
 	TTLNS            int64 `json:"ttl_ns"`
 	AcquireTimeoutNS int64 `json:"acquire_timeout_ns"` // 0 for one attempt
@@ -29,8 +33,15 @@ type Service struct {
 	Keys     int     `json:"keys,omitempty"`
 	HotShare float64 `json:"hot_share_ratio,omitempty"`
 
-	CrashesPerYear          float64 `json:"crashes_per_year"`
-	PlannedFailoversPerYear float64 `json:"planned_failovers_per_year"`
+	// How often things go wrong; 0 if the user has not said.
+	CrashesPerYear          float64 `json:"crashes_per_year,omitempty"`
+	PlannedFailoversPerYear float64 `json:"planned_failovers_per_year,omitempty"`
+	KillsPerYear            float64 `json:"kills_per_year,omitempty"`  // of all instances at once
+	ResetsPerYear           float64 `json:"resets_per_year,omitempty"` // of all connections to the provider
+	LostRepliesPerMillion   float64 `json:"lost_replies_per_million,omitempty"`
+
+	// Defaults are the names of the flags that the user has not set.
+	Defaults []string `json:"defaults"`
 }
 
 // Harms returns the events that must not happen, the one that a review counts first.
@@ -66,34 +77,4 @@ func (t Traffic) LongestHold() time.Duration {
 		return time.Duration(t.SlowHoldNS)
 	}
 	return time.Duration(t.HoldNS)
-}
-
-// Stratum is a kind of orders. Trials oversample the rare kinds, and the counts of each are
-// scaled to its rate in the service (stratified sampling).
-type Stratum struct {
-	Slow       bool `json:"slow"`
-	Duplicated bool `json:"duplicated"`
-}
-
-// Strata lists the kinds of orders.
-var Strata = []Stratum{{false, false}, {false, true}, {true, false}, {true, true}}
-
-// Rate returns the orders per second of one kind.
-func (t Traffic) Rate(s Stratum) float64 {
-	share := func(is bool, ratio float64) float64 {
-		if is {
-			return ratio
-		}
-		return 1 - ratio
-	}
-	return t.RatePerS * share(s.Slow, t.SlowRatio) * share(s.Duplicated, t.DuplicateRatio)
-}
-
-// StratumCounts is what happened to one kind of orders in a trial.
-type StratumCounts struct {
-	Stratum
-	RatePerS      float64 `json:"rate_per_s"` // in the trial
-	ChargedTwice  int64   `json:"charged_twice"`
-	RecordedTwice int64   `json:"recorded_twice"`
-	Failed        int64   `json:"failed"` // no request recorded a charge
 }

@@ -13,22 +13,17 @@ import (
 	"lockcost/results/analysis"
 )
 
-// source is the record of some trials, with the name of its subdirectory.
-type source struct {
-	name   string
-	record *results.Failover
-}
-
-// findIncident returns an order that came to the harm with the given path, from the first source
-// that has one. It returns nil if there is none.
-func findIncident(dir string, sources []source, label string, harm results.Event) (*analysis.Incident, error) {
-	for _, from := range sources {
-		for _, s := range from.record.Scenarios {
+// findIncident returns an order that today's design charged twice in the trials, or nil. A planned failover
+// comes first, since that needs nothing to go wrong.
+func findIncident(dir string, f *results.Failover, r *analysis.Review) (*analysis.Incident, error) {
+	harm := r.Service.Harms()[0]
+	for _, class := range append([]results.FaultClass{results.ClassPlannedFailover}, results.FaultClasses...) {
+		for _, s := range f.Scenarios {
 			for _, trial := range s.Conclusive() {
-				if s.PathLabel() != label || trial.Events[harm] == 0 {
+				if s.Class != class || s.PathLabel() != r.Today.Path || trial.Events[harm] == 0 {
 					continue
 				}
-				file := path.Join(from.name, trial.History)
+				file := path.Join(matrixDir, trial.History)
 				header, ops, err := history.Read(filepath.Join(dir, file))
 				if errors.Is(err, fs.ErrNotExist) { // removed to save space
 					continue
@@ -37,7 +32,7 @@ func findIncident(dir string, sources []source, label string, harm results.Event
 					return nil, err
 				}
 				if incident := incidentOf(header, ops, trial, harm); incident != nil {
-					incident.Class, incident.Scripted, incident.History = s.Class, from.record.Plan.Service == nil, file
+					incident.Class, incident.History = s.Class, file
 					return incident, nil
 				}
 			}

@@ -1,20 +1,18 @@
 // Package review answers the questions of a capacity review for one service: can it lose a
-// lock, how often does that charge a customer twice, what should change, and what does that cost?
+// lock, which causes harm its customers most, what should change, and what does that cost?
 //
-// It measures nothing itself. Run plans the runs, fault trials and the sweep that the answers
-// need, each in a directory of its own, and collects their results in an analysis.Review.
+// It measures nothing itself. Run plans the fault trials and the runs that the answers need, each in a
+// directory of its own, and collects their results in an analysis.Review.
 package review
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"math"
 	"slices"
 	"time"
 
 	"lockcost/bench/cost"
-	"lockcost/bench/cost/sweep"
 	"lockcost/bench/internal/experiment"
 	"lockcost/bench/load"
 	"lockcost/bench/safety/failover"
@@ -28,19 +26,18 @@ import (
 // Plan describes a review.
 type Plan struct {
 	results.Service
-	// Candidates are today's path and those to try, the smaller changes first: see Candidates.
-	Candidates []workloads.Path
-	Trials     int // of each kind of event, with today's path
-	Seed       uint64
-	Drill      *results.Drill // to show beside the results; may be nil
+	Paths  []workloads.Path // those of Designs
+	Trials int              // of a crash and of a planned failover, to time them
+	Seed   uint64
+	Drill  *results.Drill // to show beside the results; may be nil
 }
 
-// DefaultPlan has the defaults of `lockcost review`. The caller adds the candidates.
+// DefaultPlan has the defaults of `lockcost review`. The caller adds the paths.
 func DefaultPlan() Plan {
-	return Plan{Trials: 5, Service: results.Service{
+	return Plan{Trials: 3, Service: results.Service{
 		Replicas: 1, DownAfterNS: int64(5 * time.Second), TTLNS: int64(workloads.DefaultLockSettings().TTL),
 		ReplicaRTTNS: int64(time.Millisecond), LedgerRTTNS: int64(time.Millisecond),
-		HotShare: 1, CrashesPerYear: 1, PlannedFailoversPerYear: 4,
+		ReplicationLagNS: int64(time.Second), HotShare: 1,
 		Traffic: results.Traffic{
 			RatePerS: 1000, HoldNS: int64(40 * time.Millisecond), SlowRatio: 0.001, SlowHoldNS: int64(10 * time.Second),
 			DuplicateRatio: 0.02, DuplicateGapNS: int64(20 * time.Millisecond),
@@ -49,41 +46,54 @@ func DefaultPlan() Plan {
 	}}
 }
 
-// Candidates returns the labels of today's path and of the changes that fit it. All keep its lock.
-func Candidates(lock, guard string, providerKey, databaseOnly bool) (labels []string) {
-	add := func(lock, guard string, key bool) {
+// Designs returns the labels of the paths to test: today's, that with the safeguards that it lacks unless it
+// has them all, and the safeguards without a lock. Which safeguards stop a second payment does not depend on
+// the traffic. If the provider has no idempotency keys, none do.
+func Designs(lock, guard string, providerKey bool, s results.Service) []string {
+	label := func(lock, guard string, key bool) string {
 		if guard != "none" {
 			lock += ":guard=" + guard
 		}
 		if key {
 			lock += ":provider-key=yes"
 		}
-		if !slices.Contains(labels, lock) {
-			labels = append(labels, lock)
-		}
+		return lock
 	}
-	add(lock, guard, providerKey)
-	if lock == "setnx" {
-		add("setnx-wait", guard, providerKey)
+	today := label(lock, guard, providerKey)
+	if s.NoProviderKeys {
+		return []string{today}
 	}
-	add(lock, "conditional", providerKey)
-	if databaseOnly {
-		add(lock, "unique", false)
-		return labels
+	if guard != "unique" && guard != "token+unique" { // these reject a second record already
+		guard = "conditional"
 	}
-	add(lock, "claim", providerKey)
-	if guard != "none" {
-		add(lock, guard, true)
-	}
-	add(lock, "conditional", true)
-	return labels
+	return slices.Compact([]string{today, label(lock, guard, !s.DatabaseOnly), label("optimistic", "none", !s.DatabaseOnly)})
 }
 
-// Limits that keep a trial within its orders.
+// remedies returns the paths whose costs are compared, a plain lock first. What they add does not depend on the
+// lock library. With keys, those of the recommended change send an idempotency key, which is only a header.
+func remedies(keys bool) (paths []workloads.Path) {
+	key := ""
+	if keys {
+		key = ":provider-key=yes"
+	}
+	for _, label := range []string{
+		"setnx", "setnx-wait", "fencing", "idempotent", "setnx:guard=claim", "conditional" + key, "optimistic" + key,
+	} {
+		path, err := workloads.Find(label)
+		if err != nil {
+			panic(err)
+		}
+		paths = append(paths, path)
+	}
+	return paths
+}
+
+// Limits beyond which a value is probably a mistake, or a trial would not end.
 const (
-	maxHold      = 30 * time.Second
+	maxTime      = 24 * time.Hour
+	maxHotHold   = 30 * time.Second
 	maxDownAfter = 30 * time.Second
-	maxRetries   = 20
+	maxRetries   = 1000
 	maxRTT       = 200 * time.Millisecond
 )
 
@@ -95,26 +105,28 @@ func (p Plan) Validate() error {
 	count := func(flag string, n float64) error {
 		return experiment.ErrorIf(!(n >= 0 && n <= 1e4), "--%s %v: must be from 0 to 10000", flag, n)
 	}
-	today := p.Candidates[0]
 	if err := cmp.Or(
 		experiment.ErrorIf(!(p.RatePerS >= 0.01 && p.RatePerS <= 1e6), "--rate %v: must be from 0.01 to 1000000", p.RatePerS),
-		within("hold", p.HoldNS, 0, maxHold), within("slow-hold", p.SlowHoldNS, 0, maxHold),
-		within("duplicate-gap", p.DuplicateGapNS, 0, maxHold), within("retry-delay", p.RetryDelayNS, 0, maxHold),
-		within("acquire-timeout", p.AcquireTimeoutNS, 0, maxHold), within("ttl", p.TTLNS, time.Second, time.Hour),
+		within("hold", p.HoldNS, 0, maxTime), within("slow-hold", p.SlowHoldNS, 0, maxTime),
+		within("duplicate-gap", p.DuplicateGapNS, 0, maxTime), within("retry-delay", p.RetryDelayNS, 0, maxTime),
+		within("acquire-timeout", p.AcquireTimeoutNS, 0, maxTime), within("ttl", p.TTLNS, time.Second, time.Hour),
 		within("down-after", p.DownAfterNS, 100*time.Millisecond, maxDownAfter),
 		experiment.ErrorIf(p.Retries < 0 || p.Retries > maxRetries,
 			"--retries %d: must be from 0 to %d", p.Retries, maxRetries),
 		experiment.ErrorIf(p.Retries > 0 && p.RetryDelayNS == 0, "--retry-delay 0: for no retries, set --retries 0"),
 		count("crashes-per-year", p.CrashesPerYear), count("planned-failovers-per-year", p.PlannedFailoversPerYear),
+		count("kills-per-year", p.KillsPerYear), count("resets-per-year", p.ResetsPerYear),
+		count("lost-replies-per-million", p.LostRepliesPerMillion),
+		within("replication-lag", p.ReplicationLagNS, 0, maxTime),
 		within("client-rtt", p.ClientRTTNS, 0, maxRTT), within("replica-rtt", p.ReplicaRTTNS, 0, maxRTT),
 		within("ledger-rtt", p.LedgerRTTNS, 0, maxRTT),
 		experiment.ErrorIf(p.SlowRatio > 0 && p.SlowHoldNS <= p.HoldNS,
 			"--slow-hold %v: must exceed --hold; for no slow payments, set --slow-payments 0%%", time.Duration(p.SlowHoldNS)),
-		p.checkTTL(), p.checkHotKeys(),
+		p.checkHotKeys(),
 	); err != nil {
 		return err
 	}
-	return cmp.Or(p.traffic(today, p.Trials).Validate(), p.matrix(p.Candidates).Validate(), p.cost(cost.LowRate).Check())
+	return cmp.Or(p.timing().Validate(), p.matrix(p.Paths).Validate(), p.cost().Check())
 }
 
 // checkHotKeys refuses keys that no lock could serve.
@@ -124,25 +136,11 @@ func (p Plan) checkHotKeys() error {
 	}
 	limit := 1 / max(time.Duration(p.HoldNS), time.Millisecond).Seconds()
 	return cmp.Or(
+		experiment.CheckRange("--hold", time.Duration(p.HoldNS), 0, maxHotHold),
 		experiment.ErrorIf(p.HotShare == 0, "--hot-share: must be above 0%%"),
 		experiment.ErrorIf(p.KeyRate() >= limit, "--keys %d: a key serves one order at a time, so at most %s a second, "+
 			"but %s would arrive; check --hot-share", p.Keys, units.Rate(limit), units.Rate(p.KeyRate())),
 	)
-}
-
-// ErrShortTTL means that a service's payments outlast a lock that is not renewed. It would charge
-// customers twice all the time, which the trials would blame on their failover.
-var ErrShortTTL = errors.New("the lock is lost without any failover; raise the TTL first")
-
-// checkTTL returns an ErrShortTTL, or nil. For a lock client it can tell only after observe.
-func (p Plan) checkTTL() error {
-	today, given := p.Candidates[0], time.Duration(p.TTLNS)
-	name, ttl := "--ttl", today.Lease(given)
-	if ttl != given {
-		name = "the client sets a TTL of"
-	}
-	return experiment.ErrorIf(!today.Unobserved() && !today.Renews() && ttl > 0 && p.LongestHold() >= ttl,
-		"%s %v: a payment of %v outlasts it, so %w", name, ttl, p.LongestHold(), ErrShortTTL)
 }
 
 // lockSettings returns the service's settings, with timeouts that suit its network.
@@ -154,7 +152,7 @@ func (p Plan) lockSettings() workloads.LockSettings {
 	return s
 }
 
-func (p Plan) library() bool { return p.Candidates[0].Client() != nil }
+func (p Plan) library() bool { return p.Paths[0].Client() != nil }
 
 func (p Plan) topology() env.Topology {
 	if p.Endpoint {
@@ -172,30 +170,33 @@ func (p Plan) sentinels() int {
 	return failover.DefaultPlan().Sentinels
 }
 
-// spec returns the servers of the runs without faults. The ledger syncs its commits.
+// spec returns the servers of the runs without faults.
 func (p Plan) spec(plan cost.Plan) env.Spec {
 	spec := plan.Spec()
 	spec.Replicas, spec.Sentinels, spec.Pin = p.Replicas, p.sentinels(), placement.Current().Pin()
 	return spec
 }
 
-// costRate returns the rate that is planned for the runs without faults. A slow service is measured
-// at a higher one, so that it has a P99 within minutes. No machine that runs all servers and the
-// driver has headroom above the upper limit.
-func (p Plan) costRate() float64 { return min(max(p.RatePerS, cost.LowRate), 16_000) }
-
-func (p Plan) cost(rate float64) cost.Plan {
+// run plans a run without faults on the service's network.
+func (p Plan) run(paths []workloads.Path, rate float64) cost.Plan {
 	c := cost.DefaultPlan()
-	c.Paths, c.Rate, c.OneRate, c.Seed = p.Candidates, rate, true, p.Seed
-	c.LockSettings, c.Hold = p.lockSettings(), time.Duration(p.HoldNS)
-	c.AcquireTimeout = min(c.AcquireTimeout, c.OpTimeout/10) // nobody waits: every order has its own lock
-	c.Warmup, c.Rounds = max(c.Warmup, c.Hold), 7
-	c.Duration = c.DefaultDuration() * 5 / 4 // a round has a P99 even if a driver stall excludes some samples
+	c.Paths, c.Rate, c.OneRate, c.Seed, c.LockSettings = paths, rate, true, p.Seed, p.lockSettings()
+	c.RelaxedLedger = true // this machine's disk says nothing about the user's
 	c.ClientRTTs = []time.Duration{time.Duration(p.ClientRTTNS)}
-	if slices.ContainsFunc(p.Candidates, workloads.Path.Replicated) { // the others do not depend on it
+	if slices.ContainsFunc(paths, workloads.Path.Replicated) { // the others do not depend on it
 		c.ReplicaRTTs = []time.Duration{time.Duration(p.ReplicaRTTNS)}
 	}
 	c.LedgerRTTs = []time.Duration{time.Duration(p.LedgerRTTNS)}
+	return c
+}
+
+// cost plans the comparison of the remedies. Its jobs have no payment, whose duration would drown the
+// differences. Its rate is the same for every service: queues on this machine are not the service's.
+func (p Plan) cost() cost.Plan {
+	const rate = 500
+	c := p.run(remedies(false), rate)
+	c.AcquireTimeout, c.Rounds = 0, 7        // nobody waits: every order has its own lock
+	c.Duration = c.DefaultDuration() * 5 / 4 // a round has a P99 even if a driver stall excludes some samples
 	return c
 }
 
@@ -204,22 +205,10 @@ func (p Plan) cost(rate float64) cost.Plan {
 func (p Plan) hotKeys() cost.Plan {
 	const rate, maxKeys = 100, 100_000
 	keys := min(max(math.Round(rate/p.KeyRate()), 1), maxKeys)
-	p.Candidates = p.Candidates[:1]
-	c := p.cost(max(keys*p.KeyRate(), rate/2))
-	c.Keys, c.Arrivals, c.AcquireTimeout = int(keys), load.Poisson, time.Duration(p.AcquireTimeoutNS)
-	c.Rounds, c.Duration = 1, 30*time.Second
+	c := p.run(p.Paths[:1], max(keys*p.KeyRate(), rate/2))
+	c.Keys, c.Arrivals, c.Hold = int(keys), load.Poisson, time.Duration(p.HoldNS)
+	c.Warmup, c.Rounds, c.Duration = max(c.Warmup, c.Hold), 1, 30*time.Second
 	return c
-}
-
-// headroom plans a short search for the rate at which a path's job P99 exceeds the payment by
-// slack.
-func (p Plan) headroom(path workloads.Path) sweep.Plan {
-	const slack, start = 100 * time.Millisecond, 2 * cost.LowRate
-	s := sweep.DefaultPlan()
-	s.Plan, s.StartRate, s.MinRate, s.Step, s.Repeat = p.cost(start), start, cost.LowRate, 2*time.Second, 1
-	s.Paths, s.OpTimeout = []workloads.Path{path}, s.OpTimeout+s.Hold
-	s.SLOs = []results.SLO{{Span: results.SpanJob, Percentile: results.P99, LimitNS: int64(s.Hold + slack)}}
-	return s
 }
 
 // matrix plans the scripted faults. They bring their own traffic and timing.
@@ -237,45 +226,30 @@ func (p Plan) matrix(paths []workloads.Path) failover.Plan {
 	return f
 }
 
-// screening plans two short faults that most candidates fail, which spares them the others.
+func (p Plan) remedies() []workloads.Path { return remedies(!p.DatabaseOnly && !p.NoProviderKeys) }
+
+// screening plans two short faults that show whether a remedy stops a second payment.
 func (p Plan) screening() failover.Plan {
-	f := p.matrix(p.Candidates[1:])
+	f := p.matrix(p.remedies())
 	f.Scenarios = slices.DeleteFunc(f.Scenarios, func(s failover.Scenario) bool {
 		return s.Class != results.ClassReplyLost && s.Class != results.ClassEviction
 	})
 	return f
 }
 
-// traffic plans the trials with the service's own traffic. Their rate does not depend on the
-// service's: it is as high as leaves the machine idle enough to keep the timing.
-func (p Plan) traffic(path workloads.Path, trials int) failover.Plan {
-	f := failover.DefaultPlan()
-	f.Scenarios, f.Paths, f.Service = failover.ServiceScenarios(), []workloads.Path{path}, &p.Service
-	f.Trials, f.Topology, f.Replicas, f.Seed = trials, p.topology(), p.Replicas, p.Seed
+// timing plans the trials that time a crash and a planned failover. Their orders are only probes, whose
+// rate decides the resolution.
+func (p Plan) timing() failover.Plan {
+	f, cpus := failover.DefaultPlan(), placement.Current().CPUs()
+	f.Rate, f.Parallel = 100, min(3*cpus, 16)
+	if p.library() { // a JVM that starts takes a CPU
+		f.Rate, f.Parallel = 50, min(3*cpus/2, 16)
+	}
+	p.Traffic = results.Traffic{RatePerS: f.Rate}
+	f.Scenarios, f.Paths, f.Service = failover.ServiceScenarios(), p.Paths[:1], &p.Service
+	f.Trials, f.Topology, f.Replicas, f.Seed = p.Trials, p.topology(), p.Replicas, p.Seed
 	f.LockSettings, f.DownAfter = p.lockSettings(), time.Duration(p.DownAfterNS)
-	cpus := placement.Current().CPUs()
-	f.Rate, f.Parallel = 120, 2*cpus
-	maxInFlight := 1000.0
-	if p.library() { // each job in progress has a thread, and a JVM that starts takes a CPU
-		f.Rate, f.Parallel, maxInFlight = 50, cpus, 200
-	}
-	if path.Guard().HoldsTransaction { // or a connection
-		maxInFlight = 40
-	}
-	f.Rate = max(5, min(f.Rate, maxInFlight/p.meanTrialHold().Seconds()))
-	f.Parallel = min(f.Parallel, 16)
 	return f
-}
-
-// meanTrialHold is the mean payment in a trial, in which a tenth of the orders is slow.
-func (p Plan) meanTrialHold() time.Duration {
-	switch p.SlowRatio {
-	case 0:
-		return time.Duration(p.HoldNS)
-	case 1:
-		return time.Duration(p.SlowHoldNS)
-	}
-	return time.Duration(9*p.HoldNS+p.SlowHoldNS) / 10
 }
 
 // CheckLock returns why a path cannot be the lock of a review.

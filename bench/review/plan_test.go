@@ -4,24 +4,27 @@ import (
 	"slices"
 	"testing"
 
+	"lockcost/results"
 	"lockcost/workloads"
 )
 
-func TestCandidates(t *testing.T) {
+func TestDesigns(t *testing.T) {
+	const unlocked = "optimistic:provider-key=yes"
+	var payment results.Service
 	for name, c := range map[string]struct{ got, want []string }{
-		"payment": {Candidates("redisson", "none", false, false), []string{
-			"redisson", "redisson:guard=conditional", "redisson:guard=claim", "redisson:guard=conditional:provider-key=yes",
+		"payment": {Designs("redisson", "none", false, payment), []string{
+			"redisson", "redisson:guard=conditional:provider-key=yes", unlocked,
 		}},
-		"database": {Candidates("setnx", "none", false, true), []string{
-			"setnx", "setnx-wait", "setnx:guard=conditional", "setnx:guard=unique",
+		"database": {Designs("setnx", "none", false, results.Service{DatabaseOnly: true}), []string{
+			"setnx", "setnx:guard=conditional", "optimistic",
 		}},
-		"guarded today": {Candidates("spring", "unique", false, false), []string{
-			"spring:guard=unique", "spring:guard=conditional", "spring:guard=claim",
-			"spring:guard=unique:provider-key=yes", "spring:guard=conditional:provider-key=yes",
+		"guarded today": {Designs("spring", "unique", false, payment), []string{
+			"spring:guard=unique", "spring:guard=unique:provider-key=yes", unlocked,
 		}},
-		"safe today": {Candidates("spring", "conditional", true, false), []string{
-			"spring:guard=conditional:provider-key=yes", "spring:guard=claim:provider-key=yes",
+		"safe today": {Designs("spring", "conditional", true, payment), []string{
+			"spring:guard=conditional:provider-key=yes", unlocked,
 		}},
+		"no keys": {Designs("setnx", "none", false, results.Service{NoProviderKeys: true}), []string{"setnx"}},
 	} {
 		if !slices.Equal(c.got, c.want) {
 			t.Errorf("%s: got %q, want %q", name, c.got, c.want)
@@ -31,7 +34,7 @@ func TestCandidates(t *testing.T) {
 
 func TestPlan_HotKeys(t *testing.T) {
 	p := DefaultPlan()
-	p.Candidates, p.Keys, p.HotShare = workloads.All()[:2], 2, 0.01
+	p.Paths, p.Keys, p.HotShare = workloads.All()[:2], 2, 0.01
 	if c := p.hotKeys(); c.Rate/float64(c.Keys) != 5 || c.Keys != 20 || len(c.Paths) != 1 || c.Check() != nil {
 		t.Errorf("got %v/s on %d keys (%v), want 5/s on each of 20", c.Rate, c.Keys, c.Check())
 	}

@@ -1,7 +1,6 @@
 package review
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,7 +8,6 @@ import (
 	"time"
 
 	"lockcost/bench/cost"
-	"lockcost/bench/cost/sweep"
 	"lockcost/bench/internal/experiment"
 	"lockcost/bench/safety/failover"
 	"lockcost/env"
@@ -19,9 +17,8 @@ import (
 	"lockcost/workloads"
 )
 
-// afterTrials is the number of trials of each event with the recommended path. Its safety rests
-// on the scripted faults, so these only show the outage and the failed orders.
-const afterTrials = 2
+// matrixDir is the subdirectory with the scripted faults.
+const matrixDir = "matrix"
 
 // review is one call of Run.
 type review struct {
@@ -30,9 +27,9 @@ type review struct {
 	dir          *store.Dir[analysis.Review]
 	record       *analysis.Review
 	watch        func(experiment.Progress)
-	began        time.Time           // of the current stage
-	stage, later time.Duration       // estimates for that stage, and for those after it
-	scripted     []*results.Failover // the screening and the matrix
+	began        time.Time     // of the current stage
+	stage, later time.Duration // estimates for that stage, and for those after it
+	matrix       *results.Failover
 }
 
 // stage is a part of a review, with its usual duration on two CPUs: with a built-in lock, and with
@@ -44,11 +41,10 @@ type stage struct {
 }
 
 var stages = []stage{
-	{"two faults for each candidate", 5, 20, (*review).screen},
-	{"all faults, today and with the remaining candidates", 35, 150, (*review).testSafety},
-	{"how much this machine sustains", 25, 35, (*review).findHeadroom},
-	{"latency of each candidate", 65, 120, (*review).measureCost},
-	{"your traffic through crashes and planned failovers", 115, 240, (*review).countOrders},
+	{"what each remedy stops", 10, 10, (*review).screen},
+	{"all faults, today and after the change", 40, 130, (*review).testSafety},
+	{"how long a failover takes", 20, 60, (*review).timeFailovers},
+	{"what each remedy costs", 70, 70, (*review).measureCost},
 }
 
 var hotKeyStage = stage{"waiting for the hot keys", 40, 60, (*review).measureHotKeys}
@@ -94,17 +90,28 @@ func newRecord(plan Plan) *analysis.Review {
 		Schema: analysis.ReviewSchema, StartedAt: time.Now().UTC(), Interrupted: true, Service: plan.Service,
 		Drill: plan.Drill,
 	}
-	for _, path := range plan.Candidates {
-		r.Candidates = append(r.Candidates, analysis.Candidate{
+	design := func(path workloads.Path) *analysis.Design {
+		return &analysis.Design{
 			Path: path.Label(), Guard: path.Guard().Name, ProviderKey: path.SendsProviderKey(),
-			Waits: path.Replicated(), Renews: path.Renews(),
-		})
+			Locks: path.Service() != nil, Renews: path.Renews(), LeaseNS: int64(path.Lease(time.Duration(plan.TTLNS))),
+		}
+	}
+	r.Today = *design(plan.Paths[0])
+	for _, path := range plan.Paths[1:] {
+		if d := design(path); d.Locks {
+			r.Changed = d
+		} else {
+			r.Unlocked = d
+		}
+	}
+	for _, path := range plan.remedies() {
+		r.Remedies = append(r.Remedies, analysis.Remedy{Path: path.Label()})
 	}
 	return r
 }
 
-// observe finds out what today's lock client does, so that a missing library, a mistake in its
-// file or a short lease shows before anything is measured.
+// observe finds out what today's lock client does, so that a missing library or a mistake in its
+// file shows before anything is measured.
 func (p *Plan) observe(ctx context.Context, servers env.Provider) (err error) {
 	if !p.library() {
 		return nil
@@ -115,10 +122,8 @@ func (p *Plan) observe(ctx context.Context, servers env.Provider) (err error) {
 	}
 	defer func() { err = errors.Join(err, stack.Close()) }()
 	settings := workloads.Settings{LockSettings: p.lockSettings(), Prefix: "lockcost:check:", WatchLease: true}
-	if p.Candidates, err = workloads.Observe(ctx, stack, settings, p.Candidates); err != nil {
-		return err
-	}
-	return p.checkTTL()
+	p.Paths, err = workloads.Observe(ctx, stack, settings, p.Paths)
+	return err
 }
 
 func (r *review) estimate(stages []stage) (d time.Duration) {
@@ -191,94 +196,61 @@ func (r *review) measureHotKeys(ctx context.Context) error {
 }
 
 func (r *review) measureCost(ctx context.Context) error {
-	run, err := r.run(ctx, "cost", r.plan.cost(r.plan.costRate()))
+	run, err := r.run(ctx, "cost", r.plan.cost())
 	if err != nil {
 		return err
 	}
 	comparison := results.Comparisons(run.Paths)[0]
 	for i, path := range comparison.Subjects() {
-		r.record.Candidates[i].SetCost(*path)
+		r.record.Remedies[i].SetCost(*path)
 	}
-	r.record.Environment, r.record.CostRatePerS = run.Environment, comparison.RatePerS
+	r.record.CostRatePerS = comparison.RatePerS
 	r.record.Anomalies = append(r.record.Anomalies, run.Anomalies...)
-	r.record.Recommended = analysis.Recommend(r.record.Candidates, r.plan.Harms()...)
 	return nil
 }
 
 func (r *review) screen(ctx context.Context) error {
-	return r.runScripted(ctx, "screening", r.plan.screening())
-}
-
-// testSafety runs all faults for today's path and for the candidates that the screening left.
-func (r *review) testSafety(ctx context.Context) error {
-	paths := slices.Clone(r.plan.Candidates[:1])
-	for i, c := range r.record.Candidates {
-		harmed := func(harm results.Event) bool { return c.Safety.With(harm) != nil }
-		if i > 0 && !slices.ContainsFunc(r.plan.Harms(), harmed) {
-			paths = append(paths, r.plan.Candidates[i])
-		}
-	}
-	return r.runScripted(ctx, "matrix", r.plan.matrix(paths))
-}
-
-func (r *review) runScripted(ctx context.Context, name string, plan failover.Plan) error {
-	f, err := r.trials(ctx, name, plan)
+	f, err := r.trials(ctx, "screening", r.plan.screening())
 	if err != nil {
 		return err
 	}
-	r.scripted = append(r.scripted, f)
-	for i, c := range r.record.Candidates {
-		r.record.Candidates[i].Safety = analysis.SafetyOf(c.Path, r.scripted...)
+	for i, remedy := range r.record.Remedies {
+		r.record.Remedies[i].Safety = analysis.SafetyOf(remedy.Path, f)
 	}
 	return nil
 }
 
-// countOrders runs the service's traffic, as it is today and after the change.
-func (r *review) countOrders(ctx context.Context) error {
-	sources := []source{{"matrix", r.scripted[1]}}
-	for i, c := range r.record.Compared() {
-		name, trials := "today", r.plan.Trials
-		if i > 0 {
-			name, trials = "after", min(trials, afterTrials)
-		}
-		f, err := r.trials(ctx, name, r.plan.traffic(r.path(c.Path), trials))
-		if err != nil {
-			return err
-		}
-		for _, s := range f.Scenarios {
-			c.Risks = append(c.Risks, analysis.RiskOf(s, r.plan.Service))
-		}
-		if i == 0 {
-			sources = slices.Insert(sources, 0, source{name, f})
-			r.record.TrialRatePerS, r.record.Yearly = f.Plan.RatePerS, analysis.Yearly(c.Risks...)
+func (r *review) testSafety(ctx context.Context) (err error) {
+	if r.matrix, err = r.trials(ctx, matrixDir, r.plan.matrix(r.plan.Paths)); err != nil {
+		return err
+	}
+	record := r.record
+	record.Environment = r.matrix.Environment
+	for _, s := range failover.Catalog() {
+		if s.Core && s.Requires != nil && s.Requires(record.Environment) != nil {
+			record.Untestable = append(record.Untestable, s.Class)
 		}
 	}
-	var err error
-	r.record.Incident, err = findIncident(r.dir.Name(), sources, r.plan.Path, r.plan.Harms()[0])
+	for _, d := range record.Designs() {
+		d.Safety = analysis.SafetyOf(d.Path, r.matrix)
+	}
+	if record.Passes(&record.Today) {
+		record.Changed = nil
+	}
+	return nil
+}
+
+// timeFailovers measures the last inputs of the formulas, and applies them.
+func (r *review) timeFailovers(ctx context.Context) error {
+	f, err := r.trials(ctx, "timing", r.plan.timing())
+	if err != nil {
+		return err
+	}
+	record := r.record
+	record.Times = analysis.FailoverTimesOf(f.Scenarios)
+	for _, d := range record.Designs() {
+		d.Risks = analysis.RisksOf(record.Service, *d, record.Times)
+	}
+	record.Incident, err = findIncident(r.dir.Name(), r.matrix, record)
 	return err
-}
-
-// findHeadroom sweeps the candidate that the faults so far recommend, or else today's path.
-func (r *review) findHeadroom(ctx context.Context) error {
-	plan := r.plan.headroom(r.path(cmp.Or(analysis.Recommend(r.record.Candidates, r.plan.Harms()...), r.plan.Path)))
-	capacity, err := measure(ctx, store.Sweeps, r.dir.Path("headroom"),
-		func(dir *store.Dir[results.Capacity], previous *results.Capacity) (*results.Capacity, error) {
-			stack, err := r.servers.Start(ctx, r.plan.spec(plan.Plan))
-			if err != nil {
-				return nil, err
-			}
-			capacity, err := sweep.Sweep(ctx, plan, stack, dir, previous, r.progress)
-			return capacity, errors.Join(err, stack.Close())
-		})
-	if err != nil {
-		return err
-	}
-	r.record.Headroom = &capacity.Limits[0]
-	r.record.Anomalies = append(r.record.Anomalies, capacity.Anomalies...)
-	return nil
-}
-
-func (r *review) path(label string) workloads.Path {
-	i := slices.IndexFunc(r.plan.Candidates, func(p workloads.Path) bool { return p.Label() == label })
-	return r.plan.Candidates[i]
 }

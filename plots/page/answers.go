@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"lockcost/plots/text"
 	"lockcost/results"
@@ -11,188 +12,253 @@ import (
 	"lockcost/results/units"
 )
 
-// alarms reports harm that the answers do not expect.
+// alarms reports harm that needs no fault, and what is inconclusive.
 func (r review) alarms() (all []string) {
 	if found := text.Anomalies(r.Anomalies); found != "" {
-		all = append(all, text.Bold("Without any fault: "+found+"."))
+		all = append(all, "Without any fault: "+found+".")
+	}
+	if n := analysis.Outlasting(r.Service.Traffic, r.Today); n > 0 {
+		all = append(all, r.shortLease(n))
 	}
 	if h := r.HotKey; h != nil && h.GaveUpRatio > analysis.MaxErrorRatio {
-		all = append(all, text.Bold(fmt.Sprintf("Without any fault, %s of the orders on a busy account do not get its lock.",
-			units.Percent(h.GaveUpRatio))))
+		all = append(all, fmt.Sprintf("Without any fault, %s of the orders on a busy account do not get its lock.",
+			units.Percent(h.GaveUpRatio)))
 	}
-	for _, c := range r.Compared() {
-		if c.Path == r.Recommended && slices.ContainsFunc(c.Risks, harmed) {
-			all = append(all, text.Bold("Do not rely on the recommendation: under our own traffic, "+
-				r.victims()+" were "+r.twice()+" all the same."))
-		}
+	if problems := r.Problems(); problems != nil {
+		all = append(all, "Part of this review is inconclusive: "+strings.Join(problems, "; ")+".")
+	}
+	for i := range all {
+		all[i] = text.Bold(all[i])
 	}
 	return all
 }
 
-func harmed(risk analysis.Risk) bool { return risk.Harmful > 0 }
-
-// harmedIn reports whether the service's own traffic suffered in a fault, which a scripted trial
-// can miss.
-func harmedIn(c *analysis.Candidate, class results.FaultClass) bool {
-	return slices.ContainsFunc(c.Risks, func(risk analysis.Risk) bool { return risk.Class == class && harmed(risk) })
+func (r review) shortLease(payments float64) string {
+	finding := fmt.Sprintf("Without any fault, %s payments a day outlast the lock's TTL of %s.",
+		amount(payments), setting(r.Today.LeaseNS))
+	window := fmt.Sprintf("between %s and %s after the first", setting(r.Today.LeaseNS),
+		setting(int64(r.Service.LongestHold())))
+	switch n := risk(&r.Today, analysis.CauseShortLease).Orders(); {
+	case n > 0:
+		return fmt.Sprintf("%s A request that comes or still waits %s gets the lock, so %s %s a day are %s.",
+			finding, window, amount(n), r.victims(), r.twice())
+	case r.Today.Safety.Cells[results.ClassSlowHolder].Has(r.Service.Harms()[0]):
+		return fmt.Sprintf("%s Any request %s would pay again; none of our retries or duplicates comes then.", finding, window)
+	}
+	return finding + " Only our other safeguards protect them."
 }
 
-// service restates what the user has said about the service, and adds what its lock client was seen to do.
-func (r review) service() string {
+// assumed marks a value if it is the default of its flag.
+func (r review) assumed(value, flag string) string {
+	if slices.Contains(r.Service.Defaults, flag) {
+		return value + "†"
+	}
+	return value
+}
+
+// service returns two paragraphs: what the user has said about the service, and what the page rests on.
+func (r review) service() []string {
 	s := r.Service
 	lock, _, _ := strings.Cut(s.Path, ":")
-	if s.ClientConfig != "" {
+	if lock = r.assumed(lock, "lock"); s.ClientConfig != "" {
 		lock += " (" + s.ClientConfig + ")"
 	}
-	if has := additions(*r.today, analysis.Candidate{Waits: true}); has != nil {
-		lock += " and has " + text.List(has, "and")
+	lease := "without a TTL"
+	switch ns := r.Today.LeaseNS; {
+	case ns == s.TTLNS && s.ClientConfig == "":
+		lease = "and a TTL of " + r.assumed(setting(ns), "ttl")
+	case ns > 0:
+		lease = "and a TTL of " + setting(ns)
 	}
-	work := "at a payment provider"
+	if r.Today.Renews {
+		lease += ", which is renewed"
+	}
+	has := r.assumed("no other safeguard", "guard")
+	if all := additions(r.Today, analysis.Design{}); all != nil {
+		has = text.List(all, "and")
+	}
+	wait := "gives up"
+	if s.AcquireTimeoutNS > 0 {
+		wait = "waits up to " + setting(s.AcquireTimeoutNS)
+	}
+	stated := fmt.Sprintf("We lock each order with %s %s, and have %s. %s A request %s if the lock is held.",
+		lock, lease, has, r.traffic(), r.assumed(wait, "acquire-timeout"))
+	return []string{
+		strings.Join(append([]string{stated}, text.Clients(r.Environment)...), " "),
+		"† is a default that we have not confirmed. This page is about a model of our service, on real servers. " +
+			"Bugs in our own code are not in it: lockcost check tests those.",
+	}
+}
+
+func (r review) traffic() string {
+	s := r.Service
+	work := "at the payment provider"
 	if s.DatabaseOnly {
 		work = "of work that only writes to the database"
 	}
-	slow := ""
 	if s.SlowRatio > 0 {
-		slow = fmt.Sprintf(" (%s take %s)", share(s.SlowRatio), setting(s.SlowHoldNS))
+		work += fmt.Sprintf(" (%s take %s)", r.assumed(share(s.SlowRatio), "slow-payments"),
+			r.assumed(setting(s.SlowHoldNS), "slow-hold"))
 	}
 	retries := "none is retried"
 	if s.Retries > 0 {
 		retries = fmt.Sprintf("an unfinished order is retried every %s, up to %s",
-			setting(s.RetryDelayNS), units.Count(s.Retries, "time"))
+			r.assumed(setting(s.RetryDelayNS), "retry-delay"), r.assumed(units.Count(s.Retries, "time"), "retries"))
 	}
-	redis := "Redis"
-	if s.Endpoint {
-		redis = "Redis is behind one address and"
-	}
-	stated := fmt.Sprintf("Our service locks each order with %s. %s has %s %s away; the database is %s away. "+
-		"It takes %s orders a second, each with %s %s%s. %s are requested twice, %s apart, and %s.",
-		lock, redis, units.Count(s.Replicas, "replica"), setting(s.ReplicaRTTNS), setting(s.LedgerRTTNS),
-		units.Rate(s.RatePerS), setting(s.HoldNS), work, slow, share(s.DuplicateRatio), setting(s.DuplicateGapNS), retries)
-	return strings.Join(append([]string{stated}, text.Clients(r.Environment)...), " ")
+	return fmt.Sprintf("We take %s orders a second, each with %s %s. %s are requested twice, %s apart, and %s.",
+		r.assumed(units.Rate(s.RatePerS), "rate"), r.assumed(setting(s.HoldNS), "hold"), work,
+		r.assumed(share(s.DuplicateRatio), "duplicates"), r.assumed(setting(s.DuplicateGapNS), "duplicate-gap"), retries)
 }
 
-// answer is one of the four questions of a review, with its answer in a sentence.
+// answer is one of the four questions of a review, with its answer.
 type answer struct{ Question, Text string }
 
 func (r review) answers() []answer {
 	return []answer{
 		{"Can we lose a lock?", r.canLose()},
-		{fmt.Sprintf("How many %s a year are %s?", r.victims(), r.twice()), r.howMany()},
-		{"What do we change?", r.whatToChange()},
+		{"What does the most harm?", strings.TrimSpace(r.worst() + " " + r.yearly())},
+		{"What do we change?", strings.TrimSpace(r.whatToChange() + " " + r.outlastLock())},
 		{"What does it cost?", r.whatItCosts()},
 	}
 }
 
 // classes returns the fault classes that can happen to the service.
 func (r review) classes() []results.FaultClass {
-	return slices.DeleteFunc(text.SafetyClasses([]analysis.Safety{r.today.Safety}), func(c results.FaultClass) bool {
+	return slices.DeleteFunc(text.SafetyClasses([]analysis.Safety{r.Today.Safety}), func(c results.FaultClass) bool {
 		return r.Service.DatabaseOnly && c == results.ClassReplyLost
 	})
 }
 
 func (r review) canLose() string {
-	lost := slices.DeleteFunc(slices.Clone(results.FaultClasses), func(class results.FaultClass) bool {
-		return !r.today.Safety.Cells[class].LostLock && !harmedIn(r.today, class)
-	})
-	if len(lost) == 0 {
-		return fmt.Sprintf("Redis lost none in the faults that were tested; %s were %s in %d of all %d.",
-			r.victims(), r.twice(), len(r.today.Safety.With(r.Service.Harms()[0])), len(r.classes()))
+	lost := r.Today.Safety.Classes(func(c analysis.SafetyCell) bool { return c.LostLock })
+	if lost == nil {
+		return "Redis lost none in the faults that were tested, but a lock also ends with its TTL."
 	}
 	return "Yes, in " + nouns(lost, "or") + "."
 }
 
-func (r review) howMany() string {
-	var harmful, others []string
-	slow := 0.0
-	for _, risk := range r.today.Risks {
-		slow += risk.PerYear * risk.Slow()
-		switch name := events[risk.Class].one; {
-		case risk.PerYear == 0:
-		case risk.Trials == 0:
-			others = append(others, "no trial of a "+name+" was conclusive")
-		case risk.Harmful == 0:
-			others = append(others, fmt.Sprintf("a %s caused none in %s, which does not mean never",
-				name, units.Count(risk.Trials, "trial")))
-		default:
-			harmful = append(harmful, times(risk.PerYear, risk.Class))
+func (r review) worst() string {
+	if short := risk(&r.Today, analysis.CauseShortLease); short.Orders() > 0 {
+		return "Payments that outlast the lock: " + r.harm(short) + " every day."
+	}
+	var parts []string
+	worst := analysis.Worst(r.Today.Risks)
+	for _, risk := range worst {
+		parts = append(parts, causes[risk.Cause].noun+" ("+r.harm(risk)+")")
+	}
+	switch len(parts) {
+	case 0:
+		return "None of the events in the chart harms an order with our traffic."
+	case 1:
+		return "For each event, " + parts[0] + "."
+	}
+	return "For each event, it is a tie between " + text.List(parts, "and") + "."
+}
+
+// yearly sums up the causes whose frequency is known.
+func (r review) yearly() string {
+	var twice, unrecorded float64
+	var top analysis.Risk
+	given, partial := false, false
+	for _, risk := range r.Today.Risks {
+		if risk.PerYear == 0 || risk.Unknown {
+			partial = partial || risk.Orders() > 0 || risk.Unknown
+			continue
+		}
+		given = given || risk.Cause != analysis.CauseShortLease
+		twice, unrecorded = twice+risk.PerYear*risk.Twice.Sum(), unrecorded+risk.PerYear*risk.Unrecorded.Sum()
+		if risk.PerYear*risk.Orders() > top.PerYear*top.Orders() {
+			top = risk
 		}
 	}
-	switch {
-	case harmful != nil:
-		count := "About " + amount(r.Yearly.Mean)
-		if spread := between(r.Yearly.Low, r.Yearly.High); spread != amount(r.Yearly.Mean) {
-			count += " (the trials range from " + spread + ")"
-		}
-		count += " with " + text.List(harmful, "and") + " a year"
-		if 2*slow > r.Yearly.Mean {
-			count += ", mostly in slow payments that are retried"
-		}
-		return strings.Join(append([]string{count}, others...), "; ") + "."
-	case others == nil:
-		return "None from failovers, since we assume that there are none."
-	case !slices.ContainsFunc(r.today.Risks, func(risk analysis.Risk) bool { return risk.Trials == 0 || harmed(risk) }):
-		n := min(r.today.Risks[0].Trials, r.today.Risks[1].Trials)
-		return fmt.Sprintf("None in %s each of a crash and a planned failover, which shows only that under %s of these "+
-			"events cause any at the trials' %s orders a second.",
-			units.Count(n, "trial"), chance(analysis.MaxChance(n)), units.Rate(r.TrialRatePerS))
+	if !given || twice+unrecorded == 0 {
+		return ""
 	}
-	return "Unknown: " + strings.Join(others, "; ") + "."
+	sentence := "A year with our frequencies has " + r.counts(twice, unrecorded)
+	if 3*top.PerYear*top.Orders() > 2*(twice+unrecorded) {
+		sentence += ", mostly from " + causes[top.Cause].plural
+	}
+	if partial {
+		sentence += "; that leaves out the causes for which we gave none"
+	}
+	return sentence + "."
+}
+
+// safest returns the design that has the safeguards, and the lock.
+func (r review) safest() *analysis.Design {
+	if r.Changed != nil {
+		return r.Changed
+	}
+	return &r.Today
 }
 
 func (r review) whatToChange() string {
-	if r.Recommended == "" {
-		return "These measurements support no change: none of those that were tried passed every fault."
+	best := r.safest()
+	switch {
+	case r.Service.NoProviderKeys:
+		return "Without idempotency keys at the provider, nothing pays exactly once. A claim that is committed before " +
+			"the payment and never expires pays at most once, but leaves every interrupted order stuck until somebody " +
+			"asks the provider: about " + amount(analysis.InFlight(r.Service.Traffic)) + " if all instances are killed."
+	case !r.Passes(best):
+		return "This review supports no change, because the one that it tested did not pass every fault."
 	}
-	best, change := r.today, "Nothing"
-	if r.after != nil {
-		best, change = r.after, "Keep the lock, and add "+r.changeTo(r.after)
+	change := "No safeguard is missing"
+	if best == r.Changed {
+		change = "Add " + r.changeTo(best)
 	}
-	result := fmt.Sprintf("%s: in %d kinds of fault, no order was %s", change, len(r.classes()), r.twice())
+	result := fmt.Sprintf("%s: in %d kinds of fault, no order was %s", change, len(r.classes())-len(r.Untestable), r.twice())
 	if forgets := best.Safety.With(results.PaidNotRecorded); forgets != nil {
 		result += ", but " + nouns(forgets, "or") + " can still turn a paid order back to unpaid"
 	}
 	return result + "."
 }
 
+// lastRequest returns when the last retry of an order stops trying to get the lock.
+func (r review) lastRequest() time.Duration {
+	s := r.Service
+	return time.Duration(int64(s.Retries)*s.RetryDelayNS + s.AcquireTimeoutNS)
+}
+
+// outlastLock gives the advice for retries that cannot finish the order of a dead holder.
+func (r review) outlastLock() string {
+	best := r.safest()
+	left := risk(best, analysis.CauseKill).Unrecorded.Sum()
+	if left == 0 || !r.Passes(best) {
+		return ""
+	}
+	consequence := fmt.Sprintf("so a kill would still leave %s paid orders unrecorded.", amount(left))
+	switch last := r.lastRequest(); {
+	case r.Service.Retries == 0:
+		return "Also retry unfinished orders: we do not, " + consequence
+	case best.LeaseNS == 0:
+		return "Also give the lock a TTL: a dead holder's lock stays forever, " + consequence
+	case last < time.Duration(best.LeaseNS):
+		return fmt.Sprintf("Also retry for longer than the TTL of %s, or drop the lock: our retries end after %s, %s",
+			setting(best.LeaseNS), setting(int64(last)), consequence)
+	}
+	return "Also retry for longer: our retries end before the slowest payments do, " + consequence
+}
+
 func (r review) whatItCosts() string {
-	p99 := func(c *analysis.Candidate) string {
-		return latency(c.Latency[results.SpanJob].Percentiles[results.P99])
-	}
-	rate := ""
-	if r.CostRatePerS != r.Service.RatePerS {
-		rate = fmt.Sprintf(" (measured at %s orders a second)", units.Rate(r.CostRatePerS))
-	}
-	if r.after == nil {
-		return fmt.Sprintf("There is no change to measure; an order takes %s at P99 today%s.", p99(r.today), rate)
-	}
-	work := "No extra round trip or commit"
-	trips, commits := r.after.RoundTrips()-r.today.RoundTrips(), r.after.Commits()-r.today.Commits()
-	if trips != 0 || commits != 0 {
-		work = fmt.Sprintf("Round trips %+d, commits %+d", trips, commits)
-	}
-	return fmt.Sprintf("%s: an order takes %s at P99 today%s, and the change adds %s.",
-		work, p99(r.today), rate, r.difference(r.after, results.SpanJob, results.P99))
-}
-
-// difference formats what a candidate adds to today's percentile in a typical round.
-func (r review) difference(c *analysis.Candidate, span results.SpanName, at results.Percentile) string {
-	cost := c.Latency[span].Cost[at]
-	low, high, ok := cost.Interval()
+	path := "conditional"
 	switch {
-	case cost.Rounds == 0 || c.Latency[span].Problem != "" || r.today.Latency[span].Problem != "":
-		return "an unknown time"
-	case !ok:
-		return milliseconds(cost.DiffNS, "%+") + " ms, which may be noise"
-	case cost.Resolved():
-		return milliseconds(cost.DiffNS, "%+") + " ± " + milliseconds(*cost.MarginNS, "%") + " ms"
+	case r.Service.NoProviderKeys:
+		path = "setnx:guard=claim"
+	case r.Changed == nil:
+		return "There is no change to measure."
+	case r.Changed.Guard == r.Today.Guard:
+		return "An idempotency key is only a header: it takes no extra command, commit or connection."
 	}
-	return "nothing measurable (noise: " + milliseconds(max(-low, high), "%") + " ms)"
-}
-
-// milliseconds formats a difference with two significant digits. verb is "%" or "%+".
-func milliseconds(ns int64, verb string) string {
-	if ms := float64(ns) / 1e6; ms <= -10 || ms >= 10 {
-		return fmt.Sprintf(verb+".0f", ms)
+	remedy := r.Remedies[slices.IndexFunc(r.Remedies, func(remedy analysis.Remedy) bool {
+		return strings.HasPrefix(remedy.Path, path)
+	})]
+	work := "It takes no extra Redis command or commit"
+	if commands, commits := r.extraWork(remedy); commands != 0 || commits != 0 {
+		work = fmt.Sprintf("It takes %s extra Redis commands and %s extra commits a second", amount(commands), amount(commits))
 	}
-	return fmt.Sprintf(verb+".2g", float64(ns)/1e6)
+	if !r.conclusive(remedy) {
+		return work + "; its latency is inconclusive."
+	}
+	return fmt.Sprintf("%s, and adds %s to an order at P50 and %s at P99.",
+		work, r.difference(remedy, results.P50), r.difference(remedy, results.P99))
 }

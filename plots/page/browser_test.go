@@ -53,7 +53,7 @@ func TestPage_Browser(t *testing.T) {
 		{1280, "the answers and the chart fit the first screen",
 			`document.querySelector(".bars").getBoundingClientRect().bottom <= innerHeight`},
 		{1280, "nothing is loaded", `performance.getEntriesByType("resource").length == 0`},
-		{1280, "the latency is drawn", `document.querySelectorAll(".cost svg text").length > 5`},
+		{1280, "a bar is drawn", `document.querySelector(".bar.unrecorded").offsetWidth > 100`},
 		{400, "the page fits the width", `document.documentElement.scrollWidth <= document.documentElement.clientWidth`},
 		{400, "no table scrolls", `[...document.querySelectorAll("div.scroll")].every(d => d.scrollWidth <= d.clientWidth)`},
 	} {

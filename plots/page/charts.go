@@ -1,84 +1,72 @@
 package page
 
 import (
-	"bytes"
-	"html/template"
+	"fmt"
 
-	"lockcost/plots/internal/chart"
-	"lockcost/results"
+	"lockcost/plots/text"
 	"lockcost/results/analysis"
-	"lockcost/results/units"
 )
 
-// barChart is the chart of the first screen. The template draws it, so that it fits any width.
+// barChart shows today's harm by cause. The template draws it, so that it fits any width.
 type barChart struct {
-	Title   string
-	HasSlow bool
-	Bars    []bar
+	Title string
+	Bars  []bar
 }
 
-// bar is the yearly count of one kind of event. Its lengths are in percent of the longest.
+// bar is one cause. Its lengths are in percent of the longest bar of its chart.
 type bar struct {
-	Name, Label             string
-	Slow, Other, Low, Range float64
+	Name, Label       string
+	Twice, Unrecorded float64
 }
 
-func (r review) chart() barChart {
-	c := barChart{Title: capitalize(r.victims()) + " " + r.twice() + " in a year"}
-	longest := 0.0
-	for _, candidate := range r.Compared() {
-		for _, risk := range candidate.Risks {
-			longest = max(longest, analysis.Yearly(risk).High)
+// charts returns the events and the continuous causes apart, since their units differ.
+func (r review) charts() []barChart {
+	return []barChart{r.chart("For each event", false), r.chart("Every day", true)}
+}
+
+func (r review) chart(title string, continuous bool) barChart {
+	c, longest := barChart{Title: title}, 0.0
+	for _, risk := range r.Today.Risks {
+		if risk.Cause.Continuous() == continuous && !risk.Unknown {
+			longest = max(longest, risk.Orders())
 		}
 	}
-	for _, candidate := range r.Compared() {
-		for _, risk := range candidate.Risks {
-			b := bar{Name: capitalize(r.name(candidate)) + ": " + times(risk.PerYear, risk.Class)}
-			switch year := analysis.Yearly(risk); {
-			case risk.Trials == 0:
-				b.Label = "not measured"
-			case risk.Harmful == 0:
-				b.Label = "none in " + units.Count(risk.Trials, "trial")
-			case year.High == 0:
-				b.Label = "0"
-			default:
-				b.Label = amount(year.Mean) + " (" + between(year.Low, year.High) + ")"
-				b.Slow = 100 * risk.PerYear * risk.Slow() / longest
-				b.Other = max(0, 100*year.Mean/longest-b.Slow)
-				b.Low, b.Range = 100*year.Low/longest, 100*(year.High-year.Low)/longest
-				c.HasSlow = c.HasSlow || b.Slow > 0
-			}
-			c.Bars = append(c.Bars, b)
+	for _, risk := range r.Today.Risks {
+		if risk.Cause.Continuous() != continuous {
+			continue
 		}
+		b := bar{Name: r.causeName(risk.Cause), Label: r.harm(risk)}
+		if risk.Orders() > 0 && !risk.Unknown {
+			b.Twice, b.Unrecorded = 100*risk.Twice.Sum()/longest, 100*risk.Unrecorded.Sum()/longest
+			if risk.PerYear > 0 && !continuous {
+				b.Label += fmt.Sprintf(" (× %g a year)", risk.PerYear)
+			}
+		}
+		c.Bars = append(c.Bars, b)
 	}
 	return c
 }
 
-// percentiles draws the latency by percentile, as SVG within HTML.
-func (r review) percentiles() (template.HTML, error) {
-	var panels []chart.Panel
-	for _, span := range results.Metrics {
-		panel := chart.Panel{Title: metrics[span] + ", by percentile", MinHeight: 90}
-		end := 0.5
-		for _, c := range r.Compared() {
-			line := chart.Line{Name: r.name(c), Stroke: chart.Stroke(1.7, chart.Vermillion)}
-			if c == r.after {
-				line.Stroke = chart.Stroke(1.7, chart.Blue, 7, 2.5)
+// chartTable has the content of the charts for Markdown and the terminal.
+func (r review) chartTable() text.Section {
+	s := text.Section{Title: "The harm of each cause today", Rows: [][]string{{"cause", r.victims()}}}
+	for i, c := range r.charts() {
+		for _, b := range c.Bars {
+			if i > 0 && b.Twice+b.Unrecorded > 0 {
+				b.Label += " a day"
 			}
-			for step, ns := range c.Latency[span].CurveNS {
-				q := chart.Quantile(float64(step) / analysis.CurveSteps)
-				line.Points, end = append(line.Points, chart.Point{X: q, Y: float64(ns)}), max(end, q)
-			}
-			if line.Points != nil {
-				panel.Lines = append(panel.Lines, line)
-			}
+			s.Rows = append(s.Rows, []string{b.Name, b.Label})
 		}
-		panel.X, panel.Y = chart.Percentiles(end), chart.Linear("latency", chart.Duration, chart.YValues(panel.Lines...)...)
-		panels = append(panels, panel)
 	}
-	svg, err := chart.Page{Title: "Latency by percentile", Body: chart.Panels{Panels: panels}}.BodySVG()
-	if err != nil {
-		return "", err
+	return s
+}
+
+// risk returns the risk of a cause, which is zero if the cause does not apply to the service.
+func risk(d *analysis.Design, cause analysis.Cause) analysis.Risk {
+	for _, r := range d.Risks {
+		if r.Cause == cause {
+			return r
+		}
 	}
-	return template.HTML(svg[bytes.Index(svg, []byte("<svg")):]), nil // without the XML header
+	return analysis.Risk{}
 }

@@ -23,13 +23,9 @@ func (r review) incident() text.Section {
 	if in == nil {
 		return text.Section{}
 	}
-	source := "our own traffic"
-	if in.Scripted {
-		source = "a fault at the worst moment, since our own traffic showed none"
-	}
 	s := text.Section{
 		Title: "How one order was " + r.twice(),
-		Lead:  []string{fmt.Sprintf("This is order %d of a real trial, with %s.", in.Order, source)},
+		Lead:  []string{fmt.Sprintf("This is order %d of a real trial, with a fault at the worst moment.", in.Order)},
 		Rows:  [][]string{{"time", "client A", "client B", "Redis", "payment provider"}},
 	}
 	done := map[analysis.Action]int{}

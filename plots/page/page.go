@@ -27,36 +27,21 @@ const (
 const title = "Review of our Redis lock"
 
 // review adds the texts of the page to a finished review.
-type review struct {
-	*analysis.Review
-	today *analysis.Candidate
-	after *analysis.Candidate // nil if nothing is to be changed, or no change qualifies
-}
-
-func newReview(record *analysis.Review) review {
-	compared := record.Compared()
-	r := review{Review: record, today: compared[0]}
-	if len(compared) > 1 {
-		r.after = compared[1]
-	}
-	return r
-}
+type review struct{ *analysis.Review }
 
 // section is a text.Section with the name of its style in page.css.
 type section struct {
 	text.Section
-	Style  string
-	Figure template.HTML
+	Style string
 }
 
 // details returns what follows the first screen.
 func (r review) details() []section {
 	all := []section{
-		{Section: r.change()},
+		{Section: r.formulas(), Style: "formulas"},
+		{Section: r.change()}, {Section: r.remainder()}, {Section: r.cost(), Style: "remedies"},
 		{Section: r.matrix(), Style: "matrix"},
-		{Section: r.incident(), Style: "timeline"},
-		{Section: r.yearly()}, {Section: r.arithmetic()},
-		{Section: r.cost(), Style: "cost"}, {Section: r.candidates()}, {Section: r.hotKeys()},
+		{Section: r.incident(), Style: "timeline"}, {Section: r.hotKeys()},
 	}
 	if r.Drill != nil {
 		drill := text.DrillSections(r.Drill)
@@ -66,27 +51,27 @@ func (r review) details() []section {
 	return slices.DeleteFunc(append(all, section{Section: r.method()}), func(s section) bool { return s.Empty() })
 }
 
-// firstScreen returns the service and the four answers.
+// firstScreen returns the service, the four answers, and the chart as a table.
 func (r review) firstScreen() []text.Section {
-	all := []text.Section{{Title: title, Lead: slices.Concat(r.alarms(), []string{r.service()})}}
+	all := []text.Section{{Title: title, Lead: slices.Concat(r.alarms(), r.service())}}
 	for _, a := range r.answers() {
 		all = append(all, text.Section{Title: a.Question, Lead: []string{a.Text}})
 	}
-	return all
+	return append(all, r.chartTable())
 }
 
-// WriteText writes the service and the four answers for a terminal.
+// WriteText writes the first screen of the page for a terminal.
 func WriteText(w io.Writer, record *analysis.Review) error {
 	if record.Interrupted {
 		_, err := fmt.Fprintln(w, "The review is unfinished. What it has measured is in its subdirectories.")
 		return err
 	}
-	return text.Write(w, newReview(record).firstScreen())
+	return text.Write(w, review{record}.firstScreen())
 }
 
 // Save writes the page of a finished review into dir, as HTMLFile and MarkdownFile.
 func Save(record *analysis.Review, dir string) error {
-	r := newReview(record)
+	r := review{record}
 	var html, markdown bytes.Buffer
 	if err := r.writeHTML(&html); err != nil {
 		return fmt.Errorf("writing %s: %w", HTMLFile, err)
@@ -119,14 +104,9 @@ func (r review) writeHTML(w io.Writer) error {
 	if err != nil {
 		return err
 	}
-	details := r.details()
-	cost := slices.IndexFunc(details, func(s section) bool { return s.Style == "cost" })
-	if details[cost].Figure, err = r.percentiles(); err != nil {
-		return err
-	}
 	return page.Execute(w, map[string]any{
 		"Title": title, "Style": template.CSS(pageStyle), "Alarms": r.alarms(), "Service": r.service(),
-		"Answers": r.answers(), "Chart": r.chart(), "Details": details,
+		"Answers": r.answers(), "Charts": r.charts(), "Details": r.details(),
 	})
 }
 

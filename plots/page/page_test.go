@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"lockcost/results"
 	"lockcost/results/analysis"
@@ -43,47 +44,62 @@ func TestSave_Reference(t *testing.T) {
 		t.Errorf("the reference page is outdated; run: lockcost plot results/reference/review")
 	}
 	prose, _, _ := strings.Cut(got, "## How it was measured")
-	if term := regexp.MustCompile(`(?i)\b(paths?|ledger|guards?|stratum|strata|driver)\b`).FindString(prose); term != "" {
+	if term := regexp.MustCompile(`(?i)\b(paths?|ledger|guards?|driver)\b`).FindString(prose); term != "" {
 		t.Errorf("the page uses the term %q, which it does not explain", term)
 	}
 	readme := strings.Join(strings.Fields(strings.ReplaceAll(read(t, "../..", "README.md"), "\n>", "")), " ")
-	for _, a := range newReview(reference(t)).answers() {
+	for _, a := range (review{reference(t)}).answers() {
 		if !strings.Contains(readme, a.Text) {
 			t.Errorf("README.md lacks the reference's answer: %s", a.Text)
 		}
 	}
 }
 
+// The advice is the code that lockcost check passes.
+func TestPayCode(t *testing.T) {
+	if !strings.Contains(read(t, "../../bench/safety/check/examples/go", "pay.go"), payCode) {
+		t.Error("pay.go.txt is no longer an excerpt of the example")
+	}
+}
+
 func TestSave_OtherOutcomes(t *testing.T) {
-	risks := func(r *analysis.Review, trials int) {
-		for i, risk := range r.Candidates[0].Risks {
-			r.Candidates[0].Risks[i] = analysis.Risk{Class: risk.Class, PerYear: risk.PerYear, Trials: trials}
-		}
+	shortLease := func(r *analysis.Review, retries int) {
+		r.Today.Renews, r.Today.LeaseNS = false, int64(10*time.Second)
+		r.Service.SlowHoldNS, r.Service.Retries, r.Service.AcquireTimeoutNS = int64(13*time.Second), retries, 0
 	}
 	for want, change := range map[string]func(*analysis.Review){
-		"under 46 % of these events cause any": func(r *analysis.Review) { risks(r, 5) },
-		"Unknown: a planned failover caused none": func(r *analysis.Review) {
-			risks(r, 5)
-			r.Candidates[0].Risks[0].PerYear, r.Candidates[0].Risks[0].Harmful = 0, 1
+		"86,000 payments a day outlast the lock's TTL of 10 s. Any request between 10 s and 13 s": func(r *analysis.Review) {
+			shortLease(r, 3)
 		},
-		"Do not rely on the recommendation":           func(r *analysis.Review) { r.Compared()[1].Risks[0].Harmful = 1 },
-		"in place of a fencing token":                 func(r *analysis.Review) { r.Candidates[0].Guard = "token" },
-		"Unknown: no trial of a crash was conclusive": func(r *analysis.Review) { risks(r, 0) },
-		"support no change":                           func(r *analysis.Review) { r.Recommended = "" },
-		"Nothing: in 10 kinds":                        func(r *analysis.Review) { r.Recommended = r.Service.Path },
-		"How many orders a year are recorded twice?":  func(r *analysis.Review) { r.Service.DatabaseOnly = true },
-		"measured at 62.5 orders a second":            func(r *analysis.Review) { r.CostRatePerS = 62.5 },
+		"Payments that outlast the lock: 86,000 charged twice every day": func(r *analysis.Review) { shortLease(r, 4) },
+
+		"| no harm | no harm |\n| The reply":        func(r *analysis.Review) { r.Service.Retries = 20 },
+		"paid, not recorded: our retries end":       func(*analysis.Review) {},
+		"Also retry unfinished orders":              func(r *analysis.Review) { r.Service.Retries = 0 },
+		"mostly from lost replies; that leaves out": func(r *analysis.Review) { r.Service.LostRepliesPerMillion = 0.5 },
+		"in place of a fencing token":               func(r *analysis.Review) { r.Today.Guard = "token" },
+		"supports no change":                        func(r *analysis.Review) { r.Changed.Safety.Incomplete = 1 },
+		"No safeguard is missing":                   func(r *analysis.Review) { r.Today, r.Changed = *r.Changed, nil },
+		"no order was recorded twice":               func(r *analysis.Review) { r.Service.DatabaseOnly = true },
+		"stuck until somebody asks the provider: about 50": func(r *analysis.Review) {
+			r.Service.NoProviderKeys, r.Changed, r.Unlocked = true, nil, nil
+		},
+		"cannot be tested with": func(r *analysis.Review) {
+			r.Untestable = []results.FaultClass{results.ClassLedgerFailover}
+		},
 		"Without any fault: WRONG DATA": func(r *analysis.Review) {
 			r.Anomalies = []results.Anomaly{{Kind: results.DuplicateCharge, Count: 1, Paths: []string{"setnx"}}}
 		},
-		"Yes, in a crash with replication lag": func(r *analysis.Review) { r.Candidates[0].Risks[0].Harmful = 1 },
 		"## A failover drill on our own Redis": func(r *analysis.Review) { r.Drill = &results.Drill{} },
-		"the change adds an unknown time": func(r *analysis.Review) {
-			r.Incident, r.Headroom, r.Compared()[1].Latency = nil, nil, nil
-		},
+		"| Redis fails over on request | unknown |": func(r *analysis.Review) { r.Times.PlannedFailovers = 0 },
+		"inconclusive: the measuring machine was too busy": func(r *analysis.Review) { r.Remedies[0].Problem = "saturated" },
+		"its latency is inconclusive": func(r *analysis.Review) { r.Remedies[0].Problem = "saturated" },
 	} {
 		r := reference(t)
 		change(r)
+		for _, d := range r.Designs() {
+			d.Risks = analysis.RisksOf(r.Service, *d, r.Times)
+		}
 		if got := markdownOf(t, r); !strings.Contains(got, want) {
 			t.Errorf("got\n%s\nwant it to contain %q", got, want)
 		}

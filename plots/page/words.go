@@ -30,12 +30,6 @@ var faults = map[results.FaultClass]struct{ noun, row string }{
 	results.ClassLedgerFailover: {"a database failover", "The database fails over to a replica that lags"},
 }
 
-// events names the events of a Risk.
-var events = map[results.FaultClass]struct{ one, many string }{
-	results.ClassCrash:           {"crash", "crashes"},
-	results.ClassPlannedFailover: {"planned failover", "planned failovers"},
-}
-
 // guards describes each guard to a reader who knows SQL.
 var guards = map[string]string{
 	"conditional":  "a conditional UPDATE",
@@ -48,11 +42,8 @@ var guards = map[string]string{
 	"row-lock":     "SELECT … FOR UPDATE",
 }
 
-// additions lists what a candidate has that base lacks.
-func additions(c, base analysis.Candidate) (parts []string) {
-	if c.Waits && !base.Waits {
-		parts = append(parts, "WAIT for a replica")
-	}
+// additions lists what a design has that base lacks.
+func additions(c, base analysis.Design) (parts []string) {
 	if c.Guard != base.Guard && guards[c.Guard] != "" {
 		parts = append(parts, guards[c.Guard])
 	}
@@ -73,20 +64,14 @@ func (r review) victims() string {
 func (r review) twice() string { return r.Service.Harms()[0].Title() }
 
 // amount formats an estimated count with two significant digits.
-func amount(n float64) string {
-	rounded, _ := strconv.ParseFloat(strconv.FormatFloat(n, 'g', 2, 64), 64)
-	if rounded >= 1000 {
+func amount(n float64) string { return significant(n, 2) }
+
+func significant(n float64, digits int) string {
+	rounded, _ := strconv.ParseFloat(strconv.FormatFloat(n, 'g', digits, 64), 64)
+	if math.Abs(rounded) >= 1000 {
 		return units.Int(int64(rounded))
 	}
 	return strconv.FormatFloat(rounded, 'f', -1, 64)
-}
-
-// between formats the ends of a range, or one of them if they round alike.
-func between(low, high float64) string {
-	if amount(low) == amount(high) {
-		return amount(low)
-	}
-	return amount(low) + " to " + amount(high)
 }
 
 // setting formats a duration that the user has given, without further digits: 0.8 ms, 10 s.
@@ -99,16 +84,6 @@ func setting(ns int64) string {
 
 func share(ratio float64) string { return fmt.Sprintf("%.4g %%", 100*ratio) }
 
-func chance(p float64) string { return fmt.Sprintf("%.0f %%", math.Ceil(100*p)) }
-
-// times formats a number of events: "1 crash", "4 planned failovers".
-func times(n float64, class results.FaultClass) string {
-	if n == 1 {
-		return "1 " + events[class].one
-	}
-	return fmt.Sprintf("%g %s", n, events[class].many)
-}
-
 func nouns(classes []results.FaultClass, conjunction string) string {
 	var all []string
 	for _, class := range classes {
@@ -117,18 +92,16 @@ func nouns(classes []results.FaultClass, conjunction string) string {
 	return text.List(all, conjunction)
 }
 
-func capitalize(s string) string { return strings.ToUpper(s[:1]) + s[1:] }
-
 // latency formats a percentile, with its bound in words.
 func latency(l results.Latency) string {
 	return strings.NewReplacer("≤", "at most ", "≥", "at least ").Replace(text.Latency(l))
 }
 
-// changeTo describes what to add to today's service to get a candidate.
-func (r review) changeTo(c *analysis.Candidate) string {
-	change := text.List(additions(*c, *r.today), "and")
-	if c.Guard != r.today.Guard && guards[r.today.Guard] != "" {
-		change += ", in place of " + guards[r.today.Guard]
+// changeTo describes what to add to today's service to get a design.
+func (r review) changeTo(c *analysis.Design) string {
+	change := text.List(additions(*c, r.Today), "and")
+	if c.Guard != r.Today.Guard && guards[r.Today.Guard] != "" {
+		change += ", in place of " + guards[r.Today.Guard]
 	}
 	return change
 }

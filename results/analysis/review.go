@@ -1,21 +1,18 @@
 package analysis
 
 import (
-	"cmp"
 	"fmt"
-	"math"
 	"slices"
 	"time"
 
 	"lockcost/results"
-	"lockcost/results/hlog"
 )
 
 // ReviewSchema is the schema of review.json.
-const ReviewSchema = "lockcost/review/v1"
+const ReviewSchema = "lockcost/review/v2"
 
 // Review is the content of review.json: all that the page of a review shows. It is computed
-// from the runs, trials and the sweep in the directories beside it.
+// from the runs and trials in the directories beside it.
 type Review struct {
 	Schema      string              `json:"schema"`
 	StartedAt   time.Time           `json:"started_at"`
@@ -25,137 +22,104 @@ type Review struct {
 	Environment results.Environment `json:"environment"`
 	Service     results.Service     `json:"service"`
 
-	Candidates  []Candidate `json:"candidates"`  // today's path first
-	Recommended string      `json:"recommended"` // the path of a candidate; "" if none qualifies
-	// The rates that were measured, which are lower than the service's if the machine is too small.
-	CostRatePerS  float64 `json:"cost_rate_per_s"`
-	TrialRatePerS float64 `json:"trial_rate_per_s"`
+	Today Design `json:"today"`
+	// Changed is today's lock with the safeguards that it lacks. It is nil if today's design passes every
+	// fault, or if the provider has no idempotency keys, without which none does.
+	Changed *Design `json:"changed,omitempty"`
+	// Unlocked has those safeguards, and no lock. It is nil if the provider has no idempotency keys.
+	Unlocked *Design `json:"unlocked,omitempty"`
+	// Untestable lists the faults that cannot be injected into the service's kind of servers.
+	Untestable []results.FaultClass `json:"untestable,omitempty"`
 
-	Headroom *results.Limit  `json:"headroom,omitempty"` // of a candidate, on this machine
-	HotKey   *results.HotKey `json:"hot_key,omitempty"`  // today, if the service has hot keys
-	Incident *Incident       `json:"incident,omitempty"`
-	// Yearly is the result of the function Yearly for today's path.
-	Yearly    Range             `json:"twice_per_year"`
+	Times FailoverTimes `json:"failover_times"` // of today's lock client
+
+	// Remedies begins with a plain lock, to which the costs of the others are relative.
+	Remedies     []Remedy `json:"remedies"`
+	CostRatePerS float64  `json:"cost_rate_per_s"` // at which they were measured
+
+	HotKey    *results.HotKey   `json:"hot_key,omitempty"` // today, if the service has hot keys
+	Incident  *Incident         `json:"incident,omitempty"`
 	Anomalies []results.Anomaly `json:"anomalies,omitempty"` // in the runs without faults
 	Drill     *results.Drill    `json:"drill,omitempty"`
 }
 
-// Compared returns today's path, and then the recommended one if that differs.
-func (r *Review) Compared() []*Candidate {
-	var all []*Candidate
-	for i := range r.Candidates {
-		if i == 0 || r.Candidates[i].Path == r.Recommended {
-			all = append(all, &r.Candidates[i])
+// Designs returns today's design, and then those that it is compared with.
+func (r *Review) Designs() []*Design {
+	return slices.DeleteFunc([]*Design{&r.Today, r.Changed, r.Unlocked}, func(d *Design) bool { return d == nil })
+}
+
+// Passes reports whether a design did no harm in any fault that can be tested, and completed every order
+// that was retried.
+func (r *Review) Passes(d *Design) bool {
+	return r.untested(d) == nil && d.Safety.Harmless(r.Service.Harms()...)
+}
+
+func (r *Review) untested(d *Design) (classes []results.FaultClass) {
+	for _, class := range d.Safety.Untested() {
+		if !slices.Contains(r.Untestable, class) {
+			classes = append(classes, class)
 		}
+	}
+	return classes
+}
+
+// Problems returns, as clauses, what is missing or inconclusive in a finished review.
+func (r *Review) Problems() (all []string) {
+	var untested []results.FaultClass
+	for _, d := range r.Designs() {
+		untested = append(untested, r.untested(d)...)
+	}
+	for _, class := range results.FaultClasses {
+		if slices.Contains(untested, class) {
+			all = append(all, fmt.Sprintf("the fault %q has no conclusive trial", class.Title()))
+		}
+	}
+	if r.Changed != nil && !r.Passes(r.Changed) && untested == nil {
+		all = append(all, "the change did not pass every fault")
+	}
+	if r.Times.Crashes == 0 || r.Times.PlannedFailovers == 0 {
+		all = append(all, "the duration of a failover could not be measured")
+	}
+	if slices.ContainsFunc(r.Remedies, func(remedy Remedy) bool { return remedy.Problem != "" }) {
+		all = append(all, "the measuring machine was too busy for the latencies")
 	}
 	return all
 }
 
-// Problem returns why an answer of a finished review is missing or inconclusive, or "".
-func (r *Review) Problem() string {
-	for _, c := range r.Compared() {
-		if untested := c.Safety.Untested(); untested != nil {
-			return fmt.Sprintf("%s has no conclusive trial of the fault %q", c.Path, untested[0].Title())
-		}
-		for _, risk := range c.Risks {
-			if risk.Harmful > 0 && c.Path == r.Recommended {
-				return fmt.Sprintf("%s passed every fault, but did harm under your traffic", c.Path)
-			}
-			if risk.Trials == 0 {
-				return fmt.Sprintf("%s has no conclusive trial of your traffic in the event %q", c.Path, risk.Class.Title())
-			}
-		}
-		for _, span := range results.Metrics {
-			if problem := c.Latency[span].Problem; problem != "" {
-				return fmt.Sprintf("the %s of %s: %s", span, c.Path, problem)
-			}
-		}
-	}
-	if r.Recommended == "" {
-		return "no candidate passed every fault"
-	}
-	return ""
-}
-
-// Candidate is today's path, or one that could replace it.
-type Candidate struct {
+// Design is a lock with the safeguards around it.
+type Design struct {
 	Path        string `json:"path"`
 	Guard       string `json:"guard"`
 	ProviderKey bool   `json:"provider_key"`
-	Waits       bool   `json:"waits"`  // for a replica
-	Renews      bool   `json:"renews"` // its lease
+	Locks       bool   `json:"locks"`
+	Renews      bool   `json:"renews"`   // its lease
+	LeaseNS     int64  `json:"lease_ns"` // as its client sets it; 0 if its locks never expire
 
-	Work    results.Work                `json:"work_per_job"`
-	Latency map[results.SpanName]Metric `json:"latency"`
-	Safety  Safety                      `json:"safety"`
-	// Risks has an entry for each kind of event, but only for the candidates in Compared.
-	Risks []Risk `json:"risks,omitempty"`
+	Safety Safety `json:"safety"`
+	Risks  []Risk `json:"risks"`
 }
 
-// Metric is the latency of the acquire or of the job.
-type Metric struct {
-	Percentiles map[results.Percentile]results.Latency `json:"percentiles"`
-	Cost        map[results.Percentile]results.Cost    `json:"cost,omitempty"`    // against today
-	Problem     string                                 `json:"problem,omitempty"` // why it is inconclusive
-	// CurveNS has the latency at P0, and then in steps of 1/CurveSteps of a nine.
-	CurveNS []int64 `json:"curve_ns"`
+// Remedy is what one remedy costs, and whether it stops a second payment.
+type Remedy struct {
+	Path string       `json:"path"`
+	Work results.Work `json:"work_per_job"`
+	// Cost is what it adds to a job without a payment.
+	Cost    map[results.Percentile]results.Cost `json:"cost,omitempty"`
+	Problem string                              `json:"problem,omitempty"` // why Cost is inconclusive
+	Safety  Safety                              `json:"safety"`            // only a few faults are tested
 }
 
-// CurveSteps is the number of points of a curve from P0 to P90, from P90 to P99, and so on.
-const CurveSteps = 10
-
-// SetCost copies the latency and the work of a summarized path.
-func (c *Candidate) SetCost(p results.Path) {
-	c.Work, c.Latency = WorkOf(p), map[results.SpanName]Metric{}
-	for _, span := range results.Metrics {
-		m := Metric{Percentiles: p.Summary[span], Cost: p.Cost[span], Problem: Problem(p, span)}
-		h, _, _ := hlog.MergeRuns(p.Usable(), span) // summarizing has checked the histograms
-		for step := 0.0; h.Count() > 0; step++ {
-			q := 1 - math.Pow(10, -step/CurveSteps)
-			if math.Pow(q, float64(h.Count())) > results.TailProbability { // too few samples: see MinSamples
-				break
-			}
-			m.CurveNS = append(m.CurveNS, h.Quantile(q))
-		}
-		c.Latency[span] = m
-	}
-}
-
-// RoundTrips returns the round trips of a job. Those inside a lock library are unknown, but the
-// same for all candidates.
-func (c Candidate) RoundTrips() int {
-	return count(c.Work.RedisRoundTrips) + count(c.Work.ReplicaRoundTrips) + count(c.Work.LedgerRoundTrips)
-}
-
-// Commits returns the commits of a job.
-func (c Candidate) Commits() int { return count(c.Work.Commits) }
-
-func count(mean *float64) int { return int(math.Round(*cmp.Or(mean, new(float64)))) }
-
-// Recommend returns the candidate with the fewest round trips and commits among those that
-// prevent the harms, or "" if none does. Latency does not decide, because its differences
-// between these are noise. Of equals the first wins, so list smaller changes first. The
-// first candidate is today's, and is kept if it qualifies.
-func Recommend(candidates []Candidate, harms ...results.Event) string {
-	safe := slices.DeleteFunc(slices.Clone(candidates), func(c Candidate) bool { return !c.Safety.Prevents(harms...) })
-	switch {
-	case len(safe) == 0:
-		return ""
-	case safe[0].Path == candidates[0].Path:
-		return safe[0].Path
-	}
-	return slices.MinFunc(safe, func(a, b Candidate) int {
-		return cmp.Compare(a.RoundTrips()+a.Commits(), b.RoundTrips()+b.Commits())
-	}).Path
+// SetCost copies the cost and the work of a summarized path.
+func (r *Remedy) SetCost(p results.Path) {
+	r.Work, r.Cost, r.Problem = WorkOf(p), p.Cost[results.SpanJob], Problem(p, results.SpanJob)
 }
 
 // Incident is one order that a trial charged or recorded twice.
 type Incident struct {
-	Class    results.FaultClass `json:"class"`
-	Scripted bool               `json:"scripted"` // not from the service's own traffic
-	History  string             `json:"history"`  // file, relative to the review
-	Order    int64              `json:"order"`
-	Steps    []IncidentStep     `json:"steps"` // in the order of time
+	Class   results.FaultClass `json:"class"`
+	History string             `json:"history"` // file, relative to the review
+	Order   int64              `json:"order"`
+	Steps   []IncidentStep     `json:"steps"` // in the order of time
 }
 
 // IncidentStep is something that a client or the servers did.

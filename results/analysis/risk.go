@@ -1,111 +1,337 @@
 package analysis
 
 import (
+	"cmp"
 	"math"
 	"slices"
+	"time"
 
 	"lockcost/results"
 )
 
-// Risk is what one kind of event does to a service. Its counts are orders for each event,
-// scaled to the service's traffic.
+// Cause is something that makes a service charge twice, or leaves a paid order unrecorded.
+type Cause string
+
+// The causes. The first four are events, and the others happen all the time.
+const (
+	CauseKill            Cause = "kill"  // all instances are killed at once
+	CauseReset           Cause = "reset" // all connections to the provider are reset
+	CausePlannedFailover Cause = "planned-failover"
+	CauseCrash           Cause = "crash" // of the Redis primary, with Service.ReplicationLagNS
+	CauseShortLease      Cause = "short-lease"
+	CauseLostReply       Cause = "lost-reply"
+)
+
+// Continuous reports whether a cause happens all the time, and is therefore counted by the day.
+func (c Cause) Continuous() bool { return c == CauseShortLease || c == CauseLostReply }
+
+// Day is the period of the continuous causes.
+const Day = 24 * time.Hour
+
+// Risk is how many orders one cause harms: in one event, or in a day. Counting them in trials would
+// take thousands, since the orders that matter are rare. But an order is harmed exactly if it starts
+// within a certain window, so the count is a sum of rates times windows.
 type Risk struct {
-	Class   results.FaultClass `json:"class"`
-	PerYear float64            `json:"events_per_year"` // as the user assumes
-	Trials  int                `json:"trials"`          // conclusive ones
-	Harmful int                `json:"harmful_trials"`  // those in which Twice was above 0
-
-	Twice  Range `json:"twice"` // charged twice, or recorded twice if the effect is only in the database
-	Failed Range `json:"failed"`
-	// Strata has the terms of Twice.Mean.
-	Strata []StratumRisk `json:"strata"`
-
-	OutageNS int64 `json:"outage_ns"` // median of the longest time without a grant
-	// OutageOpen means that trials ended during the outage, so it and Failed are lower bounds.
-	OutageOpen bool `json:"outage_open,omitempty"`
+	Cause Cause `json:"cause"`
+	// PerYear is the number of events or days in a year; 0 if the user has not said how often it happens.
+	// Lost replies then count as one in a million.
+	PerYear float64 `json:"per_year,omitempty"`
+	Unknown bool    `json:"unknown,omitempty"` // a trial that it depends on is inconclusive
+	// Twice is about orders that are charged twice, or recorded twice if the effect is only in the
+	// database. Unrecorded is about those that are paid, but still unrecorded after their last retry.
+	Twice      Terms `json:"twice,omitempty"`
+	Unrecorded Terms `json:"unrecorded,omitempty"`
 }
 
-// Range describes a count over trials.
-type Range struct {
-	Low  float64 `json:"low"`
-	Mean float64 `json:"mean"`
-	High float64 `json:"high"`
+// Orders returns the number of harmed orders.
+func (r Risk) Orders() float64 { return r.Twice.Sum() + r.Unrecorded.Sum() }
+
+// Terms is a sum of numbers of orders.
+type Terms []Term
+
+// Term is the orders of one kind that start within a window.
+type Term struct {
+	RatePerS float64 `json:"rate_per_s"`
+	WindowNS int64   `json:"window_ns"`
 }
 
-func rangeOf(values []float64) Range {
-	r := Range{Low: slices.Min(values), High: slices.Max(values)}
-	for _, v := range values {
-		r.Mean += v / float64(len(values))
-	}
-	return r
-}
-
-// StratumRisk is one kind of orders in a Risk.
-type StratumRisk struct {
-	results.Stratum
-	Counted         float64 `json:"counted"` // mean of the trials, not scaled
-	TrialRatePerS   float64 `json:"trial_rate_per_s"`
-	ServiceRatePerS float64 `json:"service_rate_per_s"`
-}
-
-// Scaled returns the orders for each event in the service.
-func (s StratumRisk) Scaled() float64 { return s.Counted * s.ServiceRatePerS / s.TrialRatePerS }
-
-// RiskOf scales the summarized trials of a scenario with the service's traffic.
-func RiskOf(s results.Scenario, service results.Service) Risk {
-	trials := s.Conclusive()
-	r := Risk{Class: s.Class, PerYear: service.PlannedFailoversPerYear, Trials: len(trials)}
-	if s.Class == results.ClassCrash {
-		r.PerYear = service.CrashesPerYear
-	}
-	if r.Trials == 0 {
-		return r
-	}
-	r.OutageNS, r.OutageOpen = s.Times[results.Outage].MedianNS, s.Times[results.Outage].LowerBound
-	twice, failed := make([]float64, r.Trials), make([]float64, r.Trials)
-	for n, first := range trials[0].Strata {
-		stratum := StratumRisk{
-			Stratum: first.Stratum, TrialRatePerS: first.RatePerS, ServiceRatePerS: service.Rate(first.Stratum),
-		}
-		scale := stratum.ServiceRatePerS / stratum.TrialRatePerS
-		for i, trial := range trials {
-			counts := trial.Strata[n]
-			counted := counts.ChargedTwice
-			if service.DatabaseOnly {
-				counted = counts.RecordedTwice
-			}
-			stratum.Counted += float64(counted) / float64(r.Trials)
-			twice[i] += float64(counted) * scale
-			failed[i] += float64(counts.Failed) * scale
-		}
-		r.Strata = append(r.Strata, stratum)
-	}
-	r.Twice, r.Failed = rangeOf(twice), rangeOf(failed)
-	r.Harmful = len(slices.DeleteFunc(twice, func(n float64) bool { return n == 0 }))
-	return r
-}
-
-// Slow returns the part of Twice.Mean that is due to slow payments.
-func (r Risk) Slow() (orders float64) {
-	for _, s := range r.Strata {
-		if s.Slow {
-			orders += s.Scaled()
-		}
+// Sum returns the number of orders.
+func (t Terms) Sum() (orders float64) {
+	for _, term := range t {
+		orders += term.RatePerS * time.Duration(term.WindowNS).Seconds()
 	}
 	return orders
 }
 
-// MaxChance is the upper 95 % confidence bound on the chance that an event does harm, if none
-// of n trials did. The orders of one trial share one failover, so only trials count.
-func MaxChance(n int) float64 { return 1 - math.Pow(0.05, 1/float64(n)) }
-
-// Yearly returns the orders a year that are charged twice: from every event as in its mildest
-// trial to every event as in its worst.
-func Yearly(risks ...Risk) (sum Range) {
-	for _, r := range risks {
-		sum.Low += r.PerYear * r.Twice.Low
-		sum.Mean += r.PerYear * r.Twice.Mean
-		sum.High += r.PerYear * r.Twice.High
+func (t *Terms) add(rate float64, window time.Duration) {
+	i := slices.IndexFunc(*t, func(term Term) bool { return term.WindowNS == int64(window) })
+	switch {
+	case window <= 0:
+	case i < 0:
+		*t = append(*t, Term{rate, int64(window)})
+	default:
+		(*t)[i].RatePerS += rate
 	}
-	return sum
+}
+
+// FailoverTimes are the inputs of the formulas that depend on the lock client and the servers.
+// They are means over the conclusive trials.
+type FailoverTimes struct {
+	Crashes       int   `json:"crashes"` // conclusive trials
+	CrashOutageNS int64 `json:"crash_outage_ns"`
+	// CrashOutageOpen means that a trial ended before locks were granted again.
+	CrashOutageOpen bool `json:"crash_outage_open,omitempty"`
+
+	PlannedFailovers int   `json:"planned_failovers"` // conclusive trials
+	PlannedOutageNS  int64 `json:"planned_outage_ns"`
+	OldPrimaryNS     int64 `json:"old_primary_ns"` // see results.OldPrimary
+	SplitNS          int64 `json:"split_ns"`       // see results.Split
+}
+
+// FailoverTimesOf averages the trials of a crash and of a planned failover.
+func FailoverTimesOf(scenarios []results.Scenario) (t FailoverTimes) {
+	for _, s := range scenarios {
+		trials := s.Conclusive()
+		mean := func(timing results.Timing) (ns int64) {
+			for _, trial := range trials {
+				ns += trial.Times[timing] / int64(len(trials))
+			}
+			return ns
+		}
+		if s.Class == results.ClassCrash {
+			t.Crashes, t.CrashOutageNS = len(trials), mean(results.Outage)
+			t.CrashOutageOpen = slices.ContainsFunc(trials, func(t results.Trial) bool { return t.OutageOpen })
+			continue
+		}
+		t.PlannedFailovers, t.PlannedOutageNS = len(trials), mean(results.Outage)
+		t.OldPrimaryNS, t.SplitNS = mean(results.OldPrimary), mean(results.Split)
+	}
+	return t
+}
+
+// orderKind is the orders that have the same payment time and the same requests.
+type orderKind struct {
+	rate    float64
+	payment time.Duration
+	repeats []time.Duration // when the later requests come, from the first, unless the order is finished by then
+}
+
+func orderKinds(t results.Traffic) (kinds []orderKind) {
+	var retries []time.Duration
+	for n := range t.Retries {
+		retries = append(retries, time.Duration(int64(n+1)*t.RetryDelayNS))
+	}
+	duplicated := append([]time.Duration{time.Duration(t.DuplicateGapNS)}, retries...)
+	for _, k := range []orderKind{
+		{rate: t.RatePerS * (1 - t.SlowRatio), payment: time.Duration(t.HoldNS)},
+		{rate: t.RatePerS * t.SlowRatio, payment: time.Duration(t.SlowHoldNS)},
+	} {
+		kinds = append(kinds,
+			orderKind{k.rate * (1 - t.DuplicateRatio), k.payment, retries},
+			orderKind{k.rate * t.DuplicateRatio, k.payment, duplicated})
+	}
+	return slices.DeleteFunc(kinds, func(k orderKind) bool { return k.rate == 0 })
+}
+
+// lastAttempt returns the last time, up to limit, at which a later request tries to get the lock.
+// ok is false if none does before limit.
+func (k orderKind) lastAttempt(wait, limit time.Duration) (last time.Duration, ok bool) {
+	for _, at := range k.repeats {
+		if at < limit {
+			last, ok = max(last, min(at+wait, limit)), true
+		}
+	}
+	return last, ok
+}
+
+const forever = time.Duration(math.MaxInt64)
+
+// model has the inputs of the formulas.
+type model struct {
+	results.Service
+	design Design
+	times  FailoverTimes
+	wait   time.Duration // of a request for a held lock
+	lease  time.Duration // 0 without a lock
+}
+
+// RisksOf applies the formulas to a design. Whether its safeguards survive a lost lock comes from
+// its Safety.
+func RisksOf(s results.Service, d Design, times FailoverTimes) []Risk {
+	m := model{Service: s, design: d, times: times}
+	if d.Locks {
+		m.wait, m.lease = time.Duration(s.AcquireTimeoutNS), time.Duration(d.LeaseNS)
+		if m.lease == 0 {
+			m.lease = forever
+		}
+	}
+	if s.DatabaseOnly { // an interrupted job is rolled back
+		return []Risk{m.plannedFailover(), m.crash(), m.shortLease()}
+	}
+	return []Risk{m.kill(), m.reset(), m.plannedFailover(), m.crash(), m.shortLease(), m.lostReply()}
+}
+
+// kill interrupts every payment that is under way, and leaves its lock until the lease ends.
+func (m model) kill() Risk {
+	r := Risk{Cause: CauseKill, PerYear: m.KillsPerYear}
+	for _, k := range orderKinds(m.Traffic) {
+		m.interrupt(&r, k, m.lease)
+	}
+	return r
+}
+
+// reset interrupts every payment that is under way, but its lock is released.
+func (m model) reset() Risk {
+	r := Risk{Cause: CauseReset, PerYear: m.ResetsPerYear}
+	for _, k := range orderKinds(m.Traffic) {
+		m.interrupt(&r, k, m.claim())
+	}
+	return r
+}
+
+// claim returns how long the ledger keeps other requests out after a payment has failed.
+func (m model) claim() time.Duration {
+	if m.design.Guard == "claim" {
+		return time.Duration(m.TTLNS)
+	}
+	return 0
+}
+
+// interrupt adds the orders whose customers have paid, but whose jobs end without a record. No other
+// request gets through until blocked has passed.
+func (m model) interrupt(r *Risk, k orderKind, blocked time.Duration) {
+	last, retried := k.lastAttempt(m.wait, forever)
+	switch {
+	case !retried || last < blocked:
+		r.Unrecorded.add(k.rate, k.payment)
+	case !m.design.ProviderKey: // a payment that is interrupted after its last retry gets none
+		r.Twice.add(k.rate, min(k.payment, last))
+		r.Unrecorded.add(k.rate, k.payment-last)
+	case max(slices.Max(k.repeats), blocked) < k.payment: // the provider still says that it is in progress
+		r.Unrecorded.add(k.rate, k.payment)
+	}
+}
+
+// lostReply interrupts a share of the payments at their end.
+func (m model) lostReply() Risk {
+	r, share := Risk{Cause: CauseLostReply}, 1e-6
+	if m.LostRepliesPerMillion > 0 {
+		r.PerYear, share = 365, m.LostRepliesPerMillion/1e6
+	}
+	for _, k := range orderKinds(m.Traffic) {
+		switch last, retried := k.lastAttempt(m.wait, forever); {
+		case !retried || last < max(k.payment, m.claim()):
+			r.Unrecorded.add(k.rate*share, Day)
+		case !m.design.ProviderKey:
+			r.Twice.add(k.rate*share, Day)
+		}
+	}
+	return r
+}
+
+// plannedFailover harms an order that is locked on the old primary, and requested again on the new one.
+func (m model) plannedFailover() Risk {
+	r := Risk{Cause: CausePlannedFailover, PerYear: m.PlannedFailoversPerYear}
+	if !m.harmedBy(&r, results.ClassEviction) {
+		return r
+	}
+	r.Unknown = m.times.PlannedFailovers == 0
+	for _, k := range orderKinds(m.Traffic) {
+		if last, ok := k.lastAttempt(m.wait, k.payment); ok {
+			r.Twice.add(k.rate, min(time.Duration(m.times.OldPrimaryNS), max(last, time.Duration(m.times.SplitNS))))
+		}
+	}
+	return r
+}
+
+// crash harms an order whose lock has not reached the replica, if it is requested again between the end
+// of the outage and the end of its payment.
+func (m model) crash() Risk {
+	r := Risk{Cause: CauseCrash, PerYear: m.CrashesPerYear}
+	if !m.harmedBy(&r, results.ClassEviction) {
+		return r
+	}
+	cell := m.design.Safety.Cells[results.ClassCrash]
+	outage, lost := time.Duration(m.times.CrashOutageNS), time.Duration(m.ReplicationLagNS)
+	switch {
+	case m.design.Renews && outage > m.lease/3*2: // a lease that is renewed after each third ends meanwhile
+		lost = forever
+	case !cell.LostLock && !cell.Twice(): // the client waits for the replica
+		r.Unknown = !cell.Tested
+		return r
+	}
+	r.Unknown = m.times.Crashes == 0
+	for _, k := range orderKinds(m.Traffic) {
+		last, _ := k.lastAttempt(m.wait, k.payment)
+		r.Twice.add(k.rate, min(lost, last-outage))
+	}
+	return r
+}
+
+// shortLease harms every order that is requested again between the end of its lease and the end of its
+// payment.
+func (m model) shortLease() Risk {
+	r := Risk{Cause: CauseShortLease, PerYear: 365}
+	if Outlasting(m.Traffic, m.design) == 0 || !m.harmedBy(&r, results.ClassSlowHolder) {
+		return r
+	}
+	for _, k := range orderKinds(m.Traffic) {
+		if last, _ := k.lastAttempt(m.wait, k.payment); k.payment > m.lease && last >= m.lease {
+			r.Twice.add(k.rate, Day)
+		}
+	}
+	return r
+}
+
+// harmedBy reports whether a second holder does harm, as seen in a fault that certainly has one. If that is
+// unknown, it marks the risk.
+func (m model) harmedBy(r *Risk, class results.FaultClass) bool {
+	cell := m.design.Safety.Cells[class]
+	harmed := m.design.Locks && cell.Has(m.Harms()[0])
+	r.Unknown = m.design.Locks && !harmed && !cell.Tested
+	return harmed
+}
+
+// Outlasting returns how many payments a day take longer than a lease that is not renewed.
+func Outlasting(t results.Traffic, d Design) (payments float64) {
+	for _, k := range orderKinds(t) {
+		if d.Locks && !d.Renews && d.LeaseNS > 0 && int64(k.payment) > d.LeaseNS {
+			payments += k.rate * Day.Seconds()
+		}
+	}
+	return payments
+}
+
+// InFlight returns the mean number of payments that are under way.
+func InFlight(t results.Traffic) (payments float64) {
+	for _, k := range orderKinds(t) {
+		payments += k.rate * k.payment.Seconds()
+	}
+	return payments
+}
+
+// Overlapping returns how many requests a second come during the payment of their order. These are
+// what a lock keeps out.
+func Overlapping(t results.Traffic) (perS float64) {
+	for _, k := range orderKinds(t) {
+		for _, at := range k.repeats {
+			if at < k.payment {
+				perS += k.rate
+			}
+		}
+	}
+	return perS
+}
+
+// Worst returns the events that harm the most orders, the worst first. Those within a factor of two of it
+// are ties, since the formulas are no more exact than that.
+func Worst(risks []Risk) []Risk {
+	events := slices.DeleteFunc(slices.Clone(risks), func(r Risk) bool {
+		return r.Cause.Continuous() || r.Unknown || r.Orders() == 0
+	})
+	slices.SortStableFunc(events, func(a, b Risk) int { return cmp.Compare(b.Orders(), a.Orders()) })
+	if i := slices.IndexFunc(events, func(r Risk) bool { return 2*r.Orders() < events[0].Orders() }); i >= 0 {
+		return events[:i]
+	}
+	return events
 }

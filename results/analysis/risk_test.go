@@ -2,71 +2,103 @@ package analysis
 
 import (
 	"math"
+	"slices"
 	"testing"
+	"time"
 
 	"lockcost/results"
-	"lockcost/results/resultstest"
 )
 
-func TestRiskOf_ScalesEachStratum(t *testing.T) {
-	service := results.Service{
-		PlannedFailoversPerYear: 4,
-		Traffic:                 results.Traffic{RatePerS: 1000, DuplicateRatio: 0.02, SlowRatio: 0.5},
-	}
-	trial := func(duplicated, slow int64) results.Trial {
-		return results.Trial{Strata: []results.StratumCounts{
-			{Stratum: results.Stratum{Duplicated: true}, RatePerS: 100, ChargedTwice: duplicated, Failed: 10},
-			{Stratum: results.Stratum{Slow: true}, RatePerS: 49, ChargedTwice: slow},
-		}}
-	}
-	spoiled := trial(1000, 0)
-	spoiled.Inconclusive = "overloaded"
-	r := RiskOf(results.Scenario{
-		Class: results.ClassPlannedFailover, Runs: []results.Trial{trial(0, 0), trial(10, 0), trial(20, 3), spoiled},
-	}, service)
-	for name, c := range map[string]struct{ got, want float64 }{
-		"trials": {float64(r.Trials), 3}, "harmful trials": {float64(r.Harmful), 2},
-		"mildest": {r.Twice.Low, 0}, "mean": {r.Twice.Mean, 11}, "worst": {r.Twice.High, 32},
-		"slow": {r.Slow(), 10}, "failed": {r.Failed.Mean, 1}, "a year": {Yearly(r, r).High, 256},
-	} {
-		if math.Abs(c.got-c.want) > 1e-9 {
-			t.Errorf("%s = %v, want %v", name, c.got, c.want)
-		}
-	}
+const second = int64(time.Second)
+
+// riskInputs are the arguments of RisksOf.
+type riskInputs struct {
+	results.Service
+	Design
+	FailoverTimes
 }
 
-func TestMaxChance(t *testing.T) {
-	for n, want := range map[int]float64{1: 0.95, 5: 0.451, 300: 0.01} { // the last is the rule of three
-		if got := MaxChance(n); math.Abs(got-want) > 0.001 {
-			t.Errorf("MaxChance(%d) = %v, want %v", n, got, want)
-		}
+// defaultInputs has a plain lock, and the traffic of a review without flags.
+func defaultInputs() riskInputs {
+	in := riskInputs{
+		results.Service{ReplicationLagNS: second, TTLNS: 30 * second, Traffic: results.Traffic{
+			RatePerS: 1000, HoldNS: second / 25, SlowRatio: 0.001, SlowHoldNS: 10 * second,
+			DuplicateRatio: 0.02, DuplicateGapNS: second / 50, Retries: 3, RetryDelayNS: 3 * second,
+		}},
+		Design{Locks: true, LeaseNS: 30 * second},
+		FailoverTimes{Crashes: 1, CrashOutageNS: 6 * second, PlannedFailovers: 1, OldPrimaryNS: second},
 	}
+	in.Safety.Cells = map[results.FaultClass]SafetyCell{}
+	for _, class := range results.FaultClasses {
+		in.Safety.Cells[class] = SafetyCell{Harms: []results.Event{results.ChargedTwice}, Tested: true}
+	}
+	return in
 }
 
-func TestRecommend(t *testing.T) {
-	candidate := func(path string, commits float64, harm results.Event) Candidate {
-		return Candidate{
-			Path: path, Work: results.Work{Commits: &commits},
-			Safety: SafetyOf(path, resultstest.Failover(path, resultstest.Events{harm: 1})),
+func (in riskInputs) risk(cause Cause) Risk {
+	risks := RisksOf(in.Service, in.Design, in.FailoverTimes)
+	return risks[slices.IndexFunc(risks, func(r Risk) bool { return r.Cause == cause })]
+}
+
+func TestRisksOf(t *testing.T) {
+	type change func(*riskInputs)
+	same := func(*riskInputs) {}
+	shortLease := func(retries int, wait int64) change {
+		return func(in *riskInputs) {
+			in.LeaseNS, in.SlowHoldNS, in.Retries, in.AcquireTimeoutNS = 10*second, 13*second, retries, wait
 		}
 	}
-	all := []Candidate{
-		candidate("today", 1, results.RecordedTwice), candidate("guard", 1, results.ChargedTwice),
-		candidate("costly", 2, results.DoubleGrant), candidate("cheap", 1.02, results.DoubleGrant),
-		candidate("as cheap", 0.99, results.DoubleGrant),
+	harmless := func(class results.FaultClass) change {
+		return func(in *riskInputs) { in.Safety.Cells[class] = SafetyCell{Tested: true} }
 	}
-	for _, c := range []struct {
-		candidates []Candidate
-		service    results.Service
-		want       string
+	for name, c := range map[string]struct {
+		cause             Cause
+		change            change
+		twice, unrecorded float64
 	}{
-		{all, results.Service{}, "cheap"},
-		{all, results.Service{DatabaseOnly: true}, "guard"},
-		{all[2:], results.Service{}, "costly"},
-		{all[:2], results.Service{}, ""},
+		"the retries end before the TTL":   {CauseKill, same, 0, 49.96},
+		"a key does not help then":         {CauseKill, func(in *riskInputs) { in.ProviderKey = true }, 0, 49.96},
+		"the retries outlast the TTL":      {CauseKill, func(in *riskInputs) { in.Retries = 10 }, 49.96, 0},
+		"a waiting retry outlasts the TTL": {CauseKill, func(in *riskInputs) { in.AcquireTimeoutNS = 25 * second }, 49.96, 0},
+		"locks that never expire":          {CauseKill, func(in *riskInputs) { in.Retries, in.LeaseNS = 99, 0 }, 0, 49.96},
+		"a key and no lock":                {CauseKill, func(in *riskInputs) { in.Design = Design{ProviderKey: true} }, 0, 10},
+		"reset":                            {CauseReset, same, 48.96, 1},
+		"a claim blocks the retries":       {CauseReset, func(in *riskInputs) { in.Guard = "claim" }, 0, 49.96},
+		"planned failover":                 {CausePlannedFailover, same, 1.4, 0},
+		"clients switch apart":             {CausePlannedFailover, func(in *riskInputs) { in.SplitNS = second / 2 }, 10.99, 0},
+		"safeguards cover a lost lock":     {CausePlannedFailover, harmless(results.ClassEviction), 0, 0},
+		"crash":                            {CauseCrash, same, 1, 0},
+		"no retry after the outage":        {CauseCrash, func(in *riskInputs) { in.CrashOutageNS = 10 * second }, 0, 0},
+		"the client waits for the replica": {CauseCrash, harmless(results.ClassCrash), 0, 0},
+		"the outage ends a renewed lease":  {CauseCrash, func(in *riskInputs) { in.Renews, in.LeaseNS = true, 6*second }, 3, 0},
+		"no request after the lease":       {CauseShortLease, shortLease(3, 0), 0, 0},
+		"a retry after the lease":          {CauseShortLease, shortLease(4, 0), 86400, 0},
+		"a retry waits for the lease":      {CauseShortLease, shortLease(3, 2*second), 86400, 0},
+		"one reply in a million":           {CauseLostReply, same, 86.31, 0.09},
 	} {
-		if got := Recommend(c.candidates, c.service.Harms()...); got != c.want {
-			t.Errorf("%v: got %q, want %q", c.service.Harms(), got, c.want)
+		in := defaultInputs()
+		c.change(&in)
+		r := in.risk(c.cause)
+		if r.Unknown || math.Abs(r.Twice.Sum()-c.twice) > 0.01 || math.Abs(r.Unrecorded.Sum()-c.unrecorded) > 0.01 {
+			t.Errorf("%s: got %+v, want %v charged twice and %v not recorded", name, r, c.twice, c.unrecorded)
 		}
+	}
+}
+
+func TestRisksOf_Unknown(t *testing.T) {
+	in := defaultInputs()
+	in.PlannedFailovers, in.Safety.Cells[results.ClassCrash] = 0, SafetyCell{Inconclusive: true}
+	for _, cause := range []Cause{CausePlannedFailover, CauseCrash} {
+		if r := in.risk(cause); !r.Unknown {
+			t.Errorf("got %+v without a conclusive trial, want it to be unknown", r)
+		}
+	}
+}
+
+func TestWorst(t *testing.T) {
+	in := defaultInputs()
+	worst := Worst(RisksOf(in.Service, in.Design, in.FailoverTimes))
+	if len(worst) != 2 || worst[0].Cause != CauseKill && worst[0].Cause != CauseReset {
+		t.Errorf("got %+v, want a tie of the kill and the reset", worst)
 	}
 }

@@ -110,10 +110,10 @@ func (s Safety) With(harm results.Event) []results.FaultClass {
 	return s.Classes(func(c SafetyCell) bool { return c.Has(harm) })
 }
 
-// Prevents reports whether every class that applies was tested, none of the harms happened
-// in any trial, and a retry completed every order.
-func (s Safety) Prevents(harms ...results.Event) bool {
-	return s.Trials > 0 && s.Untested() == nil && s.Incomplete == 0 &&
+// Harmless reports whether there are conclusive trials, none of the harms happened in any trial, and a
+// retry completed every order. It says nothing about the classes in Untested.
+func (s Safety) Harmless(harms ...results.Event) bool {
+	return s.Trials > 0 && s.Incomplete == 0 &&
 		!slices.ContainsFunc(harms, func(harm results.Event) bool {
 			return s.With(harm) != nil || slices.Contains(s.Unattributed, harm)
 		})

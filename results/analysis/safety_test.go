@@ -8,7 +8,9 @@ import (
 	"lockcost/results/resultstest"
 )
 
-func safe(s Safety) bool { return s.Prevents(results.ChargedTwice, results.RecordedTwice) }
+func safe(s Safety) bool {
+	return s.Untested() == nil && s.Harmless(results.ChargedTwice, results.RecordedTwice)
+}
 
 func TestSafetyOf_Harms(t *testing.T) {
 	type harms = []results.Event

@@ -52,8 +52,8 @@ var (
 	Reviews = Kind[analysis.Review]{
 		file: "review.json", schema: analysis.ReviewSchema, noun: "a review",
 		finalize: func(dir string, r *analysis.Review) error {
-			if len(r.Candidates) == 0 {
-				return fmt.Errorf("the review in %s has no candidates", dir)
+			if r.Today.Path == "" {
+				return fmt.Errorf("the review in %s does not say what the service is", dir)
 			}
 			return nil
 		},

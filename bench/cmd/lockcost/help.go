@@ -33,8 +33,8 @@ func group(c *cobra.Command, heading string, define func(*pflag.FlagSet)) {
 // command that is not listed shows all.
 var briefFlags = map[string][]string{
 	"review": {
-		"lock", "client-config", "guard", "effect", "rate", "hold", "slow-payments", "duplicates", "duplicate-gap",
-		"retries", "retry-delay", "replicas", "replica-rtt", "ledger-rtt", "crashes-per-year", "planned-failovers-per-year",
+		"lock", "client-config", "guard", "effect", "rate", "hold", "slow-payments", "slow-hold", "duplicates",
+		"retries", "retry-delay", "ttl", "ledger", "topology", "kills-per-year", "planned-failovers-per-year",
 	},
 	"check": {"config", "start", "create", "pay", "pay-other-card", "charges", "ledger", "topology", "accept", "junit"},
 	"run": {

@@ -72,12 +72,3 @@ func TestFailover_CustomClientWithAFixedTTL(t *testing.T) {
 		}
 	}
 }
-
-func TestReview_CustomClientWithAShortTTL(t *testing.T) {
-	envtest.Long(t)
-	t.Parallel()
-	status, _, stderr := call(t, "review", "--out", t.TempDir(), "--lock=mine", fixedTTLClient, "--ttl=5s")
-	if want := "--ttl 5s: a payment of 10s outlasts it"; status != exitUsage || !strings.Contains(stderr, want) {
-		t.Errorf("exit status %d, want %d and %q:\n%s", status, exitUsage, want, stderr)
-	}
-}

@@ -41,9 +41,10 @@ func newReview() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "review",
 		Short: "Answer a capacity review for your service, on one page",
-		Long: `Review answers four questions for the service that its flags describe: can it lose a lock, how many
-customers does that charge twice a year, what should change, and what does that cost? It starts its
-own servers, takes 5 minutes (10 with a lock library), and writes review.html, .md and .json.`,
+		Long: `Review answers four questions for the service that its flags describe: can it lose a lock, what harms
+its customers most, what should change, and what does that cost? It starts its own servers, takes
+3 minutes (5 with a lock library), and writes review.html, .md and .json. It tests a model of the
+service. To test the service itself, use lockcost check.`,
 		Example: `  lockcost review --lock redisson --client-config redisson.yaml --rate 1000 --hold 40ms
   lockcost review --config service.yaml       # the same flags as YAML, such as "duplicates: 2%"`,
 		Args: noArguments,
@@ -75,13 +76,20 @@ func (f *reviewFlags) flags(c *cobra.Command) {
 		set.IntVar(&p.Replicas, "replicas", p.Replicas, "number of Redis replicas")
 		duration(set, &p.ReplicaRTTNS, "replica-rtt", "RTT between primary and replicas")
 		duration(set, &p.LedgerRTTNS, "ledger-rtt", "RTT between client and database")
-		set.Float64Var(&p.CrashesPerYear, "crashes-per-year", p.CrashesPerYear, "crashes of the primary")
-		set.Float64Var(&p.PlannedFailoversPerYear, "planned-failovers-per-year", p.PlannedFailoversPerYear,
-			"planned failovers")
 		f.outFlag(set)
+	})
+	group(c, "How often things go wrong (a figure for a year needs one of these)", func(set *pflag.FlagSet) {
+		set.Float64Var(&p.KillsPerYear, "kills-per-year", 0, "times that all instances are killed; 0.1 for one of ten")
+		set.Float64Var(&p.ResetsPerYear, "resets-per-year", 0, "times that all calls to the provider are cut off")
+		set.Float64Var(&p.PlannedFailoversPerYear, "planned-failovers-per-year", 0, "planned failovers of Redis")
+		set.Float64Var(&p.CrashesPerYear, "crashes-per-year", 0, "crashes of the Redis primary")
+		duration(set, &p.ReplicationLagNS, "replication-lag", "how far the replica is behind in such a crash")
+		set.Float64Var(&p.LostRepliesPerMillion, "lost-replies-per-million", 0,
+			"payments whose reply is lost, also after the retries of the provider's library")
 	})
 	group(c, groupLock, func(set *pflag.FlagSet) {
 		set.BoolVar(&f.providerKey, "provider-key", false, "the service already sends the provider an idempotency key")
+		set.BoolVar(&p.NoProviderKeys, "no-provider-keys", false, "the provider does not support idempotency keys")
 		duration(set, &p.TTLNS, "ttl", "lock TTL")
 		duration(set, &p.AcquireTimeoutNS, "acquire-timeout",
 			fmt.Sprintf("how long to wait for a held lock (default %v with a lock library, else one attempt)", libraryWait))
@@ -90,7 +98,7 @@ func (f *reviewFlags) flags(c *cobra.Command) {
 	})
 	group(c, groupLoad, func(set *pflag.FlagSet) {
 		hotKeyFlags(set, &p.Keys, &p.HotShare)
-		set.IntVar(&p.Trials, "trials", p.Trials, "number of crashes, and of planned failovers, to count orders in")
+		set.IntVar(&p.Trials, "trials", p.Trials, "number of crashes, and of planned failovers, to time")
 		drillFlag(set, &f.drillDir)
 	})
 	group(c, groupStarted, func(set *pflag.FlagSet) {
@@ -98,6 +106,8 @@ func (f *reviewFlags) flags(c *cobra.Command) {
 		f.topologyFlag(set, env.TopologyEndpoint)
 		duration(set, &p.DownAfterNS, "down-after", "Sentinel's down-after time")
 		redisServerFlag(set, &f.processes)
+		set.StringVar(&f.ledger, "ledger", "mysql", "database `engine`: mysql or postgres")
+		oneOf(set, "ledger", "mysql", "postgres")
 		f.imageFlags(set)
 	})
 	annotate(c.Flag("drill"), keyAdjust, "true")
@@ -126,14 +136,24 @@ func loadDrill(dir string) (*results.Drill, error) {
 func (f *reviewFlags) check(c *cobra.Command) (err error) {
 	p := &f.plan
 	p.DatabaseOnly = f.effect == "database"
-	if p.DatabaseOnly && f.providerKey {
-		return errors.New("--provider-key: with --effect database there is no provider")
+	switch {
+	case p.DatabaseOnly && (f.providerKey || p.NoProviderKeys):
+		return errors.New("--effect database has no provider, so it takes neither --provider-key nor --no-provider-keys")
+	case f.providerKey && p.NoProviderKeys:
+		return errors.New("--provider-key contradicts --no-provider-keys")
+	case !isLedgerEngine(f.ledger):
+		return errors.New("--ledger: must be mysql or postgres")
 	}
-	if p.Candidates, err = f.candidates(); err != nil {
+	if p.Paths, err = f.paths(); err != nil {
 		return err
 	}
-	p.Path, p.Seed = p.Candidates[0].Label(), seedOrRandom(0)
-	if err := f.clients.describe(c, p.Candidates); err != nil {
+	p.Path, p.Seed = p.Paths[0].Label(), seedOrRandom(0)
+	c.Flags().VisitAll(func(flag *pflag.Flag) {
+		if !flag.Changed {
+			p.Defaults = append(p.Defaults, flag.Name)
+		}
+	})
+	if err := f.clients.describe(c, p.Paths); err != nil {
 		return err
 	}
 	if err := f.clients.selectTopology(c, &f.serverFlags); err != nil {
@@ -147,15 +167,15 @@ func (f *reviewFlags) check(c *cobra.Command) (err error) {
 		}
 		p.ClientConfig, p.ClientConfigSHA256 = filepath.Base(f.clients.config), fmt.Sprintf("%x", sha256.Sum256(config))
 	}
-	if p.Candidates[0].Client() != nil && !c.Flags().Changed("acquire-timeout") {
+	if p.Paths[0].Client() != nil && !c.Flags().Changed("acquire-timeout") {
 		p.AcquireTimeoutNS = int64(libraryWait)
 	}
 	p.Drill, err = loadDrill(f.drillDir)
 	return cmp.Or(err, f.serverFlags.check(c), p.Validate())
 }
 
-// candidates parses --lock and --guard, and returns today's path and the changes to try.
-func (f *reviewFlags) candidates() ([]workloads.Path, error) {
+// paths parses --lock and --guard, and returns the paths of review.Designs.
+func (f *reviewFlags) paths() ([]workloads.Path, error) {
 	parse := func(flag string, labels ...string) ([]workloads.Path, error) {
 		paths, _, err := f.clients.paths(strings.Join(labels, ","))
 		switch {
@@ -176,7 +196,7 @@ func (f *reviewFlags) candidates() ([]workloads.Path, error) {
 	if err := review.CheckLock(locks[0]); err != nil {
 		return nil, fmt.Errorf("--lock %w", err)
 	}
-	return parse("--guard", review.Candidates(f.lock, f.guard, f.providerKey, f.plan.DatabaseOnly)...)
+	return parse("--guard", review.Designs(f.lock, f.guard, f.providerKey, f.plan.Service)...)
 }
 
 func (f *reviewFlags) run(c *cobra.Command, _ []string) error {
@@ -185,9 +205,6 @@ func (f *reviewFlags) run(c *cobra.Command, _ []string) error {
 		return err
 	}
 	record, err := review.Run(c.Context(), f.plan, f.provider(m.show), m.dir, m.previous, m.show)
-	if errors.Is(err, review.ErrShortTTL) {
-		err = usage(err)
-	}
 	m.next = "Resume with: " + resumeCommand(c, f.out)
 	if record != nil && !record.Interrupted {
 		m.next = "Open " + filepath.Join(f.out, page.HTMLFile)
@@ -197,9 +214,9 @@ func (f *reviewFlags) run(c *cobra.Command, _ []string) error {
 		m.next, err = "", nil
 	}
 	return m.end(record, err, summarizer[analysis.Review]{
-		count:     func(r *analysis.Review) int { return len(r.Candidates) },
+		count:     func(r *analysis.Review) int { return len(r.Designs()) },
 		write:     page.WriteText,
 		anomalies: func(r *analysis.Review) string { return text.Anomalies(r.Anomalies) },
-		problems:  (*analysis.Review).Problem,
+		problems:  func(r *analysis.Review) string { return strings.Join(r.Problems(), "; ") },
 	})
 }

@@ -8,8 +8,10 @@ import (
 	"testing"
 
 	"lockcost/env/envtest"
+	"lockcost/env/process/processtest"
 	"lockcost/plots/page"
 	"lockcost/results/store"
+	"lockcost/workloads/lock/postgres"
 )
 
 // cancelOn is a writer that cancels a context when it gets a text.
@@ -28,13 +30,15 @@ func (c cancelOn) Write(p []byte) (int, error) {
 func TestReview_InterruptedAndResumed(t *testing.T) {
 	envtest.Long(t)
 	needServers(t)
+	_, err := postgres.Servers.Program()
+	processtest.SkipIfMissing(t, err)
 	dir := filepath.Join(t.TempDir(), "review")
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	log := cancelOn{"3/5", cancel}
+	log := cancelOn{"3/4", cancel}
 	if status := run(ctx, []string{
-		"review", "--out", dir, "--lock", "watchdog", "--rate", "400", "--trials", "1", "--down-after", "1s",
-		"--slow-hold", "3s", "--retry-delay", "2s", "--retries", "1",
+		"review", "--out", dir, "--ledger", "postgres", "--rate", "400", "--trials", "1", "--down-after", "1s",
+		"--ttl", "10s", "--slow-hold", "12s",
 	}, log, log); status != exitInterrupted {
 		t.Fatalf("got status %d, want 130", status)
 	}
@@ -44,7 +48,7 @@ func TestReview_InterruptedAndResumed(t *testing.T) {
 	}
 
 	status, stdout, stderr := call(t, "review", "--out", dir)
-	if status != exitOK && status != exitInconclusive {
+	if status != exitOK && status != exitInconclusive { // other tests may spoil the latencies
 		t.Fatalf("resumed: got status %d, want 0 or 3: %s", status, stderr)
 	}
 	again, err := store.Failovers.Load(filepath.Join(dir, "matrix"))
@@ -55,12 +59,16 @@ func TestReview_InterruptedAndResumed(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if want := "watchdog:guard=conditional:provider-key=yes"; r.Recommended != want && status == exitOK {
-		t.Errorf("recommends %q, want %s", r.Recommended, want)
+	if r.Changed == nil || !r.Passes(r.Changed) || r.Incident == nil {
+		t.Errorf("got the change %+v and the incident %v, want one that passes, and an incident", r.Changed, r.Incident)
 	}
-	if r.Incident == nil || r.Service.RatePerS != 400 || !strings.Contains(stdout, "What does it cost?") {
-		t.Errorf("got the incident %v at %v/s, want one at 400/s, and four answers:\n%s",
-			r.Incident, r.Service.RatePerS, stdout)
+	for _, want := range []string{
+		"35,000 payments a day outlast the lock's TTL of 10 s", "400 orders a second, each with 40 ms†",
+		"Add a conditional UPDATE and an idempotency key",
+	} {
+		if !strings.Contains(strings.Join(strings.Fields(stdout), " "), want) {
+			t.Errorf("the summary lacks %q:\n%s", want, stdout)
+		}
 	}
 	if _, err := os.Stat(filepath.Join(dir, page.HTMLFile)); err != nil {
 		t.Error(err)

@@ -39,8 +39,8 @@ func (p *Plan) cells() (cells []*cell) {
 func (p *Plan) cell(s Scenario, path workloads.Path) *cell {
 	if p.Service != nil {
 		return &cell{
-			plan: p, scenario: s, path: path, downAfter: p.DownAfter, service: traffic.NewService(p.Service.Traffic, p.Rate),
-			load: traffic.Schedule{Rate: p.Rate, Hold: time.Duration(p.Service.HoldNS)},
+			plan: p, scenario: s, path: path, downAfter: p.DownAfter, service: &traffic.Service{Traffic: p.Service.Traffic},
+			load: traffic.Schedule{Rate: p.Service.RatePerS, Hold: time.Duration(p.Service.HoldNS)},
 		}
 	}
 	if s.Timed && p.Untimed {
@@ -101,7 +101,7 @@ func (c *cell) evidence() *check.Evidence {
 		OnePrimary: c.path.Service() == workloads.Redis,
 		Load:       !s.Needs.NoLoad,
 		Hold:       c.load.Hold,
-		Degraded:   !s.Needs.NoLoad && s.Before != nil,
+		Degraded:   !s.Needs.NoLoad && s.Before != nil && c.service == nil,
 		Counted:    c.service != nil,
 		ShortHold:  c.service != nil || s.Name == steadyName && c.load.Hold < c.plan.outlastingHold(c.downAfter),
 	}
@@ -315,7 +315,7 @@ func (c *cell) spec() env.Spec {
 			spec.FailoverTimeout += libraryDecisions
 		}
 		if c.service != nil { // its warm-up can take that long
-			spec.FailoverTimeout += proxiedFailoverTimeout + c.service.LongestHold()
+			spec.FailoverTimeout += proxiedFailoverTimeout
 		}
 	case n.TTL > 0 && c.usesSessions():
 		spec.MinSession = c.ttl()

@@ -41,7 +41,7 @@ type Plan struct {
 	Untimed    bool          // run timed scenarios like the others, and record no latencies
 	Seed       uint64
 	// Service, if set, supplies the traffic and the network of ServiceScenarios, which must be the
-	// only ones. They run at Rate.
+	// only ones.
 	Service *results.Service
 }
 

@@ -71,9 +71,6 @@ func (c *cell) run(ctx context.Context, common *shared, exclusive bool) (_ *outc
 		err = nil
 	}
 	err = errors.Join(err, t.traffic.Err(), t.collect(ctx))
-	if c.service != nil {
-		e.Trial.Strata = t.strata()
-	}
 	header := history.Header{
 		Scenario: c.scenario.Name, Variant: c.scenario.Variant, Path: c.path.Label(), StartedAt: e.Trial.StartedAt,
 		FaultNS: e.FaultNS, EndNS: e.EndNS, TTLNS: int64(c.ttl()), Charges: e.Charges, Payments: e.Payments,
@@ -114,12 +111,7 @@ func (t *trial) runService(ctx context.Context, steps step) error {
 	)(ctx, t); err != nil {
 		return err
 	}
-	warmup := serviceWarmup
-	// An outage can end a lease that is renewed every third of its TTL, however old the lock is.
-	if t.cell.path.Renews() && t.cell.ttl()*2/3 < t.cell.downAfter+2*topology.SettleTimeout {
-		warmup = max(warmup, s.LongestHold())
-	}
-	warmup += rand.N(time.Second) // or the fault would always meet the same kind of order
+	warmup := serviceWarmup + rand.N(time.Second) // or the fault would always meet the same phase of a client's polling
 	return t.underLoad(ctx, t.traffic.StartService(ctx, t.cell.service), sequence(wait(warmup), steps))
 }
 

@@ -2,17 +2,23 @@ package failover
 
 import (
 	"context"
-	"slices"
+	"math"
+	"strings"
+	"sync"
 	"time"
+
+	"github.com/redis/go-redis/v9"
 
 	"lockcost/bench/internal/experiment"
 	"lockcost/bench/internal/poll"
+	"lockcost/bench/safety/history"
+	"lockcost/bench/safety/internal/client"
 	"lockcost/bench/safety/internal/topology"
 	"lockcost/results"
 )
 
-// ServiceScenarios returns the events that a plan with a Service runs its traffic through. The
-// other scenarios show what can happen; these show how often it does.
+// ServiceScenarios returns the events that a plan with a Service runs its traffic through. They
+// measure the times that the formulas of a review need: see analysis.FailoverTimes.
 func ServiceScenarios() []Scenario {
 	needs := Needs{Replicas: 1, Network: true, ClientProxies: true}
 	return []Scenario{
@@ -25,9 +31,9 @@ func ServiceScenarios() []Scenario {
 		{
 			Name: "service-failover", Class: results.ClassPlannedFailover, Needs: needs,
 			Summary: "SENTINEL FAILOVER",
+			Before:  []step{watchPrimary},
 			Fault:   []step{sentinelFailover()},
-			// Some libraries lock on the old primary until it is demoted.
-			After: []step{awaitWrite(replicas), awaitAnnouncement, awaitDemotion, awaitBothClients},
+			After:   []step{awaitWrite(replicas), awaitAnnouncement, awaitOldPrimaryIdle, awaitBothClients, recordSwitch},
 		},
 	}
 }
@@ -43,33 +49,98 @@ func awaitBothClients(ctx context.Context, t *trial) error {
 	return poll.Sleep(ctx, time.Second)
 }
 
-// strata counts what happened to each kind of the service's orders.
-func (t *trial) strata() (all []results.StratumCounts) {
-	service, e := t.cell.service, t.evidence
-	for _, stratum := range results.Strata {
-		if rate := service.StratumRate(stratum); rate > 0 {
-			all = append(all, results.StratumCounts{Stratum: stratum, RatePerS: rate})
+// keyWatch follows the locks on the first primary, until it is demoted.
+type keyWatch struct {
+	events *redis.PubSub
+
+	mu      sync.Mutex
+	deleted map[int64]int64 // when each order's lock was deleted; math.MaxInt64 while it exists
+	lastNS  int64           // of the last event
+}
+
+func watchPrimary(ctx context.Context, t *trial) error {
+	server := t.servers.Redis(t.servers.Primary())
+	if err := server.ConfigSet(ctx, "notify-keyspace-events", "EA").Err(); err != nil {
+		return err
+	}
+	w := &keyWatch{events: server.PSubscribe(ctx, "__keyevent@*"), deleted: map[int64]int64{}}
+	t.oldPrimary = w
+	if _, err := w.events.Receive(ctx); err != nil {
+		return err
+	}
+	go func() {
+		for { // a demotion closes the connection, so the watch sees nothing that is replicated later
+			m, err := w.events.ReceiveMessage(ctx)
+			if err != nil {
+				return
+			}
+			w.record(m, t.clock.Now())
+		}
+	}()
+	return nil
+}
+
+func (w *keyWatch) record(m *redis.Message, ns int64) {
+	order, ok := client.ParseOrder(m.Payload)
+	if !ok {
+		return
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.deleted[order], w.lastNS = math.MaxInt64, ns
+	if strings.HasSuffix(m.Channel, ":del") {
+		w.deleted[order] = ns
+	}
+}
+
+// granted reports whether a grant came from the first primary. A client that has waited in vain for a
+// replica deletes its lock there, and may then get it from the new one.
+func (w *keyWatch) granted(op history.Op) bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.deleted[op.Order] > op.Acquire.ReturnedNS
+}
+
+func (w *keyWatch) last() int64 {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.lastNS
+}
+
+func (w *keyWatch) close() { _ = w.events.Close() }
+
+// awaitOldPrimaryIdle waits until no client uses the old primary. Some libraries do until it is demoted.
+func awaitOldPrimaryIdle(ctx context.Context, t *trial) error {
+	err := poll.Until(ctx, topology.RecoveryTimeout, func() error {
+		return experiment.ErrorIf(t.clock.Since(t.oldPrimary.last()) < time.Second, "clients still use the old primary")
+	})
+	if err != nil {
+		return inconclusive("%v", err)
+	}
+	return nil
+}
+
+// recordSwitch records results.OldPrimary and results.Split.
+func recordSwitch(_ context.Context, t *trial) error {
+	promotion := t.evidence.FirstWriteNS
+	if promotion == 0 {
+		return inconclusive("the promotion was not observed")
+	}
+	lastOld, firstNew := map[string]int64{}, int64(math.MaxInt64)
+	for _, op := range t.traffic.History() {
+		switch at := op.Acquire.ReturnedNS; {
+		case op.Acquire.Result != history.Granted || at < promotion:
+		case t.oldPrimary.granted(op):
+			lastOld[op.Client] = max(lastOld[op.Client], at)
+		default:
+			firstNew = min(firstNew, at)
 		}
 	}
-	first, _ := t.traffic.Orders()
-	seen := map[int64]bool{}
-	for _, op := range e.Ops {
-		if seen[op.Order] {
-			continue
-		}
-		seen[op.Order] = true
-		counts := &all[slices.IndexFunc(all, func(c results.StratumCounts) bool {
-			return c.Stratum == service.Stratum(op.Order-first)
-		})]
-		if e.Payments[op.Order] > 1 {
-			counts.ChargedTwice++
-		}
-		switch charges := e.Charges[op.Order]; {
-		case charges > 1:
-			counts.RecordedTwice++
-		case charges == 0:
-			counts.Failed++
-		}
+	times := map[results.Timing]int64{results.OldPrimary: 0, results.Split: 0}
+	for _, at := range lastOld {
+		times[results.OldPrimary] += (at - promotion) / int64(len(t.traffic.Clients))
+		times[results.Split] = max(times[results.Split], at-firstNew)
 	}
-	return all
+	t.evidence.Trial.Times = times
+	return nil
 }

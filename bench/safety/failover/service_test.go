@@ -1,62 +1,119 @@
 package failover
 
 import (
+	"slices"
 	"testing"
 	"time"
 
+	"lockcost/env"
 	"lockcost/env/envtest"
 	"lockcost/results"
 	"lockcost/results/analysis"
 )
 
-// serviceRisk runs a service's traffic through an event, one trial at a time.
-func serviceRisk(t *testing.T, scenario, trials int, service results.Service) analysis.Risk {
+// serviceTrial runs a service's traffic through an event. It accepts an inconclusive trial, since the
+// faults at the provider make jobs fail on purpose.
+func serviceTrial(t *testing.T, common *shared, s Scenario, service results.Service) (results.Scenario, *outcome) {
 	t.Helper()
+	p := newPlan(t, func(p *Plan) { p.Service, p.TTL = &service, time.Duration(service.TTLNS) })
+	c := p.cell(s, p.Paths[0])
+	o, err := runAttempt(t, c, common, parallelTrials)
+	if err != nil {
+		t.Fatal(err)
+	}
+	entry := c.entry()
+	entry.Runs = []results.Trial{o.trial}
+	return entry, o
+}
+
+// harmed counts the orders that were charged twice, and those that were paid but not recorded.
+func harmed(o *outcome) (twice, unrecorded float64) {
+	for order, payments := range o.ops.Header.Payments {
+		switch {
+		case payments > 1:
+			twice++
+		case payments == 1 && o.ops.Header.Charges[order] == 0:
+			unrecorded++
+		}
+	}
+	return twice, unrecorded
+}
+
+// unprotected returns the design of a plain lock.
+func unprotected(s results.Service) analysis.Design {
+	d := analysis.Design{Locks: true, LeaseNS: s.TTLNS}
+	d.Safety.Cells = map[results.FaultClass]analysis.SafetyCell{}
+	for _, class := range results.FaultClasses {
+		d.Safety.Cells[class] = analysis.SafetyCell{Harms: []results.Event{results.ChargedTwice}, Tested: true}
+	}
+	return d
+}
+
+// Each formula of a review is within a factor of two of what real trials count. The times in
+// a formula come from another trial, as they do in a review.
+func TestService_Formulas(t *testing.T) {
 	envtest.Long(t)
-	p := newPlan(t, func(p *Plan) { p.Service, p.Rate = &service, 120 })
-	c := p.cell(ServiceScenarios()[scenario], p.Paths[0])
-	c.scenario.After = []step{awaitWrite(replicas), awaitAnnouncement, awaitBothClients} // go-redis needs no demotion
-	common, entry := newShared(t, ""), c.entry()
-	for range trials {
-		o := mustRun(t, c, common)
-		entry.Runs = append(entry.Runs, o.trial)
+	const rate, ms = 120, int64(time.Millisecond)
+	service := func(ttl, hold int64, retries int, delay int64) results.Service {
+		return results.Service{TTLNS: ttl * ms, Traffic: results.Traffic{
+			RatePerS: rate, HoldNS: hold * ms, Retries: retries, RetryDelayNS: delay * ms,
+		}}
 	}
-	return analysis.RiskOf(entry, service)
-}
+	duplicated, lagging := service(30_000, 500, 0, 0), service(30_000, 6000, 1, 5000)
+	duplicated.DuplicateRatio, duplicated.DuplicateGapNS = 1, 300*ms
+	lagging.ReplicaRTTNS, lagging.ReplicationLagNS = 500*ms, 250*ms
 
-const crash, plannedFailover = 0, 1
+	// These two hit only the first of the two clients. To the servers, a client that is cut off from
+	// both the provider and Redis is as good as dead.
+	crash, planned := ServiceScenarios()[0], ServiceScenarios()[1]
+	reset, kill := Scenario{Needs: crash.Needs}, Scenario{Needs: crash.Needs}
+	reset.Needs.ProviderProxy, kill.Needs.ProviderProxy = true, true
+	cut := env.RouteState{Cut: true}
+	reset.Fault = []step{setProxy(cut), heal}
+	kill.Fault = []step{network(cut, firstClient, lockNodes), setProxy(cut), wait(1500 * time.Millisecond), heal}
 
-var shortJobs = results.Service{Traffic: results.Traffic{
-	RatePerS: 250, HoldNS: int64(40 * time.Millisecond), DuplicateRatio: 1, DuplicateGapNS: int64(20 * time.Millisecond),
-}}
-
-// Every job has ended long before a replica is promoted.
-func TestService_CrashWithShortJobs(t *testing.T) {
-	service := shortJobs
-	service.ReplicaRTTNS = int64(20 * time.Millisecond)
-	if risk := serviceRisk(t, crash, 1, service); risk.Harmful > 0 || risk.Failed.Mean == 0 {
-		t.Errorf("%v charged twice and %v failed, want none and some", risk.Twice.Mean, risk.Failed.Mean)
+	common := newShared(t, "")
+	var timed []results.Scenario
+	for _, s := range []Scenario{crash, planned} {
+		entry, _ := serviceTrial(t, common, s, service(30_000, 0, 0, 0))
+		timed = append(timed, entry)
 	}
-}
+	times := analysis.FailoverTimesOf(timed)
+	t.Logf("%+v", times)
 
-// The orders whose first request goes to the old primary, and their second to the new one.
-func TestService_PlannedFailover(t *testing.T) {
-	want := shortJobs.RatePerS * time.Duration(shortJobs.DuplicateGapNS).Seconds()
-	if got := serviceRisk(t, plannedFailover, 5, shortJobs).Twice; got.Mean < want/2 || got.Mean > 2*want {
-		t.Errorf("charged twice: %+v, want a mean within a factor of two of rate × gap, %v", got, want)
-	}
-}
-
-func TestService_CrashWithLongJobs(t *testing.T) {
-	for name, traffic := range map[string]results.Traffic{
-		"duplicate": {HoldNS: int64(5 * time.Second), DuplicateRatio: 1, DuplicateGapNS: int64(4 * time.Second)},
-		"retry":     {SlowRatio: 1, SlowHoldNS: int64(5 * time.Second), Retries: 2, RetryDelayNS: int64(2 * time.Second)},
+	for name, c := range map[string]struct {
+		cause    analysis.Cause
+		scenario Scenario
+		service  results.Service
+		share    float64
+	}{
+		"planned failover, duplicates":  {analysis.CausePlannedFailover, planned, duplicated, 1},
+		"planned failover, retries":     {analysis.CausePlannedFailover, planned, service(30_000, 2500, 1, 2000), 1},
+		"crash":                         {analysis.CauseCrash, crash, lagging, 1},
+		"reset":                         {analysis.CauseReset, reset, service(30_000, 1000, 1, 1500), 0.5},
+		"kill, retries end before TTL":  {analysis.CauseKill, kill, service(30_000, 1000, 1, 2000), 0.5},
+		"kill, retries outlast the TTL": {analysis.CauseKill, kill, service(3000, 1000, 2, 2000), 0.5},
+		"short lease":                   {analysis.CauseShortLease, Scenario{Needs: crash.Needs}, service(1000, 2000, 1, 1500), 0},
 	} {
 		t.Run(name, func(t *testing.T) {
-			traffic.RatePerS = 250
-			service := results.Service{Traffic: traffic, ReplicaRTTNS: int64(200 * time.Millisecond)}
-			if risk := serviceRisk(t, crash, 1, service); risk.Harmful == 0 {
-				t.Error("nobody was charged twice, want the orders whose locks were in flight to the replica")
+			_, o := serviceTrial(t, common, c.scenario, c.service)
+			risks := analysis.RisksOf(c.service, unprotected(c.service), times)
+			risk := risks[slices.IndexFunc(risks, func(r analysis.Risk) bool { return r.Cause == c.cause })]
+			if c.cause.Continuous() {
+				c.share = float64(o.ops.Header.EndNS) / float64(analysis.Day)
+			}
+			twice, unrecorded := harmed(o)
+			for harm, n := range map[string]struct{ counted, formula float64 }{
+				"charged twice": {twice, c.share * risk.Twice.Sum()},
+				"not recorded":  {unrecorded, c.share * risk.Unrecorded.Sum()},
+			} {
+				t.Logf("%s: %v, and %.0f by the formula", harm, n.counted, n.formula)
+				if max(n.counted, n.formula) >= 10 && (n.counted > 2*n.formula || n.formula > 2*n.counted) {
+					t.Errorf("%s: the two differ by more than a factor of two", harm)
+				}
+			}
+			if c.share*risk.Orders() < 20 {
+				t.Errorf("the formula gives %v orders, which are too few to test it", c.share*risk.Orders())
 			}
 		})
 	}

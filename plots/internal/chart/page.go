@@ -88,14 +88,6 @@ func (p Page) SVG() ([]byte, error) {
 	return svg(p.width(), p.height(), p.Title, p.draw)
 }
 
-// BodySVG returns only the body as SVG, for a document that writes the text itself.
-func (p Page) BodySVG() ([]byte, error) {
-	const padding = 6 // labels may reach a little outside
-	return svg(bodyWidth+2*padding, p.Body.height()+2*padding, p.Title, func(c draw.Canvas) {
-		p.Body.draw(draw.Crop(c, padding, -padding, padding, -padding))
-	})
-}
-
 // svg returns an SVG document with a title for screen readers. It does not embed
 // the font, because that would add a megabyte. Instead it names other fonts with
 // the same widths, so that lines of text keep their length.

@@ -5,6 +5,7 @@ package check
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -60,6 +61,7 @@ func Trial(e *Evidence) results.Trial {
 	ops := history.WithoutRetries(e.Ops)
 	r := e.Trial
 	r.Times = map[results.Timing]int64{}
+	maps.Copy(r.Times, e.Trial.Times)
 	r.Granted = history.Count(ops, history.Granted)
 	r.Errors = history.Errors(ops)
 	r.Events = anomalies(e, ops)

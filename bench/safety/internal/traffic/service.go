@@ -2,6 +2,7 @@ package traffic
 
 import (
 	"context"
+	"math"
 	"sync"
 	"time"
 
@@ -12,54 +13,24 @@ import (
 )
 
 // Service is the traffic of a user's service. Unlike a Schedule it takes no notice of a fault.
-// The kinds of orders take turns, so that even a rare one meets the fault.
-type Service struct {
-	results.Traffic
-	Rate  float64 // orders per second in the trial, of all kinds together
-	cycle []results.Stratum
-}
-
-// normalPerSlow is how many normal orders there are for each slow one. Many more slow ones
-// would exhaust the threads and subscriptions of a lock library.
-const normalPerSlow = 9
-
-// NewService returns the traffic for a trial with the given rate.
-func NewService(t results.Traffic, rate float64) *Service {
-	s := &Service{Traffic: t, Rate: rate}
-	for turn := range normalPerSlow {
-		for _, stratum := range results.Strata {
-			if t.Rate(stratum) > 0 && (!stratum.Slow || turn == 0) {
-				s.cycle = append(s.cycle, stratum)
-			}
-		}
-	}
-	return s
-}
+type Service struct{ results.Traffic }
 
 // Orders returns how many orders the load can use.
-func (s *Service) Orders() int64 { return int64(s.Rate*maxServiceDuration.Seconds()) + 2 }
+func (s *Service) Orders() int64 { return int64(s.RatePerS*maxServiceDuration.Seconds()) + 2 }
 
 // maxServiceDuration allows for Sentinel's default down-after of 30 s.
 const maxServiceDuration = 2 * time.Minute
 
-// Stratum returns the kind of the n-th order.
-func (s *Service) Stratum(n int64) results.Stratum { return s.cycle[n%int64(len(s.cycle))] }
-
-// StratumRate returns the orders per second of one kind in the trial.
-func (s *Service) StratumRate(stratum results.Stratum) (rate float64) {
-	for _, other := range s.cycle {
-		if other == stratum {
-			rate += s.Rate / float64(len(s.cycle))
-		}
-	}
-	return rate
-}
+// among reports whether the n-th order is among a share of all orders. Multiples of an irrational step
+// spread them evenly, and independently of those with another step.
+func among(n int64, share, step float64) bool { return math.Mod(float64(n)*step, 1) < share }
 
 // StartService starts new orders until stop is called. stop waits for their duplicates and
 // retries too, and returns how many orders could not start in time.
 func (t *Traffic) StartService(ctx context.Context, s *Service) (stop func() (expired int64, err error)) {
 	plan := load.Plan{
-		Rate: s.Rate, Duration: maxServiceDuration, Workers: 64, Timeout: time.Second, Sleep: true, NoStallDetection: true,
+		Rate: s.RatePerS, Duration: maxServiceDuration, Workers: 64, Timeout: time.Second,
+		Sleep: true, NoStallDetection: true,
 	}
 	var orders sync.WaitGroup
 	stopLoad := start(ctx, plan, func(_ context.Context, o *load.Op) error {
@@ -75,15 +46,14 @@ func (t *Traffic) StartService(ctx context.Context, s *Service) (stop func() (ex
 
 // serve sends all requests for the n-th order. A repeated request goes to the other client.
 func (t *Traffic) serve(ctx context.Context, s *Service, n int64) {
-	stratum, latency := s.Stratum(n), time.Duration(s.HoldNS)
-	if stratum.Slow {
+	latency := time.Duration(s.HoldNS)
+	if among(n, s.SlowRatio, math.Phi) {
 		latency = time.Duration(s.SlowHoldNS)
 	}
 	unfinished, succeed := context.WithCancel(ctx)
 	defer succeed()
 	var requests sync.WaitGroup
 	defer requests.Wait()
-	first := n / int64(len(s.cycle)) // so that each client gets every kind
 	request := func(attempt int64, delay time.Duration) {
 		requests.Go(func() {
 			if poll.Sleep(ctx, delay) != nil {
@@ -91,7 +61,7 @@ func (t *Traffic) serve(ctx context.Context, s *Service, n int64) {
 			}
 			jobCtx, cancel := context.WithTimeout(ctx, t.config.Options.Timeout+latency+ledgerTimeout)
 			defer cancel()
-			op := t.Clients[(first+attempt)%2].Do(jobCtx, t.config.FirstOrder+n, latency)
+			op := t.Clients[(n+attempt)%2].Do(jobCtx, t.config.FirstOrder+n, latency)
 			t.recorder.Add(op)
 			if paid(op) || op.Charge != nil && op.Charge.Result == history.Duplicate {
 				succeed()
@@ -99,7 +69,7 @@ func (t *Traffic) serve(ctx context.Context, s *Service, n int64) {
 		})
 	}
 	request(0, 0)
-	if stratum.Duplicated {
+	if among(n, s.DuplicateRatio, math.Sqrt2) {
 		request(1, time.Duration(s.DuplicateGapNS))
 	}
 	for retry := range int64(s.Retries) {

@@ -1,0 +1,193 @@
+package page
+
+import (
+	"fmt"
+	"math"
+	"strings"
+	"time"
+
+	"lockcost/plots/text"
+	"lockcost/results/analysis"
+)
+
+// causes names each cause as a row of a table, and as a noun.
+var causes = map[analysis.Cause]struct{ row, noun, plural string }{
+	analysis.CauseKill: {"All instances are killed", "a kill of all instances", "killed instances"},
+	analysis.CauseReset: {
+		"All calls to the provider are cut off", "a reset of the calls to the provider", "resets of the calls to the provider",
+	},
+	analysis.CausePlannedFailover: {"Redis fails over on request", "a planned failover of Redis", "planned failovers"},
+	analysis.CauseCrash:           {"Redis crashes", "a crash of Redis", "crashes of Redis"},
+	analysis.CauseShortLease:      {"Payments outlast the TTL", "", "payments that outlast the TTL"},
+	analysis.CauseLostReply:       {"", "", "lost replies"},
+}
+
+func (r review) causeName(cause analysis.Cause) string {
+	s := r.Service
+	switch {
+	case cause == analysis.CauseCrash:
+		return fmt.Sprintf("%s, its replica %s behind", causes[cause].row,
+			r.assumed(setting(s.ReplicationLagNS), "replication-lag"))
+	case cause == analysis.CauseLostReply && s.LostRepliesPerMillion == 0:
+		return "For each reply in a million that is lost"
+	case cause == analysis.CauseLostReply:
+		return fmt.Sprintf("Replies are lost, %g in a million", s.LostRepliesPerMillion)
+	}
+	return causes[cause].row
+}
+
+// harm describes what a cause does.
+func (r review) harm(risk analysis.Risk) string {
+	if risk.Unknown {
+		return "unknown"
+	}
+	return r.counts(risk.Twice.Sum(), risk.Unrecorded.Sum())
+}
+
+// counts leaves out a harm that is within the rounding error of the other.
+func (r review) counts(twice, unrecorded float64) string {
+	var parts []string
+	if twice > 0 {
+		parts = append(parts, amount(twice)+" "+r.twice())
+	}
+	if unrecorded > twice/20 {
+		parts = append(parts, amount(unrecorded)+" paid but not recorded")
+	}
+	if parts == nil {
+		return "none"
+	}
+	return strings.Join(parts, " and ")
+}
+
+// formulas shows how each count comes about.
+func (r review) formulas() text.Section {
+	s := text.Section{
+		Title: "Where these numbers come from",
+		Lead: []string{"An order is harmed if it starts within a certain window before the event. Each count is " +
+			"therefore a rate of orders times that window, summed over our normal, slow and duplicated orders. " +
+			"In lockcost's tests, these formulas agree with real trials within a factor of two."},
+		Rows: [][]string{{"cause", "why", "orders a second × window"}},
+		Notes: []string{"The other faults in the table below can do the same harm. They have no count here, because it " +
+			"depends on how long they last."},
+	}
+	for _, risk := range r.Today.Risks {
+		sums := text.JoinNonEmpty("; ", sum(risk.Twice, r.twice()), sum(risk.Unrecorded, "not recorded"))
+		if sums == "" || risk.Unknown {
+			sums = r.harm(risk)
+		}
+		s.Rows = append(s.Rows, []string{r.causeName(risk.Cause), r.reason(risk), sums})
+	}
+	if t := r.Times; t.Crashes > 0 && t.PlannedFailovers > 0 {
+		s.Notes = append(s.Notes, r.outages())
+	}
+	return s
+}
+
+// sum formats terms as: 999 × 40 ms + 1 × 9 s = 49 charged twice.
+func sum(terms analysis.Terms, harm string) string {
+	var parts []string
+	for _, term := range terms {
+		window := rounded(term.WindowNS)
+		if time.Duration(term.WindowNS) == analysis.Day {
+			window = "1 day"
+		}
+		parts = append(parts, significant(term.RatePerS, 3)+" × "+window)
+	}
+	if parts == nil {
+		return ""
+	}
+	return strings.Join(parts, " + ") + " = " + amount(terms.Sum()) + " " + harm
+}
+
+// reason explains the window of a cause.
+func (r review) reason(risk analysis.Risk) string {
+	t := r.Times
+	switch risk.Cause {
+	case analysis.CauseKill:
+		return "Every payment that is under way goes through, but is not recorded. Its lock stays until the TTL, " +
+			"and only a retry after that can finish the order or pay again. One instance of ten does a tenth of this."
+	case analysis.CauseReset:
+		return "Every payment that is under way goes through, but seems to have failed, and the next retry repeats it. " +
+			"A database that is unreachable when the payments end has the same effect."
+	case analysis.CausePlannedFailover:
+		return fmt.Sprintf("Our clients got locks from the old primary for %s after the promotion, and from both "+
+			"primaries for %s. The window is the time until an order's last request during its payment, at least "+
+			"the latter and at most the former.", rounded(t.OldPrimaryNS), rounded(t.SplitNS))
+	case analysis.CauseCrash:
+		return fmt.Sprintf("The locks that the replica lacks are lost, unless the client waits for it. That matters only "+
+			"if an order is requested again between the end of the outage, after %s, and the end of its payment.",
+			rounded(t.CrashOutageNS))
+	case analysis.CauseShortLease:
+		return "If a lock is not renewed, a request between its TTL and the end of the payment pays again."
+	}
+	return "The payment goes through, but seems to have failed, and the next retry repeats it. A provider's library " +
+		"that repeats the call with the same key makes this rarer."
+}
+
+// outages describes what failovers do to orders that never get a lock. No safeguard changes that.
+func (r review) outages() string {
+	t := r.Times
+	planned := "In a planned failover, no lock was granted for " + rounded(t.PlannedOutageNS) + "."
+	if t.CrashOutageOpen {
+		return "After a crash, no lock was granted until the trial ended. " + planned
+	}
+	failed := r.Service.RatePerS * math.Max(0, (time.Duration(t.CrashOutageNS)-r.lastRequest()).Seconds())
+	effect := "which our retries outlast"
+	if failed > 0 {
+		effect = fmt.Sprintf("so about %s orders run out of retries, with or without the change", amount(failed))
+	}
+	return fmt.Sprintf("After a crash, no lock was granted for %s, %s. %s", rounded(t.CrashOutageNS), effect, planned)
+}
+
+// remainder compares the harm of the designs.
+func (r review) remainder() text.Section {
+	if r.Unlocked == nil {
+		return text.Section{}
+	}
+	s := text.Section{Title: "What is left, with and without the lock", Rows: [][]string{r.header("cause")}}
+	for _, today := range r.Today.Risks {
+		row := []string{r.causeName(today.Cause)}
+		for _, d := range r.Designs() {
+			risk := risk(d, today.Cause)
+			cell := r.harm(risk)
+			if risk.Cause.Continuous() && risk.Orders() > 0 {
+				cell += " a day"
+			}
+			row = append(row, cell)
+		}
+		s.Rows = append(s.Rows, row)
+	}
+	if !r.Passes(r.Unlocked) {
+		s.Notes = []string{"Keep the lock: without it, the safeguards did not pass every fault."}
+		return s
+	}
+	target := "from reaching the provider"
+	if r.Service.DatabaseOnly {
+		target = "from doing the work a second time"
+	}
+	s.Notes = []string{fmt.Sprintf("With these safeguards, the lock is no longer needed for safety. What it still buys is "+
+		"that it keeps %s requests a second, which come while their order is being paid, %s.",
+		amount(analysis.Overlapping(r.Service.Traffic)), target)}
+	if risk(r.Unlocked, analysis.CauseKill).Orders() > 0 {
+		s.Notes = append(s.Notes, "Without the lock, an order stays unrecorded only if its retries end before its payment does.")
+	}
+	return s
+}
+
+// header returns the header of a table with a column for each design.
+func (r review) header(first string) []string {
+	names := map[*analysis.Design]string{&r.Today: "today", r.Changed: "after the change", r.Unlocked: "without the lock"}
+	row := []string{first}
+	for _, d := range r.Designs() {
+		row = append(row, names[d])
+	}
+	return row
+}
+
+// rounded formats a measured time with two significant digits.
+func rounded(ns int64) string {
+	if ns >= int64(time.Second) {
+		return significant(time.Duration(ns).Seconds(), 2) + " s"
+	}
+	return significant(float64(ns)/1e6, 2) + " ms"
+}

@@ -1,0 +1,120 @@
+package page
+
+import (
+	"fmt"
+	"math"
+	"strings"
+	"time"
+
+	"lockcost/plots/text"
+	"lockcost/results"
+	"lockcost/results/analysis"
+	"lockcost/results/units"
+)
+
+// remedies names the paths of analysis.Review.Remedies, without their idempotency key.
+var remedies = map[string]string{
+	"setnx-wait":        "WAIT for a replica",
+	"fencing":           "A fencing token",
+	"idempotent":        "A unique key on the charge",
+	"setnx:guard=claim": "A claim before the payment, which expires",
+	"conditional":       "A conditional UPDATE",
+	"optimistic":        "The same without the lock",
+}
+
+func (r review) cost() text.Section {
+	s := r.Service
+	section := text.Section{
+		Title: "What each remedy costs",
+		Lead: []string{fmt.Sprintf("This is what each adds to a plain SET NX lock, with Redis %s away, its replica %s and "+
+			"the database %s. The extra work is for our %s orders a second.",
+			r.assumed(setting(s.ClientRTTNS), "client-rtt"), r.assumed(setting(s.ReplicaRTTNS), "replica-rtt"),
+			r.assumed(setting(s.LedgerRTTNS), "ledger-rtt"), units.Rate(s.RatePerS))},
+		Rows: [][]string{{
+			"remedy", "still " + r.twice() + "?", "at P50", "at P99", "Redis commands a second", "commits a second", "busy connections",
+		}},
+		Notes: []string{
+			fmt.Sprintf("The latencies were measured at %s orders a second without the payment, and have their 95 %% "+
+				"confidence intervals. The database did not sync: for each extra commit, add what our disk takes.",
+				units.Rate(r.CostRatePerS)),
+			"Busy connections are our rate times the added time at P50.",
+		},
+	}
+	for _, remedy := range r.Remedies[1:] {
+		path, keyed := strings.CutSuffix(remedy.Path, ":provider-key=yes")
+		name := remedies[path]
+		if keyed && path == "conditional" {
+			name += " and an idempotency key"
+		}
+		commands, commits := r.extraWork(remedy)
+		section.Rows = append(section.Rows, []string{
+			name, r.verdict(remedy), r.difference(remedy, results.P50), r.difference(remedy, results.P99),
+			signed(commands), signed(commits), r.connections(remedy),
+		})
+		if remedy.Problem != "" {
+			section.Notes = append(section.Notes, name+": "+remedy.Problem+".")
+		}
+	}
+	return section
+}
+
+// verdict says whether a remedy stops the harm in the two faults that it was tested with.
+func (r review) verdict(remedy analysis.Remedy) string {
+	cells := remedy.Safety.Cells
+	switch classes := remedy.Safety.With(r.Service.Harms()[0]); {
+	case classes != nil:
+		return "yes, after " + nouns(classes, "or")
+	case remedy.Safety.Trials == 0 || cells[results.ClassEviction].Inconclusive || cells[results.ClassReplyLost].Inconclusive:
+		return "inconclusive"
+	}
+	return "no"
+}
+
+// extraWork returns the Redis commands and the commits that a remedy adds each second.
+func (r review) extraWork(remedy analysis.Remedy) (commands, commits float64) {
+	extra := func(count func(results.Work) *float64) (perOrder float64) {
+		if n := count(remedy.Work); n != nil {
+			perOrder = math.Round(*n)
+		}
+		if n := count(r.Remedies[0].Work); n != nil {
+			perOrder -= math.Round(*n)
+		}
+		return perOrder * r.Service.RatePerS
+	}
+	// WAIT shares its round trip with SET, and is counted as one to the replica.
+	commands = extra(func(w results.Work) *float64 { return w.RedisRoundTrips }) +
+		extra(func(w results.Work) *float64 { return w.ReplicaRoundTrips })
+	return commands, extra(func(w results.Work) *float64 { return w.Commits })
+}
+
+// connections applies Little's law to the added time.
+func (r review) connections(remedy analysis.Remedy) string {
+	cost := remedy.Cost[results.P50]
+	switch {
+	case !r.conclusive(remedy):
+		return "inconclusive"
+	case !cost.Resolved():
+		return "0"
+	}
+	return signed(r.Service.RatePerS * time.Duration(cost.DiffNS).Seconds())
+}
+
+func (r review) conclusive(remedy analysis.Remedy) bool {
+	return remedy.Problem == "" && r.Remedies[0].Problem == ""
+}
+
+// difference formats what a remedy adds to a percentile in a typical round.
+func (r review) difference(remedy analysis.Remedy, at results.Percentile) string {
+	cost := remedy.Cost[at]
+	if !r.conclusive(remedy) || cost.MarginNS == nil {
+		return "inconclusive"
+	}
+	return units.PlusMinus(cost.DiffNS, *cost.MarginNS)
+}
+
+func signed(n float64) string {
+	if n > 0 {
+		return "+" + amount(n)
+	}
+	return amount(n)
+}
