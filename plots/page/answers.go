@@ -240,14 +240,17 @@ func (r review) outlastLock() string {
 }
 
 func (r review) whatItCosts() string {
-	path := "conditional"
+	path, intent := "conditional", ""
+	if r.Changed != nil && r.Changed.ProviderKey && !r.Today.ProviderKey {
+		intent = " If we make one call to the provider today, a payment intent needs another."
+	}
 	switch {
 	case r.Service.NoProviderKeys:
 		path = "setnx:guard=claim"
 	case r.Changed == nil:
 		return "There is no change to measure."
 	case r.Changed.Guard == r.Today.Guard:
-		return "An idempotency key is only a header: it takes no extra command, commit or connection."
+		return "An idempotency key is only a header: it takes no extra command, commit or connection." + intent
 	}
 	remedy := r.Remedies[slices.IndexFunc(r.Remedies, func(remedy analysis.Remedy) bool {
 		return strings.HasPrefix(remedy.Path, path)
@@ -257,8 +260,8 @@ func (r review) whatItCosts() string {
 		work = fmt.Sprintf("It takes %s extra Redis commands and %s extra commits a second", amount(commands), amount(commits))
 	}
 	if !r.conclusive(remedy) {
-		return work + "; its latency is inconclusive."
+		return work + "; its latency is inconclusive." + intent
 	}
-	return fmt.Sprintf("%s, and adds %s to an order at P50 and %s at P99.",
-		work, r.difference(remedy, results.P50), r.difference(remedy, results.P99))
+	return fmt.Sprintf("%s, and adds %s to an order at P50 and %s at P99.%s",
+		work, r.difference(remedy, results.P50), r.difference(remedy, results.P99), intent)
 }

@@ -21,7 +21,8 @@ type bar struct {
 
 // charts returns the events and the continuous causes apart, since their units differ.
 func (r review) charts() []barChart {
-	return []barChart{r.chart("For each event", false), r.chart("Every day", true)}
+	harmed := "The " + r.victims() + " that are harmed "
+	return []barChart{r.chart(harmed+"by one event", false), r.chart(harmed+"every day", true)}
 }
 
 func (r review) chart(title string, continuous bool) barChart {

@@ -90,10 +90,10 @@ func TestSave_OtherOutcomes(t *testing.T) {
 		"Without any fault: WRONG DATA": func(r *analysis.Review) {
 			r.Anomalies = []results.Anomaly{{Kind: results.DuplicateCharge, Count: 1, Paths: []string{"setnx"}}}
 		},
-		"## A failover drill on our own Redis": func(r *analysis.Review) { r.Drill = &results.Drill{} },
-		"| Redis fails over on request | unknown |": func(r *analysis.Review) { r.Times.PlannedFailovers = 0 },
+		"## A failover drill on our own Redis":             func(r *analysis.Review) { r.Drill = &results.Drill{} },
+		"| Redis fails over on request | unknown |":        func(r *analysis.Review) { r.Times.PlannedFailovers = 0 },
 		"inconclusive: the measuring machine was too busy": func(r *analysis.Review) { r.Remedies[0].Problem = "saturated" },
-		"its latency is inconclusive": func(r *analysis.Review) { r.Remedies[0].Problem = "saturated" },
+		"its latency is inconclusive":                      func(r *analysis.Review) { r.Remedies[0].Problem = "saturated" },
 	} {
 		r := reference(t)
 		change(r)

@@ -2,6 +2,7 @@ package failover
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -16,7 +17,7 @@ import (
 func serviceTrial(t *testing.T, common *shared, s Scenario, service results.Service) (results.Scenario, *outcome) {
 	t.Helper()
 	p := newPlan(t, func(p *Plan) { p.Service, p.TTL = &service, time.Duration(service.TTLNS) })
-	c := p.cell(s, p.Paths[0])
+	c := p.cell(s, findPath(t, service.Path))
 	o, err := runAttempt(t, c, common, parallelTrials)
 	if err != nil {
 		t.Fatal(err)
@@ -39,9 +40,9 @@ func harmed(o *outcome) (twice, unrecorded float64) {
 	return twice, unrecorded
 }
 
-// unprotected returns the design of a plain lock.
+// unprotected returns a design whose safeguards do not survive a lost lock.
 func unprotected(s results.Service) analysis.Design {
-	d := analysis.Design{Locks: true, LeaseNS: s.TTLNS}
+	d := analysis.Design{Locks: true, LeaseNS: s.TTLNS, ProviderKey: strings.Contains(s.Path, "provider-key")}
 	d.Safety.Cells = map[results.FaultClass]analysis.SafetyCell{}
 	for _, class := range results.FaultClasses {
 		d.Safety.Cells[class] = analysis.SafetyCell{Harms: []results.Event{results.ChargedTwice}, Tested: true}
@@ -55,7 +56,7 @@ func TestService_Formulas(t *testing.T) {
 	envtest.Long(t)
 	const rate, ms = 120, int64(time.Millisecond)
 	service := func(ttl, hold int64, retries int, delay int64) results.Service {
-		return results.Service{TTLNS: ttl * ms, Traffic: results.Traffic{
+		return results.Service{Path: "setnx", TTLNS: ttl * ms, Traffic: results.Traffic{
 			RatePerS: rate, HoldNS: hold * ms, Retries: retries, RetryDelayNS: delay * ms,
 		}}
 	}
@@ -63,10 +64,14 @@ func TestService_Formulas(t *testing.T) {
 	duplicated.DuplicateRatio, duplicated.DuplicateGapNS = 1, 300*ms
 	lagging.ReplicaRTTNS, lagging.ReplicationLagNS = 500*ms, 250*ms
 
+	keyed := service(30_000, 1000, 1, 500)
+	keyed.Path = "conditional:provider-key=yes"
+
 	// These two hit only the first of the two clients. To the servers, a client that is cut off from
 	// both the provider and Redis is as good as dead.
 	crash, planned := ServiceScenarios()[0], ServiceScenarios()[1]
-	reset, kill := Scenario{Needs: crash.Needs}, Scenario{Needs: crash.Needs}
+	none := Scenario{Needs: crash.Needs}
+	reset, kill := none, none
 	reset.Needs.ProviderProxy, kill.Needs.ProviderProxy = true, true
 	cut := env.RouteState{Cut: true}
 	reset.Fault = []step{setProxy(cut), heal}
@@ -91,9 +96,10 @@ func TestService_Formulas(t *testing.T) {
 		"planned failover, retries":     {analysis.CausePlannedFailover, planned, service(30_000, 2500, 1, 2000), 1},
 		"crash":                         {analysis.CauseCrash, crash, lagging, 1},
 		"reset":                         {analysis.CauseReset, reset, service(30_000, 1000, 1, 1500), 0.5},
+		"reset, with a key":             {analysis.CauseReset, reset, keyed, 0.5},
 		"kill, retries end before TTL":  {analysis.CauseKill, kill, service(30_000, 1000, 1, 2000), 0.5},
 		"kill, retries outlast the TTL": {analysis.CauseKill, kill, service(3000, 1000, 2, 2000), 0.5},
-		"short lease":                   {analysis.CauseShortLease, Scenario{Needs: crash.Needs}, service(1000, 2000, 1, 1500), 0},
+		"short lease":                   {analysis.CauseShortLease, none, service(1000, 2000, 1, 1500), 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, o := serviceTrial(t, common, c.scenario, c.service)
