@@ -88,8 +88,8 @@ const (
 	Outage     Timing = "outage"      // longest time without a grant
 
 	// Only the planned failover of a review has these two.
-	OldPrimary Timing = "old_primary" // from the promotion until the last grant by the old primary; mean of the clients
-	Split      Timing = "split"       // how long the two clients got their locks from different primaries
+	OldPrimary Timing = "old_primary" // the locks that it granted after the promotion, in seconds of traffic
+	Split      Timing = "split"       // how long both primaries granted locks
 )
 
 // Timings lists the timings in the order of the tables.

@@ -63,10 +63,11 @@ func Designs(lock, guard string, providerKey bool, s results.Service) []string {
 	if s.NoProviderKeys {
 		return []string{today}
 	}
-	if guard != "unique" && guard != "token+unique" { // these reject a second record already
+	if guard != "unique" { // which rejects a second record already
 		guard = "conditional"
 	}
-	return slices.Compact([]string{today, label(lock, guard, !s.DatabaseOnly), label("optimistic", "none", !s.DatabaseOnly)})
+	key := !s.DatabaseOnly
+	return slices.Compact([]string{today, label(lock, guard, key), label("optimistic", "none", key)})
 }
 
 // remedies returns the paths whose costs are compared, a plain lock first. What they add does not depend on the
@@ -90,7 +91,7 @@ func remedies(keys bool) (paths []workloads.Path) {
 
 // Limits beyond which a value is probably a mistake, or a trial would not end.
 const (
-	maxTime      = 24 * time.Hour
+	maxTime      = 12 * time.Hour // a provider forgets a key after 24 hours
 	maxHotHold   = 30 * time.Second
 	maxDownAfter = 30 * time.Second
 	maxRetries   = 1000

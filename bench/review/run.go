@@ -41,8 +41,8 @@ type stage struct {
 }
 
 var stages = []stage{
-	{"what each remedy stops", 10, 10, (*review).screen},
-	{"all faults, today and after the change", 40, 130, (*review).testSafety},
+	{"what each remedy stops", 5, 5, (*review).screen},
+	{"all faults, today and after the change", 40, 190, (*review).testSafety},
 	{"how long a failover takes", 20, 60, (*review).timeFailovers},
 	{"what each remedy costs", 70, 70, (*review).measureCost},
 }

@@ -17,12 +17,15 @@ func (r review) alarms() (all []string) {
 	if found := text.Anomalies(r.Anomalies); found != "" {
 		all = append(all, "Without any fault: "+found+".")
 	}
-	if n := analysis.Outlasting(r.Service.Traffic, r.Today); n > 0 {
+	if n := analysis.Outlasting(r.Service, r.Today); n > 0 {
 		all = append(all, r.shortLease(n))
 	}
 	if h := r.HotKey; h != nil && h.GaveUpRatio > analysis.MaxErrorRatio {
 		all = append(all, fmt.Sprintf("Without any fault, %s of the orders on a busy account do not get its lock.",
 			units.Percent(h.GaveUpRatio)))
+	}
+	if r.Today.Safety.Cells[results.ClassCrash].NoReplica {
+		all = append(all, "After a crash of Redis, no order gets a lock until an operator restores a replica.")
 	}
 	if problems := r.Problems(); problems != nil {
 		all = append(all, "Part of this review is inconclusive: "+strings.Join(problems, "; ")+".")
@@ -148,11 +151,14 @@ func (r review) worst() string {
 	}
 	switch len(parts) {
 	case 0:
+		if slices.ContainsFunc(r.Today.Risks, func(risk analysis.Risk) bool { return risk.Unknown }) {
+			return "That is unknown, because some trials were inconclusive."
+		}
 		return "None of the events in the chart harms an order with our traffic."
 	case 1:
-		return "For each event, " + parts[0] + "."
+		return "The worst single event is " + parts[0] + "."
 	}
-	return "For each event, it is a tie between " + text.List(parts, "and") + "."
+	return "The worst single events, about equally, are " + text.List(parts, "and") + "."
 }
 
 // yearly sums up the causes whose frequency is known.
@@ -174,12 +180,12 @@ func (r review) yearly() string {
 	if !given || twice+unrecorded == 0 {
 		return ""
 	}
-	sentence := "A year with our frequencies has " + r.counts(twice, unrecorded)
+	sentence := "At the frequencies that we gave, a year has " + r.counts(twice, unrecorded)
 	if 3*top.PerYear*top.Orders() > 2*(twice+unrecorded) {
 		sentence += ", mostly from " + causes[top.Cause].plural
 	}
 	if partial {
-		sentence += "; that leaves out the causes for which we gave none"
+		sentence += "; causes without a frequency are not included"
 	}
 	return sentence + "."
 }
@@ -198,7 +204,8 @@ func (r review) whatToChange() string {
 	case r.Service.NoProviderKeys:
 		return "Without idempotency keys at the provider, nothing pays exactly once. A claim that is committed before " +
 			"the payment and never expires pays at most once, but leaves every interrupted order stuck until somebody " +
-			"asks the provider: about " + amount(analysis.InFlight(r.Service.Traffic)) + " if all instances are killed."
+			"asks the provider: about " + amount(analysis.InFlight(r.Service)) + " if all instances are killed. " +
+			"A database failover can undo a claim."
 	case !r.Passes(best):
 		return "This review supports no change, because the one that it tested did not pass every fault."
 	}
@@ -210,7 +217,15 @@ func (r review) whatToChange() string {
 	if forgets := best.Safety.With(results.PaidNotRecorded); forgets != nil {
 		result += ", but " + nouns(forgets, "or") + " can still turn a paid order back to unpaid"
 	}
+	if r.Untestable != nil {
+		result += "; " + nouns(r.Untestable, "and") + ", which can lose records, could not be tested"
+	}
 	return result + "."
+}
+
+// lockIsOptional reports whether the safeguards alone are enough. They never protect a busy account.
+func (r review) lockIsOptional() bool {
+	return r.Unlocked != nil && r.Passes(r.Unlocked) && r.Service.Keys == 0
 }
 
 // lastRequest returns when the last retry of an order stops trying to get the lock.
@@ -222,29 +237,38 @@ func (r review) lastRequest() time.Duration {
 // outlastLock gives the advice for retries that cannot finish the order of a dead holder.
 func (r review) outlastLock() string {
 	best := r.safest()
-	left := risk(best, analysis.CauseKill).Unrecorded.Sum()
+	last, lease := r.lastRequest(), time.Duration(best.LeaseNS)
+	left, orders := risk(best, analysis.CauseKill).Unrecorded.Sum(), "paid orders unrecorded"
+	if r.Service.DatabaseOnly && (last < lease || lease == 0) {
+		left, orders = analysis.InFlight(r.Service), "orders unfinished"
+	}
 	if left == 0 || !r.Passes(best) {
 		return ""
 	}
-	consequence := fmt.Sprintf("so a kill would still leave %s paid orders unrecorded.", amount(left))
-	switch last := r.lastRequest(); {
+	consequence := fmt.Sprintf("so a kill would still leave %s %s.", amount(left), orders)
+	advice := "Also retry until the slowest payment and then the TTL have passed"
+	switch {
 	case r.Service.Retries == 0:
 		return "Also retry unfinished orders: we do not, " + consequence
-	case best.LeaseNS == 0:
+	case lease == 0:
 		return "Also give the lock a TTL: a dead holder's lock stays forever, " + consequence
-	case last < time.Duration(best.LeaseNS):
-		return fmt.Sprintf("Also retry for longer than the TTL of %s, or drop the lock: our retries end after %s, %s",
-			setting(best.LeaseNS), setting(int64(last)), consequence)
+	case last < lease && !best.Renews:
+		advice = "Also retry for longer than the TTL of " + setting(best.LeaseNS)
 	}
-	return "Also retry for longer: our retries end before the slowest payments do, " + consequence
+	if last < lease && r.lockIsOptional() && best.Guard != "claim" {
+		advice += ", or drop the lock"
+	}
+	return fmt.Sprintf("%s: our retries end after %s, %s", advice, setting(int64(last)), consequence)
 }
 
 func (r review) whatItCosts() string {
 	path, intent := "conditional", ""
 	if r.Changed != nil && r.Changed.ProviderKey && !r.Today.ProviderKey {
-		intent = " If we make one call to the provider today, a payment intent needs another."
+		intent = " The code below calls the provider twice: to create a payment intent, and to confirm it."
 	}
 	switch {
+	case r.Service.NoProviderKeys && r.Today.Guard == "claim":
+		return "Nothing, since we already commit a claim."
 	case r.Service.NoProviderKeys:
 		path = "setnx:guard=claim"
 	case r.Changed == nil:
@@ -261,6 +285,9 @@ func (r review) whatItCosts() string {
 	}
 	if !r.conclusive(remedy) {
 		return work + "; its latency is inconclusive." + intent
+	}
+	if p50, p99 := remedy.Cost[results.P50], remedy.Cost[results.P99]; !p50.Resolved() && !p99.Resolved() {
+		return fmt.Sprintf("%s, and no measurable time (%s at P50).%s", work, r.difference(remedy, results.P50), intent)
 	}
 	return fmt.Sprintf("%s, and adds %s to an order at P50 and %s at P99.%s",
 		work, r.difference(remedy, results.P50), r.difference(remedy, results.P99), intent)

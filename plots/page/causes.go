@@ -12,11 +12,11 @@ import (
 
 // causes names each cause as a row of a table, and as a noun.
 var causes = map[analysis.Cause]struct{ row, noun, plural string }{
-	analysis.CauseKill: {"All instances are killed", "a kill of all instances", "killed instances"},
+	analysis.CauseKill: {"A deploy or a fault kills all instances", "a kill of all instances", "killed instances"},
 	analysis.CauseReset: {
-		"All calls to the provider are cut off", "a reset of the calls to the provider", "resets of the calls to the provider",
+		"All calls to the provider are cut off", "a cut-off of all calls to the provider", "calls that are cut off",
 	},
-	analysis.CausePlannedFailover: {"Redis fails over on request", "a planned failover of Redis", "planned failovers"},
+	analysis.CausePlannedFailover: {"Redis has a planned failover", "a planned failover of Redis", "planned failovers"},
 	analysis.CauseCrash:           {"Redis crashes", "a crash of Redis", "crashes of Redis"},
 	analysis.CauseShortLease:      {"Payments outlast the TTL", "", "payments that outlast the TTL"},
 	analysis.CauseLostReply:       {"", "", "lost replies"},
@@ -29,7 +29,7 @@ func (r review) causeName(cause analysis.Cause) string {
 		return fmt.Sprintf("%s, its replica %s behind", causes[cause].row,
 			r.assumed(setting(s.ReplicationLagNS), "replication-lag"))
 	case cause == analysis.CauseLostReply && s.LostRepliesPerMillion == 0:
-		return "For each reply in a million that is lost"
+		return "If one reply in a million is lost"
 	case cause == analysis.CauseLostReply:
 		return fmt.Sprintf("Replies are lost, %g in a million", s.LostRepliesPerMillion)
 	}
@@ -65,7 +65,7 @@ func (r review) formulas() text.Section {
 		Title: "Where these numbers come from",
 		Lead: []string{"An order is harmed if it starts within a certain window before the event. Each count is " +
 			"therefore a rate of orders times that window, summed over our normal, slow and duplicated orders. " +
-			"In lockcost's tests, these formulas agree with real trials within a factor of two."},
+			"A payment includes five round trips to the database. In lockcost's tests, these formulas agree with real trials within a factor of two."},
 		Rows: [][]string{{"cause", "why", "orders a second × window"}},
 		Notes: []string{"The other faults in the table below can do the same harm. They have no count here, because it " +
 			"depends on how long they last."},
@@ -110,10 +110,14 @@ func (r review) reason(risk analysis.Risk) string {
 		return "Every payment that is under way goes through, but seems to have failed, and the next retry repeats it. " +
 			"A database that is unreachable when the payments end has the same effect."
 	case analysis.CausePlannedFailover:
-		return fmt.Sprintf("Our clients got locks from the old primary for %s after the promotion, and from both "+
-			"primaries for %s. The window is the time until an order's last request during its payment, at least "+
-			"the latter and at most the former.", rounded(t.OldPrimaryNS), rounded(t.SplitNS))
+		return fmt.Sprintf("After the promotion, the old primary still granted the locks of %s of our traffic, which "+
+			"limits the window. The window is the time until an order's last request during its payment, or the %s in "+
+			"which both primaries granted locks, if that is longer.", rounded(t.OldPrimaryNS), rounded(t.SplitNS))
 	case analysis.CauseCrash:
+		if t.CrashOutageOpen {
+			return "The locks that the replica lacks are lost, unless the client waits for it. In the trials, no lock " +
+				"was granted again after the crash."
+		}
 		return fmt.Sprintf("The locks that the replica lacks are lost, unless the client waits for it. That matters only "+
 			"if an order is requested again between the end of the outage, after %s, and the end of its payment.",
 			rounded(t.CrashOutageNS))
@@ -157,8 +161,11 @@ func (r review) remainder() text.Section {
 		}
 		s.Rows = append(s.Rows, row)
 	}
-	if !r.Passes(r.Unlocked) {
+	if !r.lockIsOptional() {
 		s.Notes = []string{"Keep the lock: without it, the safeguards did not pass every fault."}
+		if r.Service.Keys > 0 {
+			s.Notes = []string{"Keep the lock: these safeguards protect an order, but not the balance of an account."}
+		}
 		return s
 	}
 	target := "from reaching the provider"
@@ -167,9 +174,10 @@ func (r review) remainder() text.Section {
 	}
 	s.Notes = []string{fmt.Sprintf("With these safeguards, the lock is no longer needed for safety. What it still buys is "+
 		"that it keeps %s requests a second, which come while their order is being paid, %s.",
-		amount(analysis.Overlapping(r.Service.Traffic)), target)}
+		amount(analysis.Overlapping(r.Service)), target)}
 	if risk(r.Unlocked, analysis.CauseKill).Orders() > 0 {
-		s.Notes = append(s.Notes, "Without the lock, an order stays unrecorded only if its retries end before its payment does.")
+		s.Notes = append(s.Notes,
+			"Without the lock, an order stays unrecorded only if its retries end before its payment does.")
 	}
 	return s
 }

@@ -32,13 +32,14 @@ func (r review) change() text.Section {
 	case r.Changed == nil || !r.Passes(r.Changed):
 		return s
 	}
-	s.Lead = []string{"This is the code of lockcost's example service, which passes every test of lockcost check, declined " +
-		"cards included. Commit the transaction before the lock is released."}
 	s.Notes = []string{"The UPDATE relies on a single writable database, and on an order never going back to unpaid."}
 	if r.Service.DatabaseOnly {
-		s.Code = payCode[strings.Index(payCode, "\tresult, err :="):strings.LastIndex(payCode, "\n}")]
+		s.Lead = []string{"This is from lockcost's example service. Commit the transaction before the lock is released."}
+		s.Code = strings.TrimSpace(payCode[strings.Index(payCode, "// record "):])
 		return s
 	}
+	s.Lead = []string{"This is the code of lockcost's example service, which passes every test of lockcost check, " +
+		"declined cards included."}
 	s.Code = strings.TrimSpace(payCode)
 	s.Notes = append(s.Notes,
 		"The key is the order's ID, which must never be issued twice. After a failover, a database can repeat an "+
@@ -93,14 +94,24 @@ func (r review) matrix() text.Section {
 
 // outcome returns a cell of the matrix. The trials retry until an order is finished, which the service may not.
 func (r review) outcome(d *analysis.Design, class results.FaultClass) string {
-	cell, kill := r.cell(d.Safety.Cells[class]), risk(d, analysis.CauseKill)
+	cell := r.cell(d.Safety.Cells[class])
+	var interrupted analysis.Risk
+	switch class {
+	case results.ClassHolderDies:
+		interrupted = risk(d, analysis.CauseKill)
+	case results.ClassReplyLost:
+		interrupted = risk(d, analysis.CauseLostReply)
+	}
 	switch {
 	case slices.Contains(r.Untestable, class):
 		return "cannot be tested with " + r.Environment.Ledger()
-	case class != results.ClassHolderDies || kill.Unrecorded.Sum() == 0 || kill.Twice.Sum() > 0:
+	case r.Service.DatabaseOnly && class == results.ClassHolderDies && cell == noHarm && d.Locks &&
+		int64(r.lastRequest()) < d.LeaseNS:
+		return "unfinished, since our retries end before the TTL"
+	case interrupted.Unrecorded.Sum() == 0 || interrupted.Twice.Sum() > 0:
 		return cell
 	case cell == noHarm:
-		return "paid, not recorded: our retries end too early"
+		return "paid, not recorded where our retries end too early"
 	case d.Safety.Cells[class].Twice():
 		return text.Bold("paid, not recorded; charged twice by a later retry")
 	}

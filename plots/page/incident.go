@@ -24,9 +24,10 @@ func (r review) incident() text.Section {
 		return text.Section{}
 	}
 	s := text.Section{
-		Title: "How one order was " + r.twice(),
-		Lead:  []string{fmt.Sprintf("This is order %d of a real trial, with a fault at the worst moment.", in.Order)},
-		Rows:  [][]string{{"time", "client A", "client B", "Redis", "payment provider"}},
+		Title: "An example of an order that was " + r.twice(),
+		Lead: []string{fmt.Sprintf("This is order %d of a real trial, with a fault at the worst moment. It need "+
+			"not be our main cause.", in.Order)},
+		Rows: [][]string{{"time", "client A", "client B", "Redis", "payment provider"}},
 	}
 	done := map[analysis.Action]int{}
 	for _, step := range in.Steps {

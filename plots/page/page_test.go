@@ -73,25 +73,26 @@ func TestSave_OtherOutcomes(t *testing.T) {
 		},
 		"Payments that outlast the lock: 86,000 charged twice every day": func(r *analysis.Review) { shortLease(r, 4) },
 
-		"| no harm | no harm |\n| The reply":        func(r *analysis.Review) { r.Service.Retries = 20 },
-		"paid, not recorded: our retries end":       func(*analysis.Review) {},
-		"Also retry unfinished orders":              func(r *analysis.Review) { r.Service.Retries = 0 },
-		"mostly from lost replies; that leaves out": func(r *analysis.Review) { r.Service.LostRepliesPerMillion = 0.5 },
-		"in place of a fencing token":               func(r *analysis.Review) { r.Today.Guard = "token" },
-		"supports no change":                        func(r *analysis.Review) { r.Changed.Safety.Incomplete = 1 },
-		"No safeguard is missing":                   func(r *analysis.Review) { r.Today, r.Changed = *r.Changed, nil },
-		"no order was recorded twice":               func(r *analysis.Review) { r.Service.DatabaseOnly = true },
-		"stuck until somebody asks the provider: about 50": func(r *analysis.Review) {
+		"| no harm | no harm |\n| The reply":       func(r *analysis.Review) { r.Service.Retries = 20 },
+		"not recorded where our retries end":       func(*analysis.Review) {},
+		"Also retry unfinished orders":             func(r *analysis.Review) { r.Service.Retries = 0 },
+		"mostly from lost replies; causes without": func(r *analysis.Review) { r.Service.LostRepliesPerMillion = 0.5 },
+		"in place of a fencing token":              func(r *analysis.Review) { r.Today.Guard = "token" },
+		"but not the balance of an account":        func(r *analysis.Review) { r.Service.Keys = 5 },
+		"supports no change":                       func(r *analysis.Review) { r.Changed.Safety.Incomplete = 1 },
+		"No safeguard is missing":                  func(r *analysis.Review) { r.Today, r.Changed = *r.Changed, nil },
+		"no order was recorded twice":              func(r *analysis.Review) { r.Service.DatabaseOnly = true },
+		"stuck until somebody asks the provider: about 52": func(r *analysis.Review) {
 			r.Service.NoProviderKeys, r.Changed, r.Unlocked = true, nil, nil
 		},
-		"cannot be tested with": func(r *analysis.Review) {
+		"failover, which can lose records, could not be tested": func(r *analysis.Review) {
 			r.Untestable = []results.FaultClass{results.ClassLedgerFailover}
 		},
 		"Without any fault: WRONG DATA": func(r *analysis.Review) {
 			r.Anomalies = []results.Anomaly{{Kind: results.DuplicateCharge, Count: 1, Paths: []string{"setnx"}}}
 		},
 		"## A failover drill on our own Redis":             func(r *analysis.Review) { r.Drill = &results.Drill{} },
-		"| Redis fails over on request | unknown |":        func(r *analysis.Review) { r.Times.PlannedFailovers = 0 },
+		"| Redis has a planned failover | unknown |":       func(r *analysis.Review) { r.Times.PlannedFailovers = 0 },
 		"inconclusive: the measuring machine was too busy": func(r *analysis.Review) { r.Remedies[0].Problem = "saturated" },
 		"its latency is inconclusive":                      func(r *analysis.Review) { r.Remedies[0].Problem = "saturated" },
 	} {

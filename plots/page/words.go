@@ -32,7 +32,7 @@ var faults = map[results.FaultClass]struct{ noun, row string }{
 
 // guards describes each guard to a reader who knows SQL.
 var guards = map[string]string{
-	"conditional":  "a conditional UPDATE",
+	"conditional":  "a conditional UPDATE (… WHERE NOT paid)",
 	"unique":       "a unique key on the charge",
 	"marker":       "a marker row before the payment",
 	"claim":        "a pending claim before the payment",

@@ -112,19 +112,23 @@ func FailoverTimesOf(scenarios []results.Scenario) (t FailoverTimes) {
 // orderKind is the orders that have the same payment time and the same requests.
 type orderKind struct {
 	rate    float64
-	payment time.Duration
+	payment time.Duration   // with the round trips to the ledger
 	repeats []time.Duration // when the later requests come, from the first, unless the order is finished by then
 }
 
-func orderKinds(t results.Traffic) (kinds []orderKind) {
+// ledgerRoundTrips are those of a job: the read, and a transaction with two statements.
+const ledgerRoundTrips = 5
+
+func orderKinds(t results.Service) (kinds []orderKind) {
+	ledger := ledgerRoundTrips * t.LedgerRTTNS
 	var retries []time.Duration
 	for n := range t.Retries {
 		retries = append(retries, time.Duration(int64(n+1)*t.RetryDelayNS))
 	}
 	duplicated := append([]time.Duration{time.Duration(t.DuplicateGapNS)}, retries...)
 	for _, k := range []orderKind{
-		{rate: t.RatePerS * (1 - t.SlowRatio), payment: time.Duration(t.HoldNS)},
-		{rate: t.RatePerS * t.SlowRatio, payment: time.Duration(t.SlowHoldNS)},
+		{rate: t.RatePerS * (1 - t.SlowRatio), payment: time.Duration(t.HoldNS + ledger)},
+		{rate: t.RatePerS * t.SlowRatio, payment: time.Duration(t.SlowHoldNS + ledger)},
 	} {
 		kinds = append(kinds,
 			orderKind{k.rate * (1 - t.DuplicateRatio), k.payment, retries},
@@ -174,8 +178,12 @@ func RisksOf(s results.Service, d Design, times FailoverTimes) []Risk {
 // kill interrupts every payment that is under way, and leaves its lock until the lease ends.
 func (m model) kill() Risk {
 	r := Risk{Cause: CauseKill, PerYear: m.KillsPerYear}
-	for _, k := range orderKinds(m.Traffic) {
-		m.interrupt(&r, k, m.lease)
+	for _, k := range orderKinds(m.Service) {
+		expiry := m.lease
+		if third := m.lease / 3; m.design.Renews && m.lease != forever && third > 0 {
+			expiry += k.payment.Truncate(third) // it counts from the last renewal
+		}
+		m.interrupt(&r, k, max(expiry, m.claim()))
 	}
 	return r
 }
@@ -183,7 +191,7 @@ func (m model) kill() Risk {
 // reset interrupts every payment that is under way, but its lock is released.
 func (m model) reset() Risk {
 	r := Risk{Cause: CauseReset, PerYear: m.ResetsPerYear}
-	for _, k := range orderKinds(m.Traffic) {
+	for _, k := range orderKinds(m.Service) {
 		m.interrupt(&r, k, m.claim())
 	}
 	return r
@@ -218,7 +226,7 @@ func (m model) lostReply() Risk {
 	if m.LostRepliesPerMillion > 0 {
 		r.PerYear, share = 365, m.LostRepliesPerMillion/1e6
 	}
-	for _, k := range orderKinds(m.Traffic) {
+	for _, k := range orderKinds(m.Service) {
 		switch last, retried := k.lastAttempt(m.wait, forever); {
 		case !retried || last < max(k.payment, m.claim()):
 			r.Unrecorded.add(k.rate*share, Day)
@@ -236,7 +244,7 @@ func (m model) plannedFailover() Risk {
 		return r
 	}
 	r.Unknown = m.times.PlannedFailovers == 0
-	for _, k := range orderKinds(m.Traffic) {
+	for _, k := range orderKinds(m.Service) {
 		if last, ok := k.lastAttempt(m.wait, k.payment); ok {
 			r.Twice.add(k.rate, min(time.Duration(m.times.OldPrimaryNS), max(last, time.Duration(m.times.SplitNS))))
 		}
@@ -261,7 +269,7 @@ func (m model) crash() Risk {
 		return r
 	}
 	r.Unknown = m.times.Crashes == 0
-	for _, k := range orderKinds(m.Traffic) {
+	for _, k := range orderKinds(m.Service) {
 		last, _ := k.lastAttempt(m.wait, k.payment)
 		r.Twice.add(k.rate, min(lost, last-outage))
 	}
@@ -272,10 +280,10 @@ func (m model) crash() Risk {
 // payment.
 func (m model) shortLease() Risk {
 	r := Risk{Cause: CauseShortLease, PerYear: 365}
-	if Outlasting(m.Traffic, m.design) == 0 || !m.harmedBy(&r, results.ClassSlowHolder) {
+	if Outlasting(m.Service, m.design) == 0 || !m.harmedBy(&r, results.ClassSlowHolder) {
 		return r
 	}
-	for _, k := range orderKinds(m.Traffic) {
+	for _, k := range orderKinds(m.Service) {
 		if last, _ := k.lastAttempt(m.wait, k.payment); k.payment > m.lease && last >= m.lease {
 			r.Twice.add(k.rate, Day)
 		}
@@ -287,13 +295,15 @@ func (m model) shortLease() Risk {
 // unknown, it marks the risk.
 func (m model) harmedBy(r *Risk, class results.FaultClass) bool {
 	cell := m.design.Safety.Cells[class]
-	harmed := m.design.Locks && cell.Has(m.Harms()[0])
+	// The trial's claim is fresh, but that of a slow payment may have expired.
+	expired := m.claim() > 0 && m.claim() < m.LongestHold() && !m.design.ProviderKey && !m.DatabaseOnly
+	harmed := m.design.Locks && (cell.Has(m.Harms()[0]) || expired)
 	r.Unknown = m.design.Locks && !harmed && !cell.Tested
 	return harmed
 }
 
 // Outlasting returns how many payments a day take longer than a lease that is not renewed.
-func Outlasting(t results.Traffic, d Design) (payments float64) {
+func Outlasting(t results.Service, d Design) (payments float64) {
 	for _, k := range orderKinds(t) {
 		if d.Locks && !d.Renews && d.LeaseNS > 0 && int64(k.payment) > d.LeaseNS {
 			payments += k.rate * Day.Seconds()
@@ -303,7 +313,7 @@ func Outlasting(t results.Traffic, d Design) (payments float64) {
 }
 
 // InFlight returns the mean number of payments that are under way.
-func InFlight(t results.Traffic) (payments float64) {
+func InFlight(t results.Service) (payments float64) {
 	for _, k := range orderKinds(t) {
 		payments += k.rate * k.payment.Seconds()
 	}
@@ -312,7 +322,7 @@ func InFlight(t results.Traffic) (payments float64) {
 
 // Overlapping returns how many requests a second come during the payment of their order. These are
 // what a lock keeps out.
-func Overlapping(t results.Traffic) (perS float64) {
+func Overlapping(t results.Service) (perS float64) {
 	for _, k := range orderKinds(t) {
 		for _, at := range k.repeats {
 			if at < k.payment {

@@ -60,6 +60,12 @@ func TestRisksOf(t *testing.T) {
 		"a key does not help then":         {CauseKill, func(in *riskInputs) { in.ProviderKey = true }, 0, 49.96},
 		"the retries outlast the TTL":      {CauseKill, func(in *riskInputs) { in.Retries = 10 }, 49.96, 0},
 		"a waiting retry outlasts the TTL": {CauseKill, func(in *riskInputs) { in.AcquireTimeoutNS = 25 * second }, 49.96, 0},
+		"a renewed lease ends later": {CauseKill, func(in *riskInputs) {
+			in.Renews, in.LeaseNS, in.Retries, in.ProviderKey = true, 10*second, 4, true
+		}, 0, 10},
+		"the ledger's round trips count": {CauseReset, func(in *riskInputs) {
+			in.HoldNS, in.SlowRatio, in.LedgerRTTNS = 0, 0, second/1000
+		}, 5, 0},
 		"locks that never expire":          {CauseKill, func(in *riskInputs) { in.Retries, in.LeaseNS = 99, 0 }, 0, 49.96},
 		"a key and no lock":                {CauseKill, func(in *riskInputs) { in.Design = Design{ProviderKey: true} }, 0, 10},
 		"reset":                            {CauseReset, same, 48.96, 1},

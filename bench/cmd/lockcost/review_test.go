@@ -64,7 +64,7 @@ func TestReview_InterruptedAndResumed(t *testing.T) {
 	}
 	for _, want := range []string{
 		"35,000 payments a day outlast the lock's TTL of 10 s", "400 orders a second, each with 40 ms†",
-		"Add a conditional UPDATE and an idempotency key",
+		"Add a conditional UPDATE", "could not be tested",
 	} {
 		if !strings.Contains(strings.Join(strings.Fields(stdout), " "), want) {
 			t.Errorf("the summary lacks %q:\n%s", want, stdout)

@@ -2,18 +2,17 @@ package failover
 
 import (
 	"context"
-	"math"
-	"strings"
+	"errors"
+	"slices"
 	"sync"
 	"time"
-
-	"github.com/redis/go-redis/v9"
 
 	"lockcost/bench/internal/experiment"
 	"lockcost/bench/internal/poll"
 	"lockcost/bench/safety/history"
 	"lockcost/bench/safety/internal/client"
 	"lockcost/bench/safety/internal/topology"
+	"lockcost/env"
 	"lockcost/results"
 )
 
@@ -31,9 +30,8 @@ func ServiceScenarios() []Scenario {
 		{
 			Name: "service-failover", Class: results.ClassPlannedFailover, Needs: needs,
 			Summary: "SENTINEL FAILOVER",
-			Before:  []step{watchPrimary},
 			Fault:   []step{sentinelFailover()},
-			After:   []step{awaitWrite(replicas), awaitAnnouncement, awaitOldPrimaryIdle, awaitBothClients, recordSwitch},
+			After:   []step{awaitWrite(replicas), timeSwitch},
 		},
 	}
 }
@@ -49,98 +47,79 @@ func awaitBothClients(ctx context.Context, t *trial) error {
 	return poll.Sleep(ctx, time.Second)
 }
 
-// keyWatch follows the locks on the first primary, until it is demoted.
-type keyWatch struct {
-	events *redis.PubSub
-
-	mu      sync.Mutex
-	deleted map[int64]int64 // when each order's lock was deleted; math.MaxInt64 while it exists
-	lastNS  int64           // of the last event
-}
-
-func watchPrimary(ctx context.Context, t *trial) error {
-	server := t.servers.Redis(t.servers.Primary())
-	if err := server.ConfigSet(ctx, "notify-keyspace-events", "EA").Err(); err != nil {
+// timeSwitch records results.OldPrimary and results.Split. It begins right after the promotion, before any
+// client can know of it. From then on, a lock that the new primary has not written was granted by the old one.
+func timeSwitch(ctx context.Context, t *trial) error {
+	promotion := t.evidence.FirstWriteNS
+	if promotion == 0 {
+		return inconclusive("no replica was promoted")
+	}
+	written, stop, err := t.watchNewPrimary(ctx)
+	if err != nil {
 		return err
 	}
-	w := &keyWatch{events: server.PSubscribe(ctx, "__keyevent@*"), deleted: map[int64]int64{}}
-	t.oldPrimary = w
-	if _, err := w.events.Receive(ctx); err != nil {
-		return err
-	}
-	go func() {
-		for { // a demotion closes the connection, so the watch sees nothing that is replicated later
-			m, err := w.events.ReceiveMessage(ctx)
-			if err != nil {
-				return
+	defer stop()
+	grants := func() (old, current []history.Op) {
+		for _, op := range t.traffic.History() {
+			if op.Acquire.Result != history.Granted || op.Acquire.ReturnedNS < promotion {
+				continue
 			}
-			w.record(m, t.clock.Now())
+			if _, ok := written.Load(op.Order); ok {
+				current = append(current, op)
+			} else {
+				old = append(old, op)
+			}
 		}
-	}()
-	return nil
-}
-
-func (w *keyWatch) record(m *redis.Message, ns int64) {
-	order, ok := client.ParseOrder(m.Payload)
-	if !ok {
-		return
+		return old, current
 	}
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.deleted[order], w.lastNS = math.MaxInt64, ns
-	if strings.HasSuffix(m.Channel, ":del") {
-		w.deleted[order] = ns
-	}
-}
-
-// granted reports whether a grant came from the first primary. A client that has waited in vain for a
-// replica deletes its lock there, and may then get it from the new one.
-func (w *keyWatch) granted(op history.Op) bool {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return w.deleted[op.Order] > op.Acquire.ReturnedNS
-}
-
-func (w *keyWatch) last() int64 {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return w.lastNS
-}
-
-func (w *keyWatch) close() { _ = w.events.Close() }
-
-// awaitOldPrimaryIdle waits until no client uses the old primary. Some libraries do until it is demoted.
-func awaitOldPrimaryIdle(ctx context.Context, t *trial) error {
-	err := poll.Until(ctx, topology.RecoveryTimeout, func() error {
-		return experiment.ErrorIf(t.clock.Since(t.oldPrimary.last()) < time.Second, "clients still use the old primary")
+	// Some libraries lock on the old primary until it is demoted.
+	err = poll.Until(ctx, topology.SettleTimeout+topology.RecoveryTimeout, func() error {
+		_, current := grants()
+		both := slices.ContainsFunc(current, func(op history.Op) bool { return op.Client != current[0].Client })
+		return experiment.ErrorIf(!both, "a client got no lock from the new primary")
 	})
 	if err != nil {
 		return inconclusive("%v", err)
 	}
+	if err := poll.Sleep(ctx, time.Second); err != nil {
+		return err
+	}
+	old, current := grants()
+	firstNew, split := current[0].Acquire.ReturnedNS, int64(0) // the history is in the order of these times
+	for _, op := range old {
+		split = max(split, op.Acquire.InvokedNS-firstNew)
+	}
+	t.evidence.Trial.Times = map[results.Timing]int64{
+		results.OldPrimary: int64(float64(len(old)) / t.cell.service.RatePerS * float64(time.Second)),
+		results.Split:      split,
+	}
 	return nil
 }
 
-// recordSwitch records results.OldPrimary and results.Split.
-func recordSwitch(_ context.Context, t *trial) error {
-	promotion := t.evidence.FirstWriteNS
-	if promotion == 0 {
-		return inconclusive("the promotion was not observed")
+// watchNewPrimary collects the orders whose locks the promoted replica writes, until stop is called.
+func (t *trial) watchNewPrimary(ctx context.Context) (orders *sync.Map, stop func(), err error) {
+	i := slices.IndexFunc(replicas(t), func(node string) bool {
+		info, err := env.ReadInfo(ctx, t.servers.Redis(node), "replication")
+		return err == nil && info["role"] == "master"
+	})
+	if i < 0 {
+		return nil, nil, inconclusive("the promoted replica is not a primary any more")
 	}
-	lastOld, firstNew := map[string]int64{}, int64(math.MaxInt64)
-	for _, op := range t.traffic.History() {
-		switch at := op.Acquire.ReturnedNS; {
-		case op.Acquire.Result != history.Granted || at < promotion:
-		case t.oldPrimary.granted(op):
-			lastOld[op.Client] = max(lastOld[op.Client], at)
-		default:
-			firstNew = min(firstNew, at)
+	server := t.servers.Redis(replicas(t)[i])
+	if err := server.ConfigSet(ctx, "notify-keyspace-events", "EA").Err(); err != nil {
+		return nil, nil, err
+	}
+	events := server.PSubscribe(ctx, "__keyevent@*")
+	if _, err := events.Receive(ctx); err != nil {
+		return nil, nil, errors.Join(err, events.Close())
+	}
+	orders = new(sync.Map)
+	go func() {
+		for event := range events.Channel() {
+			if order, ok := client.ParseOrder(event.Payload); ok {
+				orders.Store(order, true)
+			}
 		}
-	}
-	times := map[results.Timing]int64{results.OldPrimary: 0, results.Split: 0}
-	for _, at := range lastOld {
-		times[results.OldPrimary] += (at - promotion) / int64(len(t.traffic.Clients))
-		times[results.Split] = max(times[results.Split], at-firstNew)
-	}
-	t.evidence.Trial.Times = times
-	return nil
+	}()
+	return orders, func() { _ = events.Close() }, nil
 }

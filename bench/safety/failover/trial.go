@@ -34,14 +34,13 @@ type trial struct {
 	payments  *provider.Process
 	endpoint  *endpoint // nil unless the clients know only one address
 
-	servers    *topology.Servers
-	topology   topology.Topology
-	proxy      *proxy.Process // of the first client, to the ledger or the provider; nil in most scenarios
-	traffic    *traffic.Traffic
-	takeover   *traffic.Takeover // nil under load
-	gone       map[int64]bool    // the orders of takeover whose locks have expired or were evicted
-	evidence   *check.Evidence
-	oldPrimary *keyWatch // nil in most scenarios
+	servers  *topology.Servers
+	topology topology.Topology
+	proxy    *proxy.Process // of the first client, to the ledger or the provider; nil in most scenarios
+	traffic  *traffic.Traffic
+	takeover *traffic.Takeover // nil under load
+	gone     map[int64]bool    // the orders of takeover whose locks have expired or were evicted
+	evidence *check.Evidence
 
 	injectedNS int64 // when the fault was in full effect
 }
@@ -210,9 +209,6 @@ func (t *trial) close() (err error) {
 	}
 	if t.takeover != nil && t.takeover.Process != nil {
 		t.takeover.Process.Close()
-	}
-	if t.oldPrimary != nil {
-		t.oldPrimary.close()
 	}
 	if t.topology != nil {
 		t.topology.Close()

@@ -17,15 +17,58 @@ import (
 // pay has two bugs: it releases the lock before it commits, and its idempotency key is random.
 func (s *service) pay(ctx context.Context, order, card string) error {
 	return s.transaction(ctx, func(tx *sql.Tx) error {
-		return s.locked(ctx, order, func() error { return s.charge(ctx, tx, order, card, rand.Text()) })
+		return s.locked(ctx, order, func() error {
+			payment, err := s.charge(ctx, order, card, rand.Text())
+			if payment == "" {
+				return err
+			}
+			return record(ctx, tx, order, payment)
+		})
 	})
 }
 
 // payFixed commits before it releases the lock, and derives the key from the order.
 func (s *service) payFixed(ctx context.Context, order, card string) error {
 	return s.locked(ctx, order, func() error {
-		return s.transaction(ctx, func(tx *sql.Tx) error { return s.charge(ctx, tx, order, card, "order-"+order) })
+		payment, err := s.charge(ctx, order, card, "order-"+order)
+		if payment == "" {
+			return err
+		}
+		return s.transaction(ctx, func(tx *sql.Tx) error { return record(ctx, tx, order, payment) })
 	})
+}
+
+// charge returns the ID of the order's payment, or "" if it has failed or is recorded already.
+func (s *service) charge(ctx context.Context, order, card, key string) (string, error) {
+	var paid bool
+	err := s.db.QueryRowContext(ctx, "SELECT paid FROM orders WHERE id = ?", order).Scan(&paid)
+	if err != nil || paid {
+		return "", err
+	}
+	// The same key yields the same payment intent. An intent can be confirmed again after a
+	// decline, with any card, but it succeeds only once.
+	intent, err := s.stripe(ctx, "/v1/payment_intents", key, "amount=1999&currency=eur")
+	if err != nil {
+		return "", err
+	}
+	intent, err = s.stripe(ctx, "/v1/payment_intents/"+intent.ID+"/confirm", "", "payment_method="+card)
+	if intent.Status != "succeeded" { // if it has succeeded before, there is an error too
+		return "", cmp.Or(err, errors.New("the payment is "+intent.Status))
+	}
+	return intent.ID, nil
+}
+
+// record inserts the charge, unless another request has.
+func record(ctx context.Context, tx *sql.Tx, order, payment string) error {
+	result, err := tx.ExecContext(ctx, "UPDATE orders SET paid = TRUE WHERE id = ? AND NOT paid", order)
+	if err != nil {
+		return err
+	}
+	if changed, err := result.RowsAffected(); err != nil || changed == 0 {
+		return err
+	}
+	_, err = tx.ExecContext(ctx, "INSERT INTO charges VALUES (?, ?)", order, payment)
+	return err
 }
 
 var release = redis.NewScript(`return redis.call("GET", KEYS[1]) == ARGV[1] and redis.call("DEL", KEYS[1])`)
@@ -52,36 +95,6 @@ func (s *service) transaction(ctx context.Context, f func(*sql.Tx) error) error 
 		return errors.Join(err, tx.Rollback())
 	}
 	return tx.Commit()
-}
-
-// charge pays an order unless it is paid, and records the payment unless another request has.
-func (s *service) charge(ctx context.Context, tx *sql.Tx, order, card, key string) error {
-	var paid bool
-	err := tx.QueryRowContext(ctx, "SELECT paid FROM orders WHERE id = ?", order).Scan(&paid)
-	if err != nil || paid {
-		return err
-	}
-
-	// The key yields the same payment intent each time. An intent can be confirmed again
-	// after a decline, with any card, but it succeeds only once.
-	intent, err := s.stripe(ctx, "/v1/payment_intents", key, "amount=1999&currency=eur")
-	if err != nil {
-		return err
-	}
-	intent, err = s.stripe(ctx, "/v1/payment_intents/"+intent.ID+"/confirm", "", "payment_method="+card)
-	if intent.Status != "succeeded" { // if it has succeeded before, there is an error too
-		return cmp.Or(err, errors.New("the payment is "+intent.Status))
-	}
-
-	result, err := tx.ExecContext(ctx, "UPDATE orders SET paid = TRUE WHERE id = ? AND NOT paid", order)
-	if err != nil {
-		return err
-	}
-	if changed, err := result.RowsAffected(); err != nil || changed == 0 {
-		return err
-	}
-	_, err = tx.ExecContext(ctx, "INSERT INTO charges VALUES (?, ?)", order, intent.ID)
-	return err
 }
 
 type paymentIntent struct{ ID, Status string }
