@@ -59,8 +59,8 @@ func timeSwitch(ctx context.Context, t *trial) error {
 		return err
 	}
 	defer stop()
-	grants := func() (old, current []history.Op) {
-		for _, op := range t.traffic.History() {
+	grants := func(ops []history.Op) (old, current []history.Op) {
+		for _, op := range ops {
 			if op.Acquire.Result != history.Granted || op.Acquire.ReturnedNS < promotion {
 				continue
 			}
@@ -74,7 +74,7 @@ func timeSwitch(ctx context.Context, t *trial) error {
 	}
 	// Some libraries lock on the old primary until it is demoted.
 	err = poll.Until(ctx, topology.SettleTimeout+topology.RecoveryTimeout, func() error {
-		_, current := grants()
+		_, current := grants(t.traffic.History())
 		both := slices.ContainsFunc(current, func(op history.Op) bool { return op.Client != current[0].Client })
 		return experiment.ErrorIf(!both, "a client got no lock from the new primary")
 	})
@@ -84,7 +84,11 @@ func timeSwitch(ctx context.Context, t *trial) error {
 	if err := poll.Sleep(ctx, time.Second); err != nil {
 		return err
 	}
-	old, current := grants()
+	ops := t.traffic.History()
+	if err := poll.Sleep(ctx, 300*time.Millisecond); err != nil { // for the events of the last of them
+		return err
+	}
+	old, current := grants(ops)
 	firstNew, split := current[0].Acquire.ReturnedNS, int64(0) // the history is in the order of these times
 	for _, op := range old {
 		split = max(split, op.Acquire.InvokedNS-firstNew)
