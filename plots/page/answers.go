@@ -246,7 +246,7 @@ func (r review) outlastLock() string {
 		return ""
 	}
 	consequence := fmt.Sprintf("so a kill would still leave %s %s.", amount(left), orders)
-	advice := "Also retry until the slowest payment and then the TTL have passed"
+	advice := "Also retry for as long as the slowest payment and the TTL together"
 	switch {
 	case r.Service.Retries == 0:
 		return "Also retry unfinished orders: we do not, " + consequence
@@ -264,7 +264,7 @@ func (r review) outlastLock() string {
 func (r review) whatItCosts() string {
 	path, intent := "conditional", ""
 	if r.Changed != nil && r.Changed.ProviderKey && !r.Today.ProviderKey {
-		intent = " The code below calls the provider twice: to create a payment intent, and to confirm it."
+		intent = " The recommended code calls the provider twice: to create a payment intent, and to confirm it."
 	}
 	switch {
 	case r.Service.NoProviderKeys && r.Today.Guard == "claim":

@@ -65,7 +65,8 @@ func (r review) formulas() text.Section {
 		Title: "Where these numbers come from",
 		Lead: []string{"An order is harmed if it starts within a certain window before the event. Each count is " +
 			"therefore a rate of orders times that window, summed over our normal, slow and duplicated orders. " +
-			"A payment includes five round trips to the database. In lockcost's tests, these formulas agree with real trials within a factor of two."},
+			"A payment includes five round trips to the database. In lockcost's tests with a plain lock, these " +
+			"formulas agree with real trials within a factor of two."},
 		Rows: [][]string{{"cause", "why", "orders a second × window"}},
 		Notes: []string{"The other faults in the table below can do the same harm. They have no count here, because it " +
 			"depends on how long they last."},

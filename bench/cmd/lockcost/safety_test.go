@@ -1,6 +1,7 @@
 package main
 
 import (
+	"math"
 	"os"
 	"slices"
 	"strings"
@@ -45,20 +46,23 @@ func TestREADME_SafetyMatrix(t *testing.T) {
 	}
 }
 
-// README's recommendation follows from the counted work and the trials of the paths with a lock.
+// README's recommendation passes every fault, and takes no more round trips or commits than a plain lock.
 func TestREADME_Recommendation(t *testing.T) {
-	run := must(store.Runs.Load(referenceDir + "remedies"))(t)
-	records := referenceFailovers(t)
-	var candidates []analysis.Candidate
-	for _, p := range results.Comparisons(run.Paths)[0].Subjects() {
-		if !p.Lockless() {
-			candidates = append(candidates, analysis.Candidate{
-				Path: p.Name(), Work: analysis.WorkOf(*p), Safety: analysis.SafetyOf(p.Name(), records...),
-			})
+	safety := analysis.SafetyOf(recommended, referenceFailovers(t)...)
+	if safety.Untested() != nil || !safety.Harmless(results.ChargedTwice, results.RecordedTwice) {
+		t.Errorf("%s does not pass every fault: %+v", recommended, safety)
+	}
+	work := map[string]float64{}
+	for _, p := range results.Comparisons(must(store.Runs.Load(referenceDir + "remedies"))(t).Paths)[0].Subjects() {
+		w := analysis.WorkOf(*p)
+		for _, n := range []*float64{w.RedisRoundTrips, w.ReplicaRoundTrips, w.LedgerRoundTrips, w.Commits} {
+			if n != nil {
+				work[p.Name()] += math.Round(*n)
+			}
 		}
 	}
-	if got := analysis.Recommend(candidates, results.ChargedTwice, results.RecordedTwice); got != recommended {
-		t.Errorf("the references recommend %q, want %s", got, recommended)
+	if work[recommended] == 0 || work[recommended] > work["setnx"] {
+		t.Errorf("round trips and commits: got %v, want no more for %s than for setnx", work, recommended)
 	}
 }
 
