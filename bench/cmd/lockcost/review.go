@@ -41,10 +41,10 @@ func newReview() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "review",
 		Short: "Answer a capacity review for your service, on one page",
-		Long: `Review answers four questions for the service that its flags describe: can it lose a lock, what harms
-its customers most, what should change, and what does that cost? It starts its own servers, takes
-3 minutes (6 with a lock library), and writes review.html, .md and .json. It tests a model of the
-service. To test the service itself, use lockcost check.`,
+		Long: `Review answers four questions for the service that its flags describe: can it lose a lock, what
+harms its customers most, what should change, and what does that cost? It starts its own servers,
+takes 3 minutes (6 with a lock library), and writes review.html, .md and .json. It tests a model of
+the service. To test the service itself, use lockcost check.`,
 		Example: `  lockcost review --lock redisson --client-config redisson.yaml --rate 1000 --hold 40ms
   lockcost review --config service.yaml       # the same flags as YAML, such as "duplicates: 2%"`,
 		Args: noArguments,
