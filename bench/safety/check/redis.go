@@ -133,10 +133,11 @@ func (r *replicaSet) exists(ctx context.Context, k key) (bool, error) {
 func (r *replicaSet) expire(ctx context.Context, k key) error {
 	c := r.client(r.primary.addr, k.db)
 	defer c.Close()
-	if err := c.PExpire(ctx, k.name, time.Millisecond).Err(); err != nil {
+	const rest = 50 * time.Millisecond // Redis reports a deletion instead if this passes during the command
+	if err := c.PExpire(ctx, k.name, rest).Err(); err != nil {
 		return err
 	}
-	if err := poll.Sleep(ctx, 2*time.Millisecond); err != nil {
+	if err := poll.Sleep(ctx, rest+2*time.Millisecond); err != nil {
 		return err
 	}
 	return c.Exists(ctx, k.name).Err() // a key expires when it is read
