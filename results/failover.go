@@ -89,7 +89,7 @@ const (
 
 	// Only the planned failover of a review has these two.
 	OldPrimary Timing = "old_primary" // the locks that it granted after the promotion, in seconds of traffic
-	Split      Timing = "split"       // how long both primaries granted locks
+	Split      Timing = "split"       // the prompt duplicates that paid again, in seconds of such duplicates
 )
 
 // Timings lists the timings in the order of the tables.

@@ -238,15 +238,14 @@ func (p Plan) screening() failover.Plan {
 	return f
 }
 
-// timing plans the trials that time a crash and a planned failover. Their orders are only probes, whose
-// rate decides the resolution.
+// timing plans the trials that time a crash and a planned failover.
 func (p Plan) timing() failover.Plan {
 	f, cpus := failover.DefaultPlan(), placement.Current().CPUs()
 	f.Rate, f.Parallel = 100, min(3*cpus, 16)
 	if p.library() { // a JVM that starts takes a CPU
 		f.Rate, f.Parallel = 50, min(3*cpus/2, 16)
 	}
-	p.Traffic = results.Traffic{RatePerS: f.Rate}
+	p.Traffic = failover.ProbeTraffic(p.Traffic, f.Rate)
 	f.Scenarios, f.Paths, f.Service = failover.ServiceScenarios(), p.Paths[:1], &p.Service
 	f.Trials, f.Topology, f.Replicas, f.Seed = p.Trials, p.topology(), p.Replicas, p.Seed
 	f.LockSettings, f.DownAfter = p.lockSettings(), time.Duration(p.DownAfterNS)

@@ -46,7 +46,8 @@ func (r review) shortLease(payments float64) string {
 		return fmt.Sprintf("%s A request that comes or still waits %s gets the lock, so %s %s a day are %s.",
 			finding, window, amount(n), r.victims(), r.twice())
 	case r.Today.Safety.Cells[results.ClassSlowHolder].Has(r.Service.Harms()[0]):
-		return fmt.Sprintf("%s Any request %s would pay again; none of our retries or duplicates comes then.", finding, window)
+		return fmt.Sprintf("%s Any request %s would pay again; none of our retries or duplicates comes then.",
+			finding, window)
 	}
 	return finding + " Only our other safeguards protect them."
 }
@@ -213,7 +214,8 @@ func (r review) whatToChange() string {
 	if best == r.Changed {
 		change = "Add " + r.changeTo(best)
 	}
-	result := fmt.Sprintf("%s: in %d kinds of fault, no order was %s", change, len(r.classes())-len(r.Untestable), r.twice())
+	result := fmt.Sprintf("%s: in %d kinds of fault, no order was %s",
+		change, len(r.classes())-len(r.Untestable), r.twice())
 	if forgets := best.Safety.With(results.PaidNotRecorded); forgets != nil {
 		result += ", but " + nouns(forgets, "or") + " can still turn a paid order back to unpaid"
 	}
@@ -281,7 +283,8 @@ func (r review) whatItCosts() string {
 	})]
 	work := "It takes no extra Redis command or commit"
 	if commands, commits := r.extraWork(remedy); commands != 0 || commits != 0 {
-		work = fmt.Sprintf("It takes %s extra Redis commands and %s extra commits a second", amount(commands), amount(commits))
+		work = fmt.Sprintf("It takes %s extra Redis commands and %s extra commits a second",
+			amount(commands), amount(commits))
 	}
 	if !r.conclusive(remedy) {
 		return work + "; its latency is inconclusive." + intent

@@ -112,8 +112,8 @@ func (r review) reason(risk analysis.Risk) string {
 			"A database that is unreachable when the payments end has the same effect."
 	case analysis.CausePlannedFailover:
 		return fmt.Sprintf("After the promotion, the old primary still granted the locks of %s of our traffic, which "+
-			"limits the window. The window is the time until an order's last request during its payment, or the %s in "+
-			"which both primaries granted locks, if that is longer.", rounded(t.OldPrimaryNS), rounded(t.SplitNS))
+			"limits the window. The window is the time until an order's last request during its payment, but at least the %s "+
+			"that were measured for prompt duplicates.", rounded(t.OldPrimaryNS), rounded(t.SplitNS))
 	case analysis.CauseCrash:
 		if t.CrashOutageOpen {
 			return "The locks that the replica lacks are lost, unless the client waits for it. In the trials, no lock " +
@@ -173,8 +173,8 @@ func (r review) remainder() text.Section {
 	if r.Service.DatabaseOnly {
 		target = "from doing the work a second time"
 	}
-	s.Notes = []string{fmt.Sprintf("With these safeguards, the lock is no longer needed for safety. What it still buys is "+
-		"that it keeps %s requests a second, which come while their order is being paid, %s.",
+	s.Notes = []string{fmt.Sprintf("With these safeguards, the lock is no longer needed for safety. "+
+		"What it still buys is that it keeps %s requests a second, which come while their order is being paid, %s.",
 		amount(analysis.Overlapping(r.Service)), target)}
 	if risk(r.Unlocked, analysis.CauseKill).Orders() > 0 {
 		s.Notes = append(s.Notes,

@@ -31,7 +31,8 @@ func (r review) cost() text.Section {
 			r.assumed(setting(s.ClientRTTNS), "client-rtt"), r.assumed(setting(s.ReplicaRTTNS), "replica-rtt"),
 			r.assumed(setting(s.LedgerRTTNS), "ledger-rtt"), units.Rate(s.RatePerS))},
 		Rows: [][]string{{
-			"remedy", "still " + r.twice() + "?", "at P50", "at P99", "Redis commands a second", "commits a second", "busy connections",
+			"remedy", "still " + r.twice() + "?", "at P50", "at P99",
+			"Redis commands a second", "commits a second", "busy connections",
 		}},
 		Notes: []string{
 			fmt.Sprintf("The latencies were measured at %s orders a second without the payment, and have their 95 %% "+
@@ -64,7 +65,8 @@ func (r review) verdict(remedy analysis.Remedy) string {
 	switch classes := remedy.Safety.With(r.Service.Harms()[0]); {
 	case classes != nil:
 		return "yes, after " + nouns(classes, "or")
-	case remedy.Safety.Trials == 0 || cells[results.ClassEviction].Inconclusive || cells[results.ClassReplyLost].Inconclusive:
+	case remedy.Safety.Trials == 0,
+		cells[results.ClassEviction].Inconclusive, cells[results.ClassReplyLost].Inconclusive:
 		return "inconclusive"
 	}
 	return "no"

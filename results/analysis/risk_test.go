@@ -14,7 +14,7 @@ const second = int64(time.Second)
 // riskInputs are the arguments of RisksOf.
 type riskInputs struct {
 	results.Service
-	Design
+	Design `json:"-"`
 	FailoverTimes
 }
 
@@ -66,21 +66,27 @@ func TestRisksOf(t *testing.T) {
 		"the ledger's round trips count": {CauseReset, func(in *riskInputs) {
 			in.HoldNS, in.SlowRatio, in.LedgerRTTNS = 0, 0, second/1000
 		}, 5, 0},
-		"locks that never expire":          {CauseKill, func(in *riskInputs) { in.Retries, in.LeaseNS = 99, 0 }, 0, 49.96},
-		"a key and no lock":                {CauseKill, func(in *riskInputs) { in.Design = Design{ProviderKey: true} }, 0, 10},
-		"reset":                            {CauseReset, same, 48.96, 1},
-		"a claim blocks the retries":       {CauseReset, func(in *riskInputs) { in.Guard = "claim" }, 0, 49.96},
-		"planned failover":                 {CausePlannedFailover, same, 1.4, 0},
-		"clients switch apart":             {CausePlannedFailover, func(in *riskInputs) { in.SplitNS = second / 2 }, 10.99, 0},
+		"locks that never expire": {CauseKill, func(in *riskInputs) { in.Retries, in.LeaseNS = 99, 0 }, 0, 49.96},
+		"a key and no lock": {CauseKill, func(in *riskInputs) {
+			in.Design = Design{ProviderKey: true}
+		}, 0, 10},
+		"reset":                      {CauseReset, same, 48.96, 1},
+		"a claim blocks the retries": {CauseReset, func(in *riskInputs) { in.Guard = "claim" }, 0, 49.96},
+		"planned failover":           {CausePlannedFailover, same, 1.4, 0},
+		"clients switch apart": {CausePlannedFailover, func(in *riskInputs) {
+			in.SplitNS = second / 2
+		}, 10.99, 0},
 		"safeguards cover a lost lock":     {CausePlannedFailover, harmless(results.ClassEviction), 0, 0},
 		"crash":                            {CauseCrash, same, 1, 0},
 		"no retry after the outage":        {CauseCrash, func(in *riskInputs) { in.CrashOutageNS = 10 * second }, 0, 0},
 		"the client waits for the replica": {CauseCrash, harmless(results.ClassCrash), 0, 0},
-		"the outage ends a renewed lease":  {CauseCrash, func(in *riskInputs) { in.Renews, in.LeaseNS = true, 6*second }, 3, 0},
-		"no request after the lease":       {CauseShortLease, shortLease(3, 0), 0, 0},
-		"a retry after the lease":          {CauseShortLease, shortLease(4, 0), 86400, 0},
-		"a retry waits for the lease":      {CauseShortLease, shortLease(3, 2*second), 86400, 0},
-		"one reply in a million":           {CauseLostReply, same, 86.31, 0.09},
+		"the outage ends a renewed lease": {CauseCrash, func(in *riskInputs) {
+			in.Renews, in.LeaseNS = true, 6*second
+		}, 3, 0},
+		"no request after the lease":  {CauseShortLease, shortLease(3, 0), 0, 0},
+		"a retry after the lease":     {CauseShortLease, shortLease(4, 0), 86400, 0},
+		"a retry waits for the lease": {CauseShortLease, shortLease(3, 2*second), 86400, 0},
+		"one reply in a million":      {CauseLostReply, same, 86.31, 0.09},
 	} {
 		in := defaultInputs()
 		c.change(&in)

@@ -36,6 +36,15 @@ func ServiceScenarios() []Scenario {
 	}
 }
 
+// ProbeTraffic returns the traffic that times a failover for a service: short payments, of which half are
+// requested twice. Its rate decides the resolution.
+func ProbeTraffic(service results.Traffic, rate float64) results.Traffic {
+	hold := min(service.HoldNS, int64(100*time.Millisecond))
+	return results.Traffic{
+		RatePerS: rate, HoldNS: hold, DuplicateRatio: 0.5, DuplicateGapNS: min(service.DuplicateGapNS, hold/2),
+	}
+}
+
 // awaitBothClients lets the load run until both clients get locks again, and a second longer.
 // If one gets none, the result says that the outage is open.
 func awaitBothClients(ctx context.Context, t *trial) error {
@@ -88,16 +97,34 @@ func timeSwitch(ctx context.Context, t *trial) error {
 	if err := poll.Sleep(ctx, 300*time.Millisecond); err != nil { // for the events of the last of them
 		return err
 	}
-	old, current := grants(ops)
-	firstNew, split := current[0].Acquire.ReturnedNS, int64(0) // the history is in the order of these times
-	for _, op := range old {
-		split = max(split, op.Acquire.InvokedNS-firstNew)
-	}
-	t.evidence.Trial.Times = map[results.Timing]int64{
-		results.OldPrimary: int64(float64(len(old)) / t.cell.service.RatePerS * float64(time.Second)),
-		results.Split:      split,
-	}
+	old, _ := grants(ops)
+	t.evidence.Trial.Times = t.switchTimes(old, ops)
 	return nil
+}
+
+// switchTimes turns counts of orders into seconds of traffic. A duplicate may write its order's lock on the new
+// primary, so only the other orders tell which primary has granted a lock. Split is counted, not derived from
+// the clients' switches, because a library that stalls during the failover lets its requests go in bursts.
+func (t *trial) switchTimes(old, all []history.Op) map[results.Timing]int64 {
+	service := t.cell.service
+	first, _ := t.traffic.Orders()
+	window := func(orders int, share float64) int64 {
+		if share == 0 {
+			return 0
+		}
+		return int64(float64(orders) / (service.RatePerS * share) * float64(time.Second))
+	}
+	old = slices.DeleteFunc(old, func(op history.Op) bool { return service.Duplicated(op.Order - first) })
+	payments := map[int64]int64{}
+	for _, op := range all {
+		if op.Pay != nil && !op.Pay.Skipped {
+			payments[op.Order]++
+		}
+	}
+	return map[results.Timing]int64{
+		results.OldPrimary: window(len(old), 1-service.DuplicateRatio),
+		results.Split:      window(int(history.Duplicates(payments)), service.DuplicateRatio),
+	}
 }
 
 // watchNewPrimary collects the orders whose locks the promoted replica writes, until stop is called.

@@ -80,7 +80,9 @@ func TestService_Formulas(t *testing.T) {
 	common := newShared(t, "")
 	var timed []results.Scenario
 	for _, s := range []Scenario{crash, planned} {
-		entry, _ := serviceTrial(t, common, s, service(30_000, 0, 0, 0))
+		probe := service(30_000, 40, 0, 0)
+		probe.Traffic = ProbeTraffic(probe.Traffic, rate)
+		entry, _ := serviceTrial(t, common, s, probe)
 		timed = append(timed, entry)
 	}
 	times := analysis.FailoverTimesOf(timed)

@@ -25,6 +25,9 @@ const maxServiceDuration = 2 * time.Minute
 // spread them evenly, and independently of those with another step.
 func among(n int64, share, step float64) bool { return math.Mod(float64(n)*step, 1) < share }
 
+// Duplicated reports whether the n-th order is requested twice.
+func (s *Service) Duplicated(n int64) bool { return among(n, s.DuplicateRatio, math.Sqrt2) }
+
 // StartService starts new orders until stop is called. stop waits for their duplicates and
 // retries too, and returns how many orders could not start in time.
 func (t *Traffic) StartService(ctx context.Context, s *Service) (stop func() (expired int64, err error)) {
@@ -69,7 +72,7 @@ func (t *Traffic) serve(ctx context.Context, s *Service, n int64) {
 		})
 	}
 	request(0, 0)
-	if among(n, s.DuplicateRatio, math.Sqrt2) {
+	if s.Duplicated(n) {
 		request(1, time.Duration(s.DuplicateGapNS))
 	}
 	for retry := range int64(s.Retries) {
