@@ -126,7 +126,8 @@ func TestGateway_PaymentIntents(t *testing.T) {
 	a.expect(get, "", "", 200, "", `"status":"succeeded"`)
 
 	a.expect("POST /v1/customers", "", "email=a", 200, "", `"object":"customer"`)
-	a.expect("GET /v1/customers", "", "", 200, "", `"data":[]`)
+	a.expect("GET /v1/customers", "", "", 200, "", `"email":"a"`)
+	a.expect("GET /v1/customers?customer=other", "", "", 200, "", `"data":[]`)
 	want := []string{"GET /v1/customers", get, "POST /v1/customers", postIntent}
 	if got := g.Ignored(); !slices.Equal(got, want) {
 		t.Errorf("Ignored() = %q, want %q", got, want)

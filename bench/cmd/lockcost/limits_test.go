@@ -106,7 +106,8 @@ func TestRun_NamesTheLimitThatIsTooLow(t *testing.T) {
 		"--redis", addr)
 	refused(t, exitFailed, "--max-connections is 2", "--redis", addr, "--max-connections", "2")
 	redisDo(t, addr, "config set maxclients 100")
-	refused(t, exitFailed, `needs 44 .*maxclients 100.*own pools of 40`,
+	// The control's share of the total grows with the measured RTT.
+	refused(t, exitFailed, `needs \d+ .*maxclients 100.*own pools of 40`,
 		"--redis", addr, "--paths", "setnx:pool=21,setnx:pool=19")
 	checkNoKeys(t, addr)
 }
