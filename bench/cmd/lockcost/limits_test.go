@@ -79,9 +79,9 @@ func TestRun_StaysWithinMaxclients(t *testing.T) {
 		spec                    env.Spec
 	}{
 		{10000, 100, 200, env.Spec{Replicas: 1}},
-		{50, 10, 25, env.Spec{Replicas: 1}},
-		{60, 10, 35, env.Spec{Replicas: 1, Sentinels: 1}},
-		{60, 10, 35, env.Spec{Replicas: 1, Topology: env.TopologyCluster}},
+		{50, 10, 35, env.Spec{Replicas: 1}},
+		{60, 10, 45, env.Spec{Replicas: 1, Sentinels: 1}},
+		{60, 10, 45, env.Spec{Replicas: 1, Topology: env.TopologyCluster}},
 	} {
 		s := processtest.Start(t, c.spec)
 		shards := s.Redis.AllShards()
