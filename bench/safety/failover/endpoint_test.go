@@ -61,7 +61,7 @@ func TestPartition_RedissonWithSentinels(t *testing.T) {
 	t.Parallel()
 	c := redissonCell(t, "partition", "sentinelServersConfig: {}\n")
 	c.plan.TTL = c.load.Hold + 2*time.Second
-	c.scenario.After = []step{awaitFailover, awaitReleases, heal} // the demotion would take another 10 s
+	c.scenario.After = []step{outlastPartition, heal} // the demotion would take another 10 s
 	o := mustRun(t, c, newShared(t, ""))
 	if o.trial.Events[results.DoubleGrant] == 0 {
 		t.Errorf("events = %v, want double grants", o.trial.Events)
