@@ -36,7 +36,7 @@ func (r review) causeName(cause analysis.Cause) string {
 	return causes[cause].row
 }
 
-// harm describes what a cause does.
+// harm formats the numbers of orders that a cause harms.
 func (r review) harm(risk analysis.Risk) string {
 	if risk.Unknown {
 		return "unknown"
@@ -44,7 +44,7 @@ func (r review) harm(risk analysis.Risk) string {
 	return r.counts(risk.Twice.Sum(), risk.Unrecorded.Sum())
 }
 
-// counts leaves out a harm that is within the rounding error of the other.
+// counts formats both numbers. It omits unrecorded if that is at most 5 % of twice.
 func (r review) counts(twice, unrecorded float64) string {
 	var parts []string
 	if twice > 0 {

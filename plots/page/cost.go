@@ -102,7 +102,7 @@ func (r review) connections(remedy analysis.Remedy) string {
 }
 
 func (r review) conclusive(remedy analysis.Remedy) bool {
-	return remedy.Problem == "" && r.Remedies[0].Problem == ""
+	return remedy.Problem == "" && r.Remedies[0].Problem == "" && remedy.Cost[results.P50].MarginNS != nil
 }
 
 // difference formats what a remedy adds to a percentile in a typical round.

@@ -79,9 +79,14 @@ func TestSave_OtherOutcomes(t *testing.T) {
 		"mostly from lost replies; causes without": func(r *analysis.Review) { r.Service.LostRepliesPerMillion = 0.5 },
 		"in place of a fencing token":              func(r *analysis.Review) { r.Today.Guard = "token" },
 		"but not the balance of an account":        func(r *analysis.Review) { r.Service.Keys = 5 },
-		"supports no change":                       func(r *analysis.Review) { r.Changed.Safety.Incomplete = 1 },
-		"No safeguard is missing":                  func(r *analysis.Review) { r.Today, r.Changed = *r.Changed, nil },
-		"no order was recorded twice":              func(r *analysis.Review) { r.Service.DatabaseOnly = true },
+		"or commit; its latency is inconclusive": func(r *analysis.Review) {
+			for i := range r.Remedies {
+				r.Remedies[i].Cost = nil
+			}
+		},
+		"supports no change":          func(r *analysis.Review) { r.Changed.Safety.Incomplete = 1 },
+		"No safeguard is missing":     func(r *analysis.Review) { r.Today, r.Changed = *r.Changed, nil },
+		"no order was recorded twice": func(r *analysis.Review) { r.Service.DatabaseOnly = true },
 		"stuck until somebody asks the provider: about 52": func(r *analysis.Review) {
 			r.Service.NoProviderKeys, r.Changed, r.Unlocked = true, nil, nil
 		},

@@ -71,17 +71,17 @@ func watchClients(t *testing.T, addr, field string) func() int {
 	return func() int { close(stop); return <-peak }
 }
 
+// It does not run in parallel, because the peak has been higher on a busy machine.
 func TestRun_StaysWithinMaxclients(t *testing.T) {
-	t.Parallel()
 	envtest.Long(t)
 	for _, c := range []struct {
 		maxclients, least, most int
 		spec                    env.Spec
 	}{
 		{10000, 100, 200, env.Spec{Replicas: 1}},
-		{50, 10, 35, env.Spec{Replicas: 1}},
-		{60, 10, 45, env.Spec{Replicas: 1, Sentinels: 1}},
-		{60, 10, 45, env.Spec{Replicas: 1, Topology: env.TopologyCluster}},
+		{50, 10, 25, env.Spec{Replicas: 1}},
+		{60, 10, 35, env.Spec{Replicas: 1, Sentinels: 1}},
+		{60, 10, 35, env.Spec{Replicas: 1, Topology: env.TopologyCluster}},
 	} {
 		s := processtest.Start(t, c.spec)
 		shards := s.Redis.AllShards()
@@ -106,9 +106,9 @@ func TestRun_NamesTheLimitThatIsTooLow(t *testing.T) {
 		"--redis", addr)
 	refused(t, exitFailed, "--max-connections is 2", "--redis", addr, "--max-connections", "2")
 	redisDo(t, addr, "config set maxclients 100")
-	// The control's share of the total grows with the measured RTT.
-	refused(t, exitFailed, `needs \d+ .*maxclients 100.*own pools of 40`,
-		"--redis", addr, "--paths", "setnx:pool=21,setnx:pool=19")
+	// At this rate, the measured RTT adds no connection to the total.
+	refused(t, exitFailed, `needs 44 .*maxclients 100.*own pools of 40`,
+		"--redis", addr, "--rate", "20", "--paths", "setnx:pool=21,setnx:pool=19")
 	checkNoKeys(t, addr)
 }
 
