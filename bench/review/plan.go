@@ -27,14 +27,14 @@ import (
 type Plan struct {
 	results.Service
 	Paths  []workloads.Path // those of Designs
-	Trials int              // of a crash and of a planned failover, to time them
+	Trials int              // of a planned failover, to time it
 	Seed   uint64
 	Drill  *results.Drill // to show beside the results; may be nil
 }
 
 // DefaultPlan has the defaults of `lockcost review`. The caller adds the paths.
 func DefaultPlan() Plan {
-	return Plan{Trials: 3, Service: results.Service{
+	return Plan{Trials: 12, Service: results.Service{
 		Replicas: 1, DownAfterNS: int64(5 * time.Second), TTLNS: int64(workloads.DefaultLockSettings().TTL),
 		ReplicaRTTNS: int64(time.Millisecond), LedgerRTTNS: int64(time.Millisecond),
 		ReplicationLagNS: int64(time.Second), HotShare: 1,
@@ -220,7 +220,7 @@ func (p Plan) matrix(paths []workloads.Path) failover.Plan {
 	if p.Replicas > 1 {
 		f.DownAfter = failover.StableDownAfter
 	}
-	f.Parallel = min(8*placement.Current().CPUs(), 64) // two trials of a library for each CPU
+	f.Parallel = min(12*placement.Current().CPUs(), 64) // three trials of a library for each CPU
 	f.Scenarios = slices.DeleteFunc(failover.Core(f.Topology, paths), func(s failover.Scenario) bool {
 		return s.Needs.Replicas > p.Replicas
 	})
@@ -238,12 +238,13 @@ func (p Plan) screening() failover.Plan {
 	return f
 }
 
-// timing plans the trials that time a crash and a planned failover.
+// timing plans the trials that time a crash and a planned failover. The latter needs many, because its windows
+// depend on when each client next asks the Sentinels: with Redisson they range from 0.1 to over 1 s.
 func (p Plan) timing() failover.Plan {
 	f, cpus := failover.DefaultPlan(), placement.Current().CPUs()
 	f.Rate, f.Parallel = 100, min(3*cpus, 16)
-	if p.library() { // a JVM that starts takes a CPU
-		f.Rate, f.Parallel = 50, min(3*cpus/2, 16)
+	if p.library() { // a JVM needs much more CPU time for each request
+		f.Rate, f.Parallel = 20, min(5*cpus/2, 16)
 	}
 	p.Traffic = failover.ProbeTraffic(p.Traffic, f.Rate)
 	f.Scenarios, f.Paths, f.Service = failover.ServiceScenarios(), p.Paths[:1], &p.Service

@@ -21,6 +21,9 @@ func TestDesigns(t *testing.T) {
 		"guarded today": {Designs("spring", "unique", false, payment), []string{
 			"spring:guard=unique", "spring:guard=unique:provider-key=yes", unlocked,
 		}},
+		"tokens from the ledger": {Designs("spring", "token:token=ledger", false, payment), []string{
+			"spring:guard=token:token=ledger", "spring:guard=conditional:provider-key=yes", unlocked,
+		}},
 		"safe today": {Designs("spring", "conditional", true, payment), []string{
 			"spring:guard=conditional:provider-key=yes", unlocked,
 		}},

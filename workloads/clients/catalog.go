@@ -50,7 +50,7 @@ type Option struct {
 
 // Catalog lists the libraries that lockcost has an adapter for.
 func Catalog() []Client {
-	java := func(class string) []string { return []string{"java", "-cp", "lib/*:classes", class} }
+	java := func(class string) []string { return []string{"java", "-cp", "lib/*", class} }
 	return []Client{
 		{
 			Name: "redisson", Summary: "Redisson's RLock (Java)",
@@ -167,8 +167,11 @@ func (c Client) command(shortLived bool) []string {
 	if !shortLived || c.Language != "java" {
 		return c.Command
 	}
-	// The optimizing compiler would take more CPU than it saves, from the servers of other trials.
-	return slices.Insert(slices.Clone(c.Command), 1, "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC")
+	return slices.Insert(slices.Clone(c.Command), 1,
+		// The optimizing compiler and the flight recorder would take CPU time from the servers of other trials.
+		"-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Dio.netty.jfr.enabled=false",
+		// If another version of Java has made the archive, the JVM would say so on stdout, in the protocol.
+		"-XX:SharedArchiveFile=classes.jsa", "-Xlog:disable")
 }
 
 // sources is used to detect an outdated installation.

@@ -43,7 +43,7 @@ func newReview() *cobra.Command {
 		Short: "Answer a capacity review for your service, on one page",
 		Long: `Review answers four questions for the service that its flags describe: can it lose a lock, what
 harms its customers most, what should change, and what does that cost? It starts its own servers,
-takes 3 minutes (6 with a lock library), and writes review.html, .md and .json. It tests a model of
+takes 3 minutes (5 with a lock library), and writes review.html, .md and .json. It tests a model of
 the service. To test the service itself, use lockcost check.`,
 		Example: `  lockcost review --lock redisson --client-config redisson.yaml --rate 1000 --hold 40ms
   lockcost review --config service.yaml       # the same flags as YAML, such as "duplicates: 2%"`,
@@ -98,7 +98,7 @@ func (f *reviewFlags) flags(c *cobra.Command) {
 	})
 	group(c, groupLoad, func(set *pflag.FlagSet) {
 		hotKeyFlags(set, &p.Keys, &p.HotShare)
-		set.IntVar(&p.Trials, "trials", p.Trials, "number of crashes, and of planned failovers, to time")
+		set.IntVar(&p.Trials, "trials", p.Trials, "number of planned failovers to time")
 		drillFlag(set, &f.drillDir)
 	})
 	group(c, groupStarted, func(set *pflag.FlagSet) {
@@ -186,8 +186,8 @@ func (f *reviewFlags) paths() ([]workloads.Path, error) {
 		}
 		return paths, nil
 	}
-	if strings.ContainsAny(f.guard, ":,") {
-		return nil, fmt.Errorf("--guard %s: name one guard, without options", f.guard)
+	if strings.ContainsAny(strings.TrimSuffix(f.guard, ":token=ledger"), ":,") {
+		return nil, fmt.Errorf("--guard %s: name one guard; its only option is as in token:token=ledger", f.guard)
 	}
 	locks, err := parse("--lock", f.lock)
 	if err != nil {

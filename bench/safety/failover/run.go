@@ -156,7 +156,7 @@ func (r *runner) trials(ctx context.Context) {
 	var light, heavy, exclusive []task
 	for i, c := range r.cells {
 		done := r.record.Scenarios[i].Runs
-		for index := range r.plan.Trials {
+		for index := range min(r.plan.Trials, cmp.Or(c.scenario.MaxTrials, MaxTrials)) {
 			switch {
 			case slices.ContainsFunc(done, func(t results.Trial) bool { return t.Index == index }):
 				// already done by an earlier run

@@ -63,6 +63,8 @@ type Scenario struct {
 	// Timed scenarios run alone and at the full rate, or their own, because
 	// their latencies count.
 	Timed bool
+	// MaxTrials, if positive, limits Plan.Trials for a scenario whose result hardly varies.
+	MaxTrials int
 
 	// Before prepares the fault, and checks that the trial can show a loss. It
 	// begins once the number of held locks is steady.

@@ -22,7 +22,7 @@ func ServiceScenarios() []Scenario {
 	needs := Needs{Replicas: 1, Network: true, ClientProxies: true}
 	return []Scenario{
 		{
-			Name: "service-crash", Class: results.ClassCrash, Needs: needs,
+			Name: "service-crash", Class: results.ClassCrash, Needs: needs, MaxTrials: 2,
 			Summary: "the primary is lost with all data in flight to its replicas",
 			Fault:   []step{network(reset, replicas, primary), kill(primary)},
 			After:   []step{awaitWrite(replicas), awaitAnnouncement, awaitBothClients},

@@ -67,15 +67,19 @@ func TestService_Formulas(t *testing.T) {
 	keyed := service(30_000, 1000, 1, 500)
 	keyed.Path = "conditional:provider-key=yes"
 
-	// These two hit only the first of the two clients. To the servers, a client that is cut off from
+	// These three hit only the first of the two clients. To the servers, a client that is cut off from
 	// both the provider and Redis is as good as dead.
 	crash, planned := ServiceScenarios()[0], ServiceScenarios()[1]
 	none := Scenario{Needs: crash.Needs}
-	reset, kill := none, none
-	reset.Needs.ProviderProxy, kill.Needs.ProviderProxy = true, true
+	proxied := none
+	proxied.Needs.ProviderProxy = true
+	reset, kill, loseReplies := proxied, proxied, proxied
 	cut := env.RouteState{Cut: true}
 	reset.Fault = []step{setProxy(cut), heal}
 	kill.Fault = []step{network(cut, firstClient, lockNodes), setProxy(cut), wait(1500 * time.Millisecond), heal}
+	loseReplies.Fault = []step{setProxy(env.RouteState{HoldReplies: true}), wait(time.Second), setProxy(cut), heal}
+	// The formula is for one in a million of a day's replies, and the fault loses half of a second's.
+	lostShare := 0.5 / (analysis.Day.Seconds() / 1e6)
 
 	common := newShared(t, "")
 	var timed []results.Scenario
@@ -102,12 +106,13 @@ func TestService_Formulas(t *testing.T) {
 		"kill, retries end before TTL":  {analysis.CauseKill, kill, service(30_000, 1000, 1, 2000), 0.5},
 		"kill, retries outlast the TTL": {analysis.CauseKill, kill, service(3000, 1000, 2, 2000), 0.5},
 		"short lease":                   {analysis.CauseShortLease, none, service(1000, 2000, 1, 1500), 0},
+		"lost reply":                    {analysis.CauseLostReply, loseReplies, service(30_000, 40, 1, 2000), lostShare},
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, o := serviceTrial(t, common, c.scenario, c.service)
 			risks := analysis.RisksOf(c.service, unprotected(c.service), times)
 			risk := risks[slices.IndexFunc(risks, func(r analysis.Risk) bool { return r.Cause == c.cause })]
-			if c.cause.Continuous() {
+			if c.cause == analysis.CauseShortLease {
 				c.share = float64(o.ops.Header.EndNS) / float64(analysis.Day)
 			}
 			twice, unrecorded := harmed(o)

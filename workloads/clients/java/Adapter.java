@@ -107,7 +107,7 @@ final class Adapter {
 	/**
 	 * Executes a worker's requests. If a lock may still be there after an error,
 	 * the thread ends and the worker gets a new one, because the locks are
-     * reentrant.
+	 * reentrant.
 	 */
 	private void work(String worker, BlockingQueue<String[]> requests) {
 		Held held = null;
