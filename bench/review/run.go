@@ -42,9 +42,9 @@ type stage struct {
 
 var stages = []stage{
 	{"what each remedy stops", 5, 5, (*review).screen},
-	{"all faults, today and after the change", 40, 190, (*review).testSafety},
-	{"how long a failover takes", 20, 60, (*review).timeFailovers},
-	{"what each remedy costs", 70, 70, (*review).measureCost},
+	{"all faults, today and after the change", 40, 125, (*review).testSafety},
+	{"how long a failover takes", 35, 70, (*review).timeFailovers},
+	{"what each remedy costs", 80, 80, (*review).measureCost},
 }
 
 var hotKeyStage = stage{"waiting for the hot keys", 40, 60, (*review).measureHotKeys}
