@@ -47,10 +47,11 @@ func TestSave_Reference(t *testing.T) {
 	if term := regexp.MustCompile(`(?i)\b(paths?|ledger|guards?|driver)\b`).FindString(prose); term != "" {
 		t.Errorf("the page uses the term %q, which it does not explain", term)
 	}
-	readme := strings.Join(strings.Fields(strings.ReplaceAll(read(t, "../..", "README.md"), "\n>", "")), " ")
+	guide := read(t, "../../bench/review", "README.md")
+	quoted := strings.Join(strings.Fields(strings.ReplaceAll(guide, "\n>", "")), " ")
 	for _, a := range (review{reference(t)}).answers() {
-		if !strings.Contains(readme, a.Text) {
-			t.Errorf("README.md lacks the reference's answer: %s", a.Text)
+		if !strings.Contains(quoted, a.Text) {
+			t.Errorf("bench/review/README.md lacks the reference's answer: %s", a.Text)
 		}
 	}
 }
