@@ -193,7 +193,7 @@ const (
 	maxReplyBytes  = 8 << 20 // maximum size of a reply
 )
 
-// FourLetterWord sends srvr or conf, which must be in the server's 4lw.commands.whitelist, and
+// FourLetterWord sends srvr, conf or mntr, which must be in the server's 4lw.commands.whitelist, and
 // returns the reply's values by name. The first line without a value is stored under "". It
 // times out after 3 s.
 //
@@ -218,8 +218,11 @@ func FourLetterWord(ctx context.Context, addr, word string) (map[string]string, 
 		return nil, fmt.Errorf("%s: %w", word, errNotWhitelisted)
 	}
 	separator, fields := ": ", map[string]string{}
-	if word == "conf" {
+	switch word {
+	case "conf":
 		separator = "="
+	case "mntr":
+		separator = "\t"
 	}
 	for line := range strings.Lines(string(text)) {
 		line = strings.TrimSpace(line)
