@@ -15,8 +15,8 @@ SHELL := /bin/bash
 .SHELLFLAGS := -o pipefail -c
 
 .DEFAULT_GOAL := help
-.PHONY: help plots paths failover capacity review check bench build dist clients examples deps core-deps \
-	versions test-deps image driver-image test test-all fuzz lint clean
+.PHONY: help plots paths failover capacity review check bench reference build dist clients examples deps \
+	core-deps versions test-deps image driver-image test test-all fuzz lint clean
 
 help:
 	@awk -F ':.*## ' '/^##@/ { print gap substr($$0, 5); gap = "\n" } /^[a-z-]+:.*## / { printf "  %-13s %s\n", $$1, $$2 }' Makefile
@@ -74,6 +74,9 @@ bench: core-deps ## go test -bench, summarized by benchstat
 	@mkdir -p $(RUN)
 	go test -bench . -count 6 ./bench | tee $(RUN)/bench.txt
 	$(TOOL) benchstat -col /path $(RUN)/bench.txt
+
+reference: ## measure a published reference again (NAME=charge; without NAME, list them)
+	@$(MAKE) --no-print-directory -C results/reference $(if $(NAME),measure,list)
 
 ##@ Build and install
 

@@ -3,6 +3,7 @@ package plots
 import (
 	"bytes"
 	"image/png"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -29,6 +30,25 @@ func load(t *testing.T, name string) *results.Record {
 
 func runsOf(r *results.Record, path string) []results.Run {
 	return r.Paths[slices.IndexFunc(r.Paths, func(p results.Path) bool { return p.Path == path })].Runs
+}
+
+// manyPaths returns a run of more paths than there are in any reference. One of them has no lock, and
+// one is a lock library.
+func manyPaths(t *testing.T) *results.Record {
+	t.Helper()
+	r := load(t, "remedies")
+	r.Interrupted = false
+	setnx := r.Paths[slices.IndexFunc(r.Paths, func(p results.Path) bool { return p.Path == "setnx" })]
+	for _, name := range []string{"watchdog", "postgres-advisory", "redlock", "etcd", "zookeeper", "curator"} {
+		p := setnx
+		p.Path = name
+		if name == "curator" {
+			p.Summary = maps.Clone(p.Summary)
+			p.Summary[results.SpanClientCall] = p.Summary[results.SpanAcquire]
+		}
+		r.Paths = append(r.Paths, p)
+	}
+	return r
 }
 
 func TestFigures_LabelsAndLayout(t *testing.T) {
@@ -59,7 +79,7 @@ func TestFigures_LabelsAndLayout(t *testing.T) {
 		"run":         run(func(*results.Record) {}),
 		"run-hot-key": func(t *testing.T) []figure { return runFigures(load(t, "hot-key")) },
 		"run-every-path": func(t *testing.T) []figure {
-			return runFigures(load(t, "paths"))
+			return runFigures(manyPaths(t))
 		},
 		"run-inconclusive": run(func(r *results.Record) {
 			r.Interrupted = true

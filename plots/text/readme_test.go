@@ -1,7 +1,6 @@
 package text
 
 import (
-	"os"
 	"strings"
 	"testing"
 
@@ -11,10 +10,6 @@ import (
 
 func TestREADME_CostTable(t *testing.T) {
 	record := resultstest.Reference[results.Record](t, "charge/run.json")
-	readme, err := os.ReadFile("../../README.md")
-	if err != nil {
-		t.Fatal(err)
-	}
 	network := results.Tables(record.Paths)[0]
 	level := func(p *results.Path, span results.SpanName, at results.Percentile) string {
 		return Latency(p.Summary[span][at])
@@ -37,7 +32,5 @@ func TestREADME_CostTable(t *testing.T) {
 		}
 		table += "| " + strings.Join(cells, " | ") + " |\n"
 	}
-	if !strings.Contains(string(readme), table) {
-		t.Errorf("README.md lacks the table of the reference run:\n%s", table)
-	}
+	resultstest.Table(t, "../../README.md", table)
 }

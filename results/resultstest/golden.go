@@ -4,6 +4,8 @@ import (
 	"flag"
 	"os"
 	"path/filepath"
+	"regexp"
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -27,5 +29,27 @@ func Golden(t testing.TB, name, got string) {
 	}
 	if diff := cmp.Diff(string(want), got); diff != "" {
 		t.Errorf("%s (-want +got; -update rewrites it):\n%s", path, diff)
+	}
+}
+
+// Table checks that a Markdown file has these consecutive rows of a table. With -update it writes them
+// over the rows from the one with the same first cell to the end of that table.
+func Table(t testing.TB, path, rows string) {
+	t.Helper()
+	content, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	doc := string(content)
+	firstCell, _, _ := strings.Cut(rows, " | ")
+	old := regexp.MustCompile(`(?m)^` + regexp.QuoteMeta(firstCell) + ` (.*\n)(\|.*\n)*`).FindString(doc)
+	if *Update && old != "" {
+		doc = strings.Replace(doc, old, rows, 1)
+		if err := os.WriteFile(path, []byte(doc), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if !strings.Contains(doc, rows) {
+		t.Errorf("%s lacks this table (-update writes it):\n%s", path, rows)
 	}
 }

@@ -2,7 +2,6 @@ package main
 
 import (
 	"math"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -10,6 +9,7 @@ import (
 	"lockcost/plots/text"
 	"lockcost/results"
 	"lockcost/results/analysis"
+	"lockcost/results/resultstest"
 	"lockcost/results/store"
 	"lockcost/workloads"
 )
@@ -40,10 +40,7 @@ func TestREADME_SafetyMatrix(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, want, _ := strings.Cut(page.String(), "\n\n") // without the heading
-	readme := must(os.ReadFile("../../../README.md"))(t)
-	if !strings.Contains(string(readme), want) {
-		t.Errorf("README.md lacks the matrix of the reference trials:\n%s", want)
-	}
+	resultstest.Table(t, "../../../README.md", want)
 }
 
 // README's recommendation passes every fault, and takes no more round trips or commits than a plain lock.

@@ -87,8 +87,15 @@ func firstLine(path, fallback string) string {
 	return line
 }
 
+// commit is set by make reference, with -ldflags -X. Go's own stamp is missing in a linked work tree,
+// and says "modified" as soon as one reference has been replaced.
+var commit string
+
 // Revision returns the commit that this program was built from, or "unknown".
 func Revision() string {
+	if commit != "" {
+		return commit
+	}
 	info, ok := debug.ReadBuildInfo()
 	if !ok {
 		return "unknown"

@@ -1,0 +1,91 @@
+# The reference runs. Start them from the top directory, as in: make reference NAME='charge matrix'
+#
+# Each rule names the targets of the main Makefile that install its servers. It then passes the reference's
+# directory and the arguments of lockcost to measure.sh. Names of files are relative to that directory.
+
+MEASURE = @./measure.sh
+SERVERS = $${XDG_CACHE_HOME:-$$HOME/.cache}/lockcost/servers
+FIX     = conditional:provider-key=yes
+
+##@ These measure times, so the machine must be idle
+
+charge: need-core-deps ## the cost of the four default paths, as in make plots (2 min)
+	$(MEASURE) charge run --env process --client-rtt 1ms,0 --replica-rtt 1ms,0 --ledger-rtt 1ms,0 --ledger-sync \
+		--rounds 9 --duration 450ms
+
+remedies: need-core-deps ## the cost of claims and idempotency keys (3 min)
+	$(MEASURE) remedies run --env process --client-rtt 1ms --replica-rtt 1ms --ledger-rtt 1ms --ledger-sync \
+		--rate 500 --rounds 8 \
+		--paths setnx,conditional,$(FIX),idempotent:provider-key=yes,setnx:guard=claim,optimistic:provider-key=yes
+
+hot-key: need-deps need-clients ## the wait for six locks on one key (6 min)
+	$(MEASURE) hot-key run --env process --keys 1 --hold 10ms --utilization 35%,55%,75% --acquire-timeout 3s \
+		--durability relaxed --duration 15s \
+		--paths row-lock,setnx:poll=100ms,redisson,redisson:lock=fair,etcd,zookeeper
+
+review: need-core-deps need-clients ## the review of a service with Redisson (6 min)
+	$(MEASURE) review review --config service.yaml
+
+quick: need-core-deps ## the four default paths in every fault, with the outages (3 min)
+	$(MEASURE) failover/quick failover --quick
+
+##@ These count anomalies
+
+UNTIMED = failover --untimed --parallel 12
+CORE    = --scenario core --trials 1
+
+matrix: need-core-deps ## the table of faults in the main README (3 min)
+	$(MEASURE) failover/matrix $(UNTIMED) --trials 2 --paths setnx,setnx-wait,fencing,idempotent,$(FIX)
+
+GUARDS = conditional,setnx:guard=claim,idempotent:key=marker,combined,watchdog,optimistic,row-lock
+KEYS   = setnx:provider-key=yes,idempotent:provider-key=yes,optimistic:provider-key=yes
+
+guards: need-core-deps ## other guards, with and without an idempotency key (2 min)
+	$(MEASURE) failover/guards $(UNTIMED) $(CORE) --paths $(GUARDS),$(KEYS)
+
+services: need-deps ## Redlock, etcd, ZooKeeper and PostgreSQL's advisory locks (6 min)
+	$(MEASURE) failover/services $(UNTIMED) $(CORE) --paths redlock,etcd,zookeeper,postgres-advisory
+
+clients: need-deps need-clients ## six lock libraries (8 min)
+	$(MEASURE) failover/clients failover --untimed --parallel 28 $(CORE) \
+		--paths redisson,spring,curator,redis-py,node-redlock,rueidislock
+
+endpoint: need-core-deps need-clients ## Redisson on a Redis behind one address (2 min)
+	$(MEASURE) failover/endpoint failover --untimed --parallel 28 $(CORE) \
+		--paths redisson --client-config redisson.yaml
+
+cluster: need-core-deps ## Redis Cluster (3 min)
+	$(MEASURE) failover/cluster $(UNTIMED) --trials 1 --topology cluster --paths setnx,setnx-wait,$(FIX)
+
+two-replicas: need-core-deps ## Sentinel with two replicas (1 min)
+	$(MEASURE) failover/two-replicas $(UNTIMED) --trials 2 --replicas 2 --paths setnx,setnx-wait,$(FIX) \
+		--scenario crash-steady,crash-unreplicated,partition,manual,wait-residual
+
+valkey-9: need-core-deps need-versions ## plain and coordinated failovers of Valkey 9 (20 s)
+	$(MEASURE) failover/valkey-9 $(UNTIMED) --trials 3 --paths setnx --scenario manual \
+		--redis-server "$(SERVERS)/valkey-9/bin/valkey-server"
+
+waitaof: need-core-deps need-versions ## WAITAOF on Redis 8 (1 min)
+	$(MEASURE) failover/waitaof $(UNTIMED) $(CORE) --paths waitaof \
+		--redis-server "$(SERVERS)/redis-8/bin/redis-server"
+
+NAMES   = $(shell sed -n 's/^\([a-z0-9-]*\): need-.*/\1/p' Makefile)
+UNKNOWN = $(filter-out $(NAMES),$(NAME))
+
+.PHONY: list measure $(NAMES)
+.NOTPARALLEL:
+.DEFAULT_GOAL := list
+
+list:
+	@echo "Name one or more references, as in: make reference NAME='charge matrix'"
+	@awk -F ': need-.*## ' '/^##@/ { print "\n" substr($$0, 5) } /^[a-z0-9-]+: need-/ { printf "  %-13s %s\n", $$1, $$2 }' Makefile
+
+measure:
+	$(if $(UNKNOWN),$(error There is no reference named $(UNKNOWN). The names are: $(NAMES)))
+	$(MEASURE) --check
+	@$(MAKE) $(NAME)
+	@echo "To bring the tables of the main README up to date, run:"
+	@echo "  go test ./plots/text ./bench/cmd/lockcost -run TestREADME -update"
+
+need-%:
+	@$(MAKE) -s -C ../.. $*
