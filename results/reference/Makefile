@@ -84,8 +84,8 @@ measure:
 	$(if $(UNKNOWN),$(error There is no reference named $(UNKNOWN). The names are: $(NAMES)))
 	$(MEASURE) --check
 	@$(MAKE) $(NAME)
-	@echo "To bring the tables of the main README up to date, run:"
-	@echo "  go test ./plots/text ./bench/cmd/lockcost -run TestREADME -update"
+	@echo "To bring the tables of the main README and the golden files up to date, run:"
+	@echo "  go test ./plots ./plots/text ./bench/cmd/lockcost -run 'TestREADME|TestFigures' -update"
 
 need-%:
 	@$(MAKE) -s -C ../.. $*
