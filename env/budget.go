@@ -33,7 +33,7 @@ func NewBudget(server string, l database.Limit, allowed int) Budget {
 		return Budget{Connections: most, Reason: reason}
 	}
 	return Budget{Connections: max(free/3, 1),
-		Reason: reason + ", or take more than a third of the rest with --max-connections"}
+		Reason: reason + ", or use --max-connections to take more than a third of the free connections"}
 }
 
 // Merge returns the budget for pools of one size to both servers.

@@ -19,10 +19,10 @@ func (s *runPlotter) cost() chart.Page {
 		panels = append(panels, s.costPanel(t))
 	}
 	page := s.page("What each remedy costs", "", panels)
-	caption := "ping: a PING in place of the lock."
+	caption := "ping sends a PING instead of taking a lock."
 	if s.hasJob() {
 		page.Wide = true
-		caption += " The job's P50 is divided in the proportions of its stages' medians. " +
+		caption += " The job's P50 is split in proportion to the medians of its stages. " +
 			"+ is the difference from " + text.BaselineName(s.record) + ", and ± its 95 % confidence interval."
 	}
 	if analysis.Problems(s.record.Paths) != "" {

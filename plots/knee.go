@@ -10,8 +10,8 @@ import (
 	"lockcost/results/units"
 )
 
-const kneeCaption = "Each dot is a rate that was tried; hollow if it missed the SLO (dotted line) or was not " +
-	"sustained. Vertical lines: the range of the limit."
+const kneeCaption = "Each dot is a rate that was tried. It is hollow if it missed the SLO (dotted line) or was " +
+	"not sustained. The limit lies between the vertical lines."
 
 // sweepFigures draws the percentile of each SLO by rate, with a panel for each limit.
 func sweepFigures(r *results.Capacity) []figure {

@@ -60,7 +60,8 @@ func (s *runPlotter) distribution(title string, metric results.SpanName) chart.P
 		panels[i].X = chart.Percentiles(end)
 		panels[i].Y = chart.Log("latency", chart.Duration, ys...)
 	}
-	return s.page(title, "A tail that the control ping has too is not the lock's.", chart.Panels{Panels: panels})
+	return s.page(title, "If ping, which takes no lock, has the same tail, the lock is not its cause.",
+		chart.Panels{Panels: panels})
 }
 
 // curveOf reads quantiles from a distribution, up to the highest one that has

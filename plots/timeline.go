@@ -12,8 +12,8 @@ import (
 	"lockcost/results/units"
 )
 
-const timelineCaption = "Mean of all trials in 100 ms buckets. Gray: no grants. Times are medians. " +
-	"Held: another client had the lock."
+const timelineCaption = "Lines are means of all trials in 100 ms buckets, and times are medians. Gray marks the " +
+	"time without grants. “Held” means that another client had the lock."
 
 // timelines draws for each path how grants stop and start again.
 func timelines(r *results.Failover) (all []chart.Page) {

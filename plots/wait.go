@@ -26,8 +26,8 @@ func (s *runPlotter) wait() chart.Page {
 		panels = append(panels, s.waitPanel(network))
 	}
 	page := s.page("How long does a job wait for a hot key?",
-		"Ideal queue: FIFO with instant hand-over, replayed with the arrivals and holds of "+text.BaselineName(s.record)+
-			". Hollow: at least this long, since over 1 % gave up.", chart.Panels{Panels: panels})
+		"The ideal queue is FIFO with instant hand-over, and has the arrivals and hold times of "+text.BaselineName(s.record)+
+			". A hollow dot is a lower bound, because over 1 % of the jobs gave up.", chart.Panels{Panels: panels})
 	page.Notes = nil // no wait is excluded after a driver stall
 	if problems := analysis.Problems(s.record.Paths); problems != "" {
 		page.Notes = []string{"Inconclusive: " + problems + "."}

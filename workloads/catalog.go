@@ -50,12 +50,12 @@ func locks() []Path {
 	return []Path{
 		{
 			Name: "null", Kind: KindControl, Control: true,
-			Summary: "no lock: the overhead of the load driver",
+			Summary: "no lock: measures the overhead of the load generator",
 			locker:  noLock,
 		},
 		{
 			Name: "ping", Kind: KindControl, Control: true,
-			Summary: "one PING instead of a lock: the cost of a round trip",
+			Summary: "one PING instead of a lock: measures the cost of a round trip",
 			service: Redis,
 			locker:  func(p lockerDeps) (lock.Locker, error) { return redis.NewPing(p.redis), nil },
 		},

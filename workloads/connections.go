@@ -43,7 +43,8 @@ func LockPoolSize(budget env.Budget, paths []Path, clients, need, want int) (int
 	pools := max(redlocks, 1)
 	size, err := budget.Size(clients, own+pools*min(need, redisPool), own+pools*min(want, redisPool))
 	if err != nil && own > 0 {
-		err = fmt.Errorf("%w; or run fewer --paths: libraries and pool= have own pools of %d", err, clients*own)
+		err = fmt.Errorf("%w; or run fewer --paths: lock libraries and paths with pool= have their own pools of %d "+
+			"connections in all", err, clients*own)
 	}
 	return (size - own) / pools, err
 }

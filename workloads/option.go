@@ -39,7 +39,7 @@ func (o option) check(value string) (string, error) {
 const maxPool = 4096
 
 var poolOption = option{
-	name: "pool", syntax: "N", help: "a connection pool of its own; default: one for all paths, sized for the rate",
+	name: "pool", syntax: "N", help: "size of a separate connection pool; by default, all paths share one",
 	parse: func(value string) (string, error) {
 		n, err := strconv.Atoi(value)
 		if err != nil || n < 1 || n > maxPool {
@@ -50,7 +50,7 @@ var poolOption = option{
 }
 
 var pollOption = option{
-	name: "poll", syntax: "TIME[-TIME]", help: "interval between attempts on a held lock, or its range",
+	name: "poll", syntax: "TIME[-TIME]", help: "time between attempts on a held lock, fixed or as a range",
 	parse: func(value string) (string, error) {
 		_, _, err := parseInterval(value)
 		return value, err

@@ -101,7 +101,7 @@ func TestRun_ServerStall(t *testing.T) {
 	if got := setnx.Summary[results.SpanAcquire][results.P99].ValueNS; got != logged || got < int64(stall/4) {
 		t.Errorf("P99 = %d ns, want the %d of the merged log, and a good part of %v", got, logged, stall)
 	}
-	checkWarning(t, record, `^Server stalls in the acquire: .*the longest \d+ ms`)
+	checkWarning(t, record, `^A server stalled during the acquire, for up to \d+ ms`)
 }
 
 // The ledger stops for longer than the timeout, in two of twelve rounds.

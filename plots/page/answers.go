@@ -21,7 +21,7 @@ func (r review) alarms() (all []string) {
 		all = append(all, r.shortLease(n))
 	}
 	if h := r.HotKey; h != nil && h.GaveUpRatio > analysis.MaxErrorRatio {
-		all = append(all, fmt.Sprintf("Without any fault, %s of the orders on a busy account do not get its lock.",
+		all = append(all, fmt.Sprintf("Even without a fault, %s of the orders on a busy account fail to get its lock.",
 			units.Percent(h.GaveUpRatio)))
 	}
 	if r.Today.Safety.Cells[results.ClassCrash].NoReplica {
@@ -43,10 +43,10 @@ func (r review) shortLease(payments float64) string {
 		setting(int64(r.Service.LongestHold())))
 	switch n := risk(&r.Today, analysis.CauseShortLease).Orders(); {
 	case n > 0:
-		return fmt.Sprintf("%s A request that comes or still waits %s gets the lock, so %s %s a day are %s.",
+		return fmt.Sprintf("%s A request that arrives or is still waiting %s gets the lock, so %s %s a day are %s.",
 			finding, window, amount(n), r.victims(), r.twice())
 	case r.Today.Safety.Cells[results.ClassSlowHolder].Has(r.Service.Harms()[0]):
-		return fmt.Sprintf("%s Any request %s would pay again; none of our retries or duplicates comes then.",
+		return fmt.Sprintf("%s Any request %s would pay again, but none of our retries or duplicates arrives then.",
 			finding, window)
 	}
 	return finding + " Only our other safeguards protect them."
@@ -89,8 +89,8 @@ func (r review) service() []string {
 		lock, lease, has, r.traffic(), r.assumed(wait, "acquire-timeout"))
 	return []string{
 		strings.Join(append([]string{stated}, text.Clients(r.Environment)...), " "),
-		"† is a default that we have not confirmed. This page is about a model of our service, on real servers. " +
-			"Bugs in our own code are not in it: lockcost check tests those.",
+		"† marks a default that we have not confirmed. This page describes a model of our service, run on real " +
+			"servers. It does not cover bugs in our own code; lockcost check tests for those.",
 	}
 }
 
@@ -98,7 +98,7 @@ func (r review) traffic() string {
 	s := r.Service
 	work := "at the payment provider"
 	if s.DatabaseOnly {
-		work = "of work that only writes to the database"
+		work = "on work that only writes to the database"
 	}
 	if s.SlowRatio > 0 {
 		work += fmt.Sprintf(" (%s take %s)", r.assumed(share(s.SlowRatio), "slow-payments"),
@@ -109,7 +109,7 @@ func (r review) traffic() string {
 		retries = fmt.Sprintf("an unfinished order is retried every %s, up to %s",
 			r.assumed(setting(s.RetryDelayNS), "retry-delay"), r.assumed(units.Count(s.Retries, "time"), "retries"))
 	}
-	return fmt.Sprintf("We take %s orders a second, each with %s %s. %s are requested twice, %s apart, and %s.",
+	return fmt.Sprintf("We handle %s orders a second, and each spends %s %s. %s are requested twice, %s apart, and %s.",
 		r.assumed(units.Rate(s.RatePerS), "rate"), r.assumed(setting(s.HoldNS), "hold"), work,
 		r.assumed(share(s.DuplicateRatio), "duplicates"), r.assumed(setting(s.DuplicateGapNS), "duplicate-gap"), retries)
 }
@@ -136,19 +136,19 @@ func (r review) classes() []results.FaultClass {
 func (r review) canLose() string {
 	lost := r.Today.Safety.Classes(func(c analysis.SafetyCell) bool { return c.LostLock })
 	if lost == nil {
-		return "Redis lost none in the faults that were tested, but a lock also ends with its TTL."
+		return "Redis lost no lock in the faults that were tested, but a lock can still expire while it is held."
 	}
 	return "Yes, in " + nouns(lost, "or") + "."
 }
 
 func (r review) worst() string {
 	if short := risk(&r.Today, analysis.CauseShortLease); short.Orders() > 0 {
-		return "Payments that outlast the lock: " + r.harm(short) + " every day."
+		return "Payments that outlast the lock do the most harm: every day, they leave " + r.orders(short) + "."
 	}
 	var parts []string
 	worst := analysis.Worst(r.Today.Risks)
 	for _, risk := range worst {
-		parts = append(parts, causes[risk.Cause].noun+" ("+r.harm(risk)+")")
+		parts = append(parts, causes[risk.Cause].noun+" ("+r.orders(risk)+")")
 	}
 	switch len(parts) {
 	case 0:
@@ -159,7 +159,7 @@ func (r review) worst() string {
 	case 1:
 		return "The worst single event is " + parts[0] + "."
 	}
-	return "The worst single events, about equally, are " + text.List(parts, "and") + "."
+	return "The worst single events are " + text.List(parts, "and") + "."
 }
 
 // yearly sums up the causes whose frequency is known.
@@ -181,12 +181,12 @@ func (r review) yearly() string {
 	if !given || twice+unrecorded == 0 {
 		return ""
 	}
-	sentence := "At the frequencies that we gave, a year has " + r.counts(twice, unrecorded)
+	sentence := "Given how often we expect each event, a year leaves " + r.counts(twice, unrecorded, " orders")
 	if 3*top.PerYear*top.Orders() > 2*(twice+unrecorded) {
 		sentence += ", mostly from " + causes[top.Cause].plural
 	}
 	if partial {
-		sentence += "; causes without a frequency are not included"
+		sentence += ", not counting events for which we have no estimate"
 	}
 	return sentence + "."
 }
@@ -203,18 +203,19 @@ func (r review) whatToChange() string {
 	best := r.safest()
 	switch {
 	case r.Service.NoProviderKeys:
-		return "Without idempotency keys at the provider, nothing pays exactly once. A claim that is committed before " +
-			"the payment and never expires pays at most once, but leaves every interrupted order stuck until somebody " +
-			"asks the provider: about " + amount(analysis.InFlight(r.Service)) + " if all instances are killed. " +
+		return "Unless the provider supports idempotency keys, no design pays exactly once. We can pay at most once if " +
+			"we commit a claim on the order before the payment and never let it expire. Every interrupted order is then " +
+			"stuck until somebody asks the provider: about " + amount(analysis.InFlight(r.Service)) + " orders if all " +
+			"instances are killed. " +
 			"A database failover can undo a claim."
 	case !r.Passes(best):
-		return "This review supports no change, because the one that it tested did not pass every fault."
+		return "This review supports no change: the one that it tested did not prove safe in every fault."
 	}
 	change := "No safeguard is missing"
 	if best == r.Changed {
 		change = "Add " + r.changeTo(best)
 	}
-	result := fmt.Sprintf("%s: in %d kinds of fault, no order was %s",
+	result := fmt.Sprintf("%s. No order was %[3]s in the %[2]d kinds of fault tested",
 		change, len(r.classes())-len(r.Untestable), r.twice())
 	if forgets := best.Safety.With(results.PaidNotRecorded); forgets != nil {
 		result += ", but " + nouns(forgets, "or") + " can still turn a paid order back to unpaid"
@@ -247,20 +248,20 @@ func (r review) outlastLock() string {
 	if left == 0 || !r.Passes(best) {
 		return ""
 	}
-	consequence := fmt.Sprintf("so a kill would still leave %s %s.", amount(left), orders)
-	advice := "Also retry for as long as the slowest payment and the TTL together"
+	consequence := fmt.Sprintf("so killing all instances would still leave %s %s.", amount(left), orders)
+	advice := "Also keep retrying for the duration of the slowest payment plus the TTL"
 	switch {
 	case r.Service.Retries == 0:
-		return "Also retry unfinished orders: we do not, " + consequence
+		return "Also retry unfinished orders. Today we do not, " + consequence
 	case lease == 0:
-		return "Also give the lock a TTL: a dead holder's lock stays forever, " + consequence
+		return "Also give the lock a TTL. Today the lock of a dead instance stays forever, " + consequence
 	case last < lease && !best.Renews:
 		advice = "Also retry for longer than the TTL of " + setting(best.LeaseNS)
 	}
 	if last < lease && r.lockIsOptional() && best.Guard != "claim" {
 		advice += ", or drop the lock"
 	}
-	return fmt.Sprintf("%s: our retries end after %s, %s", advice, setting(int64(last)), consequence)
+	return fmt.Sprintf("%s. Our retries end after %s, %s", advice, setting(int64(last)), consequence)
 }
 
 func (r review) whatItCosts() string {

@@ -12,9 +12,9 @@ import (
 
 // causes names each cause as a row of a table, and as a noun.
 var causes = map[analysis.Cause]struct{ row, noun, plural string }{
-	analysis.CauseKill: {"A deploy or a fault kills all instances", "a kill of all instances", "killed instances"},
+	analysis.CauseKill: {"A deploy or a fault kills all instances", "killing all instances", "killed instances"},
 	analysis.CauseReset: {
-		"All calls to the provider are cut off", "a cut-off of all calls to the provider", "calls that are cut off",
+		"All connections to the provider are lost", "losing all connections to the provider", "lost connections",
 	},
 	analysis.CausePlannedFailover: {"Redis has a planned failover", "a planned failover of Redis", "planned failovers"},
 	analysis.CauseCrash:           {"Redis crashes", "a crash of Redis", "crashes of Redis"},
@@ -26,12 +26,12 @@ func (r review) causeName(cause analysis.Cause) string {
 	s := r.Service
 	switch {
 	case cause == analysis.CauseCrash:
-		return fmt.Sprintf("%s, its replica %s behind", causes[cause].row,
+		return fmt.Sprintf("%s with its replica %s behind", causes[cause].row,
 			r.assumed(setting(s.ReplicationLagNS), "replication-lag"))
 	case cause == analysis.CauseLostReply && s.LostRepliesPerMillion == 0:
-		return "If one reply in a million is lost"
+		return "If one provider reply in a million is lost"
 	case cause == analysis.CauseLostReply:
-		return fmt.Sprintf("Replies are lost, %g in a million", s.LostRepliesPerMillion)
+		return fmt.Sprintf("The provider's reply is lost for %g in a million payments", s.LostRepliesPerMillion)
 	}
 	return causes[cause].row
 }
@@ -41,17 +41,22 @@ func (r review) harm(risk analysis.Risk) string {
 	if risk.Unknown {
 		return "unknown"
 	}
-	return r.counts(risk.Twice.Sum(), risk.Unrecorded.Sum())
+	return r.counts(risk.Twice.Sum(), risk.Unrecorded.Sum(), "")
 }
 
-// counts formats both numbers. It omits unrecorded if that is at most 5 % of twice.
-func (r review) counts(twice, unrecorded float64) string {
+// orders is like harm for a known risk, but names the unit, as a sentence must.
+func (r review) orders(risk analysis.Risk) string {
+	return r.counts(risk.Twice.Sum(), risk.Unrecorded.Sum(), " orders")
+}
+
+// counts formats both numbers, each followed by unit. It omits unrecorded if that is at most 5 % of twice.
+func (r review) counts(twice, unrecorded float64, unit string) string {
 	var parts []string
 	if twice > 0 {
-		parts = append(parts, amount(twice)+" "+r.twice())
+		parts = append(parts, amount(twice)+unit+" "+r.twice())
 	}
 	if unrecorded > twice/20 {
-		parts = append(parts, amount(unrecorded)+" paid but not recorded")
+		parts = append(parts, amount(unrecorded)+unit+" paid but not recorded")
 	}
 	if parts == nil {
 		return "none"
@@ -64,12 +69,13 @@ func (r review) formulas() text.Section {
 	s := text.Section{
 		Title: "Where these numbers come from",
 		Lead: []string{"An order is harmed if it starts within a certain window before the event. Each count is " +
-			"therefore a rate of orders times that window, summed over our normal, slow and duplicated orders. " +
-			"A payment includes five round trips to the database. In lockcost's tests with a plain lock, these " +
+			"therefore the rate of orders times the length of that window, summed over our normal, slow and duplicated " +
+			"orders. The time of a payment includes five round trips to the database. In lockcost's tests with a plain " +
+			"lock, these " +
 			"formulas agree with real trials within a factor of two."},
 		Rows: [][]string{{"cause", "why", "orders a second × window"}},
-		Notes: []string{"The other faults in the table below can do the same harm. They have no count here, because it " +
-			"depends on how long they last."},
+		Notes: []string{"The other faults under “What each fault can do” can do the same harm. They are not counted " +
+			"here, because the count depends on how long they last."},
 	}
 	for _, risk := range r.Today.Risks {
 		sums := text.JoinNonEmpty("; ", sum(risk.Twice, r.twice()), sum(risk.Unrecorded, "not recorded"))
@@ -105,28 +111,29 @@ func (r review) reason(risk analysis.Risk) string {
 	t := r.Times
 	switch risk.Cause {
 	case analysis.CauseKill:
-		return "Every payment that is under way goes through, but is not recorded. Its lock stays until the TTL, " +
-			"and only a retry after that can finish the order or pay again. One instance of ten does a tenth of this."
+		return "Every payment in progress goes through, but is not recorded. Its lock remains until the TTL ends, and " +
+			"only a retry after that can finish the order or pay again. Killing one instance of ten does a tenth of this harm."
 	case analysis.CauseReset:
-		return "Every payment that is under way goes through, but seems to have failed, and the next retry repeats it. " +
+		return "Every payment in progress goes through, but seems to have failed, and the next retry repeats it. " +
 			"A database that is unreachable when the payments end has the same effect."
 	case analysis.CausePlannedFailover:
-		return fmt.Sprintf("After the promotion, the old primary still granted the locks of %s of our traffic, which "+
-			"limits the window. The window is the time until an order's last request during its payment, but at least the %s "+
-			"that were measured for prompt duplicates.", rounded(t.OldPrimaryNS), rounded(t.SplitNS))
+		return fmt.Sprintf("The old primary kept granting locks after the promotion, to %s worth of our traffic, so no "+
+			"window is longer than that. An order's window runs until the last request that arrives during its payment, "+
+			"and is at least the %s that we measured for immediate duplicates.", rounded(t.OldPrimaryNS), rounded(t.SplitNS))
 	case analysis.CauseCrash:
 		if t.CrashOutageOpen {
-			return "The locks that the replica lacks are lost, unless the client waits for it. In the trials, no lock " +
+			return "Locks that have not reached the replica are lost, unless the client waits for replication. In the " +
+				"trials, no lock " +
 				"was granted again after the crash."
 		}
-		return fmt.Sprintf("The locks that the replica lacks are lost, unless the client waits for it. That matters only "+
-			"if an order is requested again between the end of the outage, after %s, and the end of its payment.",
+		return fmt.Sprintf("Locks that have not reached the replica are lost, unless the client waits for replication. "+
+			"That matters only if an order is requested again after the outage of %s, while its payment is still in progress.",
 			rounded(t.CrashOutageNS))
 	case analysis.CauseShortLease:
-		return "If a lock is not renewed, a request between its TTL and the end of the payment pays again."
+		return "If a lock is not renewed, it expires during a slow payment, and a request that arrives then pays again."
 	}
-	return "The payment goes through, but seems to have failed, and the next retry repeats it. A provider's library " +
-		"that repeats the call with the same key makes this rarer."
+	return "The payment goes through, but seems to have failed, and the next retry repeats it. This is rarer if the " +
+		"provider's library repeats the call with the same idempotency key."
 }
 
 // outages describes what failovers do to orders that never get a lock. No safeguard changes that.
@@ -137,7 +144,7 @@ func (r review) outages() string {
 		return "After a crash, no lock was granted until the trial ended. " + planned
 	}
 	failed := r.Service.RatePerS * math.Max(0, (time.Duration(t.CrashOutageNS)-r.lastRequest()).Seconds())
-	effect := "which our retries outlast"
+	effect := "and our retries last longer than that"
 	if failed > 0 {
 		effect = fmt.Sprintf("so about %s orders run out of retries, with or without the change", amount(failed))
 	}
@@ -149,7 +156,7 @@ func (r review) remainder() text.Section {
 	if r.Unlocked == nil {
 		return text.Section{}
 	}
-	s := text.Section{Title: "What is left, with and without the lock", Rows: [][]string{r.header("cause")}}
+	s := text.Section{Title: "The harm that remains, with and without the lock", Rows: [][]string{r.header("cause")}}
 	for _, today := range r.Today.Risks {
 		row := []string{r.causeName(today.Cause)}
 		for _, d := range r.Designs() {
@@ -163,7 +170,7 @@ func (r review) remainder() text.Section {
 		s.Rows = append(s.Rows, row)
 	}
 	if !r.lockIsOptional() {
-		s.Notes = []string{"Keep the lock: without it, the safeguards did not pass every fault."}
+		s.Notes = []string{"Keep the lock: without it, the safeguards did not prove safe in every fault."}
 		if r.Service.Keys > 0 {
 			s.Notes = []string{"Keep the lock: these safeguards protect an order, but not the balance of an account."}
 		}
@@ -174,7 +181,7 @@ func (r review) remainder() text.Section {
 		target = "from doing the work a second time"
 	}
 	s.Notes = []string{fmt.Sprintf("With these safeguards, the lock is no longer needed for safety. "+
-		"What it still buys is that it keeps %s requests a second, which come while their order is being paid, %s.",
+		"About %s requests a second arrive while their order is being paid, and the lock still keeps those %s.",
 		amount(analysis.Overlapping(r.Service)), target)}
 	if risk(r.Unlocked, analysis.CauseKill).Orders() > 0 {
 		s.Notes = append(s.Notes,

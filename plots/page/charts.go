@@ -21,7 +21,7 @@ type bar struct {
 
 // charts returns the events and the continuous causes apart, since their units differ.
 func (r review) charts() []barChart {
-	harmed := "The " + r.victims() + " that are harmed "
+	harmed := "Number of " + r.victims() + " harmed "
 	return []barChart{r.chart(harmed+"by one event", false), r.chart(harmed+"every day", true)}
 }
 
@@ -40,7 +40,7 @@ func (r review) chart(title string, continuous bool) barChart {
 		if risk.Orders() > 0 && !risk.Unknown {
 			b.Twice, b.Unrecorded = 100*risk.Twice.Sum()/longest, 100*risk.Unrecorded.Sum()/longest
 			if risk.PerYear > 0 && !continuous {
-				b.Label += fmt.Sprintf(" (× %g a year)", risk.PerYear)
+				b.Label += fmt.Sprintf(" (events a year: %g)", risk.PerYear)
 			}
 		}
 		c.Bars = append(c.Bars, b)

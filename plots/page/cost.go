@@ -17,7 +17,7 @@ var remedies = map[string]string{
 	"setnx-wait":        "WAIT for a replica",
 	"fencing":           "A fencing token",
 	"idempotent":        "A unique key on the charge",
-	"setnx:guard=claim": "A claim before the payment, which expires",
+	"setnx:guard=claim": "An expiring claim on the order before the payment",
 	"conditional":       "A conditional UPDATE",
 	"optimistic":        "The same without the lock",
 }
@@ -26,8 +26,9 @@ func (r review) cost() text.Section {
 	s := r.Service
 	section := text.Section{
 		Title: "What each remedy costs",
-		Lead: []string{fmt.Sprintf("This is what each adds to a plain SET NX lock, with Redis %s away, its replica %s and "+
-			"the database %s. The extra work is for our %s orders a second.",
+		Lead: []string{fmt.Sprintf("The table shows what each remedy adds to a plain SET NX lock, with round-trip "+
+			"times of %s to Redis, %s to its replica and %s to the database. Commands, commits and connections are for "+
+			"our %s orders a second.",
 			r.assumed(setting(s.ClientRTTNS), "client-rtt"), r.assumed(setting(s.ReplicaRTTNS), "replica-rtt"),
 			r.assumed(setting(s.LedgerRTTNS), "ledger-rtt"), units.Rate(s.RatePerS))},
 		Rows: [][]string{{
@@ -35,10 +36,11 @@ func (r review) cost() text.Section {
 			"Redis commands a second", "commits a second", "busy connections",
 		}},
 		Notes: []string{
-			fmt.Sprintf("The latencies were measured at %s orders a second without the payment, and have their 95 %% "+
-				"confidence intervals. The database did not sync: for each extra commit, add what our disk takes.",
+			fmt.Sprintf("The latencies were measured at %s orders a second, without the call to the provider; ± is the 95 "+
+				"%% confidence interval. The database did not fsync its commits, so add our disk's fsync time for each extra "+
+				"commit.",
 				units.Rate(r.CostRatePerS)),
-			"Busy connections are our rate times the added time at P50.",
+			"The number of extra busy connections is our order rate times the added latency at P50.",
 		},
 	}
 	for _, remedy := range r.Remedies[1:] {

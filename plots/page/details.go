@@ -19,7 +19,7 @@ var payCode string
 
 // claimCode pays at most once.
 const claimCode = `UPDATE orders SET claimed = TRUE WHERE id = ? AND NOT claimed  -- commit this first
--- Call the provider only if that has changed a row. Reset the claim only after a decline.`
+-- Call the provider only if the UPDATE has changed a row. Reset the claim only after a decline.`
 
 // change shows the code to add.
 func (r review) change() text.Section {
@@ -42,10 +42,11 @@ func (r review) change() text.Section {
 		"declined cards included."}
 	s.Code = strings.TrimSpace(payCode)
 	s.Notes = append(s.Notes,
-		"The key is the order's ID, which must never be issued twice. After a failover, a database can repeat an "+
+		"The idempotency key is the order's ID, which must never be issued twice. After a failover, a database can "+
+			"repeat an "+
 			"AUTO_INCREMENT value, so use a UUID.",
-		"If our provider has no payment intents, put an attempt number into the key, and raise it only when that attempt "+
-			"was declined. A key of the order alone would block the customer's second card.",
+		"If our provider has no payment intents, put an attempt number into the key, and increment it only when that "+
+			"attempt was declined. A key that contains only the order's ID would block the customer's second card.",
 		"Providers forget a key, typically after 24 hours. Retry every unfinished order before then, and "+
 			"reconcile with the provider after a database failover.")
 	return s
@@ -66,7 +67,7 @@ func (r review) cell(c analysis.SafetyCell) string {
 	if c.Twice() {
 		return text.Bold(text.SafetyCell(c))
 	}
-	return strings.Replace(text.SafetyCell(c), "no grants", "no harm, but no locks meanwhile", 1)
+	return strings.Replace(text.SafetyCell(c), "no grants", "no harm, but no locks during the fault", 1)
 }
 
 func (r review) matrix() text.Section {
@@ -77,7 +78,7 @@ func (r review) matrix() text.Section {
 		Rows: [][]string{r.header("fault")},
 	}
 	if !r.Service.DatabaseOnly {
-		s.Notes = []string{"Charged: by the payment provider, according to its log. Recorded: in our database."}
+		s.Notes = []string{"“Charged” refers to the payment provider's log, and “recorded” to our database."}
 	}
 	for _, class := range r.classes() {
 		row := []string{faults[class].row}
@@ -111,7 +112,7 @@ func (r review) outcome(d *analysis.Design, class results.FaultClass) string {
 	case interrupted.Unrecorded.Sum() == 0 || interrupted.Twice.Sum() > 0:
 		return cell
 	case cell == noHarm:
-		return "paid, not recorded where our retries end too early"
+		return "paid, not recorded if our retries end too early"
 	case d.Safety.Cells[class].Twice():
 		return text.Bold("paid, not recorded; charged twice by a later retry")
 	}
@@ -121,22 +122,25 @@ func (r review) outcome(d *analysis.Design, class results.FaultClass) string {
 func (r review) method() text.Section {
 	e, s := r.Environment, r.Service
 	section := text.Section{Title: "How it was measured", Notes: []string{
-		fmt.Sprintf("On %s, by lockcost, on one machine with %s: %s. Redis had %s. RTTs were injected.",
+		fmt.Sprintf("lockcost measured this on %s, on one machine with %s, using %s. Redis had %s. The network delays "+
+			"were injected.",
 			r.StartedAt.Format("2006-01-02"), units.Count(e.CPUs, "CPU"), strings.Join(results.Versions(e.Servers), ", "),
 			r.assumed(units.Count(s.Replicas, "replica"), "replicas")),
-		"A request takes the lock, reads the order, pays if that is unpaid, records the charge and releases the lock. " +
+		"A request takes the lock, reads the order, pays it if it is unpaid, records the charge and releases the lock. " +
 			"A repeated request goes to another instance, and does not cancel the first. Without the lock, the UPDATE " +
 			"checked the order's version.",
-		fmt.Sprintf("The times of a failover are means of %s of a crash and %d of SENTINEL FAILOVER. In a crash, "+
+		fmt.Sprintf("The failover times are means over %s of a crash and %d of SENTINEL FAILOVER. In a crash, "+
 			"Sentinel reacts after %s (down-after).", units.Count(r.Times.Crashes, "trial"), r.Times.PlannedFailovers,
 			r.assumed(setting(s.DownAfterNS), "down-after")),
-		"The table of faults comes from trials with their own timing, such as a short TTL and no waiting for a lock.",
-		"For the costs, orders start on a schedule, whether or not earlier ones have finished, so a stall shows in full. " +
-			"The remedies take turns in random order, and see the same machine.",
+		"The table of faults comes from trials that use their own timing instead of ours, such as a short TTL and no " +
+			"waiting for a lock.",
+		"To measure the costs, orders start on a schedule, whether or not earlier ones have finished, so the latencies " +
+			"include every stall. The remedies take turns in random order, so noise affects them alike.",
 	}}
 	if s.Endpoint {
 		section.Notes = append(section.Notes, "The clients knew only one address. When Sentinel announced a new primary, "+
-			"that address reset its open connections and led new ones there. A managed service may do otherwise.")
+			"the open connections to that address were reset, and new ones went to the new primary. A managed service may "+
+			"behave differently.")
 	}
 	for _, note := range s.ClientConfigNotes {
 		section.Notes = append(section.Notes, s.ClientConfig+": "+note)

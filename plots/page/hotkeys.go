@@ -17,7 +17,7 @@ func (r review) hotKeys() text.Section {
 	section := text.Section{
 		Title: "Waiting for a busy account",
 		Lead: []string{fmt.Sprintf("%s of our orders lock one of %s, each of which gets %s orders a second at random times. "+
-			"A lock serves one order at a time, so at most %s a second.",
+			"A lock serves one order at a time, so it can serve at most %s a second.",
 			share(s.HotShare), units.Count(s.Keys, "account"), amount(s.KeyRate()), amount(h.LimitPerS))},
 		Rows: [][]string{
 			{"", "today"},
@@ -35,7 +35,7 @@ func (r review) hotKeys() text.Section {
 	}
 	if h.Sleeps {
 		section.Lead = append(section.Lead,
-			"The polling interval, not Redis, is the latency: the lock is free while its waiters sleep.")
+			"The latency comes from the polling interval, not from Redis: the lock is free while its waiters sleep.")
 	}
 	return section
 }

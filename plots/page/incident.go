@@ -25,8 +25,8 @@ func (r review) incident() text.Section {
 	}
 	s := text.Section{
 		Title: "An example of an order that was " + r.twice(),
-		Lead: []string{fmt.Sprintf("This is order %d of a real trial, with a fault at the worst moment. It need "+
-			"not be our main cause.", in.Order)},
+		Lead: []string{fmt.Sprintf("This is order %d of a real trial, with a fault at the worst moment. This fault is "+
+			"not necessarily the one that harms us most.", in.Order)},
 		Rows: [][]string{{"time", "client A", "client B", "Redis", "payment provider"}},
 	}
 	done := map[analysis.Action]int{}
@@ -66,7 +66,7 @@ func (r review) describe(row []string, step analysis.IncidentStep, again, releas
 	case analysis.ActionAcquire:
 		*client, row[laneRedis] = "gets the lock", "grants the lock to "+step.Client
 		if again {
-			*client = "gets the same order, and the lock"
+			*client = "gets the lock for the same order"
 		}
 		if again && onRedis[class] && !released {
 			row[laneRedis] = text.Bold("does not have A's lock, and grants it to B")

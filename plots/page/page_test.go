@@ -72,14 +72,14 @@ func TestSave_OtherOutcomes(t *testing.T) {
 		"86,000 payments a day outlast the lock's TTL of 10 s. Any request between 10 s and 13 s": func(r *analysis.Review) {
 			shortLease(r, 3)
 		},
-		"Payments that outlast the lock: 86,000 charged twice every day": func(r *analysis.Review) { shortLease(r, 4) },
+		"every day, they leave 86,000 orders charged twice": func(r *analysis.Review) { shortLease(r, 4) },
 
-		"| no harm | no harm |\n| The reply":       func(r *analysis.Review) { r.Service.Retries = 20 },
-		"not recorded where our retries end":       func(*analysis.Review) {},
-		"Also retry unfinished orders":             func(r *analysis.Review) { r.Service.Retries = 0 },
-		"mostly from lost replies; causes without": func(r *analysis.Review) { r.Service.LostRepliesPerMillion = 0.5 },
-		"in place of a fencing token":              func(r *analysis.Review) { r.Today.Guard = "token" },
-		"but not the balance of an account":        func(r *analysis.Review) { r.Service.Keys = 5 },
+		"| no harm | no harm |\n| The reply":     func(r *analysis.Review) { r.Service.Retries = 20 },
+		"not recorded if our retries end":        func(*analysis.Review) {},
+		"Also retry unfinished orders":           func(r *analysis.Review) { r.Service.Retries = 0 },
+		"mostly from lost replies, not counting": func(r *analysis.Review) { r.Service.LostRepliesPerMillion = 0.5 },
+		"in place of a fencing token":            func(r *analysis.Review) { r.Today.Guard = "token" },
+		"but not the balance of an account":      func(r *analysis.Review) { r.Service.Keys = 5 },
 		"or commit; its latency is inconclusive": func(r *analysis.Review) {
 			for i := range r.Remedies {
 				r.Remedies[i].Cost = nil

@@ -16,13 +16,13 @@ import (
 // faults describes each fault class as a noun, and as a row of the matrix.
 var faults = map[results.FaultClass]struct{ noun, row string }{
 	results.ClassCrash:           {"a crash with replication lag", "The Redis primary crashes while its replica lags"},
-	results.ClassIsolation:       {"a network partition", "The primary is cut off, with one client"},
+	results.ClassIsolation:       {"a network partition", "A network partition isolates the primary and one client"},
 	results.ClassPlannedFailover: {"a planned failover", "An operator runs SENTINEL FAILOVER"},
 	results.ClassDoubleCrash:     {"a crash of two servers", "The primary and a replica crash"},
 	results.ClassRestart:         {"a restart of Redis", "Redis restarts without its data"},
 	results.ClassEviction:        {"an eviction", "Redis runs out of memory and evicts locks"},
 	results.ClassHolderCutOff: {
-		"a client's loss of Redis", "A client that holds a lock cannot reach Redis, until its lease ends",
+		"a client's lost connection to Redis", "A client that holds a lock cannot reach Redis until the lock has expired",
 	},
 	results.ClassSlowHolder:     {"a pause beyond the TTL", "A client pauses for longer than the lock's TTL"},
 	results.ClassHolderDies:     {"the death of a client", "A client dies just before its commit"},

@@ -75,7 +75,7 @@ func DrillVerdict(d *results.Drill) string {
 	case len(d.Inconclusive) > 0:
 		return "INCONCLUSIVE: this drill does not show that locks survive a failover."
 	}
-	return fmt.Sprintf("CLEAN: none of %s at risk was lost. One clean failover proves no guarantee: "+
+	return fmt.Sprintf("CLEAN: none of %s at risk was lost. One clean failover is no guarantee: "+
 		"a crash with replication lag can still lose locks.", units.Count(atRisk, "lock"))
 }
 
@@ -160,20 +160,21 @@ func drillTable(d *results.Drill) Section {
 		s.Notes = append(s.Notes, "No errors.")
 	}
 	if d.Unsafe() && d.Plan.Sentinels > 1 && len(d.Paths) > 1 {
-		s.Notes = append(s.Notes, "Counts also differ by chance: the Sentinels notify their clients at different times.")
+		s.Notes = append(s.Notes, "The counts of the paths also differ by chance, because the Sentinels notify their "+
+			"clients at different times.")
 	}
 	s.Notes = append(s.Notes, Clients(d.Environment)...)
 	for _, skipped := range d.Plan.Skipped {
 		s.Notes = append(s.Notes, "Skipped: "+skipped+".")
 	}
-	outage := "Outage: longest time without a grant"
+	outage := "The outage is the longest time without a granted lock"
 	if d.Plan.Shards > 0 && len(d.Changes) > 0 {
 		outage += fmt.Sprintf(" on a shard that failed over, which gets about %.0f requests/s",
 			d.Plan.RatePerS/float64(d.Plan.Shards))
 	}
-	s.Notes = append(s.Notes, outage+". At risk: held when the primary changed, or lost. "+
-		"Charged: by the payment provider. Recorded: in the ledger. "+
-		"Orphaned: left in Redis without a holder. P99: of acquires. "+absent+": not measured.")
+	s.Notes = append(s.Notes, outage+". A lock is at risk if it was held when the primary changed, or was lost. It "+
+		"is orphaned if it was left in Redis without a holder. Orders are charged by the payment provider and recorded "+
+		"in the ledger. P99 is the latency of an acquire. A dash ("+absent+") means not measured.")
 	return s
 }
 

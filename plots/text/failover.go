@@ -125,8 +125,9 @@ func scenarioLabels(f *results.Failover) (labels []string) {
 // scenarios has a section for each scenario.
 func scenarios(f *results.Failover, labels []string) []Section {
 	sections := []Section{{Lead: []string{
-		"Counts are sums over all trials. 1/3: it happened in one of three. Events that are not listed were not seen.",
-		"First write: from the fault until the servers accept writes again. Times are medians.",
+		"Counts are sums over all trials, and 1/3 means that an event happened in one of three trials. Events that are " +
+			"not listed were not seen.",
+		"“First write” is the time from the fault until the servers accept writes again. Times are medians.",
 	}}}
 	for _, label := range labels {
 		sections = append(sections, scenario(f, label))

@@ -85,12 +85,13 @@ func hotKeyNotes(r *results.Record) []string {
 	}
 	return []string{
 		note("A key serves one job at a time: at most %s.", limits),
-		note("The polling interval, not Redis, is the latency of %s: the key is free while its waiters sleep.", sleepers),
+		note("The polling interval, not Redis, causes the latency of %s: the key is free while its waiters sleep.", sleepers),
 		note("With %s, jobs held the key far longer than they do alone, so it was nearly always busy: "+
 			"the waiters or other load slowed the servers down.", slowed),
 		cold,
-		"Ideal: a FIFO queue with instant hand-over, replayed with the same arrivals and holds. " +
-			"Hand-over: mean time from a release to the next grant. Overtaken: waiters that a later job passed. " +
-			"Requests to the lock's server, or else to the ledger, and payments are for each grant.",
+		"“Ideal” is a FIFO queue with instant hand-over and the same arrivals and hold times. “Hand-over” is the mean " +
+			"time from a release to the next grant. A waiter is overtaken if a later job gets the lock first. Requests " +
+			"and payments are counted per grant; the requests are those to the lock server, or to the ledger if the path " +
+			"has no lock server.",
 	}
 }

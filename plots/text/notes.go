@@ -67,7 +67,7 @@ func syncHint(r *results.Record) string {
 	if r.Plan.LedgerSync || r.Plan.Env == "external" || ledgerCommits(r.Paths) != "not synced" {
 		return ""
 	}
-	return "--ledger-sync adds synced commits."
+	return "Use --ledger-sync to measure with fsync too."
 }
 
 // extraWork lists each path's extra work, which is the same on every network.
@@ -133,22 +133,22 @@ func legend(r *results.Record) string {
 	var interval, control, few, lower, upper string
 	for _, p := range r.Paths {
 		if p.Path == "ping" {
-			control = "ping: a PING in place of the lock."
+			control = "ping takes no lock."
 		}
 		for _, c := range summaryColumns(r) {
 			cost, latency := p.Cost[c.span][c.at], p.Summary[c.span][c.at]
 			switch {
 			case !p.Measures(c.span), c.synced != p.LedgerSync:
 			case !c.cost && latency.LowerBound:
-				lower = "≥: timeouts or a growing backlog."
+				lower = "≥ marks a lower bound, due to timeouts or a growing backlog."
 			case !c.cost && latency.Bound() == results.UpperBound:
-				upper = "≤: inflated by driver stalls."
+				upper = "≤ marks a value that a stall of the load generator may have raised."
 			case !c.cost || cost.Rounds == 0:
 			case cost.MarginNS == nil:
 				few = fmt.Sprintf("A confidence interval needs %d rounds with enough samples; "+
 					"a difference without one may be noise.", results.MinRounds)
 			default:
-				interval = "Differences: a typical round ± 95 % confidence interval."
+				interval = "Differences are for a typical round, with a 95 % confidence interval."
 			}
 		}
 	}

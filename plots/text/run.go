@@ -136,7 +136,8 @@ func notes(r *results.Record) (notes []string) {
 			notes = append(notes, fmt.Sprintf("Errors of %s: %s.", p.Label(), o.Kinds()))
 		}
 	}
-	notes = append(notes, "From intended start: with the driver's lag and stalls and nothing excluded, as wrk2 measures.")
+	notes = append(notes, "“From intended start” measures from the time at which a job was due, as wrk2 does. It "+
+		"includes the load generator's lag and stalls, and excludes no samples.")
 	return append(append(notes, singleHostNote(r.Plan.Env)...), r.Environment.Notes...)
 }
 

@@ -82,13 +82,13 @@ func SafetyLegend(matrix []analysis.Safety) []string {
 	cells := strings.Join(slices.Concat(SafetyRows(matrix)[1:]...), "\n")
 	var terms []string
 	for _, term := range [][2]string{
-		{"charged", "Charged: by the payment provider."},
-		{"recorded", "Recorded: in the ledger."},
-		{results.Stuck.Title(), "Stuck: retries cannot pay the order."},
-		{noGrants, "No grants: no harm, but no lock was granted meanwhile."},
-		{orWorse, "Or worse: some scenarios have no conclusive trial."},
-		{inconclusive, "Inconclusive: the trials do not show what the fault does."},
-		{notTested, "Not tested: it takes a trial of each scenario in failover --scenario core."},
+		{"charged", "“Charged” refers to the payment provider."},
+		{"recorded", "“Recorded” refers to the ledger."},
+		{results.Stuck.Title(), "“Stuck” means that retries cannot pay the order."},
+		{noGrants, "“No grants” means no harm, but no locks during the fault."},
+		{orWorse, "“Or worse” means that some scenarios have no conclusive trial."},
+		{inconclusive, "“Inconclusive” means that the trials do not show what the fault does."},
+		{notTested, "“Not tested” means that a scenario is missing; failover --scenario core runs all that are needed."},
 	} {
 		if strings.Contains(cells, term[0]) {
 			terms = append(terms, term[1])
@@ -118,10 +118,10 @@ func CompactSafety(matrix []analysis.Safety) (tables []Section) {
 	legend := SafetyLegend(matrix)
 	cells := slices.Concat(SafetyRows(matrix)...)
 	if slices.Contains(cells, Bold(bothTwice)) {
-		legend[0] = "*: recorded twice too. " + legend[0]
+		legend[0] = "* Also recorded twice. " + legend[0]
 	}
 	if slices.Contains(cells, noReplica) {
-		legend = append(legend, "Needs an operator: no harm, but "+noReplica+".")
+		legend = append(legend, "“Needs an operator” means no harm, but "+noReplica+".")
 	}
 	for len(matrix) > 0 {
 		n := len(matrix)

@@ -33,11 +33,12 @@ func WriteSweep(w io.Writer, c *results.Capacity) error {
 	}
 	if len(c.Limits) > 0 {
 		notes = append(notes,
-			fmt.Sprintf("A range needs %s of at least %v at each end: all pass at the lower rate and fail at the higher.",
+			fmt.Sprintf("A range needs %s of at least %v at each end. All of them must pass at the lower rate and fail at "+
+				"the higher one.",
 				units.Count(c.Search.Repeat, "run"), time.Duration(c.Search.StepNS)))
 	}
 	if slices.ContainsFunc(c.Limits, func(l results.Limit) bool { return l.Bottleneck == results.BottleneckDriver }) {
-		notes = append(notes, "Where the driver is the bottleneck, the servers' own limit is unknown.")
+		notes = append(notes, "Where the driver (the load generator) is the bottleneck, the servers' own limit is unknown.")
 	}
 	notes = nonEmpty(append(notes, unavailableNote(c.Environment)))
 	notes = append(append(notes, singleHostNote(c.Plan.Env)...), c.Environment.Notes...)

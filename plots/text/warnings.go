@@ -42,7 +42,7 @@ func errorNote(paths []*results.Path) string {
 			shares = append(shares, name+" "+units.Percent(o.Ratio(o.Errors)))
 		}
 	}
-	return fmt.Sprintf("Errors: %s (%s). Of failed calls, only timeouts count in the percentiles.",
+	return fmt.Sprintf("Errors: %s (%s). The percentiles include timeouts, but no other failed calls.",
 		all.Kinds(), strings.Join(shares, ", "))
 }
 
@@ -142,7 +142,7 @@ func rttNote(paths []*results.Path) string {
 				run.ClientRTT.Warning(results.ClientRTT)))
 		}
 		if warnings = nonEmpty(warnings); 2*len(warnings) > len(p.Runs) {
-			return "Proxy off target in most rounds; " + warnings[0] + "."
+			return "The injected delay missed its target in most rounds; " + warnings[0] + "."
 		}
 	}
 	return ""
@@ -159,7 +159,7 @@ func stallNote(r *results.Record) string {
 			continue
 		}
 		reportedNS = s.LongestNS
-		note := fmt.Sprintf("Server stalls in the %s: the longest %s.", span, units.Duration(s.LongestNS))
+		note := fmt.Sprintf("A server stalled during the %s, for up to %s.", span, units.Duration(s.LongestNS))
 		if s.Worst != nil {
 			p99 := s.Worst.Summary[span][results.P99]
 			if notes == nil && p99.TypicalNS > 0 && 2*p99.TypicalNS < p99.ValueNS {
@@ -187,7 +187,7 @@ func stealNote(paths []*results.Path) string {
 	if sum <= notableRatio*runs {
 		return ""
 	}
-	return fmt.Sprintf("CPU steal: %s of the time.", units.Percent(sum/runs))
+	return fmt.Sprintf("The hypervisor took %s of the CPU time (steal).", units.Percent(sum/runs))
 }
 
 // Excluded says how many samples are missing from the percentiles because of driver stalls,
@@ -197,12 +197,12 @@ func Excluded(r *results.Record) string {
 	if share == 0 {
 		return ""
 	}
-	return "Percentiles exclude up to " + units.Percent(share) + " of a path's samples after driver stalls."
+	return "Percentiles exclude up to " + units.Percent(share) + " of a path's samples because the load generator stalled."
 }
 
 func excludedNote(r *results.Record) string {
 	if excludedRatio(r) > notableRatio {
-		return Excluded(r) + " --details has them."
+		return Excluded(r) + " Use --details to see the percentiles with these samples."
 	}
 	return Excluded(r)
 }

@@ -38,7 +38,7 @@ one fault after another while an order is being paid, and counts the payments.
 
 Your commands get $PORT, $ORDER, $LOCKCOST_PROVIDER, $LOCKCOST_REDIS (or $LOCKCOST_SENTINEL and
 $LOCKCOST_MASTER_NAME), and $LOCKCOST_LEDGER with its parts, such as $LOCKCOST_LEDGER_PORT. They run
-in the directory of --config, whose keys are the names of the flags.
+in the directory that contains the --config file. The keys in that file are the names of the flags.
 
 Exit status: 0 no harm; 4 an order was not paid and recorded exactly once; 3 inconclusive;
 1 the service does not work even without a fault.`,
@@ -56,24 +56,26 @@ Exit status: 0 no harm; 4 an order was not paid and recorded exactly once; 3 inc
 		set.StringVar(&p.Start, "start", "", "`command` that runs an instance on $PORT, in the foreground")
 		set.StringVar(&p.Create, "create", "", "`command` that creates an order and prints its ID")
 		set.StringVar(&p.Pay, "pay", "", "`command` that asks the instance on $PORT to pay $ORDER")
-		set.StringVar(&p.PayOtherCard, "pay-other-card", "", "the same `command` with another card (optional)")
+		set.StringVar(&p.PayOtherCard, "pay-other-card", "", "`command` like --pay that uses another card (optional)")
 		set.StringVar(&p.Charges, "charges", "", "`command` that counts the recorded charges of $ORDER (optional)")
-		set.StringVar(&p.LockKey, "lock-key", "", "`name` of the lock's key, with * for an ID, or none (default observed)")
+		set.StringVar(&p.LockKey, "lock-key", "", "`name` of the lock's key, with * in place of an ID, or none if "+
+			"there is no lock (default: detected from what the service writes to Redis)")
 	})
 	group(c, "Checks", func(set *pflag.FlagSet) {
 		set.StringSliceVar(&p.Only, "only", nil, "run only these `checks`: "+strings.Join(check.Names(), ", "))
-		set.StringSliceVar(&p.Accept, "accept", nil, "`checks` that may fail or be inconclusive")
+		set.StringSliceVar(&p.Accept, "accept", nil, "`checks` whose result does not affect the exit status")
 		set.StringVar(&f.junit, "junit", "", "write the results to this `file` as JUnit XML")
 		set.StringVar(&p.Logs, "logs", "", "write the output of the instances to this `directory`")
-		set.DurationVar(&p.StartTimeout, "start-timeout", p.StartTimeout, "time for --setup, and for an instance to start")
-		set.DurationVar(&p.Timeout, "timeout", p.Timeout, "time for the service to answer or pay")
+		set.DurationVar(&p.StartTimeout, "start-timeout", p.StartTimeout, "timeout for --setup, and for an instance to start")
+		set.DurationVar(&p.Timeout, "timeout", p.Timeout, "timeout for the service to answer or pay")
 		set.DurationVar(&p.Settle, "settle", 0,
-			"idle time after which no payment is expected (default 250ms, or 2s if the service answers first)")
+			"how long the service must be idle before a check ends (default 250ms, or 2s if the service answers before it pays)")
 		set.DurationVar(&p.SlowPayment, "slow-payment", 0,
 			"duration of the slow payment (default 1s more than the lease, at most 1m)")
 	})
 	group(c, "A provider other than Stripe", func(set *pflag.FlagSet) {
-		set.StringVar(&p.Provider.PaymentPath, "payment-path", "", "`path` of the call that moves money, with * for an ID")
+		set.StringVar(&p.Provider.PaymentPath, "payment-path", "", "URL `path` of the call that moves money, with * in "+
+			"place of an ID")
 		set.StringVar(&p.Provider.Key, "payment-key", "",
 			"`name` of the header or field with the idempotency key (default Idempotency-Key)")
 		set.StringVar(&p.Provider.Stub, "stub", "", "`URL` of your stub of the provider, to which calls are forwarded")

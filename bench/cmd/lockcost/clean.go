@@ -26,12 +26,12 @@ func newClean() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "clean [ID...]",
 		Short: "Remove what a killed run left on your own servers",
-		Long: `A run removes its keys, znodes and tables when it ends, also after Ctrl-C. Clean does that for
-runs that were killed. Give it the same servers.
+		Long: `Clean removes the keys, znodes and tables that a killed run has left behind. Give it the servers
+that the run used. A run that ends normally or with Ctrl-C cleans up after itself.
 
-It finds runs with SCAN and removes those whose heartbeat stopped over a minute ago. With IDs it
-removes exactly those runs, even running ones. A run's ID is in the names of its keys
-(lockcost:ID:...) and tables (lockcost_ID_...).`,
+Clean finds runs with SCAN and removes those whose heartbeat stopped over a minute ago. If you pass
+IDs, it removes exactly those runs, even if they are still running. A run's ID is in the names of
+its keys (lockcost:ID:...) and tables (lockcost_ID_...).`,
 		Example: `  lockcost clean --redis 10.0.0.5:6379 --dry-run
   lockcost clean --redis 10.0.0.5:6379 --ledger postgres://lockcost@10.0.0.7/staging
   lockcost clean --redis 10.0.0.5:6379 3fa94c01`,

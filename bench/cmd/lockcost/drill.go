@@ -33,9 +33,10 @@ func newDrill() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "drill",
 		Short: "Check whether your own Redis loses locks in a failover",
-		Long: `Drill keeps competing lock clients running on your Redis while it fails over, and counts the locks
-that are lost. It takes a baseline, runs --trigger once, and ends when the service is healthy again.
-All paths go through the same failover. lockcost itself only writes and deletes its own keys.
+		Long: `Drill runs clients that compete for locks on your Redis while it fails over, and counts the locks
+that are lost. It measures a baseline, runs the --trigger command once, and ends when Redis is
+healthy again. All paths go through the same failover. lockcost itself does not cause the failover;
+it only writes and deletes its own keys.
 
 Exit status: 0 no lock was lost; 4 a lock or a charge was lost or duplicated; 3 inconclusive, for
 example because no failover was observed; 1 the baseline or the trigger failed.`,
@@ -53,7 +54,7 @@ example because no failover was observed; 1 the baseline or the trigger failed.`
 	f.output.flags(c)
 	p := &f.plan
 	group(c, groupCommon, func(set *pflag.FlagSet) {
-		set.StringVar(&p.Trigger, "trigger", "", "shell `command` that causes the failover; it is not stored")
+		set.StringVar(&p.Trigger, "trigger", "", "shell `command` that causes the failover; not saved with the results")
 		markSecret(set.Lookup("trigger"))
 		set.StringVar(&f.paths, "paths", defaultPaths, "`list` of paths, or all")
 		set.DurationVar(&p.Timeout, "timeout", p.Timeout, "maximum time from the trigger to the end")
@@ -61,7 +62,7 @@ example because no failover was observed; 1 the baseline or the trigger failed.`
 	})
 	f.external.flags(c)
 	c.Flag("out").Usage = "results `directory` to create (default results/<UTC time>)"
-	c.Flag("ledger").Usage = "ledger `URL` (postgres://… or mysql://…), to run the guards [$LOCKCOST_LEDGER]"
+	c.Flag("ledger").Usage = "ledger `URL` (postgres://… or mysql://…); needed to test the guards [$LOCKCOST_LEDGER]"
 	c.Flag("redlock").Hidden = true
 	for _, service := range workloads.Services() {
 		c.Flag(service.Name).Hidden = true
@@ -69,7 +70,8 @@ example because no failover was observed; 1 the baseline or the trigger failed.`
 	group(c, groupLoad, func(set *pflag.FlagSet) {
 		set.Float64Var(&p.Rate, "rate", p.Rate, "jobs per second of each path")
 		set.DurationVar(&p.Baseline, "baseline", p.Baseline, "time under load before the trigger")
-		set.DurationVar(&p.Settle, "settle", p.Settle, "healthy time after the failover that ends the drill")
+		set.DurationVar(&p.Settle, "settle", p.Settle, "how long Redis must be healthy after the failover before the "+
+			"drill ends")
 		attemptTimeoutFlag(set, &p.OpTimeout)
 	})
 	group(c, groupLock, func(set *pflag.FlagSet) {

@@ -39,9 +39,9 @@ func newEnv() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "env [flags] [-- COMMAND ARGUMENT...]",
 		Short: "Start servers and run a command against them",
-		Long: `Env starts a replicated Redis with Sentinel, a ledger and, on request, other lock services. It runs
-the command with their addresses in LOCKCOST_REDIS, LOCKCOST_LEDGER and so on, then stops the
-servers and exits with the command's status.
+		Long: `Env starts a replicated Redis with Sentinel, a SQL database (the ledger) and, on request, other lock
+services. It runs the command with their addresses in environment variables such as LOCKCOST_REDIS
+and LOCKCOST_LEDGER. Then it stops the servers and exits with the command's status.
 
 Without a command, env prints the variables and waits for Ctrl-C.`,
 		Example: `  lockcost env -- bash                  # a shell; exit stops the servers

@@ -38,17 +38,19 @@ func (f *externalFlags) flags(c *cobra.Command) {
 		set.StringVar(&s.Redis, "redis", "", "Redis `address`: host:port or redis[s]://user:password@host:port/db")
 		set.StringVar(&s.PasswordFile, "redis-password-file", "", "`file` with the password, read for each new connection")
 		set.StringVar(&f.ledger, "ledger", "",
-			"ledger `URL` (postgres://… or mysql://…); postgres or mysql to start one; none to measure only the locks")
+			"database `URL` (postgres://… or mysql://…); \"postgres\" or \"mysql\" starts one, and \"none\" measures only "+
+				"the locks")
 		set.StringSliceVar(&s.Sentinels, "sentinel", nil, "`list` of Sentinel addresses")
 		set.StringVar(&s.MasterName, "master-name", external.DefaultMasterName, "Sentinel master `name`")
-		set.StringSliceVar(&s.NATMap, "nat-map", nil, "`list` of ANNOUNCED=REACHABLE address pairs")
-		set.StringVar(&s.TLS.CA, "tls-ca", "", "PEM `file` of CAs, instead of the system's")
+		set.StringSliceVar(&s.NATMap, "nat-map", nil, "`list` of ANNOUNCED=REACHABLE address pairs, for servers behind NAT")
+		set.StringVar(&s.TLS.CA, "tls-ca", "", "PEM `file` of the CAs to trust instead of the system's")
 		set.StringVar(&s.TLS.Cert, "tls-cert", "", "PEM `file` of the client certificate")
 		set.StringVar(&s.TLS.Key, "tls-key", "", "PEM `file` of the client's private key")
-		set.StringVar(&s.TLS.ServerName, "tls-server-name", "", "`name` in the certificates of Redis, if not the host")
+		set.StringVar(&s.TLS.ServerName, "tls-server-name", "", "`name` to expect in the certificates of Redis, if it "+
+			"differs from the host name")
 		set.BoolVar(&s.TLS.SkipVerify, "tls-skip-verify", false, "accept any certificate from Redis (insecure)")
 		set.IntVar(&s.MaxConnections, "max-connections", 0,
-			"most connections to each server (default a third of those that are free)")
+			"maximum number of connections to each server (default a third of its free connections)")
 		set.StringSliceVar(&s.RedlockNodes, "redlock", nil, "`list` of Redlock node addresses")
 		f.services = map[*env.Service]*[]string{}
 		for _, service := range workloads.Services() {

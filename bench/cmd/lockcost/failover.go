@@ -30,10 +30,10 @@ func newFailover() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "failover",
 		Short: "Inject faults and count each path's anomalies",
-		Long: `Failover injects the faults that lose locks and counts the orders that are charged twice by a
-payment provider, recorded twice in the ledger, or left unfinished. It also measures the outage.
-Two clients compete for every order. Each path gets the scenarios of its own lock service; see
-"lockcost list scenarios". Anomalies are expected here, and do not change the exit status.
+		Long: `Failover injects faults while two clients compete for every order. It measures the outage and counts
+the orders that are charged twice, recorded twice in the ledger, or left unfinished. Each path runs
+the scenarios that apply to its lock service; see "lockcost list scenarios". Failover causes these
+anomalies on purpose, so they do not change the exit status.
 
 Every trial starts fresh servers. Failover never connects to yours, even if LOCKCOST_REDIS is set.`,
 		Example: `  lockcost failover --quick             # one trial of each scenario: under 5 minutes
@@ -41,7 +41,7 @@ Every trial starts fresh servers. Failover never connects to yours, even if LOCK
   lockcost failover --scenario crash-unreplicated,partition:min-replicas --trials 20
   lockcost failover --out DIR --trials 3   # add trials to earlier results
 
-  # only the safety matrix, with a guard and an idempotency key
+  # only the table of what each fault can do, for a conditional UPDATE and an idempotency key
   lockcost failover --paths conditional:provider-key=yes --scenario core --untimed --quick
 
   # the outage after a crash, with your load and settings
@@ -57,16 +57,17 @@ Every trial starts fresh servers. Failover never connects to yours, even if LOCK
 func (f *failoverFlags) flags(c *cobra.Command) {
 	p := &f.plan
 	group(c, groupCommon, func(set *pflag.FlagSet) {
-		set.StringVar(&f.scenarios, "scenario", "all", "`list` of scenarios, all, or core for those of the safety matrix")
+		set.StringVar(&f.scenarios, "scenario", "all", "`list` of scenarios; \"all\"; or \"core\", those needed for "+
+			"the table of what each fault can do")
 		set.StringVar(&f.paths, "paths", defaultPaths, "`list` of paths, or all")
 		set.IntVar(&p.Trials, "trials", p.Trials, "number of trials per scenario and path")
 		set.BoolVar(&p.Quick, "quick", false, "run one trial per scenario and path, unless --trials is set")
-		set.BoolVar(&p.Untimed, "untimed", false, "run all trials in parallel at a low rate, without latencies")
+		set.BoolVar(&p.Untimed, "untimed", false, "run all trials in parallel at a low rate, and do not measure latencies")
 		f.outFlag(set)
 	})
 	group(c, groupLoad, func(set *pflag.FlagSet) {
 		set.Float64Var(&p.Rate, "rate", p.Rate,
-			"most jobs per second of a path in timed scenarios")
+			"maximum jobs per second of each path in timed scenarios")
 		attemptTimeoutFlag(set, &p.OpTimeout)
 		set.IntVar(&p.Parallel, "parallel", p.Parallel, "maximum number of concurrent untimed trials (default 7 per CPU)")
 		set.Uint64Var(&p.Seed, "seed", p.Seed, "seed for the order of trials (default random)")
@@ -86,7 +87,7 @@ func (f *failoverFlags) flags(c *cobra.Command) {
 		set.IntVar(&p.Replicas, "replicas", p.Replicas, "number of replicas of each primary")
 		set.IntVar(&p.Sentinels, "sentinels", p.Sentinels, "number of Sentinels")
 		set.DurationVar(&p.DownAfter, "down-after", p.DownAfter,
-			"Sentinel's down-after time, or the node timeout of a cluster (there 1s by default)")
+			"Sentinel's down-after time, or the node timeout of a cluster, for which the default is 1s")
 		set.DurationVar(&p.ReplicaRTT, "replica-rtt", 0, "RTT to add between primary and replica in crash-steady")
 		redisServerFlag(set, &f.processes)
 		set.StringVar(&f.ledger, "ledger", "mysql", "ledger `engine`: mysql or postgres")

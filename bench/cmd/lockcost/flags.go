@@ -193,6 +193,7 @@ func (p *percentages) Set(s string) error {
 }
 
 func hotKeyFlags(set *pflag.FlagSet, keys *int, share *float64) {
-	set.IntVar(keys, "keys", 0, "number of accounts whose locks jobs compete for (default a lock for each order)")
-	set.Var((*percentage)(share), "hot-share", "jobs that pay from one of these accounts")
+	set.IntVar(keys, "keys", 0, "number of accounts whose locks the jobs compete for (by default, each order has "+
+		"its own lock)")
+	set.Var((*percentage)(share), "hot-share", "share of the jobs that lock one of the --keys accounts")
 }

@@ -79,7 +79,7 @@ func TestRun_QueueAgainstPolling(t *testing.T) {
 	}
 	summary, paths := runHot(t, "--paths row-lock,redisson:lock=fair,redis-py,setnx:poll=100ms --keys 1 --hold 10ms "+
 		"--rate 45 --duration 10s --seed 1")
-	if !strings.Contains(summary, "is the latency of redis-py and setnx:poll=100ms:") {
+	if !strings.Contains(summary, "causes the latency of redis-py and setnx:poll=100ms:") {
 		t.Error("want the summary to blame the polling interval of the last two paths")
 	}
 	for name, polls := range map[string]bool{

@@ -29,10 +29,15 @@ func newList() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "list paths|guards|scenarios",
 		Short: "List the paths, the guards or the failover scenarios",
-		Long: `List prints the values of --paths and of failover --scenario. A path takes options as
-name:option=value. Any lock takes guard=NAME, and any path provider-key=yes, which sends the payment
-provider an idempotency key. A guard that checks tokens gets them from the lock, or from
-token=ledger, etcd or zookeeper. Core scenarios decide the safety matrix.`,
+		Long: `List prints the paths that --paths accepts, the guards that a lock can be combined with, or the
+scenarios that "lockcost failover --scenario" accepts.
+
+Options follow the name of a path, as in setnx:guard=conditional. Every lock accepts guard=NAME.
+Every path accepts provider-key=yes, which sends an idempotency key to the payment provider. A guard
+that checks fencing tokens gets them from the lock, unless the token option names another source:
+ledger, etcd or zookeeper.
+
+The scenarios marked as core are those needed for the table of what each fault can do.`,
 		Example: `  lockcost list paths
   lockcost list scenarios --format json`,
 		ValidArgs: slices.Sorted(maps.Keys(catalogs)),

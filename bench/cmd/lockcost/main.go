@@ -108,9 +108,11 @@ func newRoot() *cobra.Command {
 		Short: "What it costs to make a Redis lock safe",
 		// Suggested commands name the program as it was invoked.
 		Annotations: map[string]string{cobra.CommandDisplayNameAnnotation: os.Args[0]},
-		Long: `lockcost measures what it costs to make a Redis lock safe, and which anomalies each remedy still
-allows. It compares plain SETNX with SETNX + WAIT, fencing tokens and idempotent inserts, on real
-servers. A path is a lock together with its check in the ledger, the SQL database with the orders.
+		Long: `lockcost measures what it costs to make a Redis lock safe, and what can still go wrong. On real
+servers, it compares plain SETNX with SETNX + WAIT, fencing tokens and idempotent inserts.
+
+A job takes a lock, pays for an order and records the charge in a SQL database, the ledger. A guard
+is the ledger's check against a second charge. A path is a lock together with a guard.
 
 Exit status: 0 success; 1 failure; 2 usage error; 3 a result is missing or inconclusive, or the
 system was saturated; 4 wrong data, a lost lock or a missed SLO; 130 interrupted.`,
@@ -147,7 +149,7 @@ system was saturated; 4 wrong data, a lost lock or a missed SLO; 130 interrupted
 	root.SetUsageFunc(printUsage)
 	root.Flags().BoolP("version", "v", false, "print the version")
 	root.SetVersionTemplate("lockcost version {{.Version}}\n")
-	root.PersistentFlags().String("config", "", "YAML `file` of flag values; flags and variables take precedence")
+	root.PersistentFlags().String("config", "", "YAML `file` of flag values; flags and environment variables override it")
 	root.PersistentFlags().Bool("help-all", false, "print this help with all flags")
 	root.AddCommand(
 		newReview(),

@@ -26,8 +26,9 @@ func newPlot() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "plot DIR",
 		Short: "Draw the figures of saved results and print their summary",
-		Long: `Plot draws the figures of a results directory as PNG and SVG, and prints its summary. For a
-review it writes the page again. It needs no servers, and also works on a run in progress.`,
+		Long: `Plot draws the figures of a results directory as PNG and SVG, and prints its summary. If the
+directory holds a review, it writes the review's page again. Plot needs no servers, and also works
+on a run that is still in progress.`,
 		Example: `  lockcost plot results/20260131T120000Z
   lockcost plot results/20260131T120000Z --details
   lockcost plot results/20260131T120000Z --out figures`,

@@ -44,9 +44,9 @@ func newRun() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "run",
 		Short: "Measure the latency of each path at a fixed rate",
-		Long: `Run measures each path's latency and its difference from the first, on servers that it starts or on
-yours. The load is open-loop. In each round the paths take turns in short slices, in random order.
-A path is any lock with any guard: see "lockcost list paths" and "lockcost list guards".`,
+		Long: `Run measures the latency of each path and compares it with that of the first path. It starts its own
+servers unless you give it yours. The load is open-loop, and the paths take turns in random order.
+A path is a lock and a check in the database; see "lockcost list paths" and "lockcost list guards".`,
 		Example: `  lockcost run                                            # four paths at 1000/s: about a minute
   lockcost run --client-rtt 1ms --replica-rtt 1ms --ledger-rtt 1ms --ledger-sync
   lockcost run --paths redisson,redisson:guard=conditional  # what would this change cost us?
@@ -65,19 +65,19 @@ A path is any lock with any guard: see "lockcost list paths" and "lockcost list 
 	f.flags(c)
 	group(c, groupLoad, func(set *pflag.FlagSet) {
 		set.DurationVar(&plan.Duration, "duration", plan.Duration,
-			"measured time per path and round; the default is longer at a --rate below 1000")
+			"time for which each path is measured in a round; the default is longer if --rate is below 1000")
 		set.DurationVar(&plan.Slice, "slice", plan.Slice, "minimum length of a path's turn in a round")
 	})
 	group(c, "Hot keys (one long round of Poisson arrivals; --hold is 5ms unless set)", func(set *pflag.FlagSet) {
 		hotKeyFlags(set, &plan.Keys, &plan.HotShare)
 		set.Var((*percentages)(&plan.Utilizations), "utilization",
-			"`list` of loads on each hot key, in place of --rate (default 50%,80%)")
+			"`list` of target utilizations of each hot key, used instead of --rate (default 50%,80%)")
 	})
 	c.Flag("acquire-timeout").Usage = "how long to wait for a held lock (default 1s with --keys, else one attempt)"
 	group(c, "Multiple drivers", f.shardFlags)
 	group(c, groupStarted, func(set *pflag.FlagSet) {
 		set.BoolVar(&plan.LedgerSync, "ledger-sync", false,
-			"repeat the first network with a ledger that syncs each commit, at a rate that the disk allows")
+			"also measure with a ledger that fsyncs every commit, using the first RTTs and a rate that the disk can sustain")
 	})
 	c.Flag("durability").Usage += ", except that the ledger does not fsync"
 	detailsFlag(c, &f.details)
@@ -92,15 +92,15 @@ func (f *runFlags) flags(c *cobra.Command) {
 		f.outFlag(set)
 	})
 	f.external.flags(c)
-	group(c, "Injected RTTs (a list such as 0,1ms measures one network per value)", func(set *pflag.FlagSet) {
+	group(c, "Injected RTTs (with a list such as 0,1ms, each value is measured separately)", func(set *pflag.FlagSet) {
 		loopback := []time.Duration{0}
 		set.DurationSliceVar(&p.ReplicaRTTs, "replica-rtt", loopback, "`list` of RTTs to inject between primary and replicas")
 		set.DurationSliceVar(&p.LedgerRTTs, "ledger-rtt", loopback, "`list` of RTTs to inject between client and ledger")
-		set.DurationSliceVar(&p.ClientRTTs, "client-rtt", loopback, "`list` of RTTs to inject between client and lock")
+		set.DurationSliceVar(&p.ClientRTTs, "client-rtt", loopback, "`list` of RTTs to inject between client and lock server")
 	})
 	group(c, groupLock, func(set *pflag.FlagSet) {
 		set.DurationVar(&p.TTL, "ttl", p.TTL, "lock TTL")
-		set.DurationVar(&p.Hold, "hold", p.Hold, "time that the payment takes, between the read and the charge")
+		set.DurationVar(&p.Hold, "hold", p.Hold, "duration of the payment, during which the job holds its lock")
 		set.DurationVar(&p.AcquireTimeout, "acquire-timeout", p.AcquireTimeout,
 			"how long to wait for a held lock (default one attempt)")
 		set.IntVar(&p.WaitReplicas, "wait-replicas", p.WaitReplicas, "number of replicas that WAIT requires")
@@ -110,9 +110,11 @@ func (f *runFlags) flags(c *cobra.Command) {
 	group(c, groupLoad, func(set *pflag.FlagSet) {
 		set.StringVar((*string)(&p.Arrivals), "arrivals", string(p.Arrivals), "arrival `process`: constant or poisson")
 		oneOf(set, "arrivals", "constant", "poisson")
-		set.IntVar(&p.Workers, "workers", p.Workers, "maximum jobs in flight (default 64 to 4096, by rate and timeout)")
-		set.DurationVar(&p.OpTimeout, "op-timeout", p.OpTimeout, "timeout of a job, beyond --hold and --acquire-timeout")
-		set.DurationVar(&p.Warmup, "warmup", p.Warmup, "unmeasured load before each round")
+		set.IntVar(&p.Workers, "workers", p.Workers, "maximum number of jobs in flight (default 64 to 4096, depending "+
+			"on the rate and the timeout)")
+		set.DurationVar(&p.OpTimeout, "op-timeout", p.OpTimeout, "timeout of a job, in addition to --hold and "+
+			"--acquire-timeout")
+		set.DurationVar(&p.Warmup, "warmup", p.Warmup, "duration of the unmeasured load before each round")
 		set.Uint64Var(&p.Seed, "seed", p.Seed, "seed for the slice order and Poisson arrivals (default random)")
 	})
 	group(c, groupStarted, func(set *pflag.FlagSet) {

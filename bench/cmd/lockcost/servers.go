@@ -49,7 +49,7 @@ func (s *serverFlags) envFlag(set *pflag.FlagSet, more ...string) {
 
 var topologyHelp = map[env.Topology]string{
 	env.TopologySentinel: "one primary",
-	env.TopologyEndpoint: "one address for it, as in a managed Redis",
+	env.TopologyEndpoint: "one address that follows the primary, as in a managed Redis",
 	env.TopologyCluster:  "three shards",
 }
 
@@ -78,7 +78,7 @@ func (s *serverFlags) stackFlags(set *pflag.FlagSet, durability *env.Durability,
 		}
 	}
 	set.StringVar((*string)(durability), "durability", "",
-		"fsync `mode` of all servers: relaxed (no write waits for it) or strict (every write does); "+
+		"fsync `mode` of all servers: relaxed (no write waits for fsync) or strict (every write does); "+
 			"by default each keeps its own setting")
 	oneOf(set, "durability", string(env.Relaxed), string(env.Strict))
 	redisServerFlag(set, &s.processes)

@@ -20,10 +20,12 @@ const jobIndex = "JOB_COMPLETION_INDEX"
 // shardFlags defines the flags for a driver that shares the load with others.
 func (f *runFlags) shardFlags(set *pflag.FlagSet) {
 	s := &f.plan.Shard
-	set.StringVar(&f.shard, "shard", "", "this driver's share of the load, as `I/N`; job/N reads I from $"+jobIndex)
+	set.StringVar(&f.shard, "shard", "", "run part I of a load that N machines share, written as `I/N`; job/N takes "+
+		"I from $"+jobIndex)
 	set.TimeVar(&s.StartAt, "start-at", time.Time{}, []string{time.RFC3339},
 		"common start time of all shards (RFC 3339), at least 30s from now")
-	set.DurationVar(&s.Gap, "gap", 0, "setup time between two sharded slices (default automatic)")
+	set.DurationVar(&s.Gap, "gap", 0, "pause between two slices of a sharded run, in which each machine prepares "+
+		"the next one (default automatic)")
 }
 
 // maxStartDelay is how far in the future the common start may be.

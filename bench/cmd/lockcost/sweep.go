@@ -27,11 +27,11 @@ func newSweep() *cobra.Command {
 		Use:   "sweep",
 		Short: "Find the highest rate that meets an SLO",
 		Long: `Sweep finds the highest rate at which each path meets each --slo, for the lock alone and for the
-whole job. It brackets the limit with short probes, confirms both ends with long runs, and reports
-the range and the bottleneck.
+whole job. Short probes find a rate that meets the SLO and a higher one that does not, and longer
+runs confirm both. Sweep reports this range and the bottleneck.
 
 An SLO is a percentile (p50, p90, p99 or p99.9) and its limit, such as p99=5ms. It applies to the
-acquire, unless it names the job: job:p99=20ms.`,
+time to acquire the lock. With the prefix "job:", as in job:p99=20ms, it applies to the whole job.`,
 		Example: `  lockcost sweep                                  # four paths at p99=5ms: about 10 minutes
   lockcost sweep --slo p99=5ms --slo job:p99=20ms
   lockcost sweep --redis 10.0.0.5:6379            # your own Redis
@@ -51,7 +51,7 @@ func (f *sweepFlags) flags(c *cobra.Command) {
 		set.Float64Var(&p.StartRate, "start-rate", p.StartRate, "first rate to try, per second")
 		set.Float64Var(&p.MaxRate, "max-rate", p.MaxRate, "highest rate to try")
 		set.Float64Var(&p.MinRate, "min-rate", p.MinRate, "lowest rate to try")
-		set.DurationVar(&p.Step, "step", p.Step, "length of a confirming run; a probe takes a tenth")
+		set.DurationVar(&p.Step, "step", p.Step, "duration of a confirming run; a probe takes a tenth as long")
 		set.IntVar(&p.Repeat, "repeat", p.Repeat, "number of confirming runs at each end of the range")
 	})
 	c.Flag("slo").Usage = "latency `SLO` to meet; repeatable (default p99=5ms)"

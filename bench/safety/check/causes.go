@@ -30,7 +30,7 @@ var (
 	ignoredRedisError = bug("ignored-redis-error",
 		"The service paid without the lock when Redis was down. Refuse the request if the lock cannot be taken.")
 	ignoredLock = bug("ignored-lock",
-		"A request paid although it had not got the lock. Check the result of the acquire, also after a timeout "+
+		"A request paid although it did not hold the lock. Check the result of the acquire, also after a timeout "+
 			"or an error, and give each request its own owner.")
 	lockNotAtomic = bug("lock-not-atomic",
 		"The lock is read and then set, so two requests both found it free. Take it with one SET … NX PX.")
@@ -71,9 +71,9 @@ func leaseTooLong(lease time.Duration) results.Cause {
 // What can happen with a correct lock too.
 var (
 	holderPaused = limit("holder-paused",
-		"The lease ended while its holder was paused, as by a garbage collection. No lock can prevent that.")
+		"The lease ended while its holder was paused, as in a long garbage collection. No lock can prevent that.")
 	holderKilled = limit("holder-killed",
-		"The holder died after the payment and before its record. No lock can prevent that.")
+		"The holder died after the payment and before it recorded the charge. No lock can prevent that.")
 	replyLost = limit("reply-lost",
 		"The service could not know that the payment had succeeded. No lock can prevent that.")
 	lostInFailover = limit("lost-in-failover",
@@ -102,7 +102,7 @@ var (
 		"The provider got no idempotency key. Send one that is derived from the order.")
 	keysDiffer = guard("keys-differ",
 		"The payments had different idempotency keys. Derive the key from the order, not from the card or the time, "+
-			"and change it only after a decline. Without one of yours, Stripe's libraries make up a key for each call.")
+			"and change it only after a decline. If you pass no key, Stripe's libraries generate a new one for each call.")
 	intentsDiffer = guard("intents-differ",
 		"Each request created a payment intent of its own. Create it with an idempotency key that is derived from "+
 			"the order.")
@@ -118,8 +118,9 @@ var (
 	declineIgnored = guard("decline-ignored",
 		"The card was declined, but the charge was recorded. Record it only if the payment has succeeded.")
 	notResumed = guard("not-resumed",
-		"No retry finished the interrupted payment, as when a status such as \"processing\" is never reset. Let a retry "+
-			"repeat the call with the same key. If a job of yours reconciles such orders later, accept this check.")
+		"No retry finished the interrupted payment. This happens if a status such as \"processing\" is never reset. "+
+			"Let a retry "+
+			"repeat the call with the same key. If a job of yours reconciles such orders later, add this check to --accept.")
 	noUniqueRecord = guard("no-unique-record",
 		"The ledger accepted a second record of one payment. Add a unique key, or record the charge only if "+
 			"UPDATE … WHERE paid = 0 has changed a row.")

@@ -113,8 +113,8 @@ func takeOver(ctx context.Context, t *trial) error {
 	if t.plan.SlowPayment > 0 {
 		return nil
 	}
-	return inconclusive("something other than a lock in Redis still kept %s out. If that ends after some time, set "+
-		"--slow-payment above it; if it never does, to any duration", t.other.name)
+	return inconclusive("something other than a lock in Redis still kept %s out. If it has a timeout, set "+
+		"--slow-payment to a longer time; otherwise set it to any duration", t.other.name)
 }
 
 // resumeHolder lets the holder finish while the provider holds back the other instance, whose lock is

@@ -116,7 +116,8 @@ func (d *drill) script(ctx context.Context) (err error) {
 		d.record.RecoveredNS = d.awaitRecovery(ctx, nil)
 		return nil
 	}
-	d.logf("running the trigger, then waiting up to %v for a failover and %v of health", d.plan.Timeout, d.plan.Settle)
+	d.logf("running the trigger, then waiting up to %v for a failover and for Redis to stay healthy for %v",
+		d.plan.Timeout, d.plan.Settle)
 	if d.trigger, err = startTrigger(d.plan.Trigger); err != nil {
 		return fmt.Errorf("starting the trigger: %w", err)
 	}

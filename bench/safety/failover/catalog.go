@@ -78,7 +78,7 @@ func crashes() []Scenario {
 		{
 			Name: "wait-residual", Class: results.ClassDoubleCrash, Core: true,
 			Summary: "the primary and the replicas that acknowledged are killed; " +
-				"the lagging one is promoted, and has a replica only for a while",
+				"the lagging replica is promoted, and briefly has a replica of its own",
 			Needs:  Needs{Replicas: 2, Network: true, DownAfter: StableDownAfter},
 			Before: []step{stallReplication(firstReplica), requireMarker(secondReplica, true)},
 			Fault:  []step{kill(union(primary, otherReplicas))},
@@ -91,7 +91,7 @@ func crashes() []Scenario {
 		},
 		{
 			Name: "restart-empty", Class: results.ClassRestart, Core: true,
-			Summary: "the primary restarts before a failover begins: empty, unless it has an append-only file",
+			Summary: "the primary restarts before a failover begins; without an append-only file, it comes back empty",
 			Needs:   Needs{Replicas: 1, DownAfter: 3 * time.Second, Hold: failoverMargin},
 			Fault:   []step{kill(primary), restart(primary)},
 			After:   []step{awaitWrite(primary), recordLost, awaitSecondRequests, requireUndetected, awaitAgreement},

@@ -47,7 +47,7 @@ func isolatedHolders() []Scenario {
 	return []Scenario{
 		{
 			Name: "holder-cut-off", Class: results.ClassHolderCutOff, Core: true,
-			Summary: "the holder cannot renew its lease until that has ended, but can reach the ledger",
+			Summary: "the holder cannot reach the lock service until its lease has ended, but can still reach the ledger",
 			For:     allServices, Only: workloads.Path.Renews,
 			Needs:  Needs{Replicas: 1, Network: true, ClientProxies: true, NoLoad: true, TTL: holderTTL},
 			Before: []step{holdLocks(client.BeforeWrite)},

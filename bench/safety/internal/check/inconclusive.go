@@ -41,7 +41,7 @@ func otherCause(e *Evidence) string {
 		return ""
 	}
 	return fmt.Sprintf("%d orders were paid again because their jobs had failed (%s), "+
-		"which an overloaded machine causes and the fault does not",
+		"which points to an overloaded machine and not to the fault",
 		len(failed), strings.Join(slices.Compact(slices.Sorted(maps.Values(failed))), ", "))
 }
 
@@ -117,7 +117,7 @@ func unexposedLoss(e *Evidence, ops []history.Op) string {
 		return ""
 	}
 	if e.Lost == nil && e.FirstWriteNS > 0 {
-		return "the failover took longer than locks were held, so a lost lock could not show"
+		return "the failover took longer than locks were held, so a lost lock could not be detected"
 	}
 	released := map[int64]int64{} // by a holder that did not know of the loss
 	for _, op := range ops {
