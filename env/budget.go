@@ -10,17 +10,18 @@ import (
 	"lockcost/env/database"
 )
 
-// Budget is what lockcost's connection pools may take of a user's server. The zero Budget, as
-// for a server that lockcost started, has no limit.
+// Budget is the number of connections that lockcost's pools may open to a user's server. The zero
+// Budget has no limit, and is used for servers that lockcost started.
 type Budget struct {
 	Connections int           // 0 for no limit
 	Reason      string        // the limit, and how to raise it
-	RTT         time.Duration // to the server
+	RTT         time.Duration // round-trip time to the server
 }
 
-// NewBudget takes a third of the free connections, which leaves room even if one PostgreSQL is
-// both the lock service and the ledger. If allowed is not 0, it takes that many instead, but
-// leaves a fifth, and room for the connections that lockcost has outside its pools.
+// NewBudget returns a budget of a third of the free connections, which leaves room even if one
+// PostgreSQL is both the lock service and the ledger. If allowed is not 0, the budget is that number
+// instead, but it still leaves a fifth free, and room for the connections that lockcost opens outside
+// its pools.
 func NewBudget(server string, l database.Limit, allowed int) Budget {
 	const unpooled = 4
 	free := l.Max - l.Used
@@ -36,7 +37,7 @@ func NewBudget(server string, l database.Limit, allowed int) Budget {
 		Reason: reason + ", or use --max-connections to take more than a third of the free connections"}
 }
 
-// Merge returns the budget for pools of one size to both servers.
+// Merge returns the budget for pools of equal size to both servers.
 func (b Budget) Merge(o Budget) Budget {
 	o.RTT = max(b.RTT, o.RTT)
 	if b.Connections > 0 && b.Connections <= cmp.Or(o.Connections, b.Connections) {

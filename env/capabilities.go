@@ -23,7 +23,7 @@ const (
 	CmdWait   Command = "WAIT"
 )
 
-// probeCalls has a harmless call of each optional command.
+// probeCalls holds a harmless invocation of each optional command.
 var probeCalls = map[Command][]any{
 	CmdConfig: {"config", "get", "appendonly"},
 	CmdHello:  {"hello", 2},

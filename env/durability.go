@@ -90,6 +90,6 @@ func SyncLedger(ctx context.Context, s *Stack, sync bool) error {
 	return ExecLedger(ctx, s.Ledger, statement)
 }
 
-// groupCommitThreads widens the thread pool of a MariaDB on one CPU, which runs one statement
-// at a time. Each commit would otherwise wait for the fsyncs of all before it.
+// groupCommitThreads enlarges the thread pool of a MariaDB on one CPU, which otherwise runs one
+// statement at a time. Each commit would then wait for the fsyncs of all commits before it.
 const groupCommitThreads = 32

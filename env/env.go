@@ -1,6 +1,6 @@
-// Package env describes a running stack of real servers: a Spec goes in, a
-// Stack comes out. Its sub-packages start or find stacks. It knows processes,
-// ports, readiness and faults, but not locks or latency.
+// Package env describes a stack, which is a set of running servers. A Provider turns a Spec into a
+// Stack; the subpackages have providers that start servers or connect to existing ones. The package
+// deals with processes, ports, readiness and faults, but not with locks or latency.
 package env
 
 import (
@@ -24,8 +24,8 @@ type Stack struct {
 	// Durability is that of the Spec, for servers that lockcost started.
 	Durability Durability
 	Nodes      []Node
-	// Pinned lists the CPUs that the servers really have. It is empty if they
-	// are not pinned, or not started by lockcost.
+	// Pinned lists the CPUs to which the servers are pinned. It is empty if they are not pinned, or
+	// were not started by lockcost.
 	Pinned []int
 	// Faults pauses, kills and restarts nodes. It is nil if the provider
 	// cannot.
@@ -98,9 +98,8 @@ type Faults interface {
 
 // Provider starts or finds a stack.
 type Provider interface {
-	// Start returns when the stack is ready: every replica is online, the
-	// Sentinels agree, the ledger answers, and the lock services serve. If it
-	// fails, it removes everything it started.
+	// Start returns when the stack is ready: every replica is online, the Sentinels agree, the ledger
+	// answers, and the lock services accept requests. If it fails, it removes everything it started.
 	Start(ctx context.Context, spec Spec) (*Stack, error)
 }
 

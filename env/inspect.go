@@ -13,7 +13,7 @@ import (
 // Server describes a node and those of its settings that affect a lock's cost
 // or safety.
 type Server struct {
-	Name    string // of the node: primary, replica-1, sentinel-1, ledger, redlock-1, etcd-1, zookeeper-1
+	Name    string // the node's name: primary, replica-1, sentinel-1, ledger, redlock-1, etcd-1, zookeeper-1
 	Kind    string // Redis, Valkey, Sentinel, MariaDB, MySQL, etcd, ZooKeeper
 	Version string
 	Address string // host:port
@@ -77,7 +77,7 @@ func (v *Server) inspectRedis(ctx context.Context, s *Stack, n Node) (err error)
 		// Ask for one at a time: this works before Redis 7.0, and an ACL may
 		// allow only some.
 		values, err := c.ConfigGet(ctx, name).Result()
-		if err != nil && !redis.HasErrorPrefix(err, "") { // not a refusal
+		if err != nil && !redis.HasErrorPrefix(err, "") { // not an error reply from Redis
 			return err
 		}
 		maps.Copy(v.Settings, values)

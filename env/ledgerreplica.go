@@ -81,7 +81,7 @@ func (r *LedgerReplica) CatchUp(ctx context.Context) error {
 	}
 	defer db.Close()
 	const attempts = 20
-	for range attempts { // each is shorter than the connection's timeout
+	for range attempts { // each attempt is shorter than the connection's timeout
 		var events sql.NullInt64 // NULL if the replication is stopped, -1 after the timeout
 		if err := db.QueryRowContext(ctx, p.wait, p.file, p.offset, 1).Scan(&events); err != nil {
 			return err

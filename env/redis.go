@@ -22,7 +22,7 @@ type Redis struct {
 	Primary    string
 	Replicas   []string
 	Sentinels  []string
-	MasterName string // as the Sentinels call it
+	MasterName string // the Sentinels' name for the primary
 	Username   string
 	Password   string
 	DB         int
@@ -30,7 +30,7 @@ type Redis struct {
 	PasswordFile string
 	// TLS is nil for plaintext. Without a ServerName, the dialed host is verified.
 	TLS *tls.Config
-	// TLSOptions are what TLS was made from, for clients in other processes.
+	// TLSOptions are the settings from which TLS was built. Clients in other processes need them.
 	TLSOptions TLSOptions
 	// NATMap maps announced addresses to those to dial instead (proxies or NAT).
 	NATMap map[string]string

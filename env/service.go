@@ -94,10 +94,11 @@ type Instance struct {
 	Number int      // from 1
 	Addr   string   // host:port for clients
 	Peers  []string // its addresses for the other servers
-	// AdvertisedPeer is where they reach Peers[0]: that address or a proxy.
+	// AdvertisedPeer is the address at which the other members reach Peers[0]: that address itself, or
+	// a proxy.
 	AdvertisedPeer string
-	// Via has the proxies at which it reaches the Peers of each other member, by name. It is
-	// nil without Service.PeerRoutes and Spec.Network.
+	// Via holds the proxies through which this server reaches the Peers of each other member, by name.
+	// It is nil without Service.PeerRoutes and Spec.Network.
 	Via  map[string][]string
 	Dir  string // data directory
 	File string // configuration file
@@ -117,7 +118,7 @@ type Ensemble struct {
 // Member is a server's role in its ensemble.
 type Member struct {
 	Ensemble   string // identifies the ensemble; "" if the server does not say
-	Standalone bool   // it is in no ensemble
+	Standalone bool   // the server belongs to no ensemble
 	Leader     bool
 	Epoch      uint64 // grows with each new leader; 0 if the server does not say
 }
@@ -184,8 +185,8 @@ func (s *Service) CheckCount(n int) error {
 // Durability is what a server must write to disk before it answers a write.
 type Durability string
 
-// The levels. Without one, every server keeps its defaults: Redis has no
-// append-only file; etcd, ZooKeeper and the ledger sync each commit.
+// The durability levels. If none is set, every server keeps its defaults: Redis has no append-only
+// file, and etcd, ZooKeeper and the ledger sync each commit.
 const (
 	// Relaxed never waits for a disk: Redis without an append-only file, etcd
 	// and ZooKeeper without fsync, a ledger that syncs once a second.

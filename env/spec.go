@@ -13,7 +13,7 @@ type Spec struct {
 	Topology  Topology // "" means TopologySentinel
 	Replicas  int      // per primary
 	Sentinels int      // 0 for none; ignored on a cluster
-	Ledger    bool     // a SQL server
+	Ledger    bool     // whether to start a SQL server
 	// LedgerService, if not nil, is the PostgreSQL service to run as the ledger instead of
 	// MySQL or MariaDB. The ledger is a separate server from those in Services.
 	LedgerService *Service
@@ -54,16 +54,16 @@ type Topology string
 const (
 	TopologySentinel Topology = "sentinel" // one primary, monitored by Spec.Sentinels
 	TopologyCluster  Topology = "cluster"  // Redis Cluster with ClusterShards primaries
-	// TopologyEndpoint has the servers of TopologySentinel. Its clients know only one address,
-	// which fault trials put in front of the primary, as a managed service does.
+	// TopologyEndpoint has the same servers as TopologySentinel, but its clients know only one
+	// address. Fault trials point that address at the current primary, as a managed service does.
 	TopologyEndpoint Topology = "endpoint"
 )
 
 // ClusterShards is the size of the smallest cluster that can fail over.
 const ClusterShards = 3
 
-// Merge returns s with enough servers for both. Of the settings of o, it takes only the
-// Topology and DownAfter.
+// Merge returns s with enough servers for both s and o. The only other settings that it takes from o
+// are Topology and DownAfter.
 func (s Spec) Merge(o Spec) Spec {
 	s.NoRedis = s.NoRedis && o.NoRedis
 	s.Topology = cmp.Or(s.Topology, o.Topology)

@@ -75,8 +75,8 @@ func tailParts() []chart.Part {
 	return []chart.Part{{Name: "typical round", Fill: chart.LightGray}, {Name: "stalls", Fill: color.White}}
 }
 
-// tailBar is as long as the job's P99. It sets apart what a few rounds add to it, because a stall of
-// the ledger hits whichever path has its turn.
+// tailBar returns a bar as long as the job's P99. It shows the part that only a few rounds contribute
+// separately, because a stall of the ledger hits whichever path happens to be running.
 func tailBar(p *results.Path) chart.Cell {
 	cell := bar(p, results.SpanJob, results.P99, chart.LightGray)
 	p99 := p.Summary[results.SpanJob][results.P99]
@@ -87,7 +87,8 @@ func tailBar(p *results.Path) chart.Cell {
 	return cell
 }
 
-// stages returns the parts of a job, without lengths. A hold is the fourth.
+// stages returns the parts of a job's bar, without their lengths. If the job has a hold time, that is
+// the fourth part.
 func (s *runPlotter) stages() []chart.Part {
 	parts := []chart.Part{
 		{Name: "lock", Fill: chart.Blue}, {Name: "ledger", Fill: chart.Yellow}, {Name: "release", Fill: chart.SkyBlue},
@@ -98,8 +99,8 @@ func (s *runPlotter) stages() []chart.Part {
 	return parts
 }
 
-// jobBar is as long as the job's P50. Medians do not add up, so those of the stages only
-// set the proportions.
+// jobBar returns a bar as long as the job's P50. Medians do not add up, so the medians of the stages
+// only set the proportions.
 func (s *runPlotter) jobBar(p *results.Path) chart.Cell {
 	cell := bar(p, results.SpanJob, results.P50, nil)
 	if cell.Parts == nil {

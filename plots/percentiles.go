@@ -19,11 +19,11 @@ func (s *runPlotter) percentiles() []chart.Page {
 	return all
 }
 
-// maxLines is the most lines that stay distinguishable in one panel.
+// maxLines is the largest number of lines that stay distinguishable in one panel.
 const maxLines = 8
 
-// distribution has a panel for each comparison, or several if it has too many paths. Each
-// of those repeats the control and the baseline.
+// distribution draws a panel for each comparison, or several panels if it has too many paths. Each of
+// them repeats the control and the baseline.
 func (s *runPlotter) distribution(title string, metric results.SpanName) chart.Page {
 	styles := stylesOf(s.record.Paths)
 	var panels []chart.Panel

@@ -1,12 +1,12 @@
 package results
 
-// Anomaly is wrong data or a lost lock that a run or a sweep found after one schedule.
+// Anomaly is wrong data or a lost lock that a run or a sweep found in its audit after a period of load.
 type Anomaly struct {
 	Kind  AnomalyKind `json:"kind"`
 	Count int64       `json:"count"`
 	// Paths names the paths that can have caused it. Interleaved paths share their orders.
 	Paths []string `json:"paths"`
-	Cause string   `json:"cause,omitempty"` // if it is known
+	Cause string   `json:"cause,omitempty"` // "" if it is unknown
 }
 
 // AnomalyKind says what an Anomaly counts.

@@ -38,11 +38,11 @@ type Search struct {
 	FromPerS float64 `json:"from_per_s"` // the first rate
 	MinPerS  float64 `json:"min_per_s"`
 	MaxPerS  float64 `json:"max_per_s"`
-	StepNS   int64   `json:"step_ns"` // minimum length of a run that confirms a rate
-	Repeat   int     `json:"repeat"`  // such runs at each end of a range
+	StepNS   int64   `json:"step_ns"` // minimum duration of a run that confirms a rate
+	Repeat   int     `json:"repeat"`  // number of such runs at each end of a range
 }
 
-// Point is one path at one rate. Its Runs are the long ones, which confirm.
+// Point is one path at one rate. Its Runs are the long runs that confirm the rate.
 type Point struct {
 	Path
 	Probes []Run `json:"probes"` // short runs, which only steer the search
@@ -60,7 +60,7 @@ type Limit struct {
 	LowPerS *float64 `json:"low_per_s"`
 	// HighPerS is the lowest rate at which every run failed; nil if there is none.
 	HighPerS   *float64   `json:"high_per_s"`
-	Bottleneck Bottleneck `json:"bottleneck,omitempty"` // at HighPerS
+	Bottleneck Bottleneck `json:"bottleneck,omitempty"` // the bottleneck at HighPerS
 	// Confirmed is set if both ends have Search.Repeat long runs.
 	Confirmed bool   `json:"confirmed"`
 	Steps     []Step `json:"steps"` // ordered by rate

@@ -22,7 +22,7 @@ type ServiceLock struct {
 // Check is the result of one check, which has one order.
 type Check struct {
 	Name    string       `json:"name"`
-	Summary string       `json:"summary"` // the fault
+	Summary string       `json:"summary"` // describes the fault
 	Verdict CheckVerdict `json:"verdict"`
 	// Reason is the harm of a failed check, or why a check is inconclusive or was not tested.
 	Reason string `json:"reason,omitempty"`
@@ -41,7 +41,7 @@ type CheckVerdict string
 // The verdicts of a check.
 const (
 	CheckOK           CheckVerdict = "ok"           // the fault took effect, and the order was paid once
-	CheckWarning      CheckVerdict = "warning"      // the same, but the lock code has a bug
+	CheckWarning      CheckVerdict = "warning"      // like CheckOK, but the lock code has a bug
 	CheckFailed       CheckVerdict = "failed"       // the order was not paid and recorded exactly once
 	CheckInconclusive CheckVerdict = "inconclusive" // no harm was seen, but that proves nothing
 	CheckNotTested    CheckVerdict = "not-tested"   // the check does not apply, or lacks a command
@@ -54,7 +54,7 @@ type Cause struct {
 	Text string    `json:"text"` // sentences about what happened, and what to do about it
 }
 
-// CauseKind tells a mistake in the code from what no lock can prevent.
+// CauseKind distinguishes a mistake in the code from a problem that no lock can prevent.
 type CauseKind string
 
 // The kinds of causes.

@@ -10,8 +10,8 @@ type Conditions struct {
 	RatePerS float64 `json:"rate_per_s"` // offered, by all drivers together
 	Effect   Effect  `json:"effect"`
 	Network
-	// LedgerSync marks the repetition of a network with a ledger that was switched to sync
-	// each commit. It has a rate of its own, and reports only the job.
+	// LedgerSync marks a second measurement of a network, with a ledger that syncs each commit. That
+	// measurement has its own rate, and reports only the job.
 	LedgerSync bool `json:"ledger_sync,omitempty"`
 }
 

@@ -19,14 +19,14 @@ const (
 type Contention struct {
 	Keys     int   `json:"keys"`
 	WindowNS int64 `json:"window_ns"`
-	Jobs     int64 `json:"jobs"`    // that arrived in the window
-	Granted  int64 `json:"granted"` // of these, those that got their turn
+	Jobs     int64 `json:"jobs"`    // jobs that arrived in the measured window
+	Granted  int64 `json:"granted"` // those of Jobs that were granted the key
 	GaveUp   int64 `json:"gave_up"` // found the key held until the acquire timeout
-	// Waiters are the jobs that found the key held, and Overtaken those of them that a later
-	// arrival passed.
+	// Waiters counts the jobs that found the key held. Overtaken counts those waiters that got the key
+	// after a job that arrived later.
 	Waiters   int64 `json:"waiters"`
 	Overtaken int64 `json:"overtaken"`
-	Payments  int64 `json:"payments"`   // more than Granted if optimistic jobs repeated theirs
+	Payments  int64 `json:"payments"`   // exceeds Granted if optimistic jobs paid more than once
 	Completed int64 `json:"completed"`  // jobs that succeeded in the window, whenever they arrived
 	ServiceNS int64 `json:"service_ns"` // total time from a grant to the end of its release
 }
@@ -61,11 +61,11 @@ type HotKey struct {
 	Ideal map[Percentile]Latency `json:"ideal"` // see SpanIdealWait
 	Cold  map[Percentile]Latency `json:"cold"`  // see SpanColdJob
 
-	HandOverNS     int64   `json:"hand_over_ns"`    // mean
-	GaveUpRatio    float64 `json:"gave_up_ratio"`   // of the jobs
-	OvertakenRatio float64 `json:"overtaken_ratio"` // of the waiters
-	// For each grant: the round trips to the lock's server, or without one to the ledger, and the
-	// payments.
+	HandOverNS     int64   `json:"hand_over_ns"`    // mean time from a release to the next grant
+	GaveUpRatio    float64 `json:"gave_up_ratio"`   // share of the jobs that gave up
+	OvertakenRatio float64 `json:"overtaken_ratio"` // share of the waiters that were overtaken
+	// The mean numbers of round trips and payments per grant. The round trips are those to the lock's
+	// server, or to the ledger if the path has none.
 	Requests float64 `json:"requests_per_grant"`
 	Payments float64 `json:"payments_per_grant"`
 	// Sleeps means that the key stood free while its waiters slept between two attempts.

@@ -15,7 +15,7 @@ type Drill struct {
 	StartedAt   time.Time   `json:"started_at"`
 	EndedAt     time.Time   `json:"ended_at"`
 	Interrupted bool        `json:"interrupted"`
-	Arguments   []string    `json:"arguments,omitempty"` // without the trigger
+	Arguments   []string    `json:"arguments,omitempty"` // command-line flags, without the trigger
 	Environment Environment `json:"environment"`
 	Plan        DrillPlan   `json:"plan"`
 
@@ -27,7 +27,7 @@ type Drill struct {
 	EndNS       int64 `json:"end_ns"`
 	// Disturbance is the last reason why the service was not healthy; "" if it always was.
 	Disturbance string `json:"last_disturbance,omitempty"`
-	// Rejected says which credentials Redis no longer accepted at the end, and what helps.
+	// Rejected says which credentials Redis no longer accepted at the end, and how to fix that.
 	Rejected string `json:"rejected_credentials,omitempty"`
 	// TriggerStatus says how the trigger ended, such as "exit status 0"; "" if none ran.
 	TriggerStatus string `json:"trigger_status,omitempty"`
@@ -71,7 +71,7 @@ type PrimaryChange struct {
 
 // RedisProcess identifies a running Redis server.
 type RedisProcess struct {
-	Addr  string `json:"address"`          // a proxy's, if there is one
+	Addr  string `json:"address"`          // the proxy's address, if there is a proxy
 	RunID string `json:"run_id,omitempty"` // "" if the server does not report one
 }
 

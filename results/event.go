@@ -13,7 +13,7 @@ const (
 	ChargedTwice    Event = "charged_twice"     // the provider's log has more than one payment
 	RecordedTwice   Event = "recorded_twice"    // the ledger has more than one charge
 	PaidNotRecorded Event = "paid_not_recorded" // the provider has a payment, and the ledger no charge
-	Stuck           Event = "stuck"             // neither has one, although the lock service grants locks
+	Stuck           Event = "stuck"             // neither has the charge, although the lock service grants locks
 )
 
 // The events that show what happened to the locks and the ledger.

@@ -12,7 +12,7 @@ type Failover struct {
 	StartedAt   time.Time    `json:"started_at"`
 	EndedAt     time.Time    `json:"ended_at"`
 	Interrupted bool         `json:"interrupted"`
-	Arguments   []string     `json:"arguments,omitempty"` // see Capacity
+	Arguments   []string     `json:"arguments,omitempty"` // see Capacity.Arguments
 	Environment Environment  `json:"environment"`
 	Plan        FailoverPlan `json:"plan"`
 	Scenarios   []Scenario   `json:"scenarios"`
@@ -46,13 +46,13 @@ type Scenario struct {
 	Summary      string            `json:"summary"`         // one-line description
 	Path         string            `json:"path"`
 	Options      map[string]string `json:"options"`
-	Kind         Kind              `json:"kind"`   // of the path
-	TTLNS        int64             `json:"ttl_ns"` // of the locks, or of the sessions that hold them
+	Kind         Kind              `json:"kind"`   // the kind of the path
+	TTLNS        int64             `json:"ttl_ns"` // TTL of the locks, or of the sessions that hold them
 	Replicas     int               `json:"replicas"`
 	DownAfterNS  int64             `json:"down_after_ns"`
 	ReplicaRTTNS int64             `json:"replica_rtt_ns"`
-	RatePerS     float64           `json:"rate_per_s"` // jobs; both clients request each
-	HoldNS       int64             `json:"hold_ns"`    // by the first client
+	RatePerS     float64           `json:"rate_per_s"` // jobs per second; both clients request every job
+	HoldNS       int64             `json:"hold_ns"`    // how long the first client holds a lock
 	Timed        bool              `json:"timed"`      // trials ran one at a time
 	Trials       int               `json:"trials"`     // including inconclusive ones
 	Inconclusive int               `json:"inconclusive"`
@@ -87,9 +87,9 @@ const (
 	FirstWrite Timing = "first_write" // from the fault until the servers accept a write again
 	Outage     Timing = "outage"      // longest time without a grant
 
-	// Only the planned failover of a review has these two.
-	OldPrimary Timing = "old_primary" // the locks that it granted after the promotion, in seconds of traffic
-	Split      Timing = "split"       // the prompt duplicates that paid again, in seconds of such duplicates
+	// Only the planned failover of a review measures these two.
+	OldPrimary Timing = "old_primary" // locks that the old primary granted after the promotion, in seconds of traffic
+	Split      Timing = "split"       // immediate duplicates that paid again, in seconds of such duplicates
 )
 
 // Timings lists the timings in the order of the tables.

@@ -5,17 +5,17 @@ type FaultClass string
 
 // The fault classes. In a quorum, the primary is the leader or any one node.
 const (
-	ClassCrash           FaultClass = "primary_crash"    // it dies, with whatever it had not replicated
-	ClassIsolation       FaultClass = "primary_isolated" // it runs, but cannot reach the other servers
-	ClassPlannedFailover FaultClass = "planned_failover" // an operator replaces it
+	ClassCrash           FaultClass = "primary_crash"    // the primary dies, losing what it had not replicated
+	ClassIsolation       FaultClass = "primary_isolated" // the primary runs, but cannot reach the other servers
+	ClassPlannedFailover FaultClass = "planned_failover" // an operator replaces the primary
 	ClassDoubleCrash     FaultClass = "double_crash"     // two or more lock servers die
 	ClassRestart         FaultClass = "restart"          // lock servers restart with only what they had on disk
 	ClassEviction        FaultClass = "eviction"         // Redis evicts held locks under maxmemory
 	ClassHolderCutOff    FaultClass = "holder_cut_off"   // the holder cannot reach the lock service
 	ClassSlowHolder      FaultClass = "slow_holder"      // the job, or its write, takes longer than the lease
-	ClassHolderDies      FaultClass = "holder_dies"      // between the payment and the commit
+	ClassHolderDies      FaultClass = "holder_dies"      // the holder dies between the payment and the commit
 	ClassReplyLost       FaultClass = "reply_lost"       // the customer has paid, but the holder gets an error
-	ClassLedgerFailover  FaultClass = "ledger_failover"  // to an asynchronous replica that lags
+	ClassLedgerFailover  FaultClass = "ledger_failover"  // the ledger fails over to a replica that lags
 )
 
 // FaultClasses lists the classes in the order of the tables.

@@ -15,7 +15,7 @@ type Blocker string
 
 const (
 	BlockedByOrphanedLock Blocker = "orphaned_lock" // the lock outlasts its TTL
-	BlockedByClaim        Blocker = "pending_claim" // so does the claim of guard=claim
+	BlockedByClaim        Blocker = "pending_claim" // the claim of guard=claim outlasts its TTL
 	BlockedByNoReplica    Blocker = "no_replica"    // a grant needs a replica, and the primary has none
 	BlockedByStaleToken   Blocker = "stale_token"   // the fencing counter is behind the ledger
 	BlockedByLateAck      Blocker = "late_ack"      // a replica is up, but WAIT or WAITAOF timed out

@@ -15,8 +15,9 @@ type Path struct {
 	// Control marks null and ping. They take no lock and have no cost.
 	Control bool `json:"control"`
 	Kind    Kind `json:"kind"`
-	// NeedsHeadroom is set if a queue at the ledger would be an artifact of the machine that runs
-	// all servers. In a sweep, on a hot key and on the user's servers, a queue is a result.
+	// NeedsHeadroom is set if a queue at the ledger would only be an artifact of running all servers
+	// on one machine. It is not set in a sweep, with hot keys or on the user's servers, where a queue
+	// is part of the result.
 	NeedsHeadroom bool `json:"needs_headroom,omitempty"`
 	// JobOnly is set if the rate was lowered for the job, and another entry has the acquire at the
 	// planned rate.
@@ -30,8 +31,8 @@ type Path struct {
 	Runs []Run `json:"runs"` // one for each round
 	// Summary holds the percentiles of all operations, for each of PooledSpans.
 	Summary map[SpanName]map[Percentile]Latency `json:"summary"`
-	// Cost holds the differences from the baseline, for acquire and job. It lacks those
-	// for which either side is only a lower bound, or queued because the machine was too busy.
+	// Cost holds the differences from the baseline, for acquire and job. A difference is missing if
+	// either side is only a lower bound, or if jobs queued because the machine was too busy.
 	Cost   map[SpanName]map[Percentile]Cost `json:"cost,omitempty"`
 	HotKey *HotKey                          `json:"hot_key,omitempty"` // nil unless a job had a hot key
 }
@@ -78,7 +79,7 @@ func (d *Durability) String() string {
 // The record does not say everything about a path, so this package knows some paths
 // by name. A test in bench compares this with the catalog of paths.
 
-// NullPath takes no lock, so it has no latency to compare a delay with.
+// NullPath is the name of the control that does nothing, and so has no latency to compare a delay with.
 const NullPath = "null"
 
 // lockless are the paths that take no lock. They rely on the ledger alone.

@@ -22,11 +22,11 @@ type Record struct {
 	StartedAt   time.Time   `json:"started_at"`
 	EndedAt     time.Time   `json:"ended_at"`
 	Interrupted bool        `json:"interrupted"`
-	Arguments   []string    `json:"arguments,omitempty"` // see Capacity
+	Arguments   []string    `json:"arguments,omitempty"` // see Capacity.Arguments
 	Environment Environment `json:"environment"`
 	Driver      Driver      `json:"driver"`
 	Plan        Plan        `json:"plan"`
-	Anomalies   []Anomaly   `json:"anomalies,omitempty"` // also those of solo runs and invalid runs
+	Anomalies   []Anomaly   `json:"anomalies,omitempty"` // including those of solo runs and invalid runs
 	Paths       []Path      `json:"paths"`
 }
 
@@ -34,13 +34,14 @@ type Record struct {
 // smaller error against a server with a known delay.
 type Driver struct {
 	Spins bool `json:"spins"` // busy-polls instead of sleeping
-	// The error of the measured time, at P50 plus at P99. It is nil if there was no choice.
+	// The measurement error of each mode: the error at P50 plus the error at P99. It is nil if there
+	// was no choice.
 	SpinningErrorNS *int64 `json:"spinning_error_ns,omitempty"`
 	SleepingErrorNS *int64 `json:"sleeping_error_ns,omitempty"`
 }
 
-// Effect describes what is done under the lock. Only paths with the same effect are
-// compared, because a CPU that is busy with the ledger answers faster.
+// Effect describes what is done under the lock. Only paths with the same effect are compared, because
+// a CPU that the ledger keeps busy responds faster than an idle one.
 type Effect string
 
 const (
@@ -54,9 +55,9 @@ type Plan struct {
 	Effect        Effect   `json:"effect"`
 	RatePerS      float64  `json:"rate_per_s"`
 	DurationNS    int64    `json:"duration_ns"` // measured time of each path in a round
-	WarmupNS      int64    `json:"warmup_ns"`   // before the window, and not part of it
+	WarmupNS      int64    `json:"warmup_ns"`   // load before the measured window
 	SliceNS       int64    `json:"slice_ns"`    // shortest turn of a path within a round
-	Rounds        int      `json:"rounds"`      // on each network
+	Rounds        int      `json:"rounds"`      // number of rounds on each network
 	Arrivals      string   `json:"arrivals"`    // constant or poisson
 	Workers       int      `json:"workers"`     // maximum number of operations in flight
 	OpTimeoutNS   int64    `json:"op_timeout_ns"`
@@ -64,8 +65,8 @@ type Plan struct {
 	TTLNS         int64    `json:"ttl_ns"`
 	HoldNS        int64    `json:"hold_ns"`
 	CallsProvider bool     `json:"calls_provider,omitempty"` // every job makes an HTTP call that takes HoldNS
-	// Keys is the number of hot keys, and HotShare the share of the jobs that go to them. With
-	// Utilizations, each stands for a rate of its own, and RatePerS is 0.
+	// Keys is the number of hot keys, and HotShare the share of the jobs that go to them. If
+	// Utilizations is set, each of them determines a rate, and RatePerS is 0.
 	Keys             int       `json:"keys"`
 	HotShare         float64   `json:"hot_share_ratio,omitempty"`
 	Utilizations     []float64 `json:"utilizations_ratio,omitempty"`
@@ -115,7 +116,7 @@ type Environment struct {
 	// Plan.Replicas then counts the replicas of one shard.
 	ClusterShards int      `json:"cluster_shards,omitempty"`
 	Notes         []string `json:"notes,omitempty"` // caveats
-	// Incidents lists the failovers of the ledger, and what has stayed behind on the servers.
+	// Incidents lists the failovers of the ledger, and anything that could not be removed from the servers.
 	Incidents []string `json:"incidents,omitempty"`
 }
 

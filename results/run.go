@@ -16,7 +16,8 @@ const (
 	Invalid   Verdict = "invalid"   // the driver or a proxy was at fault
 )
 
-// Run is one path's part of a round: all its slices, on new keys and new connections.
+// Run is one path's part of a round. It consists of all the path's slices, and uses new keys and new
+// connections.
 //
 //	Offered   = Completed + Expired
 //	Completed = Granted + Held + Unreplicated + the sum of Errors
@@ -42,7 +43,7 @@ type Run struct {
 	Unreplicated   int64            `json:"unreplicated"`
 	Errors         map[string]int64 `json:"errors"`
 	TimedOut       int64            `json:"timed_out,omitempty"` // those of Errors that were timeouts
-	// Of Errors and TimedOut, those of operations that already had the lock.
+	// The parts of Errors and TimedOut that come from operations that already held the lock.
 	FailedAfterAcquire   int64             `json:"failed_after_acquire,omitempty"`
 	TimedOutAfterAcquire int64             `json:"timed_out_after_acquire,omitempty"`
 	AchievedPerS         float64           `json:"achieved_per_s"` // completions within the window
@@ -82,7 +83,7 @@ type SpanName string
 // start time if it had to wait for a worker, which avoids coordinated omission.
 const (
 	SpanAcquire        SpanName = "acquire"
-	SpanAcquireService SpanName = "acquire_service" // the same from the start of the operation
+	SpanAcquireService SpanName = "acquire_service" // the acquire, always from the actual start
 	SpanWait           SpanName = "wait"            // part of acquire_service: WAIT alone, if it has its own round trip
 	SpanEffect         SpanName = "effect"
 	SpanRelease        SpanName = "release"
@@ -100,7 +101,7 @@ const (
 
 	// Only for lock clients in other languages.
 	SpanClientCall  SpanName = "client_call"  // part of acquire_service: the library's own call
-	SpanClientIPC   SpanName = "client_ipc"   // to the client's process and back
+	SpanClientIPC   SpanName = "client_ipc"   // the round trip to the client's process
 	SpanClientPlain SpanName = "client_plain" // a plain write through the library's connection, without a lock
 )
 
@@ -188,15 +189,15 @@ type DriverStats struct {
 	Excluded         int64   `json:"excluded"`            // started in a burst after a driver stall
 	InFlightAtStart  int64   `json:"in_flight_at_start"`  // operations in flight when the window began
 	InFlightAtEnd    int64   `json:"in_flight_at_end"`    // including overdue operations not yet started
-	AcquiringAtEnd   int64   `json:"acquiring_at_end"`    // of these, without a lock yet
-	LateAtEnd        int64   `json:"late_at_end"`         // of those, delayed only by the driver
+	AcquiringAtEnd   int64   `json:"acquiring_at_end"`    // those of InFlightAtEnd that had no lock yet
+	LateAtEnd        int64   `json:"late_at_end"`         // those of AcquiringAtEnd that only the driver delayed
 	PoolSize         int     `json:"pool_size"`           // connections of the lock client
 	LedgerPoolSize   int     `json:"ledger_pool_size"`    // connections to the ledger
 	PoolWaitNS       int64   `json:"pool_wait_ns"`        // total wait for lock client connections
 	LedgerPoolWaitNS int64   `json:"ledger_pool_wait_ns"` // total wait for ledger connections
 	Stalls           int64   `json:"driver_stalls"`
 	StallMaxNS       int64   `json:"driver_stall_max_ns"`
-	CPUBusyRatio     float64 `json:"cpu_busy_ratio"` // of the driver's CPUs, 0 to 1; without the time for polling
+	CPUBusyRatio     float64 `json:"cpu_busy_ratio"` // utilization of the driver's CPUs, 0 to 1, without polling
 	Overflow         int64   `json:"overflow"`       // samples outside the histograms' range
 }
 

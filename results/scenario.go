@@ -18,7 +18,7 @@ func (s Scenario) ID() string {
 	return s.Scenario + ":" + s.Variant
 }
 
-// Label is ID for running text: "partition, min-replicas".
+// Label returns the ID in the form used in sentences: "partition, min-replicas".
 func (s Scenario) Label() string { return strings.Replace(s.ID(), ":", ", ", 1) }
 
 // HistoryDir is the directory of the histories, inside the directory of the record.

@@ -29,22 +29,23 @@ type Service struct {
 	AcquireTimeoutNS int64 `json:"acquire_timeout_ns"` // 0 for one attempt
 
 	Traffic
-	// HotShare of the orders lock one of Keys accounts instead of the order. Keys is 0 if none do.
+	// HotShare is the share of the orders that lock one of Keys accounts instead of the order. Keys is
+	// 0 if none do.
 	Keys     int     `json:"keys,omitempty"`
 	HotShare float64 `json:"hot_share_ratio,omitempty"`
 
 	// How often things go wrong; 0 if the user has not said.
 	CrashesPerYear          float64 `json:"crashes_per_year,omitempty"`
 	PlannedFailoversPerYear float64 `json:"planned_failovers_per_year,omitempty"`
-	KillsPerYear            float64 `json:"kills_per_year,omitempty"`  // of all instances at once
-	ResetsPerYear           float64 `json:"resets_per_year,omitempty"` // of all connections to the provider
+	KillsPerYear            float64 `json:"kills_per_year,omitempty"`  // kills of all instances at once
+	ResetsPerYear           float64 `json:"resets_per_year,omitempty"` // resets of all connections to the provider
 	LostRepliesPerMillion   float64 `json:"lost_replies_per_million,omitempty"`
 
 	// Defaults are the names of the flags that the user has not set.
 	Defaults []string `json:"defaults"`
 }
 
-// Harms returns the events that must not happen, the one that a review counts first.
+// Harms returns the events that must not happen. The first is the one that a review counts.
 func (s Service) Harms() []Event {
 	if s.DatabaseOnly {
 		return []Event{RecordedTwice}
@@ -57,8 +58,8 @@ func (s Service) KeyRate() float64 { return s.RatePerS * s.HotShare / float64(s.
 
 // Traffic describes the orders of a service and the requests for them.
 type Traffic struct {
-	RatePerS float64 `json:"rate_per_s"` // orders
-	HoldNS   int64   `json:"hold_ns"`    // of a payment
+	RatePerS float64 `json:"rate_per_s"` // orders per second
+	HoldNS   int64   `json:"hold_ns"`    // duration of a payment
 	// The share of the orders whose payment takes SlowHoldNS instead.
 	SlowRatio  float64 `json:"slow_ratio"`
 	SlowHoldNS int64   `json:"slow_hold_ns"`

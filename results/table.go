@@ -2,8 +2,8 @@ package results
 
 import "slices"
 
-// Table is what readers see of one network: a row for each path. It joins up to three
-// comparisons, which may differ in their rates.
+// Table holds the results for one network as the reports show them, with a row for each path. It joins
+// up to three comparisons, which may differ in their rates.
 type Table struct {
 	// Acquire and Job are the same comparison, unless the job was measured at a lower rate.
 	Acquire, Job Comparison

@@ -11,7 +11,8 @@ import (
 	"lockcost/workloads/clients"
 )
 
-// Clients keeps adapters running across sessions, because a JVM is slow to warm up.
+// Clients keeps the adapter processes of lock libraries running across sessions, because a JVM is slow
+// to warm up.
 type Clients struct {
 	mu      sync.Mutex
 	running map[string]*clients.Adapter
@@ -47,7 +48,7 @@ func (c *Clients) getOrStart(name string, start func() (*clients.Adapter, error)
 func (c *Clients) Close() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	var g errgroup.Group // a JVM takes seconds to shut down
+	var g errgroup.Group // stop them in parallel, because a JVM takes seconds to exit
 	for _, a := range c.running {
 		g.Go(a.Close)
 	}

@@ -16,11 +16,11 @@ import (
 // Behavior is what a lock client was seen to do on Redis. It depends on the client's version and
 // settings, and on the servers. A field is nil if it could not be observed.
 type Behavior struct {
-	Client      string         // its name, with the options of the library
-	Waits       *bool          // it sends WAIT or WAITAOF for each lock
+	Client      string         // the client's name, with the options of its library
+	Waits       *bool          // whether it sends WAIT or WAITAOF for each lock
 	Lease       *time.Duration // 0 if its locks never expire
 	Renews      *bool
-	ChecksOwner *bool // its release leaves another holder's lock alone
+	ChecksOwner *bool // whether its release leaves another holder's lock alone
 }
 
 // Observe returns the paths with the Behavior of their lock clients, which takes a few seconds
@@ -53,7 +53,8 @@ func Observe(ctx context.Context, stack *env.Stack, s Settings, paths []Path) ([
 func (p *Path) setBehavior(b *Behavior) {
 	p.behavior = b
 	p.waitsForReplicas = b.Waits != nil && *b.Waits
-	// In doubt a client gets the trial in which its renewals fail, which it cannot pass by default.
+	// If it is unknown whether the client renews its lease, assume that it does. It is then tested
+	// with failing renewals, instead of passing that scenario untested.
 	p.renews = b.Renews == nil || *b.Renews
 	if p.waitsForReplicas && p.Kind == KindSingleNode {
 		p.Kind = KindReplicated
@@ -105,7 +106,8 @@ func (p Path) observe(ctx context.Context, stack *env.Stack, s Settings) (_ *Beh
 	}
 
 	s.TTL, s.ForceTTL, s.Clients = probeLease, true, nil
-	// A client may refuse so short a lease, or a second instance. The rest is unknown then.
+	// A client may refuse such a short lease, or a second instance. Its remaining behavior then stays
+	// unknown.
 	if short, err := p.openClient(ctx, stack, s); err == nil {
 		defer short.Close()
 		b.ChecksOwner = probe.checksOwner(ctx, short, session.adapter)
@@ -115,7 +117,8 @@ func (p Path) observe(ctx context.Context, stack *env.Stack, s Settings) (_ *Beh
 	case b.Lease != nil && *b.Lease == 0:
 		b.Renews = new(false)
 	case s.WatchLease && p.client.Language == "" && b.Renews != nil && !*b.Renews:
-		// The libraries in the catalog need no second look: they derive the interval from the lease.
+		// Only a custom client needs this second check. The libraries in the catalog derive their
+		// renewal interval from the lease.
 		b.Renews = cmp.Or(probe.renews(ctx, session.adapter), b.Renews)
 	}
 	return b, context.Cause(ctx)

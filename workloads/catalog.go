@@ -12,7 +12,7 @@ import (
 	"lockcost/workloads/lock/redis"
 )
 
-// Catalog lists the controls, the locks without a guard, and the pairs that have a name.
+// Catalog lists the controls, the locks without a guard, and the named combinations of a lock and a guard.
 func Catalog() []Path {
 	all := locks()
 	for _, service := range Services() {

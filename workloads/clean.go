@@ -25,12 +25,12 @@ var ownedKey = regexp.MustCompile(`^(?:` + redissonTokenPrefix + `\{?)?lockcost:
 // ValidID reports whether id has the form of a namespace ID.
 func ValidID(id string) bool { return len(id) == 8 && ownedKey.MatchString("lockcost:"+id+":") }
 
-// State is what a namespace's heartbeat shows.
+// State says whether the measurement that owns a namespace is still running, judging by its heartbeat.
 type State string
 
 // The states of a Leftover.
 const (
-	StateRunning State = "running" // or killed less than StaleAfter ago
+	StateRunning State = "running" // running, or killed less than StaleAfter ago
 	StateKilled  State = "killed"
 	StateUnknown State = "unknown" // no marker, so the keys may not even be lockcost's
 )
@@ -105,9 +105,9 @@ func (n *Namespace) inspect(ctx context.Context, client *redis.Client) (Leftover
 	return l, err
 }
 
-// purge deletes the namespace from all servers of the stack, which must include the required
-// stores. The marker goes last, so that a failed attempt can be repeated. Unless forced, it
-// keeps the marker of tables that it cannot find, because nothing else leads to them.
+// purge deletes the namespace from all servers of the stack, which must include the required stores.
+// The marker goes last, so that a failed attempt can be repeated. If it cannot find the namespace's
+// tables, it keeps the marker unless forced, because the marker is the only record that they exist.
 func (n *Namespace) purge(ctx context.Context, required, keys []string, force bool) error {
 	var missing []string
 	for _, store := range required {

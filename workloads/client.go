@@ -91,8 +91,9 @@ func (p Path) openClient(ctx context.Context, stack *env.Stack, s Settings) (*cl
 	}
 	custom := p.client.Language == ""
 	if custom && stack.Redis.IsCluster() && stack.Delayer != nil {
-		// The nodes announce their replication proxies, whose RTT a client that ignores
-		// LOCKCOST_VIA would pay unnoticed.
+		// The cluster nodes announce the addresses of their replication proxies. A client that ignores
+		// LOCKCOST_VIA would connect through them, and their RTT would be added to its latency
+		// unnoticed.
 		return nil, lock.Unsupportedf("a custom client cannot run on a cluster with --replica-rtt or --client-rtt")
 	}
 	target := clients.Target{
@@ -155,8 +156,8 @@ func (p Path) CheckCluster() error {
 	return lock.Unsupportedf("the %s adapter does not support Redis Cluster; redisson and redis-py do", p.Name)
 }
 
-// checkScriptCache refuses Redisson on an endpoint without SCRIPT LOAD, which it would
-// retry until the operation times out. A file that sets useScriptCache is trusted.
+// checkScriptCache refuses Redisson on an endpoint without SCRIPT LOAD, which it would retry until the
+// operation times out. The check is skipped if the configuration file sets useScriptCache.
 func (p Path) checkScriptCache(r env.Redis) error {
 	if p.Name != "redisson" || r.Supports(env.CmdScript) {
 		return nil

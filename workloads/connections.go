@@ -16,18 +16,20 @@ import (
 	"lockcost/workloads/lock/redis"
 )
 
-// The most connections of a pool. With more, their overhead would dominate.
+// The maximum sizes of the pools. With more connections, their overhead would dominate the measurement.
 const (
 	redisPool   = 256
 	redlockPool = 128 // for each server
 	ledgerPool  = 128 // unless Settings.LedgerPool is set
 )
 
-// libraryPool is what a lock library may open to one Redis: Redisson's connectionPoolSize.
+// libraryPool is how many connections a lock library may open to one Redis. It is Redisson's
+// connectionPoolSize.
 const libraryPool = 64
 
-// LockPoolSize returns Settings.LockPool for paths that each of several clients runs: from need
-// to want, within what the paths with pools of their own leave of the budget.
+// LockPoolSize returns Settings.LockPool for several clients that each run all the paths. The size is
+// between need and want, and fits into the part of the budget that paths with their own pools leave
+// free.
 func LockPoolSize(budget env.Budget, paths []Path, clients, need, want int) (int, error) {
 	redlocks, own := 0, 0
 	for i, p := range paths {
@@ -79,7 +81,7 @@ type connections struct {
 	redis        *redis.Client
 	redlockNodes redis.Quorum
 	services     map[*lock.Service]lock.Client
-	requests     *atomic.Int64 // to these services
+	requests     *atomic.Int64 // counts the requests to these services
 	db           *ledger.DB
 }
 

@@ -7,12 +7,12 @@ import (
 	"lockcost/workloads/ledger"
 )
 
-// Guard is a check in the ledger against a second charge. Any lock takes one, as guard=NAME.
+// Guard is a check in the ledger against a second charge. The option guard=NAME adds one to any lock.
 type Guard struct {
 	Name         string
-	Summary      string // one line
-	SchemaChange string // what it needs, such as "a version column"
-	NeedsToken   bool   // from the lock, or from the source in the option token
+	Summary      string // a one-line description
+	SchemaChange string // what it needs in the schema, such as "a version column"
+	NeedsToken   bool   // whether it needs fencing tokens, from the lock or from another source
 	// HoldsTransaction is set if it keeps a transaction, and so a connection, open while the
 	// job pays.
 	HoldsTransaction bool

@@ -110,7 +110,7 @@ func (n *Namespace) register(ctx context.Context, stores []string) error {
 			stores = append(stores, service.Name)
 		}
 	}
-	// Write no marker that could not be removed again, or only from one of several primaries.
+	// Do not write a marker that could not be removed later, or only from one of several primaries.
 	const connections = 8
 	config := cleanupConfig(n.stack)
 	config.PoolSize, _ = n.stack.Budgets[env.KindRedis].Size(1, 1, connections)

@@ -15,7 +15,8 @@ type option struct {
 	name   string
 	values []string // allowed values, default first
 	help   string
-	// Without values, syntax stands for one in the help, and parse returns its canonical form.
+	// If values is nil, syntax describes a value in the help, and parse returns the canonical form of
+	// a value.
 	syntax string
 	parse  func(string) (string, error)
 }

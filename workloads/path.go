@@ -1,5 +1,6 @@
-// Package workloads has the job, and the paths that protect it. A path is any lock
-// (catalog.go) with any guard in the ledger (guards.go).
+// Package workloads defines the job, which charges an order under a lock, and the paths that protect
+// it. A path combines a lock (catalog.go) with a guard (guards.go), which is the ledger's check
+// against a second charge.
 package workloads
 
 import (
@@ -16,12 +17,12 @@ import (
 // Path is one way to do the protected job, with its chosen options.
 type Path struct {
 	Name    string
-	Summary string // one line
+	Summary string // a one-line description
 	Kind    Kind   // what makes it safe
 	Control bool   // measured for reference, but not ranked
 	guard   Guard  // the zero value for none
-	named   bool   // the name stands for a lock and a guard
-	lock    string // the name of that lock
+	named   bool   // whether Name stands for a combination of a lock and a guard
+	lock    string // the name of the lock in that combination
 	options []option
 	chosen  map[string]string
 
@@ -32,10 +33,10 @@ type Path struct {
 	tokens           bool // its lock can issue fencing tokens
 	locker           func(lockerDeps) (lock.Locker, error)
 	client           *clients.Client // nil for a built-in locker
-	behavior         *Behavior       // of that client, once it has been observed
+	behavior         *Behavior       // what the client was seen to do; nil until Observe
 }
 
-// Kind classifies paths by what their safety rests on.
+// Kind classifies paths by what their safety depends on.
 type Kind string
 
 const (
@@ -54,7 +55,8 @@ func (p *Path) setGuard(name string) {
 
 // checkTokens refuses a guard without the tokens that it needs, and tokens that no guard reads.
 func (p Path) checkTokens() error {
-	issues := p.tokens || p.tokenKey("") != "" || p.client != nil && p.client.Language == "" // a custom client may
+	// A custom client may issue tokens too.
+	issues := p.tokens || p.tokenKey("") != "" || p.client != nil && p.client.Language == ""
 	switch {
 	case !p.guard.NeedsToken && p.chosen["token"] != "":
 		return fmt.Errorf("path %s: no guard checks its tokens: add guard=token", p.Label())

@@ -13,10 +13,11 @@ import (
 
 const (
 	probeLocks   = 5
-	probeTimeout = 5 * time.Second // of one acquire or release
+	probeTimeout = 5 * time.Second // limits one acquire or release
 	// probeLease leaves a client that renews in time enough slack for a busy machine.
 	probeLease = 2 * time.Second
-	// maxWatchedLease is the longest lease to sit out, if a client does not accept probeLease.
+	// maxWatchedLease is the longest lease whose end the probe waits for, if a client does not accept
+	// probeLease.
 	maxWatchedLease = 30 * time.Second
 	// probeMargin is the time that Redis and a client's background work get to catch up.
 	probeMargin = 200 * time.Millisecond
@@ -26,7 +27,7 @@ const (
 // something return nil if they cannot tell, for example because the client keeps its locks elsewhere.
 type probe struct {
 	redis     *redis.Client
-	name, key string // of the lock for the client, and in Redis
+	name, key string // the lock's name for the client, and its key in Redis
 }
 
 func (p probe) acquire(ctx context.Context, client lock.Locker) (lock.Lease, error) {
@@ -50,7 +51,7 @@ func (p probe) remove(ctx context.Context) bool {
 // lease returns the lease of the client's locks, or 0 if they never expire. Its error is that of
 // the last acquire: the first ones may fail while a new replica is slow to acknowledge.
 func (p probe) lease(ctx context.Context, client lock.Locker) (lease *time.Duration, err error) {
-	fastest := probeTimeout // the fastest acquire leaves the least doubt
+	fastest := probeTimeout // the fastest acquire bounds the lease most tightly
 	for range probeLocks {
 		start := time.Now()
 		var held lock.Lease
@@ -82,7 +83,8 @@ func (p probe) leaseOf(ctx context.Context, held lock.Lease, start time.Time) *t
 	case reported > 0 && left <= reported && reported <= longest:
 		return &reported
 	}
-	// The lease is between left and longest, and people choose round numbers.
+	// The lease is between left and longest. Prefer a round number in that range, because people
+	// configure those.
 	for unit := time.Second; ; unit /= 10 {
 		if round := longest.Truncate(unit); round >= left {
 			return &round
@@ -109,7 +111,8 @@ func (p probe) waits(ctx context.Context, client lock.Locker) *bool {
 	case during < probeLocks:
 		return new(false)
 	}
-	// Redis counts the commands of all its clients, so they are ours only if they stop when we do.
+	// Redis counts the commands of all its clients. The WAITs are ours only if the count stops rising
+	// while we are idle.
 	idle, known := p.countWaits(ctx, func() bool { return sleep(ctx, time.Since(start)+probeMargin) })
 	if !known || idle > 0 {
 		return nil

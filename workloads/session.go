@@ -113,7 +113,7 @@ func (p Path) open(ctx context.Context, stack *env.Stack, s Settings, session *S
 // LibraryOnRedis reports whether the lock is a library on Redis, whose requests only the servers see.
 func (s *Session) LibraryOnRedis() bool { return s.adapter != nil && s.redis != nil }
 
-// Optimistic reports whether nothing keeps two jobs apart, and the ledger rejects the later one.
+// Optimistic reports whether the path has no lock, and relies on the ledger to reject the later of two jobs.
 func (s *Session) Optimistic() bool { return s.lockless == "version" }
 
 // WaitsInLedger reports whether a row lock is the only lock.
@@ -237,7 +237,7 @@ func (s *Session) PoolWaits() (lock, ledger time.Duration) {
 // RoundTrips counts the round trips that a session has made.
 type RoundTrips struct {
 	Redis  *int64 // nil if the lock also uses connections that are not counted
-	Lock   *int64 // to all servers of such a lock; nil for a lock library
+	Lock   *int64 // set instead for such a lock, over all its servers; nil for a lock library
 	Ledger *int64 // nil without a ledger; includes those of sessions that share the pool
 }
 

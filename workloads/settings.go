@@ -9,14 +9,14 @@ import (
 
 // LockSettings are the same for every lock of an experiment.
 type LockSettings struct {
-	TTL            time.Duration // of a lock, or of the session that holds it
-	OpTimeout      time.Duration // of a job, beyond its payment and its wait for a held lock
+	TTL            time.Duration // TTL of a lock, or of the session that holds it
+	OpTimeout      time.Duration // timeout of a job, in addition to its payment and its wait for the lock
 	AcquireTimeout time.Duration // how long to wait for a held lock; 0 for one attempt
 	WaitReplicas   int
 	WaitTimeout    time.Duration
 }
 
-// DefaultLockSettings waits as WAIT 1 100 does.
+// DefaultLockSettings returns the default settings, with which a lock waits for replicas as WAIT 1 100 does.
 func DefaultLockSettings() LockSettings {
 	return LockSettings{
 		TTL: 30 * time.Second, OpTimeout: time.Second, WaitReplicas: 1, WaitTimeout: 100 * time.Millisecond,
@@ -27,8 +27,8 @@ func DefaultLockSettings() LockSettings {
 type Settings struct {
 	LockSettings
 	Prefix     string // key prefix
-	Workers    int    // maximum concurrent operations, and the most connections of a pool
-	LockPool   int    // connections to each Redis; 0 for the most
+	Workers    int    // maximum number of concurrent operations, and of connections in a pool
+	LockPool   int    // connections to each Redis; 0 for the maximum
 	Ledger     bool
 	Tables     string        // prefix of the ledger's tables
 	LedgerPool int           // connections to the ledger; 0 for the default
@@ -36,9 +36,9 @@ type Settings struct {
 	RedisRTT   time.Duration // added to each round trip of a built-in Redis lock, unless Redis is set
 	LedgerRTT  time.Duration // added to each round trip, unless DB is set
 	Provider   string        // host:port of the payment provider; "" if the caller does not use Session.Pay
-	ClaimTTL   time.Duration // of guard=claim; 0 for the lock's TTL
-	// WatchLease lets Observe sit out the real lease of a user's own client that does not renew a short
-	// one, since it may renew at a fixed interval. That takes up to 30 s.
+	ClaimTTL   time.Duration // TTL of a claim, for guard=claim; 0 for the lock's TTL
+	// WatchLease lets Observe wait for the real lease of a custom client to end, if the client does
+	// not renew a short one. Such a client may renew at a fixed interval. Waiting takes up to 30 s.
 	WatchLease bool `json:"-"`
 	// Nodes is how many servers to start for each service, by name; 0 means the
 	// service's default.
@@ -48,7 +48,7 @@ type Settings struct {
 	Clients *Clients `json:"-"`
 	// DB is a pool to the ledger that several sessions share; nil opens one for each.
 	DB *ledger.DB `json:"-"`
-	// Redis is the same for the replicated Redis: see OpenRedis.
+	// Redis is a pool to the replicated Redis that several sessions share; see OpenRedis.
 	Redis *redis.Client `json:"-"`
 	// SameProcessGroup keeps adapters in this process's group, so that they receive its
 	// signals.

@@ -20,7 +20,8 @@ type Options struct {
 	Policy placement.Policy
 	// NewGroup gives the child its own process group, so that Ctrl-C does not reach it.
 	NewGroup bool
-	// KillGroup kills that whole group if this process dies, as the children of a wrapper need.
+	// KillGroup kills that whole group if this process dies. That is needed if the child is a wrapper
+	// that starts other processes.
 	KillGroup  bool
 	Credential *syscall.Credential // nil means the current user
 }

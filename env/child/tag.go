@@ -5,8 +5,9 @@ import (
 	"fmt"
 )
 
-// Tag is an environment variable that marks processes, and whatever they start. It finds a daemon, which
-// has left both its process group and its parent. Without Linux's /proc it finds nothing.
+// Tag is an environment variable that marks processes and everything they start. With it, even a
+// daemon can be found, which has left both its process group and its parent. Tags work only with
+// Linux's /proc.
 type Tag struct {
 	Variable string // NAME=value, for exec.Cmd.Env
 	reaper   *reaper

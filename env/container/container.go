@@ -86,7 +86,7 @@ func (p Provider) Start(ctx context.Context, spec env.Spec) (*env.Stack, error) 
 	}
 	s.Provider = "container"
 	s.Notes = append(s.Notes, p.note(ctx, cli, spec))
-	if slices.ContainsFunc(s.Nodes, func(n env.Node) bool { return n.PID != 0 }) { // not in a VM, with CPUs of its own
+	if slices.ContainsFunc(s.Nodes, func(n env.Node) bool { return n.PID != 0 }) { // false if the engine runs in a VM
 		s.Pinned = spec.Pin
 	}
 	return s, nil

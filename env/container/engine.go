@@ -25,7 +25,7 @@ const (
 	callTimeout = 30 * time.Second
 )
 
-// UnavailableError means that there is no Docker engine for stacks.
+// UnavailableError means that no usable Docker engine was found.
 type UnavailableError struct{ Reason string }
 
 func (e *UnavailableError) Error() string { return "no usable Docker engine: " + e.Reason }

@@ -21,11 +21,11 @@ const closeTimeout = time.Minute
 type host struct {
 	cli      *client.Client
 	tc       *testcontainers.DockerProvider
-	stackDir string // the stack's, with its lock file
+	stackDir string // the stack's directory, which holds its lock file
 	image    func(env.Kind, *env.Service) string
 	pin      []int
 
-	ctx    context.Context // until the stack is closed
+	ctx    context.Context // canceled when the stack is closed
 	cancel context.CancelFunc
 }
 
@@ -39,7 +39,7 @@ func (h *host) Close() error {
 
 // labels identify the stack that owns a container or volume.
 func (h *host) labels() map[string]string {
-	l := testcontainers.GenericLabels() // the reaper's
+	l := testcontainers.GenericLabels() // the labels that testcontainers' reaper looks for
 	l[labelDir] = h.stackDir
 	return l
 }

@@ -43,7 +43,7 @@ type runner struct {
 	command             []string
 	configPath          string // where to copy the configuration; "" if a script writes it
 
-	id string // of the container; "" before the first start
+	id string // the container's ID; "" before the first start
 }
 
 func (u *runner) Start(ctx context.Context, text string) (*assembly.Process, error) {
@@ -87,7 +87,7 @@ func (u *runner) start(ctx context.Context, text string) (*assembly.Process, err
 		ExitReason: func() string { return u.exitReason(status) },
 	}
 	if state := found.Container.State; state != nil && state.Running {
-		// If the engine runs in a VM, the PID is that of no process here, or of another.
+		// If the engine runs in a VM, the PID belongs to no process on this machine, or to an unrelated one.
 		if groups, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cgroup", state.Pid)); bytes.Contains(groups, []byte(u.id)) {
 			proc.PID = state.Pid
 		}
@@ -170,7 +170,7 @@ func (u *runner) signals() func(syscall.Signal) error {
 			_, err = cli.ContainerUnpause(ctx, u.id, client.ContainerUnpauseOptions{})
 		}
 		if err != nil && (s == syscall.SIGSTOP || s == syscall.SIGCONT) {
-			paused.Store(s == syscall.SIGCONT) // as before, so that it can be tried again
+			paused.Store(s == syscall.SIGCONT) // restore the state, so that the signal can be retried
 		}
 		return err
 	}
@@ -204,7 +204,9 @@ func (h *host) Prepare(inst *env.Instance, kind env.Kind, service *env.Service) 
 	inst.Dir = u.volume + "/" + u.name
 	inst.File = inst.Dir + "/server.conf"
 	if service != nil && service.Script == "" { // no script runs there that could write the file
-		inst.File = "/etc/lockcost/" + u.name + ".conf" // not every engine copies files into a volume before the start
+		// The file is outside the volume, because not every engine copies files into a volume before
+		// the start.
+		inst.File = "/etc/lockcost/" + u.name + ".conf"
 		u.configPath = inst.File
 	}
 	u.command = assembly.Command(*inst, kind, service)

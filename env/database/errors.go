@@ -91,7 +91,8 @@ func (a Address) Explain(err error) error {
 
 func (a Address) hint(class Class) string {
 	switch {
-	case class == LoginFailed && a.Engine == MySQL && a.TLS == nil: // MariaDB does not say which
+	// MariaDB does not say whether the password was wrong or TLS is required.
+	case class == LoginFailed && a.Engine == MySQL && a.TLS == nil:
 		return ": check the credentials, and add ?tls=true if the server requires TLS"
 	case class == Denied && a.Engine == MySQL:
 		return ": grant CREATE, DROP, SELECT, INSERT and UPDATE on the database"

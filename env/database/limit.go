@@ -8,7 +8,7 @@ import (
 
 // Limit is a server's limit on connections.
 type Limit struct {
-	Name      string // of the setting; "" if the limit is unknown
+	Name      string // name of the setting; "" if the limit is unknown
 	Max, Used int
 }
 
@@ -24,8 +24,8 @@ const PostgresLimitQuery = `SELECT * FROM (
 const mysqlLimitQuery = `SELECT @@global.max_connections, @@session.max_user_connections, COUNT(*)
 	FROM information_schema.processlist WHERE user = SUBSTRING_INDEX(CURRENT_USER(), '@', 1)`
 
-// ReadLimit returns the limit that leaves the fewest connections, of the server, the user or
-// the database. It is unknown if the server or a proxy does not tell.
+// ReadLimit returns the limit that leaves the fewest free connections, among those of the server, the
+// user and the database. The limit is unknown if the server or a proxy does not report it.
 func (a Address) ReadLimit(ctx context.Context, db *sql.DB) (l Limit) {
 	if a.Engine == Postgres {
 		_ = db.QueryRowContext(ctx, PostgresLimitQuery).Scan(&l.Name, &l.Max, &l.Used)

@@ -20,7 +20,7 @@ import (
 
 func parsePostgres(u *url.URL) (Address, error) {
 	c, err := pgx.ParseConfig(u.String())
-	if file, ok := errors.AsType[*fs.PathError](err); ok { // such as sslrootcert
+	if file, ok := errors.AsType[*fs.PathError](err); ok { // a file such as sslrootcert is unreadable
 		return Address{}, file
 	}
 	if err != nil {

@@ -27,7 +27,7 @@ type Socket interface {
 // wake-up latency, some microseconds on Linux. Close ends the wait, but a deadline does not.
 // Without an RTT, Writes returns conn itself.
 //
-// It fails, and closes conn, if that is no Socket or if there is no file descriptor for the timer.
+// It fails, and closes conn, if conn is not a Socket or if there is no file descriptor for the timer.
 func Writes(conn net.Conn, rtt time.Duration) (net.Conn, error) {
 	if rtt <= 0 {
 		return conn, nil

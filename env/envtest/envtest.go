@@ -60,7 +60,8 @@ func Missing(t testing.TB, what any) {
 // Eventually polls ok until it returns nil, and fails the test after Timeout.
 func Eventually(t testing.TB, what string, ok func() error) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), Timeout) // cleanups call it too
+	// Do not use the test's context: cleanups call this function after it is canceled.
+	ctx, cancel := context.WithTimeout(context.Background(), Timeout)
 	defer cancel()
 	if err := env.Poll(ctx, ok); err != nil {
 		t.Fatalf("%s: %v", what, err)

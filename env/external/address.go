@@ -19,9 +19,9 @@ import (
 // credentials.
 type addressFormat struct {
 	scheme, tlsScheme string // empty if unsupported
-	port              string // the default
+	port              string // the default port
 	databases         bool   // the URL path may be a database number
-	passwordFile      bool   // so a user needs no password
+	passwordFile      bool   // there is a password file, so an address with a user needs no password
 }
 
 var (
@@ -113,7 +113,7 @@ type group struct {
 	env.Access
 	db        int
 	tlsConfig *tls.Config // becomes Access.TLS if the addresses ask for TLS
-	tlsKnown  bool        // the first address decides
+	tlsKnown  bool        // set once the first address has decided whether TLS is used
 }
 
 // addAll parses addresses into g and returns them as host:port. server names them in errors.
@@ -139,7 +139,7 @@ func (g *group) add(f addressFormat, s string) error {
 	}
 	g.tlsKnown = true
 	if e.username == "" && e.password == g.Password {
-		e.username = g.Username // one address with the user is enough
+		e.username = g.Username // it is enough that one address names the user
 	}
 	if e.username+e.password != "" {
 		if g.Username+g.Password != "" && (e.username != g.Username || e.password != g.Password) {

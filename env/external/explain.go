@@ -46,7 +46,8 @@ func checkDial(ctx context.Context, server string, o *redis.Options) error {
 	}
 	s := tls.Client(c, o.TLSConfig)
 	err = s.HandshakeContext(ctx)
-	// Redis writes its refusal of one client too many before the handshake, or just closes the connection.
+	// A Redis that has reached maxclients writes its refusal before the TLS handshake, or just closes
+	// the connection.
 	header, notTLS := errors.AsType[tls.RecordHeaderError](err)
 	if env.IsDisconnect(err) || notTLS && header.RecordHeader[0] == '-' {
 		return fmt.Errorf("%s closed the connection during the TLS handshake: it may have reached maxclients; "+
@@ -60,7 +61,7 @@ func checkDial(ctx context.Context, server string, o *redis.Options) error {
 	}
 	if err == nil { // in TLS 1.3 a server rejects a client certificate only after the handshake
 		_ = s.SetDeadline(time.Now().Add(replyTimeout))
-		_, _ = s.Write([]byte("PING\r\n")) // after a failure, the server's alert says more
+		_, _ = s.Write([]byte("PING\r\n")) // if the write fails, the server's alert says more
 		_, err = s.Read(make([]byte, 1))
 	}
 	if err != nil {

@@ -76,7 +76,8 @@ func (p Provider) parse() (s *env.Stack, err error) {
 	usesTLS := s.Redis.TLS != nil
 	if s.Ledger = p.Ledger; p.Ledger != "" {
 		address, err := database.Parse(p.Ledger)
-		// It gets no client certificate: a MariaDB without a CA disconnects a client that has one.
+		// The ledger gets no client certificate, because a MariaDB without a CA disconnects a client
+		// that presents one.
 		if err == nil && address.VerifiesTLS && p.TLS.CA != "" {
 			s.Ledger, err = address.WithCA(p.TLS.CA)
 		}

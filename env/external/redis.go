@@ -61,7 +61,7 @@ func serverInfo(ctx context.Context, r env.Redis, server, addr string) (map[stri
 	if err != nil {
 		return nil, explain(ctx, server, o, err)
 	}
-	if info["redis_mode"] == "sentinel" || info["server_mode"] == "sentinel" { // the latter in Valkey
+	if info["redis_mode"] == "sentinel" || info["server_mode"] == "sentinel" { // Valkey uses server_mode
 		return nil, fmt.Errorf("%s is a Sentinel: pass it with --sentinel", server)
 	}
 	return info, nil

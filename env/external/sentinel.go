@@ -28,7 +28,7 @@ func currentPrimary(ctx context.Context, r env.Redis) (_ string, failed error) {
 				err, addr, announced)
 		}
 		if r.Primary != "" && r.Primary != primary {
-			given, _ := serverInfo(ctx, r, "", r.Primary) // it may be down
+			given, _ := serverInfo(ctx, r, "", r.Primary) // the given primary may be down
 			found, _ := serverInfo(ctx, r, "", primary)
 			if given != nil && found != nil && given["master_replid"] != found["master_replid"] {
 				return "", fmt.Errorf("the Sentinel at %s monitors %s as %s, not %s", addr, primary, r.MasterName, r.Primary)
@@ -86,7 +86,7 @@ func sentinelMaster(ctx context.Context, r env.Redis, addr string) (map[string]s
 func checkSentinelACL(ctx context.Context, r env.Redis, addr string) error {
 	c := redis.NewClient(r.SentinelOptions(addr))
 	defer c.Close()
-	events := c.Subscribe(ctx, "+switch-master", "+replica-reconf-done") // those that go-redis uses
+	events := c.Subscribe(ctx, "+switch-master", "+replica-reconf-done") // go-redis needs these
 	defer events.Close()
 	_, subscribeErr := events.ReceiveTimeout(ctx, replyTimeout)
 	err := cmp.Or(

@@ -34,7 +34,7 @@ func loadTLS(f env.TLSOptions) (*tls.Config, error) {
 	return c, nil
 }
 
-// explainCertificate adds the options that only Redis has to explainTLS.
+// explainCertificate is like explainTLS, but also suggests the flags that exist only for Redis.
 func explainCertificate(server string, err error) error {
 	advice := explainTLS(server, err)
 	if e, ok := errors.AsType[x509.HostnameError](err); ok && len(e.Certificate.DNSNames) > 0 {
@@ -52,7 +52,7 @@ func explainTLS(server string, err error) error {
 		return fmt.Errorf("%s has a certificate from an unknown authority: give its CA with --tls-ca FILE", server)
 	case errors.As(err, new(*tls.CertificateVerificationError)):
 		return fmt.Errorf("%s has a certificate that does not verify: %w", server, err)
-	case strings.Contains(err.Error(), "remote error: tls:"): // an alert
+	case strings.Contains(err.Error(), "remote error: tls:"): // the server sent a TLS alert
 		return fmt.Errorf("%s refuses the TLS handshake (%w): if it requires a client certificate, "+
 			"check --tls-cert and --tls-key", server, err)
 	}

@@ -38,8 +38,8 @@ func Prioritize(first, others []int) PriorityMode {
 	case len(first) == 0:
 		return ""
 	case eachThread(first, schedule(unix.SchedAttr{Policy: unix.SCHED_FIFO, Priority: serverPriority, Flags: notForks})):
-		// Unrelated programs may run on these CPUs too, so put the other servers before those.
-		// The threads that a ledger starts later, one for each connection, inherit the value.
+		// Unrelated programs may run on these CPUs too, so rank the other servers above them. The
+		// threads that a ledger starts later, one for each connection, inherit the nice value.
 		eachThread(others, func(thread int) error { return unix.Setpriority(unix.PRIO_PROCESS, thread, raisedNice) })
 		return PriorityRealtime
 	case eachThread(first, schedule(unix.SchedAttr{Nice: minNice, Flags: notForks})):
@@ -54,7 +54,7 @@ func Prioritize(first, others []int) PriorityMode {
 	return ""
 }
 
-// notForks keeps the priority from a child that Redis forks for a snapshot.
+// notForks keeps a child that Redis forks for a snapshot from inheriting the priority.
 const notForks = unix.SCHED_FLAG_RESET_ON_FORK
 
 func schedule(attr unix.SchedAttr) func(thread int) error {

@@ -20,7 +20,7 @@ import (
 // host runs the servers of one stack as child processes.
 type host struct {
 	redis    string // Provider.RedisServer
-	stackDir string // the stack's
+	stackDir string // the stack's directory
 	pin      []int  // the servers' CPUs; none if they are not pinned
 }
 
@@ -65,7 +65,7 @@ func (host) Close() error { return nil }
 type runner struct {
 	inst        env.Instance
 	command     []string
-	program     string              // for the command's script
+	program     string              // the executable that the command's script runs
 	writeConfig bool                // write the configuration to a file instead of passing it to a script
 	credential  *syscall.Credential // nil for the current user
 	pin         []int

@@ -63,8 +63,8 @@ func (p Provider) Start(ctx context.Context, spec env.Spec) (*env.Stack, error) 
 	return stack, nil
 }
 
-// FreeAddr returns a loopback address for a server of the caller's. No outgoing connection takes its
-// port, and no stack of this process.
+// FreeAddr returns a loopback address for a server that the caller starts. Neither an outgoing
+// connection nor a stack of this process will take its port.
 func FreeAddr() (string, error) { return assembly.FreeAddr() }
 
 // diskTempDir returns the system's temporary directory. If that is in memory, where a

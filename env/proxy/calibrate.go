@@ -19,7 +19,7 @@ const (
 	calibrationTolerance = 15 * time.Microsecond
 
 	roundTrips = 160                    // per round, capped by roundTime
-	roundTime  = 500 * time.Millisecond // exceeded only to probe once per connection
+	roundTime  = 500 * time.Millisecond // exceeded only so that each connection is probed once
 	// Long RTTs are probed concurrently, with one connection per probeSpacing.
 	probeSpacing   = time.Millisecond
 	maxConnections = 16

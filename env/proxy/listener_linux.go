@@ -17,7 +17,7 @@ type listener struct {
 	source netip.Addr // see Options.Sources
 	redial bool       // see Options.Redial
 	state  State
-	conns  map[*conn]struct{} // the open ones
+	conns  map[*conn]struct{} // the open connections
 }
 
 func (l *listener) ready(uint32, time.Duration) error {
@@ -100,7 +100,7 @@ func (l *listener) set(s State) error {
 			break
 		}
 	}
-	for c := range l.conns { // first, because the heap order depends on the state
+	for c := range l.conns { // unschedule first, because the heap order depends on the state
 		c.unschedule()
 	}
 	l.state = s

@@ -17,8 +17,9 @@ type Options struct {
 	// address belongs to the reserved target, whichever listener with the same upstream
 	// accepts it. So clients that must dial the same address can have different States.
 	Sources map[int]netip.Addr
-	// Redial lists targets, by index, that are dialed for up to a second if they refuse. Their
-	// clients retry a refused connection, but not one that the proxy has accepted and closed.
+	// Redial lists the targets, by index, that the proxy keeps dialing for up to a second if they
+	// refuse the connection. Their clients would retry a refused connection, but not one that the
+	// proxy has accepted and closed.
 	Redial []int
 }
 

@@ -33,7 +33,7 @@ func newPoller() (*poller, error) {
 	if err != nil {
 		return nil, err
 	}
-	if _, errno := p.waitPwait2(0, true); errno == unix.ENOSYS || errno == unix.EPERM { // EPERM: seccomp
+	if _, errno := p.waitPwait2(0, true); errno == unix.ENOSYS || errno == unix.EPERM { // seccomp returns EPERM
 		err = p.addTimer()
 	} else if errno != 0 {
 		err = fmt.Errorf("epoll_pwait2: %w", errno)
@@ -128,7 +128,7 @@ func (p *poller) waitPwait2(timeout time.Duration, raw bool) (int, unix.Errno) {
 
 // waitTimer emulates waitPwait2 with a timerfd.
 func (p *poller) waitTimer(timeout time.Duration, raw bool) (int, unix.Errno) {
-	var spec unix.ItimerSpec // zero: never
+	var spec unix.ItimerSpec // the zero value disarms the timer
 	if timeout >= 0 {
 		spec.Value = unix.NsecToTimespec(int64(max(timeout, 1)))
 	}

@@ -60,7 +60,7 @@ func run(ctx context.Context, o Options, c *reexec.Child) error {
 	select {
 	case err := <-served:
 		return errors.Join(err, r.Close())
-	case <-r.done: // it failed
+	case <-r.done: // the relay has failed
 		return r.Close()
 	}
 }

@@ -80,7 +80,7 @@ func (w Worker) main() int {
 	return 0
 }
 
-// message is what a child writes: a value or an error.
+// message is what a worker writes to its parent: a value or an error.
 type message struct {
 	Value json.RawMessage `json:"value,omitempty"`
 	Error string          `json:"error,omitempty"`

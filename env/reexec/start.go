@@ -25,7 +25,7 @@ const exitTimeout = 5 * time.Second
 
 // Options configure Start.
 type Options struct {
-	Worker string // its name
+	Worker string // the worker's name
 	Config any    // sent as JSON
 	CPUs   []int  // CPU affinity; empty means this process's original affinity
 	Policy placement.Policy
@@ -39,7 +39,7 @@ type Process struct {
 	cmd    *exec.Cmd
 	in     io.WriteCloser
 	out    *json.Decoder
-	pipe   io.ReadCloser   // what out reads
+	pipe   io.ReadCloser   // the pipe that out reads from
 	stderr *bytes.Buffer   // valid once done is closed
 	done   <-chan struct{} // closed when the process has exited
 	callMu sync.Mutex      // one request at a time

@@ -30,7 +30,7 @@ type Kind int
 const (
 	CPU      Kind = iota // user and system time, in nanoseconds
 	Waits                // calls of WAIT and WAITAOF
-	Requests             // to a primary, without those of replicas and Sentinels; a pipeline is one
+	Requests             // requests to a primary, except from replicas and Sentinels; a pipeline counts as one
 	Commits              // the ledger's transactions that wrote something
 )
 
@@ -57,7 +57,7 @@ type Meter struct {
 	redis  map[string]*redis.Client // by node
 	ledger *env.Ledger              // nil unless lockcost started it: other clients' commits would count too
 
-	// PostgreSQL's commits from the first reading up to transaction ID nextXID.
+	// The number of PostgreSQL's commits from the first reading up to the transaction ID nextXID.
 	commits float64
 	nextXID sql.NullInt64
 }
@@ -76,8 +76,8 @@ func NewMeter(s *env.Stack) *Meter {
 	return m
 }
 
-// Read reads all servers concurrently. A server that does not respond has at most the CPU
-// time that the kernel reports.
+// Read reads all servers concurrently. For a server that does not respond, the result has at most the
+// CPU time, which the kernel reports.
 func (m *Meter) Read(ctx context.Context) Usage {
 	u := Usage{}
 	var mu sync.Mutex
@@ -115,13 +115,13 @@ func readRedis(ctx context.Context, client *redis.Client, owned bool, set func(K
 	if _, err := fmt.Sscan(info["used_cpu_sys"]+" "+info["used_cpu_user"], &system, &user); err == nil {
 		set(CPU, (system+user)*1e9)
 	}
-	if strings.Contains(text, "# Commandstats") { // which omits commands that were never called
+	if strings.Contains(text, "# Commandstats") { // the section omits commands that were never called
 		calls := func(command string) (n float64) {
 			_, _ = fmt.Sscanf(info["cmdstat_"+command], "calls=%f", &n)
 			return n
 		}
 		set(Waits, calls("wait")+calls("waitaof"))
-		// Counts of commands would include those inside scripts.
+		// Redis's command counts cannot be used here, because they include the commands inside scripts.
 		reads, err := strconv.ParseFloat(info["total_reads_processed"], 64)
 		if err == nil && owned && info["role"] == "master" {
 			set(Requests, reads-calls("replconf")-calls("ping")-calls("info"))

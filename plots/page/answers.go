@@ -12,7 +12,8 @@ import (
 	"lockcost/results/units"
 )
 
-// alarms reports harm that needs no fault, and what is inconclusive.
+// alarms returns the findings for the top of the page: harm that occurs without a fault, and
+// inconclusive results.
 func (r review) alarms() (all []string) {
 	if found := text.Anomalies(r.Anomalies); found != "" {
 		all = append(all, "Without any fault: "+found+".")
@@ -60,7 +61,7 @@ func (r review) assumed(value, flag string) string {
 	return value
 }
 
-// service returns two paragraphs: what the user has said about the service, and what the page rests on.
+// service returns two paragraphs: what the user has said about the service, and the limits of the review.
 func (r review) service() []string {
 	s := r.Service
 	lock, _, _ := strings.Cut(s.Path, ":")
@@ -191,7 +192,7 @@ func (r review) yearly() string {
 	return sentence + "."
 }
 
-// safest returns the design that has the safeguards, and the lock.
+// safest returns the design that has both the safeguards and the lock.
 func (r review) safest() *analysis.Design {
 	if r.Changed != nil {
 		return r.Changed
@@ -226,7 +227,8 @@ func (r review) whatToChange() string {
 	return result + "."
 }
 
-// lockIsOptional reports whether the safeguards alone are enough. They never protect a busy account.
+// lockIsOptional reports whether the safeguards are enough without the lock. They never are if orders
+// lock accounts.
 func (r review) lockIsOptional() bool {
 	return r.Unlocked != nil && r.Passes(r.Unlocked) && r.Service.Keys == 0
 }
@@ -237,7 +239,7 @@ func (r review) lastRequest() time.Duration {
 	return time.Duration(int64(s.Retries)*s.RetryDelayNS + s.AcquireTimeoutNS)
 }
 
-// outlastLock gives the advice for retries that cannot finish the order of a dead holder.
+// outlastLock returns advice if the retries end too early to finish an order whose holder has died.
 func (r review) outlastLock() string {
 	best := r.safest()
 	last, lease := r.lastRequest(), time.Duration(best.LeaseNS)

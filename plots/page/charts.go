@@ -19,7 +19,7 @@ type bar struct {
 	Twice, Unrecorded float64
 }
 
-// charts returns the events and the continuous causes apart, since their units differ.
+// charts returns one chart for single events and one for continuous causes, since their units differ.
 func (r review) charts() []barChart {
 	harmed := "Number of " + r.victims() + " harmed "
 	return []barChart{r.chart(harmed+"by one event", false), r.chart(harmed+"every day", true)}

@@ -17,7 +17,7 @@ import (
 //go:embed pay.go.txt
 var payCode string
 
-// claimCode pays at most once.
+// claimCode is the SQL with which a service pays at most once.
 const claimCode = `UPDATE orders SET claimed = TRUE WHERE id = ? AND NOT claimed  -- commit this first
 -- Call the provider only if the UPDATE has changed a row. Reset the claim only after a decline.`
 
@@ -93,7 +93,8 @@ func (r review) matrix() text.Section {
 	return s
 }
 
-// outcome returns a cell of the matrix. The trials retry until an order is finished, which the service may not.
+// outcome returns a cell of the matrix. The trials retry until an order is finished, but the service
+// may give up sooner, so the cell is adjusted for that.
 func (r review) outcome(d *analysis.Design, class results.FaultClass) string {
 	cell := r.cell(d.Safety.Cells[class])
 	var interrupted analysis.Risk

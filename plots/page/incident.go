@@ -45,8 +45,8 @@ func (r review) incident() text.Section {
 	return s
 }
 
-// describe fills in the row of a step. again is set if the other client has done the same, and
-// released once one has ended its job.
+// describe fills in the row of a step. again is set if the other client has already done the same
+// step. released is set once a client has released the lock.
 func (r review) describe(row []string, step analysis.IncidentStep, again, released bool) {
 	client := &row[map[string]int{"A": laneA, "B": laneB}[step.Client]]
 	switch class := r.Incident.Class; step.Action {

@@ -87,7 +87,7 @@ func TestSave_OtherOutcomes(t *testing.T) {
 		},
 		"supports no change":          func(r *analysis.Review) { r.Changed.Safety.Incomplete = 1 },
 		"No safeguard is missing":     func(r *analysis.Review) { r.Today, r.Changed = *r.Changed, nil },
-		"no order was recorded twice": func(r *analysis.Review) { r.Service.DatabaseOnly = true },
+		"No order was recorded twice": func(r *analysis.Review) { r.Service.DatabaseOnly = true },
 		"stuck until somebody asks the provider: about 52": func(r *analysis.Review) {
 			r.Service.NoProviderKeys, r.Changed, r.Unlocked = true, nil, nil
 		},

@@ -9,8 +9,8 @@ import (
 	"lockcost/results/units"
 )
 
-// Anomalies describes wrong data and lost locks, the worst first and without a final period.
-// It returns "" if there are none.
+// Anomalies describes wrong data and lost locks, the worst first. The text has no final period, and is
+// "" if there are none.
 func Anomalies(all []results.Anomaly) string {
 	describe := func(kind results.AnomalyKind, format, noun string) string {
 		var count int64

@@ -86,7 +86,7 @@ func blockages(f *results.Failover) Section {
 	return t
 }
 
-// fewPaths lists a few paths, and counts many.
+// fewPaths returns the names of the paths if there are few, and their number otherwise.
 func fewPaths(paths []string) string {
 	if len(paths) > 6 {
 		return units.Count(len(paths), "path")

@@ -41,8 +41,9 @@ func WriteFailover(w io.Writer, f *results.Failover, details bool) error {
 	return Write(w, sections)
 }
 
-// lowerRates says which paths ran below the plan's rate, or could not start their requests in
-// time. The default rate is only for timed scenarios, so the others count if --rate was set.
+// lowerRates says which paths ran below the plan's rate, or could not start their requests in time.
+// The default rate applies only to timed scenarios, so untimed ones are included only if --rate was
+// set.
 func lowerRates(f *results.Failover) (notes []string) {
 	rateSet := slices.ContainsFunc(f.Arguments, func(arg string) bool { return strings.HasPrefix(arg, "--rate=") })
 	untimed := false

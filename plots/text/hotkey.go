@@ -8,7 +8,7 @@ import (
 	"lockcost/results/units"
 )
 
-// hotKeyTables returns a table of how long jobs wait for a hot key, and one of why.
+// hotKeyTables returns two tables: how long jobs wait for a hot key, and what causes the wait.
 func hotKeyTables(r *results.Record) []string {
 	header := []string{"", "utilization", "wait P50", "wait P99", "gave up", "ideal P99", "goodput"}
 	waits := hotKeyTable(r, header, func(h *results.HotKey) []string {

@@ -11,8 +11,8 @@ import (
 	"lockcost/results/units"
 )
 
-// Notes returns the sentences below the summary table, warnings first. A calm run has at
-// most five lines of them.
+// Notes returns the sentences below the summary table, warnings first. They take at most five lines if
+// nothing disturbed the run.
 func Notes(r *results.Record) []string {
 	notes := append(Warnings(r), Clients(r.Environment)...)
 	if r.Plan.Keys > 0 {
@@ -50,7 +50,8 @@ func ranking(r *results.Record) string {
 	return "Cheapest remedy at P50: " + List(cheapest, "or") + limitOf(cheapest) + "."
 }
 
-// limitOf keeps a reader from taking the cheapest remedy for a sufficient one.
+// limitOf returns a caveat for the cheapest remedy, so that a reader does not mistake it for a
+// sufficient one.
 func limitOf(cheapest []string) string {
 	const limit = "stops a second record but not a second payment"
 	switch {
@@ -62,7 +63,7 @@ func limitOf(cheapest []string) string {
 	return "; idempotent " + limit
 }
 
-// syncHint points to the flag that measures what an unsynced ledger hides.
+// syncHint suggests --ledger-sync if the ledger did not sync, which hides the cost of a commit.
 func syncHint(r *results.Record) string {
 	if r.Plan.LedgerSync || r.Plan.Env == "external" || ledgerCommits(r.Paths) != "not synced" {
 		return ""

@@ -11,9 +11,8 @@ import (
 	"lockcost/results/units"
 )
 
-// WriteSummary writes the latencies and costs of a summarized record, with what a
-// reader must know to trust them. That of make plots fits in 30 lines of 100
-// columns.
+// WriteSummary writes the latencies and costs of a summarized record, with what a reader must know to
+// trust them. The summary of make plots fits in 30 lines of 100 columns.
 func WriteSummary(w io.Writer, r *results.Record) error {
 	var lines []string
 	for _, lead := range anomalySection(r.Anomalies, r.Environment).Lead {
@@ -93,8 +92,9 @@ type column struct {
 	synced bool
 }
 
-// summaryColumns omits the difference in job P99, which rare stalls decide. That in acquire P99
-// makes way for synced commits. Both are in the details and in summary.csv.
+// summaryColumns returns the columns of the summary. It omits the difference in job P99, which depends
+// on rare stalls. With synced commits, their column replaces the difference in acquire P99. Both
+// differences are in the details and in summary.csv.
 func summaryColumns(r *results.Record) []column {
 	acquire, job := results.SpanAcquire, results.SpanJob
 	columns := []column{
@@ -125,7 +125,7 @@ func (c column) cell(t results.Table, name string) string {
 	switch {
 	case p == nil || !p.Measures(c.span):
 		return ""
-	case !c.cost, c.synced && p == t.Synced.Baseline(): // no other column has that level
+	case !c.cost, c.synced && p == t.Synced.Baseline(): // no other column shows the synced baseline
 		return Latency(p.Summary[c.span][c.at])
 	case p.Cost == nil:
 		return ""

@@ -12,15 +12,14 @@ import (
 	"lockcost/results/units"
 )
 
-// Warnings returns what disturbed or limits the numbers of a summarized record, one
-// sentence each.
+// Warnings returns a sentence for each thing that disturbed or limits the numbers of a summarized record.
 func Warnings(r *results.Record) []string {
 	var paths []*results.Path
 	for _, c := range results.Comparisons(r.Paths) {
 		paths = append(paths, c.Subjects()...)
 	}
 	var stalls, excluded string
-	if r.Plan.Keys == 0 { // a long wait for a hot key is no stall, and none is excluded
+	if r.Plan.Keys == 0 { // a long wait for a hot key is not a stall, and no sample is excluded
 		stalls, excluded = stallNote(r), excludedNote(r)
 	}
 	return nonEmpty([]string{
@@ -94,8 +93,8 @@ func failoverNote(r *results.Record) string {
 	return ""
 }
 
-// LowerRate says why the job was measured below the planned rate, or returns "". Synced commits
-// have a rate of their own.
+// LowerRate says why the job was measured below the planned rate, or returns "". It ignores the
+// measurement with synced commits, which always has its own rate.
 func LowerRate(r *results.Record) string {
 	i := slices.IndexFunc(r.Paths, func(p results.Path) bool {
 		return p.RatePerS < r.Plan.RatePerS && !p.LedgerSync && !p.Control
@@ -148,8 +147,8 @@ func rttNote(paths []*results.Path) string {
 	return ""
 }
 
-// stallNote reports the stalls of the acquire, and those of the job unless it only inherits
-// them.
+// stallNote reports the stalls of the acquire. It reports those of the job too, unless they are just
+// the same stalls.
 func stallNote(r *results.Record) string {
 	var notes []string
 	var reportedNS int64

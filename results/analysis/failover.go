@@ -50,11 +50,11 @@ func summarizeTimes(s *results.Scenario, conclusive []results.Trial) {
 	}
 }
 
-// SteadyScenario is the crash under a steady load.
+// SteadyScenario is the name of the scenario in which the primary crashes under a steady load.
 const SteadyScenario = "crash-steady"
 
-// Crashes returns the timed scenarios that kill one lock server under load and do nothing else.
-// Trials that share the CPUs would distort each other's outage.
+// Crashes returns the timed scenarios that kill one lock server under load and do nothing else. It
+// omits untimed ones, whose trials share the CPUs and distort each other's outage.
 func Crashes(f *results.Failover) []*results.Scenario {
 	return slices.DeleteFunc(scenariosByKind(f), func(s *results.Scenario) bool {
 		return !s.Timed || s.Durations(results.Outage) == nil ||
@@ -62,8 +62,8 @@ func Crashes(f *results.Failover) []*results.Scenario {
 	})
 }
 
-// NeedsOperator reports whether a scenario's outage would not have ended by itself, but only when
-// an operator restores a server or raises the fencing counter. A counter also catches up, but
+// NeedsOperator reports whether a scenario's outage would not have ended by itself, but only when an
+// operator restores a server or raises the fencing counter. A counter does catch up by itself, but
 // only by one token for each grant.
 func NeedsOperator(s *results.Scenario) bool {
 	return s.Times[results.Outage].LowerBound && slices.ContainsFunc(s.Conclusive(), func(t results.Trial) bool {
@@ -82,7 +82,7 @@ func MeanHeld(s *results.Scenario) (mean float64) {
 
 // Blockage is one cause of orders that stayed unpaid after a fault had healed.
 type Blockage struct {
-	Paths []string // all that it happened to
+	Paths []string // all paths that it happened to
 	// TTLNS and RetryNS are the longest lock TTL and retry period in those trials.
 	TTLNS, RetryNS int64
 }

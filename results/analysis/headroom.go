@@ -13,23 +13,24 @@ import (
 // for a CPU or for the disk, and a remedy that needs a little more of either seems to cost
 // milliseconds. This file has the one rule that detects it.
 //
-// The rule looks at the waiting itself, because a CPU's utilization misses the disk, the driver
-// and other guests of a hypervisor. A path's fastest job has met no queue, so its time at the
-// ledger, without the injected RTTs, is the service time. What the median job takes beyond that
-// is queueing. A stall does not move a median, so it is no queue, and stays in the P99.
+// The rule looks at the waiting itself, because a CPU's utilization misses the disk, the driver and
+// other guests of a hypervisor. A path's fastest job did not have to queue, so its time at the ledger,
+// without the injected RTTs, is the service time. What the median job takes beyond that is queueing. A
+// stall does not move a median, so it is no queue, and stays in the P99.
 
-// How many service times the median job may wait. The limit before the rounds is lower, so that a
-// rate that passes leaves room for the drift of the machine.
+// The number of service times that the median job may spend in a queue. The limit is lower before the
+// rounds, so that a rate that passes then still passes if the machine becomes a little slower.
 const (
 	maxSoloWait  = 1
 	maxRoundWait = 2
 )
 
-// minServiceTime keeps the wake-up latency of an idle machine from passing for a queue.
+// minServiceTime keeps the wake-up latency of an idle machine from being mistaken for a queue.
 const minServiceTime = 300 * time.Microsecond
 
 // NearLimit reports whether the jobs of a path's solo run queued, so that its rate is too high to
-// measure a cost. A run that driver stalls have spoiled shows no headroom either.
+// measure a cost. It also reports true for a run that driver stalls have spoiled, which cannot show
+// that there is headroom.
 func NearLimit(p results.Path) bool {
 	return p.Solo != nil && (p.Solo.Verdict == results.Invalid || queueing(p, *p.Solo) > maxSoloWait*ServiceTime(p))
 }
@@ -41,8 +42,9 @@ func Saturated(p results.Path) bool {
 		p.Solo.Censored() > 0)
 }
 
-// Queued explains why the times of a path's jobs are those of this machine's queue, or returns "".
-// It tolerates as many rounds with a queue as a cost ignores.
+// Queued returns an explanation if the latencies of a path's jobs mainly reflect queueing on this
+// machine, and "" otherwise. It tolerates queueing in as many rounds as the trimmed mean of a cost
+// ignores.
 func Queued(p results.Path) string {
 	if !p.NeedsHeadroom {
 		return ""

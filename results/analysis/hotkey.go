@@ -31,7 +31,8 @@ func hotKeyOf(p results.Path) *results.HotKey {
 		}
 		return n / float64(total)
 	}
-	// Retries that overload a server make every job hold the key for longer, which is not the key's fault.
+	// If retries overload a server, every job holds the key for longer. That is a limit of the server,
+	// not of the key.
 	serviceNS := per(float64(c.ServiceNS), c.Granted)
 	if p.Solo != nil {
 		if alone := p.Solo.Spans[results.SpanJob].MeanNS - p.Solo.Spans[results.SpanAcquire].MeanNS; alone > 0 {
@@ -58,8 +59,8 @@ func hotKeyOf(p results.Path) *results.HotKey {
 	return h
 }
 
-// hotRequests returns the round trips of a run's jobs with a hot key. Each of the others is taken
-// to need what a job of the solo run did.
+// hotRequests returns the round trips of those jobs of a run that had a hot key. It assumes that each
+// other job needed as many as a job of the solo run.
 func hotRequests(p results.Path, run results.Run) float64 {
 	perJob := func(w results.Work) *float64 {
 		if p.Lockless() {
@@ -74,7 +75,7 @@ func hotRequests(p results.Path, run results.Run) float64 {
 	return *perJob(run.Work)*(cold+float64(run.Contention.Jobs)) - *perJob(p.Solo.Work)*cold
 }
 
-// keyOverload says that more jobs arrived for a hot key than it can serve, or returns "".
+// keyOverload returns a message if more jobs arrived for a hot key than it can serve, and "" otherwise.
 func keyOverload(p results.Path) string {
 	h := p.HotKey
 	if h == nil || h.Utilization < 1 {

@@ -86,7 +86,7 @@ func step(p results.Point, slo results.SLO, serverCPUs int) results.Step {
 	runs := p.Runs
 	if len(runs) == 0 {
 		runs = p.Probes
-		// One stall fails a short probe, so one probe that passes is enough.
+		// A single stall can fail a short probe, so one probe that passes is enough.
 		if i := slices.IndexFunc(runs, func(r results.Run) bool { return violation(r, slo) == "" }); i >= 0 {
 			runs = runs[i : i+1]
 		}
@@ -121,12 +121,13 @@ func step(p results.Point, slo results.SLO, serverCPUs int) results.Step {
 	return s
 }
 
-// maxSLOExcludedRatio is how many operations a passing run may lose to driver stalls. A
-// driver at its limit excludes the slowest periods, which would flatter the SLO.
+// maxSLOExcludedRatio is the share of its operations that a passing run may exclude because of driver
+// stalls. A driver at its limit excludes the slowest periods, which would make the latency look better
+// than it is.
 const maxSLOExcludedRatio = 0.1
 
-// sloValue returns the percentile that an SLO limits. If samples were excluded after driver
-// stalls, it puts them back: an SLO that is met only without them is not met.
+// sloValue returns the percentile that an SLO limits. If samples were excluded after driver stalls, it
+// includes them again, so that excluding samples cannot make a run meet the SLO.
 func sloValue(run results.Run, slo results.SLO) (ns int64, ok bool) {
 	if run.Driver.Excluded > 0 {
 		slo.Span = slo.Span.Intended()

@@ -14,8 +14,8 @@ import (
 // Outcomes counts how the operations of one or more paths ended.
 type Outcomes struct {
 	Offered, Granted, Held int64
-	// Excluded operations are in no percentile: they followed a driver stall, or their
-	// run is invalid.
+	// Excluded counts the operations that are in no percentile, because they followed a driver stall
+	// or their run is invalid.
 	Excluded int64
 	// Errors is the sum of ByKind, which includes the kinds "unreplicated" and
 	// "expired".
@@ -95,7 +95,7 @@ func Problem(p results.Path, metric results.SpanName) string {
 		return usable[unaudited].AuditFailure
 	case metric == results.SpanJob && Queued(p) != "":
 		return Queued(p)
-	case p.Summary[results.SpanKeyWait] != nil: // it has the jobs that gave up, and excludes none
+	case p.Summary[results.SpanKeyWait] != nil: // this span includes the jobs that gave up, and excludes none
 		if p.Summary[results.SpanKeyWait][results.P99].Samples == 0 {
 			return fmt.Sprintf("a P99 needs %d jobs on a hot key: raise --duration", results.MinSamples(results.P99))
 		}
@@ -107,8 +107,9 @@ func Problem(p results.Path, metric results.SpanName) string {
 	return ""
 }
 
-// overload describes how a metric failed or saturated, or returns "". A stall is no overload:
-// its timeouts are in the percentiles, and a cost ignores a quarter of the rounds.
+// overload describes how a metric failed or saturated, or returns "". A stall does not count as an
+// overload, because its timeouts are in the percentiles, and a cost ignores the slowest quarter of the
+// rounds.
 func overload(p results.Path, metric results.SpanName) string {
 	usable := p.Usable()
 	saturated := slices.DeleteFunc(slices.Clone(usable), func(r results.Run) bool { return !fellBehind(r, metric) })
@@ -164,8 +165,8 @@ func Problems(paths []results.Path) string {
 	return first
 }
 
-// spanOf returns the job in place of the acquire for a path that takes no lock, and the wait
-// for a hot key if there is one.
+// spanOf returns the span that stands for a metric: the job instead of the acquire if the path takes
+// no lock, and the wait for a hot key if there is one.
 func spanOf(p results.Path, span results.SpanName) results.SpanName {
 	switch {
 	case span != results.SpanAcquire:

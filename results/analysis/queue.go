@@ -28,7 +28,7 @@ type TurnResult uint8
 // The results.
 const (
 	TurnDone    TurnResult = iota
-	TurnFailed             // after it was granted the key
+	TurnFailed             // the job failed after it was granted the key
 	TurnGaveUp             // the key was held until the acquire timeout
 	TurnAborted            // an error ended the wait
 )
@@ -68,7 +68,7 @@ func SetContention(run *results.Run, turns []Turn, keys int, window, timeout tim
 // samples are durations, some of which may be only lower bounds.
 type samples struct {
 	hlog.Histogram
-	timedOut time.Duration // the shortest of those
+	timedOut time.Duration // the shortest of the lower bounds
 }
 
 func (s *samples) add(d time.Duration, lowerBound bool) {
@@ -113,12 +113,12 @@ func (q *queues) count(t Turn, window time.Duration) {
 // observe finds the hand-overs of one key, and the waiters that were overtaken.
 func (q *queues) observe(turns []Turn) {
 	slices.SortFunc(turns, func(a, b Turn) int { return cmp.Compare(a.Waited, b.Waited) })
-	firstArrival := make([]time.Duration, len(turns)) // of turns[i:]
+	firstArrival := make([]time.Duration, len(turns)) // the earliest arrival among turns[i:]
 	for i, first := len(turns)-1, time.Duration(math.MaxInt64); i >= 0; i-- {
 		first = min(first, turns[i].Arrived)
 		firstArrival[i] = first
 	}
-	// Of the jobs that were granted the key so far:
+	// These variables describe the jobs that have been granted the key so far.
 	released, lastArrival := time.Duration(math.MinInt64), time.Duration(math.MinInt64)
 	for i, t := range turns {
 		if t.Arrived >= 0 && (t.Arrived < released || t.Result == TurnGaveUp) {
@@ -138,7 +138,7 @@ func (q *queues) observe(turns []Turn) {
 }
 
 // replay serves the jobs of one key in the order of their arrival, each for as long as it held the
-// key. One that never did takes the mean.
+// key. A job that never held it takes the mean time.
 func (q *queues) replay(turns []Turn) {
 	slices.SortFunc(turns, func(a, b Turn) int { return cmp.Compare(a.Arrived, b.Arrived) })
 	mean := time.Duration(q.counts.ServiceNS / max(q.counts.Granted, 1))

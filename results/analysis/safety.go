@@ -11,7 +11,7 @@ import (
 // "not tested".
 type SafetyCell struct {
 	Harms    []results.Event `json:"harms,omitempty"`     // those of results.Harms that happened, the worst first
-	NoGrants bool            `json:"no_grants,omitempty"` // in all trials of a scenario: see results.Trial
+	NoGrants bool            `json:"no_grants,omitempty"` // set if every trial of a scenario had results.Trial.NoGrants
 	LostLock bool            `json:"lost_lock,omitempty"` // the servers lost a lock, or granted it twice
 	// NoReplica means that the path granted nothing afterwards, and would not until an operator
 	// restores a replica.
@@ -82,7 +82,7 @@ func worstUnattributed(scenarios []*results.Scenario) *UnattributedHarm {
 type Safety struct {
 	Path   string                            `json:"path"` // with its options
 	Cells  map[results.FaultClass]SafetyCell `json:"classes"`
-	Trials int                               `json:"trials"` // conclusive ones
+	Trials int                               `json:"trials"` // number of conclusive trials
 	// Incomplete counts the orders that were retried and still had no charge.
 	Incomplete int64 `json:"incomplete_orders"`
 	// Unattributed holds the harms of inconclusive trials. Their fault may not have been the
@@ -119,8 +119,8 @@ func (s Safety) Harmless(harms ...results.Event) bool {
 		})
 }
 
-// SafetyMatrix returns a row for each path with trials, ordered by kind. A harm in any
-// scenario of a class counts, but only its core scenarios can clear it.
+// SafetyMatrix returns a row for each path with trials, ordered by kind. A harm in any scenario of a
+// class counts, but only the core scenarios can show that the class is harmless.
 func SafetyMatrix(records ...*results.Failover) []Safety {
 	var matrix []Safety
 	for _, s := range scenariosByKind(records...) {

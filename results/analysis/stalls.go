@@ -15,13 +15,13 @@ const (
 	// maxNormalTail caps the normal P99 at a multiple of P50, for runs in which every
 	// round has a stall.
 	maxNormalTail = 10
-	// longStall is worth a mention even if it does not reach the P99.
+	// longStall is the length from which a stall is reported even if it does not affect the P99.
 	longStall = 100 * time.Millisecond
 )
 
 // Stalls describes the server stalls in one metric.
 type Stalls struct {
-	LongestNS int64 // without the driver stalls that it overlapped
+	LongestNS int64 // the longest stall, minus the driver stalls that overlapped it
 	// Worst is the path whose P99 the stalls raised most. It is nil if they doubled none.
 	Worst *results.Path
 }

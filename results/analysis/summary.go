@@ -122,10 +122,10 @@ func cost(runs, base []results.Run, span results.SpanName, at results.Percentile
 	return c, true
 }
 
-// CheapestRemedies returns the path with the cheapest job at P50, followed by those whose
-// confidence intervals overlap its own. It ranks neither the baseline's variants, nor a lock
-// client against a lock without IPC. It returns nil unless there are at least two paths to
-// rank, and all of them have an interval and a trustworthy result.
+// CheapestRemedies returns the path with the cheapest job at P50, followed by those whose confidence
+// intervals overlap its own. It does not rank variants of the baseline, and does not compare a lock
+// client, whose latency includes IPC, with a built-in lock. It returns nil unless there are at least
+// two paths to rank, and all of them have an interval and a trustworthy result.
 func CheapestRemedies(c results.Comparison) []*results.Path {
 	cost := func(p *results.Path) results.Cost { return p.Cost[results.SpanJob][results.P50] }
 	base := c.Baseline()

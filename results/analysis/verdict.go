@@ -16,11 +16,11 @@ const MaxErrorRatio = 0.01
 
 // The thresholds of a verdict.
 const (
-	maxExcludedRatio    = 0.50 // of the operations were excluded after driver stalls
-	minAchievedRatio    = 0.99 // of the target rate
-	maxRedisUtilization = 0.90 // of the time; the kernel stops a real-time process at 95 %
-	maxUnstartedRatio   = 0.10 // of the operations did not start in the window, although workers were idle
-	maxPoolWaitRatio    = 0.10 // of the acquire latency was spent waiting for a connection
+	maxExcludedRatio    = 0.50 // share of the operations that are excluded after driver stalls
+	minAchievedRatio    = 0.99 // achieved rate divided by the target rate
+	maxRedisUtilization = 0.90 // CPU utilization; the kernel stops a real-time process at 95 %
+	maxUnstartedRatio   = 0.10 // share of the operations that did not start although workers were idle
+	maxPoolWaitRatio    = 0.10 // share of the acquire latency that is spent waiting for a connection
 )
 
 // SetVerdicts classifies the job and the acquire of a run.
@@ -45,7 +45,7 @@ func Classify(r results.Run, p results.Path, plan results.Plan, span results.Spa
 	c.checkRate()
 	c.checkTimeouts()
 	c.checkRedisCPU()
-	if p.Path != results.NullPath && r.Contention == nil { // waiters that use up a pool are a result
+	if p.Path != results.NullPath && r.Contention == nil { // with hot keys, a full pool is part of the result
 		c.checkPools()
 	}
 	switch {

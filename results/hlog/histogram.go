@@ -18,11 +18,11 @@ const (
 	histogramDigits    = 3
 )
 
-// Samples are the samples of an interval. They need a few kilobytes, where a
-// Histogram needs 270, but it takes longer to add a sample.
+// Samples holds the samples of an interval. It needs a few kilobytes, while a Histogram needs 270, but
+// adding a sample takes longer.
 type Samples struct {
 	packed *hdrhistogram.PackedHistogram
-	maxNS  int64 // exact
+	maxNS  int64 // the exact maximum
 }
 
 func newSamples() *Samples {

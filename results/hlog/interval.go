@@ -2,8 +2,8 @@ package hlog
 
 import "lockcost/results"
 
-// Interval has one span of one run during a second. Times count
-// from the start of the measured window.
+// Interval holds the samples of one span of one run during one second. Times count from the start of
+// the measured window.
 type Interval struct {
 	Round    int
 	Span     results.SpanName

@@ -34,7 +34,7 @@ func Read(p results.Path, dir string) ([]Interval, error) {
 
 // reader parses the lines of a path's log that match one set of conditions.
 type reader struct {
-	conditions string // as in a tag
+	conditions string // in the form that tags use
 	pooled     bool   // keep one interval for each run and span, so that a long run fits in memory
 	base       time.Time
 	starts     map[int]time.Time // by run

@@ -16,7 +16,7 @@ func mergeRuns(runs []results.Run, log []hlog.Interval) (results.Run, error) {
 		Round: runs[0].Round, Interleaved: 1, StartedAt: runs[0].StartedAt,
 		Errors: map[string]int64{}, Spans: map[results.SpanName]results.Span{},
 		Failovers: runs[0].Failovers, Clock: clockSkew(runs),
-		CPUNS: runs[0].CPUNS, Work: runs[0].Work, // each driver has counted for all
+		CPUNS: runs[0].CPUNS, Work: runs[0].Work, // each driver has measured the servers' total
 	}
 	for i, run := range runs {
 		if run.StartedAt.Before(sum.StartedAt) {

@@ -16,7 +16,7 @@ import (
 // benchstat can compare a run of lockcost with one of go test.
 const benchPackage = "lockcost/bench"
 
-// queued replaces the verdict of jobs that were valid, but waited in this machine's queue.
+// queued is the verdict that replaces "valid" for jobs that queued because this machine was too busy.
 const queued results.Verdict = "queued"
 
 // writeBench writes the record in the Go benchmark format

@@ -23,7 +23,7 @@ type Kind[R any] struct {
 	file, schema string
 	noun         string                               // name of the record in errors
 	views        map[string]func(io.Writer, *R) error // files derived from the record, by name
-	subdir       string                               // for further files; "" for none
+	subdir       string                               // subdirectory for further files; "" for none
 	finalize     func(dir string, r *R) error         // recomputes derived data on load; optional
 	// resumeState returns the record's saved arguments and whether it was interrupted.
 	resumeState func(*R) (arguments *[]string, interrupted bool)

@@ -54,7 +54,7 @@ func (c Client) Describe(ctx context.Context) (Description, error) {
 	return d, nil
 }
 
-// CheckServers returns an error if a library in the file's mode cannot use these servers.
+// CheckServers returns an error if the topology that the file is written for does not match these servers.
 func (d Description) CheckServers(r env.Redis) error {
 	switch {
 	case d.Topology == "":

@@ -27,13 +27,13 @@ type blocking struct {
 
 func (b blocking) TryLock(ctx context.Context, key string, _ time.Duration) (lock.Lease, error) {
 	timeout := b.timeout
-	if deadline, ok := ctx.Deadline(); ok { // leave time for the reply, which tells a held lock from a dead server
+	if deadline, ok := ctx.Deadline(); ok { // leave time for the reply, or a held lock looks like a dead server
 		timeout = min(timeout, time.Until(deadline)*9/10)
 	}
 	return b.adapter.acquire(ctx, key, strconv.FormatInt(max(timeout.Milliseconds(), 0), 10))
 }
 
-// acquire sends an acquire request, which ends with the optional wait.
+// acquire sends an acquire request. The optional wait is its last argument.
 func (a *Adapter) acquire(ctx context.Context, key string, wait ...string) (lock.Lease, error) {
 	l := &lease{adapter: a, worker: a.acquireWorker(), key: key}
 	l.alive, l.cancel = context.WithCancelCause(context.Background())

@@ -41,7 +41,7 @@ type Options struct {
 	// SampleKey, if set, enables the measurements for Trace. It returns a new key for each
 	// plain write.
 	SampleKey   func() string
-	HangTimeout time.Duration // 0 for ten seconds
+	HangTimeout time.Duration // 0 means ten seconds
 	// ShortLived favors a fast start over the speed of a library that has warmed up.
 	ShortLived bool
 }
@@ -175,7 +175,7 @@ func (a *Adapter) send(l *lease, fields ...string) <-chan reply {
 	line := strconv.FormatUint(id, 10) + " " + strings.Join(fields, " ") + "\n"
 	a.writeMu.Lock()
 	defer a.writeMu.Unlock()
-	_, _ = io.WriteString(a.in, line) // read detects an exit, and watchdog a hang
+	_, _ = io.WriteString(a.in, line) // errors surface elsewhere: read detects an exit, watchdog a hang
 	return replies
 }
 

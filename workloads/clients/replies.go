@@ -32,7 +32,7 @@ func (a *Adapter) read(out io.ReadCloser) {
 		}
 	}
 	if err := lines.Err(); err != nil {
-		a.fail(fmt.Errorf("wrote an unreadable line: %w", err)) // it is too long
+		a.fail(fmt.Errorf("wrote an unreadable line: %w", err)) // the line is too long
 		return
 	}
 	select {
@@ -74,7 +74,7 @@ func (a *Adapter) handleLine(line string) error {
 	case ok:
 		delete(a.pending, id)
 		if pending.lease != nil && r.status == "granted" {
-			a.held[pending.lease.key] = pending.lease // before the next line can report it lost
+			a.held[pending.lease.key] = pending.lease // record it before the next line can report it lost
 		}
 		pending.replies <- r
 		return nil

@@ -5,9 +5,9 @@ import (
 	"fmt"
 )
 
-// OnAccount returns g for jobs that pay their order from an account, whose ID is positive. Such a
-// job reads what the account has spent, and writes back one more with its charge. Two jobs that
-// overlap therefore lose an update, unless the guard stops one.
+// OnAccount returns g for jobs that pay their order from an account, whose ID is positive. Such a job
+// reads the amount that the account has spent, and writes it back, increased by one, with its charge.
+// Two jobs that overlap therefore lose an update, unless the guard stops one.
 //
 // Token, Version and RowLock protect the account's row instead of the order's. The other guards
 // concern only the order.

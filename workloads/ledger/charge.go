@@ -22,8 +22,8 @@ type charge struct {
 	attempt uint64 // constant across retries, so that a retry can find an earlier commit
 	token   uint64
 	marker  bool     // insert a marker row first
-	table   string   // of charges
-	updates []update // of the order, and then of its account if it has one
+	table   string   // the table that receives the charge
+	updates []update // update the order, and then its account if it has one
 }
 
 // update is a statement that must change one row.

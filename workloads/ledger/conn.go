@@ -13,7 +13,7 @@ import (
 type dialer struct {
 	net.Dialer
 	rtt      time.Duration
-	quit     string // see dialect
+	quit     string // see dialect.quit
 	requests atomic.Int64
 }
 
@@ -37,7 +37,7 @@ type conn struct {
 
 func (c *conn) Write(p []byte) (int, error) {
 	c.dialer.requests.Add(1)
-	if string(p) == c.dialer.quit { // a pool closes its connections one by one, so their RTTs would add up
+	if string(p) == c.dialer.quit { // skip the RTT, or closing a pool would take one RTT per connection
 		return c.direct.Write(p)
 	}
 	return c.Socket.Write(p)

@@ -18,11 +18,11 @@ type dialect struct {
 
 	insertIgnore string // format of an INSERT that skips existing rows
 	nowMicros    string // the server's clock, in microseconds since 1970
-	serverName   string // the server's own idea of its address, and more, since two may share that
+	serverName   string // identifies the server; its address alone may not be unique
 	warmUp       string // format that loads a table into a connection's caches; "" if not needed
-	// updateAndRead runs an UPDATE of one row, given as its SET and WHERE clauses, and returns
-	// a column that is not negative in the same round trip. The error is sql.ErrNoRows
-	// if that is unknown, as when no row matched. The commit need not be durable.
+	// updateAndRead runs an UPDATE of one row, given as its SET and WHERE clauses, and returns the
+	// value of a non-negative column in the same round trip. The error is sql.ErrNoRows if the value
+	// is unknown, for example because no row matched. The commit need not be durable.
 	updateAndRead func(ctx context.Context, c *sql.Conn, table, column, set, where string) (int64, error)
 	// mint inserts a row into the table and returns its generated ID.
 	mint func(ctx context.Context, c *sql.Conn, table string) (int64, error)

@@ -7,7 +7,7 @@ import (
 	"fmt"
 )
 
-// guard is a set of checks that are added to the job. It implements those that keep no
+// guard is a set of checks that are added to the job. It implements every Guard that keeps no
 // transaction open while the job pays.
 type guard struct {
 	db *DB
@@ -80,7 +80,8 @@ func (g guard) Read(ctx context.Context, order int64, token uint64) (Order, erro
 
 func readError(order int64, err error) error { return fmt.Errorf("reading order %d: %w", order, err) }
 
-// selectRow reads the order, or the account that pays it. An order with an account is new.
+// selectRow reads the order, or the account that pays for it. An order with an account is assumed to
+// be unpaid.
 func (g guard) selectRow(ctx context.Context, c *sql.Conn, o *Order, locking string) error {
 	d := g.db
 	if g.account != 0 {
@@ -91,9 +92,9 @@ func (g guard) selectRow(ctx context.Context, c *sql.Conn, o *Order, locking str
 	return orderError(row.Scan(&o.Paid, &o.version))
 }
 
-// raiseFence raises the fence to token and reads the row, in one round trip. If that tells
-// nothing, a second one finds out who has raised the fence: after a lost reply, it may have been
-// our own first attempt.
+// raiseFence raises the fence to token and reads the row, in one round trip. If the reply is not
+// conclusive, a second round trip finds out who has raised the fence: after a lost reply, it may have
+// been our own first attempt.
 func (g guard) raiseFence(ctx context.Context, c *sql.Conn, o *Order, token uint64) error {
 	d := g.db
 	table, column, id := d.tables.orders, "paid", o.ID

@@ -63,7 +63,7 @@ type Order struct {
 	ID      int64
 	Paid    bool
 	version int64   // not read by a guard with a fence
-	spent   int64   // by its account: see OnAccount
+	spent   int64   // what the order's account has spent; see OnAccount
 	holder  uint64  // identifies the Read that raised the fence
 	attempt uint64  // identifies the charge across retries
 	tx      *openTx // set by a guard whose transaction begins in Read

@@ -152,7 +152,8 @@ func (t *Tables) findWriter(ctx context.Context) (name string, err error) {
 	return name, err
 }
 
-// Watch returns the option that makes Failover include the writes that a DB was refused.
+// Watch returns an option for Open. With it, Failover also reports the writes of that DB that the
+// ledger refused.
 func (t *Tables) Watch() Option { return func(d *DB) { d.writer = &t.writer } }
 
 // Failover reconnects, waits for a ledger that is failing over, and returns what has happened since

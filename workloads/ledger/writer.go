@@ -10,16 +10,16 @@ import (
 
 // Failover is what has happened to the ledger's writer, the server that takes the writes.
 type Failover struct {
-	From, To  string        // as the servers name themselves; equal if the writer is the same
+	From, To  string        // the old and the new writer's own names; equal if it has not changed
 	RefusedAt time.Time     // when it first refused a write or a connection; zero if it never did
-	Refused   time.Duration // for how long
+	Refused   time.Duration // how long the refusals lasted
 }
 
 // writerWatch gathers the evidence of a Failover. It is safe for concurrent use.
 type writerWatch struct {
 	mu   sync.Mutex
 	seen Failover
-	last time.Time // of a refusal
+	last time.Time // time of the latest refusal
 }
 
 // refused notes that the ledger is read-only or unreachable.

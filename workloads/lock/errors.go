@@ -12,10 +12,10 @@ import (
 // ErrMint means that the lock was released again because no token could be issued.
 var ErrMint = errors.New("no fencing token for the lock")
 
-// ErrNotExclusive means that a check before the load got one lock twice.
+// ErrNotExclusive means that a preflight check was granted the same lock twice.
 var ErrNotExclusive = errors.New("the lock excludes nobody")
 
-// ErrUnsafeRelease means that a check before the load saw a client release another holder's lock.
+// ErrUnsafeRelease means that a preflight check saw a client release another holder's lock.
 var ErrUnsafeRelease = errors.New("the release does not check the owner")
 
 // Class is a category of errors. Besides the constants, a service may use its own error
@@ -31,7 +31,7 @@ const (
 	NoPerm      Class = "noperm"
 	ErrorReply  Class = "error" // any other error from the server
 
-	// These are counted without the name of their service.
+	// Kind reports these classes without the name of the service.
 	Canceled    Class = "canceled"
 	SessionLost Class = "session-lost" // the attempt had no session, or its session expired
 	Other       Class = "other"
@@ -91,7 +91,7 @@ func classify(err error) (service string, class Class) {
 	return "", Other
 }
 
-// Classified reports whether err has a class that a service must not replace with its own.
+// Classified reports whether err already has a class, which a service must then leave as it is.
 func Classified(err error) bool {
 	service, class := classify(err)
 	return service != "" || class != Other && class != Timeout && class != Canceled

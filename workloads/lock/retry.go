@@ -14,7 +14,7 @@ func Backoff(attempt int) time.Duration { return rand.N(time.Millisecond << min(
 type retryingLocker struct {
 	locker  Locker
 	timeout time.Duration
-	pause   func(attempt int) time.Duration // after that attempt, from 0
+	pause   func(attempt int) time.Duration // the pause after an attempt, counted from 0
 }
 
 // Retry returns a locker that retries on ErrHeld until timeout elapses or the context is

@@ -18,7 +18,8 @@ import (
 	"time"
 )
 
-// stubTimeout bounds the stub's answer to a payment, which outlasts the client's request.
+// stubTimeout limits the wait for the stub's answer to a payment. That wait continues after the client
+// has given up.
 const stubTimeout = 30 * time.Second
 
 // Outcome is what became of a payment call.
@@ -112,7 +113,7 @@ func NewGateway(o GatewayOptions) (*Gateway, error) {
 	return g, nil
 }
 
-// StubFailed is the end of an entry of Ignored for a payment that could not be forwarded to the stub.
+// StubFailed is the suffix of an entry in Ignored for a payment that could not be forwarded to the stub.
 const StubFailed = " (the stub did not answer)"
 
 // Ignored returns the distinct "METHOD /path" of the requests that were not taken for
@@ -211,7 +212,8 @@ func (g *Gateway) other(r *request) *response {
 	if !r.writes() {
 		return g.stripe.get(r)
 	}
-	// Keys count here too: a service may create one payment intent for each order, and confirm it.
+	// Idempotency keys apply to these calls too, because a service may create one payment intent for
+	// each order and then confirm it.
 	key := g.key(r)
 	answer := g.claim(key, r)
 	if answer == nil {

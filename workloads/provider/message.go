@@ -21,7 +21,7 @@ type request struct {
 	*http.Request
 
 	body   []byte
-	params url.Values // of the query, and of a form or JSON body; a nested name is a.b
+	params url.Values // from the query and from a form or JSON body; a nested name is a.b
 }
 
 // readRequest reads the whole body. Only then does the server notice a client that disconnects.
@@ -46,7 +46,7 @@ func readRequest(raw *http.Request) (*request, error) {
 
 func (r *request) addForm(form string) {
 	values, err := url.ParseQuery(form)
-	if err != nil { // another format, which still counts for the fingerprint
+	if err != nil { // another format; the body still counts for the fingerprint
 		r.params.Add("", form)
 	}
 	for name, list := range values {
@@ -91,7 +91,7 @@ type response struct {
 	status  int
 	header  http.Header
 	body    []byte
-	outcome Outcome // of a payment call
+	outcome Outcome // set only for a payment call
 }
 
 func (r *response) Header() http.Header    { return r.header }

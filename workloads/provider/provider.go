@@ -1,9 +1,9 @@
 // Package provider is a payment provider: an HTTP service that charges customers. The
 // provider, not the ledger, says what a customer has paid.
 //
-// It has two forms. A Gateway is the provider of a user's own service: it speaks Stripe's API
-// or stands before the user's stub, and lets a Controller decline cards and hold or lose
-// replies. A Process is the provider of lockcost's own jobs, and is made for load:
+// It has two forms. A Gateway is the provider of a user's own service: it speaks Stripe's API or is a
+// proxy in front of the user's stub, and lets a Controller decline cards and hold or lose replies. A
+// Process is the provider of lockcost's own jobs, and is made for load:
 //
 //	POST /payments?order=7&latency=40ms   charges an order, and answers after the latency
 //	GET  /payments?first=0&n=100          returns the number of payments by order, as JSON

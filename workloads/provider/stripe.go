@@ -25,7 +25,7 @@ type object map[string]any
 type stripe struct {
 	mu      sync.Mutex
 	objects map[string]object // by ID
-	created []object          // the same, in order
+	created []object          // the same objects, in order of creation
 }
 
 func isStripePayment(r *request) bool {

@@ -20,13 +20,13 @@ type builder struct {
 
 	deployment
 
-	ledger        *server // nil without one
+	ledger        *server // nil if the stack has no ledger
 	ledgerDSN     string
-	ledgerReplica *server // nil without one
+	ledgerReplica *server // nil if the ledger has no replica
 	replication   *env.LedgerReplica
 	redlockNodes  []*server
 	ensembles     []*ensemble
-	network       *router // nil without one
+	network       *router // nil without network faults
 }
 
 // ensemble is the servers of one lock service.

@@ -30,8 +30,8 @@ func (b *builder) startCluster(ctx context.Context) error {
 	}
 	shards := b.shards(b.announcedAddr)
 	for i, srv := range b.dataNodes() {
-		// The primaries need the highest epochs. A replica gossips that of its primary, and
-		// Valkey 9 ignores a node whose epoch has decreased.
+		// The primaries need the highest epochs, because a replica reports its primary's epoch in
+		// gossip, and Valkey 9 ignores a node whose epoch has decreased.
 		err := srv.do(ctx, "CLUSTER", "SET-CONFIG-EPOCH", len(b.dataNodes())-i)
 		if err == nil && i < len(shards) {
 			err = srv.do(ctx, "CLUSTER", "ADDSLOTSRANGE", shards[i].Slots[0].Start, shards[i].Slots[0].End)

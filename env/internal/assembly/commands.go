@@ -108,7 +108,7 @@ func (srv *server) checkSentinelView(ctx context.Context, primary string, replic
 	} {
 		err = cmp.Or(err, list.Err())
 		for _, m := range list.Val() {
-			if m["flags"] != flags { // with disconnected or s_down
+			if m["flags"] != flags { // the flags may also include disconnected or s_down
 				return fmt.Errorf("flags of %s are %q, want %q", m["name"], m["flags"], flags)
 			}
 		}

@@ -21,7 +21,7 @@ type delayer struct {
 	replication, clients hop
 }
 
-// hop is a router that adds an RTT. Its routes are shared by all who dial: From is "".
+// hop is a router that adds an RTT. All clients share its routes, so their From is "".
 type hop struct {
 	*router
 	proxy.Calibration // zero while the hop adds no RTT

@@ -76,9 +76,10 @@ func lockIfOrphaned(path string) (release func(), ok bool) {
 		return nil, false
 	}
 	if st, ok := i.Sys().(*syscall.Stat_t); !ok || int(st.Uid) != os.Geteuid() {
-		return nil, false // another user's
+		return nil, false // it belongs to another user
 	}
 	lock := flock.New(filepath.Join(path, lockFile), flock.SetFlag(os.O_RDWR)) // without O_CREATE
 	ok, err = lock.TryLock()
-	return func() { _ = lock.Close() }, ok || errors.Is(err, fs.ErrNotExist) // a removal was interrupted
+	// A missing lock file means that an earlier removal was interrupted.
+	return func() { _ = lock.Close() }, ok || errors.Is(err, fs.ErrNotExist)
 }

@@ -47,7 +47,7 @@ func (b *builder) startNetwork(ctx context.Context) error {
 			}
 			for _, from := range c.servers {
 				if c.PeerRoutes && from != srv {
-					n.options.Redial = append(n.options.Redial, len(n.options.Targets)) // a new leader listens late
+					n.options.Redial = append(n.options.Redial, len(n.options.Targets)) // a new leader is slow to listen
 					n.addUpstream(env.Route{From: from.Name, To: srv.Name}, srv.Peers[0])
 					n.addUpstream(env.Route{From: from.Name, To: srv.Name, Bus: true}, srv.Peers[1])
 				}

@@ -55,7 +55,7 @@ func (b *builder) redisConfig(srv *server) string {
 func (b *builder) primaryConfig(srv *server) string {
 	config := b.redisConfig(srv)
 	if addr := b.announcedAddr(srv); addr != srv.Addr {
-		// Once demoted, it must announce the address that the Sentinels already know.
+		// A primary that is demoted must announce the address that the Sentinels already know.
 		// Otherwise they would see two replicas, and might tell one to follow the other.
 		config += "replica-announce-ip " + loopbackIP + "\nreplica-announce-port " + portOf(addr) + "\n"
 	}

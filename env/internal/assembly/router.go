@@ -54,7 +54,7 @@ func (r *router) Address(from, to string) string {
 	return ""
 }
 
-// start starts the process unless it runs, and hands it to the stack, which closes it.
+// start starts the proxy process unless it is already running. The stack closes it.
 func (r *router) start(ctx context.Context) error {
 	if r.Process != nil && r.checkRunning() == nil {
 		return nil

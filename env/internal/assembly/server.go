@@ -33,7 +33,7 @@ type server struct {
 	primary *server                     // the initial primary of a Redis replica, or else nil
 
 	mu   sync.Mutex
-	proc *Process // the latest; nil before the first start
+	proc *Process // the latest process; nil before the first start
 }
 
 // node describes the server as it is now.

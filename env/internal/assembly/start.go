@@ -63,7 +63,7 @@ func start(ctx context.Context, spec env.Spec, parent string, newHost func(strin
 	g.Go(func() error { return b.startLedger(gctx) })
 	if err := g.Wait(); err != nil {
 		if cause := context.Cause(ctx); isExit(cause) {
-			return nil, cause // not the error of a server whose start it canceled
+			return nil, cause // the original failure, not the error of a server whose start was canceled
 		}
 		return nil, err
 	}

@@ -55,7 +55,8 @@ func SkipIfMissing(t testing.TB, err error) {
 	if !errors.As(err, &missing) && !errors.As(err, &unavailable) {
 		return
 	}
-	// Ask as the Makefile does, so that a bug in our own search for the engine is not a skip.
+	// Look for the engine in the same way as the Makefile, so that a bug in our own search fails the
+	// test instead of skipping it.
 	if exec.Command("docker", "version").Run() != nil {
 		t.Skip(err)
 	}

@@ -13,11 +13,11 @@ import (
 
 // Line is one line of a panel.
 type Line struct {
-	Name    string // written at its end; "" for none
+	Name    string // written at the end of the line; "" for none
 	Detail  string // below the name
 	Warning string // after the name, in the warning color
 	Stroke  draw.LineStyle
-	Dots    bool // at all points; if false, only at points without a neighbor
+	Dots    bool // draw a dot at every point, not only at isolated ones
 	Points  []Point
 }
 

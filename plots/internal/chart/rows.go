@@ -105,7 +105,7 @@ func (r Rows) draw(c draw.Canvas) {
 		name.draw(c, c.Min.X+4, centers[i]+name.height/2)
 		drawTextCentered(c, muted, left, centers[i], truncate(muted, row.Placeholder, c.Max.X-left-4))
 		if heading > 0 {
-			defer func() { // last, to cover the grid
+			defer func() { // draw last, to cover the grid
 				fill(c, color.White, box(c.Min.X, top, c.Max.X+1, top+heading+0.5))
 				drawText(c, headings, c.Min.X+4, top+6, truncate(headings, row.Heading, c.Size().X-4))
 			}()

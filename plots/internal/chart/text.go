@@ -13,10 +13,10 @@ import (
 type textLine struct {
 	style  text.Style
 	text   string
-	bottom vg.Length // below the top of the block
+	bottom vg.Length // distance from the top of the block
 }
 
-// block is paragraphs that are already split into lines.
+// block holds paragraphs that are already split into lines.
 type block struct {
 	lines         []textLine
 	width, height vg.Length
@@ -127,8 +127,9 @@ func spread(want []vg.Length, gap, lo, hi vg.Length) []vg.Length {
 	}
 	slices.SortStableFunc(order, func(a, b int) int { return int(1e3 * (want[a] - want[b])) })
 
-	// Neighbors that are too close form a group, centered on the mean of what its members want.
-	// This is isotonic regression by its max-min formula, after the gaps are taken out.
+	// Neighbors that are too close form a group, which is centered on the mean of their desired
+	// positions. With the gaps subtracted, this is isotonic regression, computed by its max-min
+	// formula.
 	placed := make([]vg.Length, len(want))
 	shift := lo
 	for from, i := range order {

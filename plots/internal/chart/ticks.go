@@ -59,7 +59,7 @@ func linearTicks(label func(float64) string) ticker {
 	}
 }
 
-// logTicks labels 1, 2 and 5 in each decade, or fewer. Gonum's own label only the 1.
+// logTicks labels 1, 2 and 5 in each decade, or fewer of them. Gonum's own ticks label only the 1.
 func logTicks(label func(float64) string) ticker {
 	return func(lo, hi float64, maxLabels int) (ticks []plot.Tick) {
 		if hi < 4*lo {

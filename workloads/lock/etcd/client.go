@@ -149,7 +149,7 @@ func (c *Client) RemoveAll(ctx context.Context) error {
 	return nil
 }
 
-// requestCounter is a stats.Handler that is called for each message sent, also on a watch's stream.
+// requestCounter is a stats.Handler that counts each message sent, including those on the stream of a watch.
 type requestCounter func()
 
 func (count requestCounter) HandleRPC(_ context.Context, s stats.RPCStats) {

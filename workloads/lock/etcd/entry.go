@@ -17,7 +17,7 @@ type entry struct {
 	dir          string // prefix of the keys of all holders and waiters
 	name         string // our key
 	tombstone    string // if this key exists, ours cannot be written
-	revision     int64  // at which our key was created; 0 if unknown
+	revision     int64  // revision at which our key was created; 0 if unknown
 	readRevision int64  // revision of the last Predecessor read
 }
 

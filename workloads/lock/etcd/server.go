@@ -79,7 +79,7 @@ func config(v env.Instance, c env.Ensemble) string {
 	set("advertise-client-urls", "http://"+v.Addr)
 	set("initial-advertise-peer-urls", "http://"+v.AdvertisedPeer)
 	set("initial-cluster", strings.Join(members, ","))
-	set("initial-cluster-token", "lockcost-"+c.Secret) // YAML would read digits alone as a number
+	set("initial-cluster-token", "lockcost-"+c.Secret) // without the prefix, YAML could read it as a number
 	set("initial-cluster-state", "new")
 	set("heartbeat-interval", heartbeat.Milliseconds())
 	set("election-timeout", election.Milliseconds())
@@ -156,7 +156,7 @@ func inspect(ctx context.Context, at env.Access, addr string) (version string, _
 
 const (
 	callTimeout   = 3 * time.Second
-	maxReplyBytes = 8 << 20 // maximum size of a reply
+	maxReplyBytes = 8 << 20
 )
 
 // Call sends a request to path on a member's JSON gateway and decodes the response into

@@ -44,7 +44,7 @@ type Client struct {
 	pool  *pgxpool.Pool
 	gate  *pool.Semaphore
 	name  string
-	count func() // of requests
+	count func() // called for each request
 	lost  atomic.Int64
 }
 
@@ -87,7 +87,8 @@ func Open(ctx context.Context, access env.Access, o lock.Options) (*Client, erro
 }
 
 // checkSessions verifies that each connection keeps a server session to itself. Behind a pooler in
-// transaction mode, our locks and settings would pass to other clients, so it must come first.
+// transaction mode, our locks and settings would pass to other clients, so this check must run before
+// any lock is taken.
 func checkSessions(ctx context.Context, access env.Access, addr string) error {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
@@ -101,7 +102,7 @@ func checkSessions(ctx context.Context, access env.Access, addr string) error {
 		conns[i] = conn
 	}
 	var pids [2]int
-	for _, i := range []int{0, 0, 1, 1, 0, 1, 1, 0} { // irregular, since a pooler may use its sessions in turn
+	for _, i := range []int{0, 0, 1, 1, 0, 1, 1, 0} { // in irregular order, since a pooler may rotate its sessions
 		before := pids[i]
 		if err := conns[i].QueryRow(ctx, "SELECT pg_backend_pid()").Scan(&pids[i]); err != nil {
 			return fmt.Errorf("PostgreSQL at %s: %w", addr, classify(err))

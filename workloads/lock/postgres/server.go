@@ -131,11 +131,11 @@ func inspect(ctx context.Context, at env.Access, addr string) (version string, s
 	connections := 0
 	err = queryRow(ctx, at, addr,
 		"SELECT current_setting('server_version'), current_setting('max_connections')::int", &version, &connections)
-	version, _, _ = strings.Cut(version, " ") // 15.14 (Debian 15.14-0+deb12u1)
+	version, _, _ = strings.Cut(version, " ") // the full form is "15.14 (Debian 15.14-0+deb12u1)"
 	return version, map[string]string{"max_connections": strconv.Itoa(connections)}, err
 }
 
 func limit(ctx context.Context, access env.Access, addr string) (l database.Limit) {
-	_ = queryRow(ctx, access, addr, database.PostgresLimitQuery, &l.Name, &l.Max, &l.Used) // or it is unknown
+	_ = queryRow(ctx, access, addr, database.PostgresLimitQuery, &l.Name, &l.Max, &l.Used) // unknown on error
 	return l
 }

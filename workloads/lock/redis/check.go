@@ -75,7 +75,7 @@ func (c *Client) checkExclusion(ctx context.Context, n *node, key string) error 
 // check verifies one primary, which must own key.
 func (n *node) check(ctx context.Context, needs Requirements, key string, clustered bool) error {
 	switch u := n.unavailable; {
-	case needs.WaitAOF && u[env.CmdInfo] != "": // for checkAOF
+	case needs.WaitAOF && u[env.CmdInfo] != "": // checkAOF needs INFO
 		return n.lacks(needs, string(env.CmdInfo), u[env.CmdInfo])
 	case !needs.WaitAOF && needs.Replicas > 0 && u[env.CmdWait] != "":
 		return n.lacks(needs, string(env.CmdWait), u[env.CmdWait])
@@ -229,7 +229,7 @@ func (n *node) probeError(cmds []redis.Cmder, needs Requirements) error {
 		case !redis.IsPermissionError(err):
 			failed = cmp.Or(failed, n.commandError(cmd, needs))
 		case strings.Contains(err.Error(), "key"):
-			shared, _, _ := strings.Cut(needs.Prefix, ":") // by all runs
+			shared, _, _ := strings.Cut(needs.Prefix, ":") // the part of the prefix that all runs share
 			return fmt.Errorf("user %s may not use keys %s* on %s; try ACL SETUSER %s ~%s:*",
 				n.user, needs.Prefix, n.name, n.user, shared)
 		default:

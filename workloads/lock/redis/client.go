@@ -31,7 +31,7 @@ type Client struct {
 
 	roundTrips *roundTripCounter
 
-	ownerPrefix string // random
+	ownerPrefix string // random, so that owner values differ between clients
 	owners      atomic.Uint64
 }
 

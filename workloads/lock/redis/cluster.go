@@ -76,12 +76,12 @@ func (c *cluster) redirect(key string, from *node, err error) (target, bool) {
 	if addr, ok := redis.IsMovedError(err); ok {
 		owner := c.node(env.AnnouncedAddr(addr, from.name))
 		c.owners[env.KeySlot(key)].Store(owner)
-		c.reload() // slots rarely move alone
+		c.reload() // other slots have probably moved too
 		return target{node: owner}, true
 	}
 	if code := replyCode(err); code != "" {
 		if code == "CLUSTERDOWN" || code == "READONLY" || code == "LOADING" {
-			c.reload() // the node may have been replaced without knowing it
+			c.reload() // the node may not know yet that it has been replaced
 		}
 		return target{}, false
 	}

@@ -12,7 +12,7 @@ import (
 	"lockcost/env"
 )
 
-// defaults for Config.
+// Defaults for Config.
 const (
 	defaultPoolSize       = 64
 	defaultReadTimeout    = 5 * time.Second

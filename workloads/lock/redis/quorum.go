@@ -16,8 +16,7 @@ const redlockDialTimeout = time.Second
 // Quorum holds one client per Redlock node. Its operations need a majority to succeed.
 type Quorum []*Client
 
-// OpenQuorum calls OpenWarm's steps for each Redlock node in addrs. A minority may be
-// down.
+// OpenQuorum connects to each Redlock node in addrs as OpenWarm does. A minority of the nodes may be down.
 func OpenQuorum(ctx context.Context, config Config, addrs []string) (m Quorum, err error) {
 	config.Sentinels, config.Cluster = nil, nil
 	config.dialTimeout = redlockDialTimeout

@@ -125,9 +125,9 @@ func (l *Redlock) quorum() int { return len(l.clients)/2 + 1 }
 
 // tally counts the nodes' replies to one request.
 type tally struct {
-	ok     int           // succeeded
-	taken  int           // locked by another client
-	absent int           // have no lock
+	ok     int           // nodes on which the request succeeded
+	taken  int           // nodes on which another client has the lock
+	absent int           // nodes that do not have the lock
 	failed map[int]error // by node index
 }
 
@@ -181,7 +181,7 @@ type redlockLease struct {
 	lock.BareLease
 	redlock *Redlock
 	mutex   *redsync.Mutex
-	timeout time.Duration // of Unlock
+	timeout time.Duration // limits Unlock
 }
 
 // Unlock makes one round trip to every node. It succeeds if a majority had the

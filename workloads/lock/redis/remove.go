@@ -68,7 +68,7 @@ func (c *Client) unlink(ctx context.Context, n *node, keys []string) (deleted in
 		if cmd.Err() == nil {
 			continue
 		}
-		for _, key := range keys { // those of a migrating slot may be on either node
+		for _, key := range keys { // the keys of a migrating slot may be on either node
 			cmd, err := c.do(ctx, key, nil, "unlink", key)
 			if err != nil {
 				return deleted, err

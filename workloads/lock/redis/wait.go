@@ -10,7 +10,7 @@ import (
 // WaitOptions configures how a lock waits for replicas. The zero value is invalid.
 type WaitOptions struct {
 	Replicas int           // at least 1
-	Timeout  time.Duration // of WAIT or WAITAOF, at least 1 ms
+	Timeout  time.Duration // timeout of WAIT or WAITAOF, at least 1 ms
 	// RoundTrips is 1 (or 0) to send the write and WAIT together, or 2 to send
 	// WAIT only after the lock was granted.
 	RoundTrips int

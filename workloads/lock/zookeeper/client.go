@@ -29,7 +29,7 @@ type Client struct {
 	servers []string // host:port, resolved on every dial
 	name    string   // the servers, for messages
 	root    string
-	count   func() // of requests
+	count   func() // called for each request
 	timeout time.Duration
 }
 

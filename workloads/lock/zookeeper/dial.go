@@ -21,7 +21,7 @@ type hostProvider struct {
 
 	next    int
 	tried   int           // attempts since the last connection
-	backoff time.Duration // after the next round
+	backoff time.Duration // the pause after the next round over all servers
 }
 
 // Backoff between rounds over all servers.
@@ -41,9 +41,8 @@ func (h *hostProvider) Init([]string) error { return nil }
 
 func (h *hostProvider) Len() int { return len(h.servers) }
 
-// Next returns the next server. If the second result is true, the library fails
-// its unsent requests and checks whether it was closed. While it cannot
-// connect, it does so nowhere else.
+// Next returns the next server. If the second result is true, the library fails its unsent requests
+// and checks whether it was closed. That is the only place where it does so while it cannot connect.
 func (h *hostProvider) Next() (string, bool) {
 	server := h.servers[h.next%len(h.servers)]
 	h.next++
@@ -89,12 +88,12 @@ func (h *hostProvider) dial(network, address string, timeout time.Duration) (net
 type handshakeConn struct {
 	net.Conn
 	session *connection
-	// These shorten the library's timeouts of almost 7 and 2/3 session timeouts. It pings
-	// every 1/3.
+	// These timeouts replace the library's, which are almost 7 times and 2/3 of the session timeout.
+	// The library pings every third of the session timeout.
 	handshakeTimeout, readTimeout time.Duration
 
-	sentAt    time.Time // of the ConnectRequest; owned by the writer
-	handshake []byte    // received so far; owned by the reader
+	sentAt    time.Time // when the ConnectRequest was sent; set by Write
+	handshake []byte    // the bytes received so far; used only by Read
 }
 
 const handshakeBytes = 4 + 4 + 4 + 8

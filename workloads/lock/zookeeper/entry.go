@@ -205,7 +205,7 @@ func nodeBefore(children []string, own string) (string, error) {
 		return "", fmt.Errorf("znode %s has no sequence number", own)
 	}
 	var before string
-	var nearest int32 // distance to ours, negative
+	var nearest int32 // distance to our number, which is negative
 	found := false
 	for _, child := range children {
 		found = found || child == own

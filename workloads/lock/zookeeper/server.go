@@ -107,8 +107,8 @@ func members(self env.Instance, c env.Ensemble) map[string]string {
 		}
 		_, election, _ := net.SplitHostPort(peers[1])
 		if proxied && v.Number > self.Number {
-			// The server with the higher number would hang up and dial our real address. This
-			// way it dials by itself, through its proxy.
+			// A server with a higher number would close our connection and dial our real address,
+			// bypassing the proxy. If we cannot reach it, it dials us on its own, through its proxy.
 			election = closedPort
 		}
 		if len(c.Servers) > 1 {
@@ -120,8 +120,7 @@ func members(self env.Instance, c env.Ensemble) map[string]string {
 
 const closedPort = "1"
 
-// ready checks that a server serves, as a leader or a follower, and is the one
-// we started.
+// ready checks that a server answers requests as a leader or a follower, and that it is the one we started.
 func ready(ctx context.Context, v env.Instance, c env.Ensemble) error {
 	// Do not just test whether the port is open: the server logs a stack trace
 	// for each connection without a request.
@@ -190,7 +189,7 @@ var errNotWhitelisted = errors.New("not in the server's 4lw.commands.whitelist")
 
 const (
 	commandTimeout = 3 * time.Second
-	maxReplyBytes  = 8 << 20 // maximum size of a reply
+	maxReplyBytes  = 8 << 20
 )
 
 // FourLetterWord sends srvr or conf, which must be in the server's 4lw.commands.whitelist, and

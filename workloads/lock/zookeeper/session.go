@@ -22,9 +22,9 @@ type connection struct {
 	*session.Lifetime
 	root   string // parent of all znodes
 	seed   string // random; the first part of each attempt's GUID
-	count  func() // of requests
+	count  func() // called for each request
 	conn   *zk.Conn
-	closed chan struct{} // closed when conn is
+	closed chan struct{} // closed when conn has been closed
 
 	mu        sync.Mutex    // protects the fields below
 	connected chan struct{} // closed while there is a connection

@@ -14,7 +14,7 @@ var errSessionGone = errors.New("session expired on the server")
 
 // Service is a lock service with sessions.
 type Service struct {
-	Name string // with its servers, for messages: etcd at 10.0.0.5:2379
+	Name string // for messages, such as "etcd at 10.0.0.5:2379"
 	// Open opens another session.
 	Open func(ctx context.Context) (Session, error)
 	// MayHaveWritten reports whether a failed request may have been executed, or
@@ -32,7 +32,7 @@ type Client struct {
 	Service
 	*manager
 	entries atomic.Uint64
-	undoing chan struct{} // a semaphore
+	undoing chan struct{} // semaphore that limits concurrent rollbacks
 }
 
 var _ lock.Queuer = (*Client)(nil)
@@ -175,7 +175,7 @@ func (c *Client) undo(ctx context.Context, e Entry) bool {
 }
 
 const (
-	maxUndos       = 64 // at once; an outage leaves thousands of entries
+	maxUndos       = 64 // concurrent rollbacks; an outage leaves thousands of entries
 	minUndoBackoff = 5 * time.Millisecond
 	maxUndoBackoff = 250 * time.Millisecond
 )

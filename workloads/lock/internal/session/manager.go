@@ -16,7 +16,7 @@ import (
 type manager struct {
 	open   func(context.Context) (Session, error)
 	cancel context.CancelFunc
-	lost   atomic.Int64 // expired sessions
+	lost   atomic.Int64 // number of expired sessions
 
 	mu      sync.Mutex
 	current Session
@@ -30,7 +30,7 @@ const (
 	maxReopenBackoff = time.Second
 )
 
-// startManager manages first and its successors until Stop.
+// startManager manages the session first, and those that replace it, until Stop is called.
 func startManager(first Session, open func(context.Context) (Session, error)) *manager {
 	ctx, cancel := context.WithCancel(context.Background())
 	m := &manager{open: open, cancel: cancel, current: first, changed: make(chan struct{}), done: make(chan struct{})}
