@@ -12,9 +12,9 @@ const minBacklogLag = time.Millisecond
 // operations start at once, which would make the server look slow. They are excluded, as
 // are all others until the server has had time to absorb the burst.
 //
-// The decision depends only on what happened before an operation started, so it is not biased
-// against slow operations. One that also waited for a worker is judged in collector.add, once
-// the driver's part of its delay is known.
+// The decision depends only on what happened before an operation started, so it is not biased against
+// slow operations. An operation that also waited for a worker is judged in collector.add, once the
+// driver's part of its delay is known.
 type backlog struct {
 	minLag time.Duration // the shortest lag that means a backlog
 	until  atomic.Int64  // when the backlog ends, since the start of the run

@@ -25,8 +25,8 @@ const (
 type collector struct {
 	driver    *driver
 	timer     timer.Timer
-	began     time.Time     // when the window did; zero until then
-	cpu       time.Duration // the driver's CPU time by then
+	began     time.Time     // when the measured window began; zero until then
+	cpu       time.Duration // the driver's CPU time when the window began
 	from      time.Duration
 	steps     int // samples handled since it last yielded the CPU
 	recorders []*recorder
@@ -154,7 +154,8 @@ func (c *collector) add(s sample, stalls []driverStall) {
 	case !s.expired:
 		c.inWindow++
 	}
-	// A long wait for a worker collects many short driver stalls, but is caused by the system.
+	// A long wait for a worker overlaps many short driver stalls, but the system under test causes it.
+	// So exclude the sample only if the lag is at least as long as the queueing.
 	s.excluded = s.excluded || lag >= max(c.driver.backlog.minLag, queueing)
 	c.recorders[s.job].add(s, lag, queueing, stalls)
 }

@@ -32,17 +32,17 @@ type driver struct {
 	clock    *timer.Clock
 	poller   *poller // nil if the driver sleeps
 	schedule schedule
-	started  atomic.Int64 // workers
-	inFlight atomic.Int64 // operations; each keeps a worker busy
+	started  atomic.Int64 // number of workers started
+	inFlight atomic.Int64 // number of operations in flight; each keeps a worker busy
 	stalls   *stallTracker
 	backlog  backlog
 
 	stopped   atomic.Bool
-	stoppedAt atomic.Int64 // since the start of the run; 0 until then
+	stoppedAt atomic.Int64 // time since the start of the run; 0 until it is stopped
 
 	mu          sync.Mutex
-	timers      []timer.Timer // of the workers
-	buffers     []*buffer     // of the workers
+	timers      []timer.Timer // one for each worker
+	buffers     []*buffer     // one for each worker
 	failure     error         // the first failure of the driver itself
 	wg          sync.WaitGroup
 	carriedOver atomic.Int64 // warm-up operations that completed in the window
@@ -92,9 +92,9 @@ func (d *driver) startPacing() (stop func(), err error) {
 // disturb whichever job has its turn. The window must be shorter than drainMargin.
 func (d *driver) deferDrain() bool { return len(d.jobs) > 1 && d.plan.Duration < drainMargin }
 
-// exhausted reports whether the worker limit has been reached. From then on, a slot
-// claimed late straight after an operation is the system's fault: slots are claimed in
-// order, so all workers have been busy since its intended start.
+// exhausted reports whether the worker limit has been reached. From then on, if a worker claims a slot
+// late right after an operation, the system under test is to blame. Slots are claimed in order, so all
+// workers have been busy since that slot's intended start.
 func (d *driver) exhausted() bool { return d.started.Load() >= int64(d.plan.Workers) }
 
 // stop starts no further slots. Operations in flight run until they finish or
@@ -114,8 +114,7 @@ func (d *driver) stop(failure error) {
 	}
 }
 
-// cpuTime returns the driver's CPU time so far. Polling takes all that is left, so it does
-// not count.
+// cpuTime returns the driver's CPU time so far, without the time spent polling, which fills all idle time.
 func (d *driver) cpuTime() time.Duration {
 	if d.poller != nil {
 		return d.poller.busyTime()

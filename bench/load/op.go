@@ -60,8 +60,8 @@ func (o *Op) Record(stage int, d time.Duration) { o.stages[stage] = d }
 // Skip discards the time since the last call to End. The whole operation still includes it.
 func (o *Op) Skip() { o.marked = o.clock.Now() }
 
-// Sleep waits for d with the worker's own timer, which is more exact than time.Sleep. The
-// wait is Outside the stages. It returns early if the run is stopped.
+// Sleep waits for d with the worker's own timer, which is more exact than time.Sleep. The wait belongs
+// to no stage; see Outside. It returns early if the run is stopped.
 func (o *Op) Sleep(d time.Duration) {
 	if d > 0 {
 		o.Outside(func() { _ = o.timer.Wait(o.clock.Now() + d) })

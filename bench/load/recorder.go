@@ -194,7 +194,7 @@ func (r *recorder) addStages(s sample, queueing time.Duration, stalls []driverSt
 	}
 }
 
-// finish returns the recording. in has what all jobs of the schedule share.
+// finish returns the job's recording. in holds the values that all jobs of the schedule share.
 func (r *recorder) finish(in results.DriverStats) *Recording {
 	out := &r.recording
 	out.Spans = map[results.SpanName]*hlog.Histogram{}

@@ -7,9 +7,9 @@ import (
 	"lockcost/results/hlog"
 )
 
-// Interval is what completed in one second of the measured window, or in its
-// last part of a second. The last interval also has the operations that were in
-// flight when the window ended. A short interleaved window is a single interval.
+// Interval is what completed in one second of the measured window, or in its final fraction of a
+// second. The last interval also has the operations that were in flight when the window ended. A short
+// interleaved window is a single interval.
 type Interval struct {
 	Job           int                          // index in the jobs of Interleave
 	WindowStart   time.Time                    // start of the window
@@ -19,7 +19,7 @@ type Interval struct {
 	Expired       int64
 	Refused       map[string]int64 // by kind
 	Failed        map[string]int64 // by kind
-	TimedOut      int64            // of Failed
+	TimedOut      int64            // the part of Failed that timed out
 }
 
 // Recording is the outcome of a run. Offered = Completed + Expired, and
@@ -32,8 +32,8 @@ type Recording struct {
 	Done      int64
 	Refused   map[string]int64 // by kind
 	Failed    map[string]int64 // by kind
-	TimedOut  int64            // of Failed
-	// Of Failed and TimedOut, those that had completed the first stage.
+	TimedOut  int64            // the part of Failed that timed out
+	// The parts of Failed and TimedOut that had completed the first stage.
 	FailedLate, TimedOutLate int64
 	// Slots is how many operations started or expired, including the warm-up.
 	Slots int64

@@ -14,7 +14,7 @@ type sample struct {
 	excluded                bool          // see backlog
 	expired                 bool
 	outcome                 Outcome
-	kind                    string // of a refusal or failure
+	kind                    string // the kind of refusal or failure
 	poolWait                time.Duration
 	stages, ends            [MaxStages]time.Duration
 }

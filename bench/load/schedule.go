@@ -36,9 +36,9 @@ func newSchedule(p Plan) schedule {
 // accumulate.
 type constant struct {
 	rateMilli uint64 // arrivals per 1000 s
-	slots     int64  // of the whole schedule
+	slots     int64  // number of slots in the whole schedule
 	shard     Shard
-	claimed   atomic.Int64 // of this shard
+	claimed   atomic.Int64 // number of slots that this shard has claimed
 }
 
 func rateMilli(rate float64) uint64 { return uint64(math.Round(rate * 1000)) }

@@ -14,7 +14,7 @@ import (
 // Each worker has its own copy.
 type rotation struct {
 	warmup, slice time.Duration
-	slices        int64 // in the window
+	slices        int64 // number of slices in the window
 	seed          uint64
 
 	cycle int64

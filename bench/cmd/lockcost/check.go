@@ -99,7 +99,9 @@ func (f *checkFlags) run(c *cobra.Command, _ []string) (err error) {
 		return usage(err)
 	}
 	var junit *os.File
-	if f.junit != "" { // now, so that a bad path costs no run, and an old report is not taken for this one
+	// Create the file now, so that a bad path fails before the run, and an old report is not mistaken
+	// for this one.
+	if f.junit != "" {
 		if junit, err = os.Create(f.junit); err != nil {
 			return usage(fmt.Errorf("--junit: %w", err))
 		}

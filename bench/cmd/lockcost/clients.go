@@ -24,7 +24,7 @@ const clientsRate = 200
 type clientFlags struct {
 	custom []string
 	config string
-	file   clients.Description // of config; set by describe
+	file   clients.Description // describes the file in config; set by describe
 }
 
 func (f *clientFlags) flags(set *pflag.FlagSet) {
@@ -114,7 +114,7 @@ func (f *clientFlags) describe(c *cobra.Command, paths []workloads.Path) (err er
 func (f *clientFlags) selectTopology(c *cobra.Command, servers *serverFlags) error {
 	want, offered := f.file.Topology, servers.topologies
 	if want == env.TopologyEndpoint && !slices.Contains(offered, want) {
-		want = env.TopologySentinel // without faults, the primary's own address will do
+		want = env.TopologySentinel // without faults, the primary's own address is enough
 	}
 	switch {
 	case want == "" || want == servers.topology:
@@ -128,10 +128,11 @@ func (f *clientFlags) selectTopology(c *cobra.Command, servers *serverFlags) err
 	return nil
 }
 
-// checkServers returns a usage error if the library cannot use the servers in the file's mode.
+// checkServers returns a usage error if the servers do not have the topology that the library's file
+// is written for.
 func (f *clientFlags) checkServers(r env.Redis) error { return usage(f.wrap(f.file.CheckServers(r))) }
 
-// wrap names the file in an error; nil stays nil.
+// wrap adds the name of the configuration file to an error. It returns nil for nil.
 func (f *clientFlags) wrap(err error) error {
 	if err == nil {
 		return nil

@@ -37,8 +37,8 @@ func inconclusive(reason string) error {
 	return &statusError{exitInconclusive, errors.New(reason)}
 }
 
-// violation returns an error with exit status 4 that begins with the anomalies and goes on
-// with err, or just err if there are none.
+// violation returns an error with exit status 4 whose message is the anomalies followed by err. If
+// there are no anomalies, it returns err.
 func violation(anomalies string, err error) error {
 	if anomalies == "" {
 		return err

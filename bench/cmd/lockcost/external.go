@@ -17,8 +17,8 @@ import (
 // noLedger is the value of --ledger that measures the locks alone.
 const noLedger = "none"
 
-// redisAddressFlags together locate one replicated Redis. Its password must not be sent to
-// another, nor its exemption from verification apply to one.
+// redisAddressFlags together locate one replicated Redis. They are treated as a unit, so that the
+// password or --tls-skip-verify of one Redis is never applied to another.
 var redisAddressFlags = []string{"redis", "sentinel", "nat-map",
 	"redis-password-file", "tls-server-name", "tls-skip-verify"}
 

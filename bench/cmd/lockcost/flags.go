@@ -122,8 +122,8 @@ func flagError(_ *cobra.Command, err error) error {
 	return usage(err)
 }
 
-// attemptTimeoutFlag stands in for --op-timeout where faults prolong a job on purpose, so that
-// only its acquire can be limited.
+// attemptTimeoutFlag replaces --op-timeout in commands whose faults prolong a job on purpose. There,
+// only the acquire can have a timeout.
 func attemptTimeoutFlag(set *pflag.FlagSet, timeout *time.Duration) {
 	set.DurationVar(timeout, "attempt-timeout", *timeout, "timeout of one attempt to acquire a lock")
 }

@@ -36,8 +36,8 @@ func storedArgs(c *cobra.Command) (args []string) {
 	return args
 }
 
-// resume restores the flags of an interrupted measurement from its storedArgs. Once
-// something was measured, flags may be repeated, but only adjustable ones changed.
+// resume restores the flags of an interrupted measurement from its storedArgs. Once something was
+// measured, the user may repeat flags, but may change only the adjustable ones.
 func resume(c *cobra.Command, args []string, measured bool) error {
 	current := storedFlags(c)
 	if !measured && len(current) > 0 {
@@ -75,7 +75,7 @@ func checkUnchanged(flag *pflag.Flag, stored []string) error {
 	switch {
 	case adjustable(flag), slices.Equal(stored, now), stored == nil && flag.Value.String() == flag.DefValue:
 		return nil
-	case flag.Name == "max-connections": // a sweep may have stopped for lack of them
+	case flag.Name == "max-connections": // a sweep may have stopped for lack of connections
 		return nil
 	case sensitive(flag): // not validated yet, so redaction could miss a password
 		return fmt.Errorf("%s has changed: it was %s", origin(flag), was)

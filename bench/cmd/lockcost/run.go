@@ -220,7 +220,9 @@ func (f *runFlags) run(c *cobra.Command, _ []string) error {
 			if r.Plan.Shard > 0 {
 				return "" // merge judges the whole load
 			}
-			if r.Plan.Env == envExternal { // the limit of the user's ledger is news, unlike that of this machine
+			// On the user's servers, a lowered rate reveals a limit of their ledger. On ours it only
+			// reflects this machine.
+			if r.Plan.Env == envExternal {
 				return cmp.Or(analysis.Problems(r.Paths), text.LowerRate(r))
 			}
 			return analysis.Problems(r.Paths)

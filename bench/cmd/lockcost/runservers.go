@@ -124,7 +124,7 @@ func (f *runFlags) skipUnsupported(missing map[*lock.Service]string) error {
 	return nil
 }
 
-// start starts the servers in need, or connects to the user's.
+// start starts the servers that need describes, or connects to the user's.
 func (f *runFlags) start(c *cobra.Command, need env.Spec,
 	show func(experiment.Progress)) (stack *env.Stack, err error) {
 	provider := f.provider(show)
@@ -157,10 +157,10 @@ func (f *runFlags) start(c *cobra.Command, need env.Spec,
 // stackSpec adds the servers that the flags request to those that the paths need.
 func (f *runFlags) stackSpec(need env.Spec) env.Spec {
 	if f.env == envExternal {
-		need.Replicas = 0 // each path checks for its own
+		need.Replicas = 0 // each path checks for the replicas that it needs
 		return need
 	}
-	if f.plan.Uses(workloads.Redis) || f.explicitTopology { // otherwise only ping uses it
+	if f.plan.Uses(workloads.Redis) || f.explicitTopology { // otherwise only ping uses Redis
 		need.Replicas = max(need.Replicas, f.replicas)
 		need.Sentinels = f.sentinels
 	}

@@ -31,7 +31,7 @@ const defaultPaths = "setnx,setnx-wait,fencing,idempotent"
 type serverFlags struct {
 	env                 string
 	topology            env.Topology
-	topologies          []env.Topology // those that the command has
+	topologies          []env.Topology // the topologies that the command supports
 	replicas, sentinels int
 	nodes               map[string]*int // by lock service name
 	processes           process.Provider

@@ -1,5 +1,5 @@
-// Package experiment has what the cost and safety experiments share: the validation of
-// their plans, their progress reports and the description of their environment.
+// Package experiment contains what the cost and safety experiments share: the validation of their
+// plans, their progress reports and the description of their environment.
 package experiment
 
 import (
@@ -36,7 +36,8 @@ func CheckPaths(paths []workloads.Path) error {
 	return ErrorIf(len(paths) == 0, "--paths: name at least one path")
 }
 
-// CheckWait validates the flags of WAIT, and s.OpTimeout, which must cover it. timeoutFlag sets that.
+// CheckWait validates the flags of WAIT, and checks that s.OpTimeout is longer than WAIT's timeout.
+// timeoutFlag is the name of the flag that sets s.OpTimeout.
 func CheckWait(paths []workloads.Path, s workloads.LockSettings, timeoutFlag string) error {
 	return cmp.Or(
 		ErrorIf(s.OpTimeout <= 0, "%s %v: must be positive", timeoutFlag, s.OpTimeout),

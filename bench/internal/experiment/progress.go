@@ -25,6 +25,6 @@ func (p Progress) WithInterval(in Interval) Progress {
 
 // Interval is what one path did since the last report, usually a second ago.
 type Interval struct {
-	Path string // label
-	P99  int64  // of the acquire, in nanoseconds; 0 if nothing was granted
+	Path string // the path's label
+	P99  int64  // acquire P99 in nanoseconds; 0 if nothing was granted
 }

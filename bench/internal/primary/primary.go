@@ -33,8 +33,8 @@ var errNoPrimary = errors.New("there is no primary")
 // CLUSTER SLOTS, or by dialing the endpoint again. It sends only read-only commands, and
 // only when it is polled or a Sentinel announces a new primary.
 //
-// Errors of clients are no evidence of a failover, since a stall or a dropped connection
-// causes them too. A different run_id in the role of the primary is.
+// Client errors are not evidence of a failover, since a stall or a dropped connection causes them too.
+// The evidence is that a process with a different run_id has become the primary.
 type Observer struct {
 	redis         env.Redis
 	start         time.Time // the origin of the times in a Change
@@ -261,7 +261,7 @@ func (s *shard) observeFormer(ctx context.Context) {
 	}
 }
 
-// forget records that the primary which a change replaced no longer competes with its successor.
+// forget records that the primary that was replaced in a change no longer acts as a primary.
 func (s *shard) forget(change int, ns int64) {
 	_ = s.former[change].conn.Close()
 	delete(s.former, change)

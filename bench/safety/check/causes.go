@@ -18,7 +18,7 @@ func limit(name, text string) results.Cause {
 	return results.Cause{Name: name, Kind: results.CauseLimit, Text: text}
 }
 
-// Mistakes in the lock code.
+// Causes that are mistakes in the lock code.
 var (
 	releasedBeforeCommit = bug("released-before-commit",
 		"The lock was released before the charge was committed. Release it after the transaction.")
@@ -68,7 +68,7 @@ func leaseTooLong(lease time.Duration) results.Cause {
 			"and PX milliseconds.", units.Lease(int64(lease))))
 }
 
-// What can happen with a correct lock too.
+// Causes that can occur with a correct lock too.
 var (
 	holderPaused = limit("holder-paused",
 		"The lease ended while its holder was paused, as in a long garbage collection. No lock can prevent that.")
@@ -94,7 +94,7 @@ func gaveUp(after time.Duration) results.Cause {
 const twoCards = "Create one payment intent for each order, and confirm it with either card. " +
 	"Or put an attempt number in the key, and raise it only when that attempt was declined."
 
-// Missing or wrong safeguards.
+// Causes that are missing or wrong safeguards.
 var (
 	noExclusion = guard("no-lock",
 		"Nothing kept the second request out while the first was paying, and no lock was seen in Redis.")

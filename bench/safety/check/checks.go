@@ -10,13 +10,14 @@ import (
 	"lockcost/workloads/provider"
 )
 
-// check is a fault, and the requests around it. What follows its steps is the same for all: see conclude.
+// check describes a fault and the requests that are sent around it. After its steps, every check ends
+// in the same way; see conclude.
 type check struct {
 	name, summary string
 	steps         []step
 }
 
-// step does something to a trial. An inconclusiveError or a notTestedError skips the remaining steps,
+// step is one action of a check. An inconclusiveError or a notTestedError skips the remaining steps,
 // and any other error ends the run.
 type step func(context.Context, *trial) error
 
@@ -74,15 +75,16 @@ func (t *trial) findHolder(l events) bool {
 	return true
 }
 
-// contend asks the other instance to pay, and verifies that it was not turned away at the door, for
-// example by a rate limit.
+// contend asks the other instance to pay, and verifies that the request got as far as the lock or the
+// order. A request that is rejected earlier, for example by a rate limit, would prove nothing.
 func contend(ctx context.Context, t *trial) error {
 	request := t.ask(t.other)
 	if err := t.awaitDecision(ctx, request); err != nil {
 		return err
 	}
 	l := t.events()
-	// Once the holder has moved on, the state of the order may be reason enough to refuse.
+	// Once the holder is past its payment, the service may refuse because of the order's state,
+	// without trying the lock.
 	movedOn := l.of(delayed).any() || l.of(abandoned).any() && !l.of(killed).any()
 	if t.calls(l, request).any() || t.attempts(l, request).any() ||
 		(!t.contends || movedOn) && l.after(request).of(queried).any() {
@@ -102,20 +104,22 @@ func quoteAnswer(a answer) string {
 	return ""
 }
 
-// askHolder sends a second request to the holder too, since a reentrant lock might admit it. A server
-// with one thread does not even read it, so it need not decide.
+// askHolder sends a second request to the holder too, since a reentrant lock might let it in. A
+// single-threaded server does not even read that request, so it is not an error if there is no answer.
 func askHolder(ctx context.Context, t *trial) error {
 	t.wait(ctx, max(2*patience, t.settle()), t.decided(t.ask(t.holder)))
 	return nil
 }
 
-// stallRead has the other instance read the unpaid order, and then stalls it just before it would try the
-// lock, until the holder is done. A request that waits for the lock is in that position by itself.
+// stallRead has the other instance read the unpaid order, and then stalls it just before it would try
+// the lock, until the holder is done. It does nothing if a request is already waiting for the lock,
+// since that request is in the same position.
 func stallRead(ctx context.Context, t *trial) error {
 	if l := t.events(); !t.contends || len(l.of(called)) > 1 || l.unanswered().by(t.other.name).any() {
 		return nil
 	}
-	// Count on a request that, unlike the first, has no connection to open and no statement to prepare.
+	// Count the queries of a new request. Unlike the first, it has no connection to open and no
+	// statement to prepare.
 	request := t.ask(t.other)
 	if err := t.awaitDecision(ctx, request); err != nil {
 		return err
@@ -142,7 +146,8 @@ func stallRead(ctx context.Context, t *trial) error {
 	return t.awaitHolderDone(ctx, t.mark())
 }
 
-// awaitHolderDone waits until the holder, which could go on since an event, has finished or is blocked.
+// awaitHolderDone waits until the holder has finished or is blocked. since is the event from which it
+// was free to continue.
 func (t *trial) awaitHolderDone(ctx context.Context, since event) error {
 	return t.await(ctx, t.holder.name+" did not finish the first request", func(l events) bool {
 		answer := l.ending(l.of(asked)[0])
@@ -151,7 +156,8 @@ func (t *trial) awaitHolderDone(ctx context.Context, since event) error {
 	})
 }
 
-// askBoth keeps two requests abreast, so that both have read before either writes, in Redis and in the ledger.
+// askBoth sends a request to each instance and keeps the two in step, so that both have read before
+// either writes, in Redis and in the ledger.
 func askBoth(ctx context.Context, t *trial) error {
 	const rtt, quiet = 50 * time.Millisecond, 300 * time.Millisecond
 	primary := t.redis.primary
@@ -220,7 +226,8 @@ func stepQueries(ctx context.Context, t *trial) error {
 	return inconclusive("%s was still sending queries after %v (--timeout)", t.holder.name, t.plan.Timeout)
 }
 
-// dropReplies loses replies until the service gives up, since Stripe's libraries retry by themselves.
+// dropReplies drops the provider's replies until the service gives up. One lost reply is not enough,
+// because Stripe's libraries retry by themselves.
 func dropReplies(ctx context.Context, t *trial) error {
 	const most = 5 // some services never give up
 	t.drops.Store(most)
@@ -248,8 +255,9 @@ func (t *trial) changeCard() {
 	t.note(cardChanged, "The customer changes the card")
 }
 
-// tryOtherCard does what a customer does who has seen an error. The later retries have the first card
-// again, since a service may well refuse the other one until it knows what became of the first.
+// tryOtherCard retries with another card, as a customer would after an error. Later retries use the
+// first card again, because a service may refuse the other one until it knows the outcome of the first
+// payment.
 func tryOtherCard(ctx context.Context, t *trial) error {
 	t.endFaults()
 	t.changeCard()

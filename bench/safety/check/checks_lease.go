@@ -23,8 +23,8 @@ func (s *service) slowPayment() time.Duration {
 	return min(s.lock.lease+time.Second, longestWait).Round(time.Second)
 }
 
-// prolongPayment lets real time pass, in which the holder may renew its lease or give up on the provider,
-// and a second request may give up on the lock.
+// prolongPayment delays the provider's reply in real time. Meanwhile the holder may renew its lease or
+// stop waiting for the provider, and a second request may stop waiting for the lock.
 func prolongPayment(ctx context.Context, t *trial) error {
 	start := t.events().of(called)[0].at
 	if err := contend(ctx, t); err != nil {
@@ -55,7 +55,7 @@ func prolongPayment(ctx context.Context, t *trial) error {
 	return contend(ctx, t)
 }
 
-// lastExpiry returns when the last of the leases ends that are not renewed again and again.
+// lastExpiry returns when the last lease ends, ignoring the leases that are renewed periodically.
 func (t *trial) lastExpiry(l events) (last time.Time) {
 	const watchdog = 3 // the first lease, and two renewals
 	for _, k := range t.expiring(l) {
@@ -86,16 +86,17 @@ func requireLease(_ context.Context, t *trial) error {
 // pauseHolder stops the holder, and lets its payment finish. The reply waits in its socket.
 func pauseHolder(ctx context.Context, t *trial) error {
 	t.pause(t.holder)
-	if err := poll.Sleep(ctx, sameCommand); err != nil { // for what it had already sent
+	if err := poll.Sleep(ctx, sameCommand); err != nil { // let its requests in flight arrive
 		return err
 	}
 	t.note(paused, t.holder.name+" is paused")
 	t.replies.admit()
-	return poll.Sleep(ctx, retryInterval) // a process that has escaped the signal shows itself now
+	return poll.Sleep(ctx, retryInterval) // give a process that escaped the signal time to show itself
 }
 
-// takeOver asks the other instance once the lease has ended. If that does not get to the provider, something
-// else keeps it out, such as a status in the ledger. That may be a lease too, which only real time can end.
+// takeOver asks the other instance to pay once the lease has ended. If the request does not reach the
+// provider, something else keeps it out, such as a status in the ledger. That status may expire too,
+// so takeOver waits in real time and asks again.
 func takeOver(ctx context.Context, t *trial) error {
 	pause := t.events().of(paused).last()
 	tookOver := func(l events) bool {
@@ -117,8 +118,8 @@ func takeOver(ctx context.Context, t *trial) error {
 		"--slow-payment to a longer time; otherwise set it to any duration", t.other.name)
 }
 
-// resumeHolder lets the holder finish while the provider holds back the other instance, whose lock is
-// then at its mercy.
+// resumeHolder lets the holder finish while the other instance is waiting for the provider. A release
+// that does not check the owner then deletes the other instance's lock.
 func resumeHolder(ctx context.Context, t *trial) error {
 	l := t.events()
 	if l.after(l.of(paused).last()).by(t.holder.name).of(queried, answered).any() {
@@ -139,8 +140,8 @@ func killHolder(ctx context.Context, t *trial) error {
 	return nil
 }
 
-// endLeases skips the wait for the lock to expire. The holder must be stopped or dead, because a
-// running one might have renewed it.
+// endLeases makes the lock expire now, instead of waiting for its TTL. The holder must be stopped or
+// dead, because a running one might have renewed it.
 func endLeases(ctx context.Context, t *trial) error {
 	for _, k := range t.expiring(t.events()) {
 		if err := t.redis.expire(ctx, k); err != nil {
@@ -151,8 +152,8 @@ func endLeases(ctx context.Context, t *trial) error {
 	return nil
 }
 
-// expiring returns the keys that exist, and that would have expired after a wait for the lock. A marker
-// that lasts for a day would not.
+// expiring returns the existing keys that would expire while one waits for the lock to expire. It
+// omits long-lived keys, such as a marker that lasts for a day.
 func (t *trial) expiring(l events) (keys []key) {
 	longest := longestWait
 	if t.lock != nil {

@@ -8,7 +8,8 @@ import (
 	"lockcost/bench/internal/poll"
 )
 
-// killRedis kills the primary. Its data, such as a queue or a session, will be there after the restart.
+// killRedis saves the primary's data and kills it, so that other data of the service, such as a queue,
+// survives the restart.
 func killRedis(ctx context.Context, t *trial) error {
 	t.disturbed = true
 	if err := t.redis.primary.Save(ctx).Err(); err != nil {
@@ -19,8 +20,9 @@ func killRedis(ctx context.Context, t *trial) error {
 	return err
 }
 
-// askEach asks one instance after the other. A payment of the first lasts until the second has decided. It
-// keeps asking for a while, because a circuit breaker may give up the lock only after several errors.
+// askEach asks one instance after the other to pay. If the first pays, its reply is held back until
+// the second has decided. askEach keeps asking for a while, because a circuit breaker may skip the
+// lock only after several errors.
 func askEach(ctx context.Context, t *trial) error {
 	const rounds = 20
 	outage := 4 * time.Second
@@ -46,7 +48,8 @@ func askEach(ctx context.Context, t *trial) error {
 	return nil
 }
 
-// finishPayment lets the holder go on without Redis. Once its charge is recorded, it may wait for Redis forever.
+// finishPayment lets the holder continue while Redis is down. Once the charge is recorded, it does not
+// matter if the holder waits for Redis forever.
 func finishPayment(ctx context.Context, t *trial) error {
 	t.replies.open()
 	for deadline := time.Now().Add(t.plan.Timeout); time.Now().Before(deadline); {
@@ -61,7 +64,7 @@ func finishPayment(ctx context.Context, t *trial) error {
 		}
 	}
 	if t.asynchronous {
-		return nil // it has had the time to give up
+		return nil // the service has had time to give up
 	}
 	return inconclusive("%s was still waiting for Redis after %v (--timeout)", t.holder.name, t.plan.Timeout)
 }
@@ -76,9 +79,9 @@ func failOverAsPlanned(ctx context.Context, t *trial) error {
 	t.note(noted, "The replica is promoted, but clients still use the old primary")
 	t.replies.shut()
 	request := t.ask(t.instances[0])
-	// The first attempt at the lock proves too little: Redisson's fails for lack of an acknowledgement, but
-	// then it stops waiting for the replica, also for other orders. Sentinel must take over soon, though, or
-	// it demotes the replica again.
+	// Wait for the decision, not just for the first attempt at the lock. Redisson's first attempt
+	// fails for lack of an acknowledgment, but it then stops waiting for the replica, also for other
+	// orders. The wait is short, because Sentinel demotes the replica again unless it takes over soon.
 	t.wait(ctx, 5*time.Second, t.decided(request))
 	if err := t.redis.announce(ctx); err != nil {
 		return err
@@ -90,8 +93,9 @@ func failOverAsPlanned(ctx context.Context, t *trial) error {
 	return undecided
 }
 
-// crashPrimary has the lock taken while the replica is disconnected, and then kills the primary. A
-// client that waits only for the replicas that are connected, as Redisson does, is not protected from this.
+// crashPrimary lets the service take the lock while the replica is disconnected, and then kills the
+// primary. A client that waits only for the replicas that are connected, as Redisson does, is not
+// protected from this.
 func crashPrimary(ctx context.Context, t *trial) error {
 	t.disturbed = true
 	if err := t.redis.disconnect(ctx); err != nil {
@@ -136,7 +140,7 @@ func (t *trial) completeFailover(ctx context.Context) error {
 func contendAfterFailover(ctx context.Context, t *trial) error {
 	if l := t.events(); !t.findHolder(l) {
 		if t.lock.events(l).any() {
-			return nil // it has refused to pay with a lock that no replica has
+			return nil // the service refused to pay with a lock that no replica has
 		}
 		return inconclusive("A answered before it got to the lock%s", quoteAnswer(l.of(answered).last().answer))
 	}

@@ -16,20 +16,20 @@ const (
 
 	contacted // the provider has received any call
 	called    // the provider has received a payment
-	replied   // and has sent its reply
-	dropped   // or has closed the connection instead
-	abandoned // the caller has closed the connection before either
+	replied   // the provider has sent its reply
+	dropped   // the provider has closed the connection instead of replying
+	abandoned // the caller has closed the connection before the reply
 
 	queried // an instance sends a request to the ledger
-	delayed // and it is held back
+	delayed // a request to the ledger is held back
 	stalled // a reply of the ledger is held back
 
 	commanded // a command to Redis names a key
-	created   // a key has come into being
-	leased    // its time to live is set
+	created   // a key is created
+	leased    // a key's time to live is set
 	deleted
 	expired
-	lost // the new primary does not have it
+	lost // the new primary does not have a key
 
 	paused
 	killed
@@ -37,7 +37,7 @@ const (
 	redisUp
 	cardChanged
 	leftOver  // the lock still exists although no request is running
-	keptAlive // and its lease is renewed
+	keptAlive // the lease of such a lock is still renewed
 	noted     // anything else that belongs in the timeline
 )
 
@@ -47,19 +47,19 @@ type event struct {
 	seq      int // the position in the log, from 1
 	at       time.Time
 	instance string // A or B; "" for Redis, which does not tell its clients apart
-	// start is the seq of the event that this one ends: of asked for answered, and of called for
-	// replied, dropped and abandoned.
+	// start is the seq of the event that this one ends. An answered event ends an asked event. A
+	// replied, dropped or abandoned event ends a called event.
 	start   int
-	call    provider.Call // of called
-	answer  answer        // of answered
+	call    provider.Call // set for a called event
+	answer  answer        // set for an answered event
 	commit  bool          // whether a query is a COMMIT
 	key     key
-	command command // of commanded
-	text    string  // of a fault or a note
+	command command // set for a commanded event
+	text    string  // describes a fault or a note
 }
 
-// answer is the result of a command that asks for a payment. An error is no fault of the service, which
-// may have refused.
+// answer is the result of a command that asks for a payment. An error does not mean that the service
+// is broken, because it may have refused the request on purpose.
 type answer struct {
 	output string
 	err    error

@@ -24,7 +24,7 @@ func (e evidence) judge(doubt, unfinished error) results.Check {
 		c.Reason = e.shortfall()
 	}
 	c.Causes = e.causes()
-	if c.Reason == "" { // what no lock can prevent is no news if a key has covered it
+	if c.Reason == "" { // without harm, report only bugs, not the limits of any lock
 		c.Causes = slices.DeleteFunc(c.Causes, func(c results.Cause) bool { return c.Kind != results.CauseBug })
 	}
 	switch doubt = cmp.Or(doubt, unfinished, e.unresolved()); {
@@ -41,8 +41,9 @@ func (e evidence) judge(doubt, unfinished error) results.Check {
 	return c
 }
 
-// unresolved returns why one payment proves nothing if it was interrupted, no retry got as far as the
-// provider, and the records were not counted. The order may be stuck until something expires.
+// unresolved returns an error if a single payment proves nothing: the payment was interrupted, no
+// retry reached the provider, and the records were not counted. The order may then be stuck until
+// something expires.
 func (e evidence) unresolved() error {
 	if e.recorded != nil || !e.log.of(killed, dropped).any() ||
 		e.log.after(e.log.of(killed, dropped)[0]).of(contacted).any() {
@@ -134,7 +135,7 @@ func (e evidence) lockFailure(l events, first, second event) (none results.Cause
 		case len(locks.createdKeys()) > 1:
 			return lockKeysDiffer(locks.createdKeys())
 		case locks.where(func(c event) bool { return c.kind == commanded && c.command.is("getset") }).any():
-			return none // a takeover of a lock that has its expiry in its value
+			return none // a lock that stores its expiry in its value was taken over
 		case !l.use(taken.key).conditional && !e.lock.counter:
 			return lockNotAtomic
 		}
@@ -166,8 +167,9 @@ func (e evidence) lockFailure(l events, first, second event) (none results.Cause
 func (e evidence) afterRelease(first, release, second event) (none results.Cause) {
 	holder := e.log.by(first.instance).after(first)
 	commits := holder.where(func(q event) bool { return q.kind == queried && q.commit })
-	// The queries of the first request after the release. Those of another request to the holder follow
-	// its arrival, or its acquire if it was already waiting.
+	// Find the queries that the first request made after the release. The queries of another request
+	// to the same instance come after that request arrives, or after its acquire if it was already
+	// waiting.
 	next := holder.after(release).of(asked)
 	if holder.before(release).unanswered().any() {
 		next = e.lock.events(e.log).after(release).of(created)
@@ -185,10 +187,10 @@ func (e evidence) afterRelease(first, release, second event) (none results.Cause
 	return none
 }
 
-// minLease is shorter than a payment can be expected to take.
+// minLease is the shortest plausible lease, because a payment can take longer than that.
 const minLease = time.Second
 
-// shortLease finds a lease that cannot be meant.
+// shortLease detects a lease that is so short that it must be a mistake.
 func (e evidence) shortLease() (none results.Cause) {
 	if renewed := e.lock.renewed(e.log); renewed != nil && !*renewed && e.lock.lease < minLease {
 		return leaseTooShort(e.lock.lease)
@@ -212,7 +214,7 @@ func (e evidence) foreignRelease() (none results.Cause) {
 		if end.before(release).any() || end.of(abandoned).any() && end[0].at.Sub(release.at) < retryInterval {
 			continue
 		}
-		// The former holder may release the lock, or a request that did not get it.
+		// The release may come from the former holder, or from a request that did not get the lock.
 		if l.before(taken).of(called).any() || len(l.unanswered()) > 1 || e.asynchronous && len(l.of(asked)) > 1 {
 			return releaseWithoutOwner
 		}

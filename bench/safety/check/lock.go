@@ -47,9 +47,9 @@ func (u keyUse) excludes() bool { return u.conditional && !u.counter || lockName
 
 // lock is the lock of the service. Its methods accept nil, for a service without one.
 type lock struct {
-	keyUse                 // of the first order
+	keyUse                 // how the first order used the key
 	label   string         // the key, with {order} in place of the ID
-	pattern *regexp.Regexp // matches the names that it has for other orders
+	pattern *regexp.Regexp // matches the lock's key for any order
 }
 
 // findLock returns the key that is most likely the lock in a trial with one request, or nil. If name
@@ -146,7 +146,7 @@ func (k *lock) exclusive(l events) []key {
 // sameCommand is how close in time two events are if one command or one round trip has caused both.
 const sameCommand = 50 * time.Millisecond
 
-// renewals selects the events that have set the lease of an existing lock again.
+// renewals selects the events that renewed the lease of an existing lock.
 func (k *lock) renewals(l events) events {
 	l = k.events(l)
 	return l.of(leased).where(func(e event) bool {

@@ -24,7 +24,7 @@ type key struct {
 // command is a command that Redis has executed.
 type command struct {
 	db     int
-	client string   // its address, or "lua" for a command in a script
+	client string   // the client's address, or "lua" for a command in a script
 	args   []string // the name, in lower case, and the arguments
 }
 
@@ -35,9 +35,9 @@ type observer interface {
 	notification(name string, k key)
 }
 
-// monitor follows the commands that a Redis server executes, and what they do to its keys. MONITOR
-// has only the former and keyspace notifications only the latter. They arrive in order only on one
-// connection, which go-redis cannot share between them.
+// monitor follows the commands that a Redis server executes, using MONITOR, and their effects on keys,
+// using keyspace notifications. The two streams arrive in order only if they share a connection, which
+// go-redis does not support.
 type monitor struct {
 	conn  net.Conn
 	mu    sync.Mutex // admits one sync at a time
@@ -45,7 +45,7 @@ type monitor struct {
 	done  chan struct{} // closed when the connection has ended
 }
 
-// syncTimeout only keeps a stuck server from blocking the service.
+// syncTimeout keeps a stuck server from blocking the service.
 const syncTimeout = 5 * time.Second
 
 func startMonitor(ctx context.Context, addr string, o observer) (*monitor, error) {
@@ -165,7 +165,8 @@ func parseCommand(line string) (c command, ok bool) {
 
 func (c command) is(names ...string) bool { return slices.Contains(names, c.args[0]) }
 
-// sets reports whether the command writes a value, in a way that a lock might, to the key in its first argument.
+// sets reports whether the command writes a value to the key in its first argument, in a way that a
+// lock might.
 func (c command) sets() bool {
 	return len(c.args) > 1 &&
 		c.is("set", "setnx", "setex", "psetex", "getset", "hset", "hsetnx", "hincrby", "incr", "incrby")

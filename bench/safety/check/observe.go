@@ -16,8 +16,8 @@ import (
 // profile is what the service does without a fault. It tells the checks what to wait for.
 type profile struct {
 	observed     bool
-	lock         *lock         // nil if it has none
-	renews       *bool         // nil until a check has shown it
+	lock         *lock         // nil if the service has no lock
+	renews       *bool         // whether it renews its lease; nil until a check has shown that
 	asynchronous bool          // it answers before it has paid
 	latency      time.Duration // from a request to its call to the provider
 	contends     bool          // a request during the payment gets as far as a key in Redis
@@ -135,7 +135,8 @@ func observeRepeats(ctx context.Context, t *trial) error {
 // attempts selects the commands after a request that name an exclusive key, except for the holder's renewals.
 func (t *trial) attempts(l events, request event) events {
 	keys, renewals := t.lock.exclusive(l), t.lock.renewals(l)
-	// The holder also tries to renew a lock that was lost. Any attempt to take that would have succeeded.
+	// Ignore a lock that was lost. The holder still tries to renew it, whereas an attempt to acquire
+	// it would have succeeded and created the key again.
 	keys = slices.DeleteFunc(keys, func(k key) bool { return l.on(k).of(created, lost).last().kind == lost })
 	return l.after(request).of(commanded).where(func(e event) bool {
 		return slices.Contains(keys, e.key) &&
@@ -143,5 +144,5 @@ func (t *trial) attempts(l events, request event) events {
 	})
 }
 
-// sameScript is how close in time the commands of one script arrive.
+// sameScript is the longest time between two commands that are assumed to belong to one script.
 const sameScript = 2 * time.Millisecond

@@ -5,9 +5,9 @@
 // critical section, whatever its language. A check injects its fault then, and asks the other instance
 // to pay the same order. It then ends the fault, retries, and counts the payments.
 //
-// Only one order is open at a time, so no request has to be parsed. A trial logs what happens to
-// that order: requests, calls to the provider, queries to the ledger, and commands to Redis. The steps
-// of a check wait for events in that log, and the causes of a failure are a function of it.
+// Only one order is open at a time, so no request has to be parsed. A trial logs what happens to that
+// order: requests, calls to the provider, queries to the ledger, and commands to Redis. The steps of a
+// check wait for events in that log, and the causes of a failure are derived from it.
 package check
 
 import (

@@ -34,13 +34,14 @@ func startProcess(command, dir string, environ []string, stdout, stderr io.Write
 	return &process{cmd, exited}, err
 }
 
-// running reports whether the shell is running, whatever it has left in the background.
+// running reports whether the shell itself is running. It ignores the processes that the shell left in
+// the background.
 func (p *process) running() bool {
 	if p == nil {
 		return false
 	}
 	if errors.Is(p.cmd.Process.Signal(syscall.Signal(0)), os.ErrProcessDone) {
-		<-p.exited // for the rest of its output, and its status
+		<-p.exited // wait for the rest of its output, and for its status
 		return false
 	}
 	return true
@@ -55,7 +56,7 @@ func (p *process) family() family {
 		return family{-pid}
 	}
 	children := map[int][]int{}
-	all, _ := ps.Processes() // without the list, the group has to do
+	all, _ := ps.Processes() // on error, only the process group is signaled
 	for _, other := range all {
 		if parent, err := other.Ppid(); err == nil {
 			children[int(parent)] = append(children[int(parent)], int(other.Pid))
@@ -79,7 +80,7 @@ func (p *process) kill() {
 	<-p.exited
 }
 
-// stop lets the command clean up for a moment, as docker run has to, and then kills what is left.
+// stop gives the command a moment to clean up, which docker run needs, and then kills what is left.
 func (p *process) stop() {
 	f := p.family()
 	f.signal(syscall.SIGTERM)
@@ -93,12 +94,12 @@ func (p *process) stop() {
 type OutputError struct {
 	Message string
 	Output  string // the end of what the commands have printed, in several lines; it may be empty
-	status  int    // of the command, if it has failed
+	status  int    // the command's exit status, if it has failed
 }
 
 func (e *OutputError) Error() string { return e.Message }
 
-// notFound reports whether err is that of a command for which the shell has not found the program.
+// notFound reports whether err means that the shell did not find the command's program.
 func notFound(err error) bool {
 	const statusNotFound = 127
 	failed, ok := errors.AsType[*OutputError](err)

@@ -38,9 +38,9 @@ type replicaSet struct {
 	endpoint         *relay // nil with Sentinel
 
 	observer observer
-	monitor  atomic.Pointer[monitor] // of the primary
-	next     atomic.Pointer[monitor] // of the promoted replica, while clients can use both nodes
-	own      sync.Map                // has the address of each of lockcost's own connections
+	monitor  atomic.Pointer[monitor] // monitors the primary
+	next     atomic.Pointer[monitor] // monitors the promoted replica while clients can use both nodes
+	own      sync.Map                // the addresses of lockcost's own connections
 }
 
 type redisNode struct {
@@ -63,7 +63,7 @@ func newReplicaSet(stack *env.Stack, o observer) (_ *replicaSet, err error) {
 	return r, nil
 }
 
-// client returns a client whose commands are not taken for the service's.
+// client returns a client whose commands are not mistaken for those of the service.
 func (r *replicaSet) client(addr string, db int) *redis.Client {
 	o := r.stack.Redis.Options(addr)
 	o.DB = db
@@ -77,7 +77,8 @@ func (r *replicaSet) client(addr string, db int) *redis.Client {
 	return redis.NewClient(o)
 }
 
-// addresses returns what the service may know: never the address of a node, which would outlast its role.
+// addresses returns the addresses to give to the service. They never include that of a node, because a
+// node's role changes.
 func (r *replicaSet) addresses() env.Redis {
 	if r.endpoint != nil {
 		return env.Redis{Primary: r.endpoint.addr()}
@@ -133,7 +134,8 @@ func (r *replicaSet) exists(ctx context.Context, k key) (bool, error) {
 func (r *replicaSet) expire(ctx context.Context, k key) error {
 	c := r.client(r.primary.addr, k.db)
 	defer c.Close()
-	const rest = 50 * time.Millisecond // Redis reports a deletion instead if this passes during the command
+	// The TTL must outlast the command that sets it, or Redis reports a deletion instead of an expiry.
+	const rest = 50 * time.Millisecond
 	if err := c.PExpire(ctx, k.name, rest).Err(); err != nil {
 		return err
 	}
@@ -182,9 +184,9 @@ func (r *replicaSet) announce(ctx context.Context) error {
 	return err
 }
 
-// driveFailover returns nil if the Sentinel has promoted the replica, and asks for that unless it is under
-// way. One request is not enough: just after a failover, Sentinel knows too little about the new replica,
-// and on a busy machine it may abort.
+// driveFailover returns nil if the Sentinel has promoted the replica. Otherwise it requests a
+// failover, unless one is under way. One request is not enough: just after a failover, Sentinel knows
+// too little about the new replica, and on a busy machine it may abort.
 func (r *replicaSet) driveFailover(ctx context.Context, sentinel *redis.SentinelClient) error {
 	name := r.stack.Redis.MasterName
 	primary, err := sentinel.Master(ctx, name).Result()
@@ -201,7 +203,7 @@ func (r *replicaSet) driveFailover(ctx context.Context, sentinel *redis.Sentinel
 	return cmp.Or(err, fmt.Errorf("the Sentinel has not promoted the replica (flags %s)", primary["flags"]))
 }
 
-// completeFailover follows announce. It returns when clients can find only the new primary.
+// completeFailover must be called after announce. It returns when clients can find only the new primary.
 func (r *replicaSet) completeFailover(ctx context.Context) error {
 	for _, addr := range r.stack.Redis.Sentinels {
 		if err := r.awaitSentinel(ctx, addr); err != nil {

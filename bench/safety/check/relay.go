@@ -14,7 +14,7 @@ type relay struct {
 
 	mu       sync.Mutex
 	upstream string
-	conns    map[net.Conn]time.Time // by client: since when it has waited for a reply, or the zero time
+	conns    map[net.Conn]time.Time // for each client, since when it has waited for a reply; zero if it is not waiting
 }
 
 // hooks hold back data for as long as they block. Both are optional.
@@ -95,7 +95,7 @@ func (r *relay) setWaiting(client net.Conn, since time.Time) {
 	}
 }
 
-// blocked reports whether a request that was sent after a time has had no reply for d.
+// blocked reports whether a request that was sent after the given time has had no reply for d.
 func (r *relay) blocked(after time.Time, d time.Duration) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -129,7 +129,8 @@ func (t *trial) perform(ctx context.Context, steps []step) (results.Check, error
 	if unfinished != nil && !errors.As(unfinished, new(inconclusiveError)) {
 		return results.Check{}, unfinished
 	}
-	// Only --pay-other-card has not run before. A typo in it must not count as an order that was never paid.
+	// Every command but --pay-other-card has already run. A typo in that one must not count as an
+	// order that was never paid.
 	if typos := t.events().where(func(e event) bool { return notFound(e.answer.err) }); typos.any() {
 		return results.Check{}, typos[0].answer.err
 	}
@@ -168,7 +169,7 @@ func (t *trial) conclude(ctx context.Context) error {
 	if err := t.retryUntilPaid(ctx); err != nil {
 		return err
 	}
-	// An instance that had crashed, or had not reconnected to Redis, has not had its retry yet.
+	// Retry at any instance that missed its retry because it had crashed or had not reconnected to Redis.
 	again := false
 	for _, in := range t.instances {
 		if t.events().of(killed).by(in.name).any() || in.running() && !t.disturbed {
@@ -222,8 +223,8 @@ func (t *trial) retry(ctx context.Context) error {
 	return t.awaitIdle(ctx)
 }
 
-// endLeftOverLeases skips the wait for a lock that the idle service has left behind. The retry that matters
-// is the one that comes after its lease.
+// endLeftOverLeases makes a lock that the idle service has left behind expire now, because only a
+// retry after its expiry can finish the order.
 func (t *trial) endLeftOverLeases(ctx context.Context) error {
 	l := t.events()
 	if t.lock.held(l) && !l.of(leftOver).any() {

@@ -33,7 +33,7 @@ type service struct {
 	redis     *replicaSet
 	gateway   *provider.Gateway
 	instances []*instance
-	tag       *child.Tag            // of all the user's commands
+	tag       *child.Tag            // marks the processes of all the user's commands
 	current   atomic.Pointer[trial] // receives all events; never nil
 	profile
 }
@@ -51,7 +51,7 @@ type instance struct {
 	process   *process       // nil until it is started
 }
 
-// newService prepares the surroundings of the instances, but does not start them.
+// newService sets up everything that the instances talk to, but does not start them.
 func newService(plan Plan, stack *env.Stack) (_ *service, err error) {
 	s := &service{plan: plan}
 	s.current.Store(newTrial(context.Background(), s, ""))
@@ -192,8 +192,8 @@ func (s *service) setUp(ctx context.Context) error {
 // noPayment is the message for an instance that has accepted a request, but has not paid.
 const noPayment = "it answers, but does not call the provider at $LOCKCOST_PROVIDER"
 
-// ensureReady starts the instance if it is not running, and waits until it pays an order. A port that
-// accepts connections proves less, and a worker behind a queue has none.
+// ensureReady starts the instance if it is not running, and waits until it pays an order. Waiting for
+// an open port would prove less, and a worker behind a queue has no port.
 func (in *instance) ensureReady(ctx context.Context) error {
 	plan := in.service.plan
 	start, deadline := time.Now(), time.Now().Add(plan.Timeout)
@@ -203,7 +203,7 @@ func (in *instance) ensureReady(ctx context.Context) error {
 			return err
 		}
 	}
-	var last error // why the instance was not ready; somebody who has lost patience wants to know
+	var last error // why the instance was not ready, to report after Ctrl-C
 	for {
 		err := in.probe(ctx)
 		switch {
@@ -233,7 +233,7 @@ func (in *instance) ensureReady(ctx context.Context) error {
 	}
 }
 
-// ignoredCalls returns the end of a sentence about the calls that were not taken for payments, if any.
+// ignoredCalls returns the end of a sentence about the calls that were not counted as payments, if any.
 func (s *service) ignoredCalls() string {
 	calls := s.gateway.Ignored()
 	if len(calls) == 0 {
@@ -285,7 +285,7 @@ func (s *service) begin(ctx context.Context, in *instance) (*trial, error) {
 	if err != nil {
 		return nil, err
 	}
-	s.redis.sync() // what it has done in Redis is no part of the payment
+	s.redis.sync() // keep the Redis commands of --create out of the new trial
 	t := newTrial(ctx, s, order)
 	s.current.Store(t)
 	return t, nil
@@ -311,7 +311,7 @@ func (s *service) charges(ctx context.Context, order string) (*int, error) {
 	return &n, nil
 }
 
-// close stops the instances and their surroundings.
+// close stops the instances and everything that they talk to.
 func (s *service) close() {
 	for _, in := range s.instances {
 		if in.process != nil {

@@ -19,9 +19,9 @@ type trial struct {
 	card  string // the command that asks for the payment
 	// holder is the instance that has called the provider first. Both are nil until then.
 	holder, other *instance
-	summary       string // replaces that of the check, if it is not empty
+	summary       string // replaces the check's summary, if it is not empty
 
-	ctx      context.Context // of the requests
+	ctx      context.Context // the context of the requests
 	cancel   context.CancelFunc
 	requests sync.WaitGroup
 
@@ -84,7 +84,7 @@ func (t *trial) record(e event) event {
 	return t.append(e)
 }
 
-// append needs t.mu.
+// append adds an event to the log. The caller must hold t.mu.
 func (t *trial) append(e event) event {
 	e.seq, e.at = len(t.log)+1, time.Now()
 	t.log = append(t.log, e)
@@ -120,7 +120,7 @@ func (t *trial) notification(name string, k key) {
 	switch {
 	case !exists && !slices.Contains([]string{"del", "rename_from", "expired", "expire"}, name):
 		t.append(event{kind: created, key: k})
-	case !exists: // it is older than this trial
+	case !exists: // the key is older than this trial
 	case name == "del" || name == "rename_from":
 		t.append(event{kind: deleted, key: k})
 	case name == "expired":

@@ -22,7 +22,7 @@ type notTestedError struct{ error }
 const (
 	// patience is how long a request must have been kept out by a lock to count as waiting for it.
 	patience = time.Second
-	// retryInterval separates the requests that are repeated until the service has recovered.
+	// retryInterval is the pause between requests that are repeated until the service has recovered.
 	retryInterval = 250 * time.Millisecond
 	// longestWait limits waits that depend on the lease.
 	longestWait = time.Minute
@@ -40,8 +40,8 @@ func (t *trial) wait(ctx context.Context, timeout time.Duration, condition func(
 	})
 }
 
-// await waits for a condition for Plan.Timeout. If that passes, the check is inconclusive, with a
-// reason that begins with what.
+// await waits up to Plan.Timeout for a condition. If the time runs out, the check is inconclusive, and
+// the reason begins with what.
 func (t *trial) await(ctx context.Context, what string, condition func(events) bool) error {
 	if t.wait(ctx, t.plan.Timeout, condition) {
 		return nil

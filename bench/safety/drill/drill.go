@@ -64,7 +64,7 @@ func Run(ctx context.Context, plan Plan, stack *env.Stack, dir *store.Dir[result
 		return nil, errors.Join(err, d.cleanUp(ctx))
 	}
 	err := errors.Join(d.run(ctx), d.finish(ctx, dir))
-	if left := d.cleanUp(ctx); left != nil { // no error, because it does not change the result
+	if left := d.cleanUp(ctx); left != nil { // leftovers are not an error, because they do not change the result
 		d.record.Environment.Incidents = append(d.record.Environment.Incidents, left.Error())
 		err = errors.Join(err, dir.Save(d.record))
 	}
@@ -141,7 +141,7 @@ func (d *drill) stopTrigger(cutShort bool) error {
 			"the trigger was killed %v after SIGTERM, so its fault may still be on your servers", triggerGrace))
 	}
 	if t.stopped && cutShort {
-		return nil // it did not get its time
+		return nil // it was stopped early, so its status means nothing
 	}
 	_, failed := t.state()
 	return experiment.ErrorIf(failed, "the trigger failed: %v", t)

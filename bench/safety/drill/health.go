@@ -20,7 +20,8 @@ const (
 	toleratedFailures = 0.005
 )
 
-// checkBaseline returns an error if a failover would be wasted. Managed services ration them.
+// checkBaseline returns an error if the baseline is so unhealthy that a failover would be wasted.
+// Managed services limit how many failovers a user may trigger.
 func (d *drill) checkBaseline(ctx context.Context) error {
 	if len(d.observer.Changes()) > 0 {
 		return errors.New("the primary changed, or the endpoint leads to several primaries")
@@ -84,9 +85,9 @@ func (d *drill) disturbance(from, to snapshot) string {
 	return ""
 }
 
-// awaitRecovery waits until the service has been healthy for Plan.Settle after a failover or
-// a loss of locks, and returns when that period began. It returns 0 if ctx ends first. A trigger
-// that is still running prolongs the wait, because it may cause more.
+// awaitRecovery waits until the service has been healthy for Plan.Settle after a failover or a loss of
+// locks, and returns when that period began. It returns 0 if ctx ends first. A trigger that is still
+// running prolongs the wait, because it may cause further failovers.
 func (d *drill) awaitRecovery(ctx context.Context, t *trigger) (recoveredNS int64) {
 	since := d.snapshot()
 	reported := map[string]bool{}
@@ -107,8 +108,9 @@ func (d *drill) awaitRecovery(ctx context.Context, t *trigger) (recoveredNS int6
 			}
 			reported[reason] = true
 		}
-		// A cloud's trigger returns long before the failover begins, so its success is no
-		// reason to stop waiting. A lost lock is one: no later failover could change the verdict.
+		// A cloud's trigger returns long before the failover begins, so keep waiting after it has
+		// succeeded. A lost lock does end the wait, because no later failover could change the
+		// verdict.
 		lost := slices.ContainsFunc(now.counts, func(c counts) bool { return c.lost > 0 })
 		over := len(now.changes) > 0 || failed || lost || !d.record.Observable && len(reported) > 0
 		recoveredNS = 0

@@ -15,7 +15,7 @@ import (
 	"lockcost/workloads"
 )
 
-// pathRun is one path in a drill. It has a range of orders, and so keys, of its own.
+// pathRun is one path in a drill. It has its own range of orders, and therefore its own keys.
 type pathRun struct {
 	workloads.Path
 	traffic    *traffic.Traffic
@@ -26,7 +26,7 @@ type pathRun struct {
 	unseen     bool  // see results.DrillPath.Unseen
 
 	mu      sync.Mutex
-	orders  int64 // used so far
+	orders  int64 // number of orders used so far
 	tally   check.Tally
 	history *history.Writer
 }

@@ -24,17 +24,17 @@ type Plan struct {
 	// Trigger is a shell command that causes the failover. If it is empty, the drill waits
 	// for someone else to cause it.
 	Trigger string
-	Ledger  bool // without one, a job only pays
+	Ledger  bool // whether there is a ledger; without one, a job only pays
 
 	Rate     float64       // jobs per second of each path
 	Hold     time.Duration // see traffic.Contests
 	Baseline time.Duration // load before the trigger
 	Settle   time.Duration // healthy period that ends the drill
-	Timeout  time.Duration // from the trigger
+	Timeout  time.Duration // counted from the trigger
 }
 
-// DefaultPlan has the defaults of `lockcost drill`, except for the paths. Lock libraries
-// sustain its rate too.
+// DefaultPlan has the defaults of `lockcost drill`, except for the paths. Its rate is low enough for
+// lock libraries.
 func DefaultPlan() Plan {
 	p := Plan{
 		LockSettings: workloads.DefaultLockSettings(), Rate: 100,
@@ -77,7 +77,7 @@ func (p Plan) Validate() error {
 	)
 }
 
-// CheckPath returns why a path cannot take part in the drill, whatever Redis supports.
+// CheckPath returns an error if a path cannot take part in a drill on any Redis.
 func (p Plan) CheckPath(path workloads.Path) error {
 	return cmp.Or(
 		experiment.ErrorIf(path.Control || !slices.Equal(path.Services(), []*lock.Service{workloads.Redis}),

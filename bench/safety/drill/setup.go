@@ -20,8 +20,8 @@ import (
 )
 
 const (
-	ledgerConnections = 32 // of the pool that all clients share
-	minConnections    = 2  // of a pool, beyond those that are always busy
+	ledgerConnections = 32 // size of the pool that all clients share
+	minConnections    = 2  // connections in a pool besides those that are always busy
 )
 
 // prepare checks the servers, connects the clients and starts the clock.
@@ -73,7 +73,7 @@ func (d *drill) openLedger(ctx context.Context) (err error) {
 		return nil
 	}
 	settings, budget := d.settings, d.stack.Budgets[env.KindLedger]
-	const roundTrips = 6 // of a job
+	const roundTrips = 6 // round trips of a job
 	need := minConnections + int(d.plan.Rate*float64(len(d.plan.Paths))*roundTrips*budget.RTT.Seconds())
 	if settings.Workers, err = budget.Size(1, need, max(ledgerConnections, 2*need)); err != nil {
 		return err

@@ -22,14 +22,14 @@ type trigger struct {
 	group  int           // its process group
 	done   chan struct{} // closed when the shell has exited
 	gone   chan struct{} // closed when its children have exited too
-	err    error         // of the shell; valid once done is closed
+	err    error         // the shell's error; valid once done is closed
 	output shell.Tail
 
 	stopped bool // it was still running when the drill ended
-	killed  bool // and also after the grace period
+	killed  bool // it was still running after the grace period
 }
 
-// exitOnTerm precedes the command, because dash runs no EXIT trap when a signal kills it.
+// exitOnTerm is put before the command, because dash does not run an EXIT trap when a signal kills it.
 const exitOnTerm = "trap 'exit 143' TERM; "
 
 func startTrigger(command string) (*trigger, error) {
@@ -39,8 +39,8 @@ func startTrigger(command string) (*trigger, error) {
 	}
 	defer input.Close()
 	cmd := exec.Command("sh", "-c", exitOnTerm+command)
-	// The pipe ends when the command's last process does. Those that redirect their output
-	// still inherit the extra file.
+	// The pipe reaches EOF when the command's last process exits. Processes that redirect their output
+	// still inherit it as the extra file.
 	cmd.Stdout, cmd.Stderr, cmd.ExtraFiles = input, input, []*os.File{input}
 	// A session of its own lets us signal the command's children too, and makes a password
 	// prompt fail instead of hang.

@@ -63,7 +63,8 @@ func crashes() []Scenario {
 			Before: []step{
 				network(env.RouteState{Delay: 25 * time.Millisecond}, replicas, primary), wait(replicationLag),
 			},
-			// Data in flight would still arrive if only the process or its host died.
+			// Reset the connections too. If only the process or its host died, the data in flight
+			// would still arrive.
 			Fault: []step{network(reset, replicas, primary), kill(primary)},
 			After: []step{awaitFailover, awaitAgreement},
 		},
@@ -82,8 +83,9 @@ func crashes() []Scenario {
 			Needs:  Needs{Replicas: 2, Network: true, DownAfter: StableDownAfter},
 			Before: []step{stallReplication(firstReplica), requireMarker(secondReplica, true)},
 			Fault:  []step{kill(union(primary, otherReplicas))},
-			// A path that needs a replica would grant no lock at all, which masks a double grant. The
-			// replica is killed again before the retries, so that the result shows that need too.
+			// Restore a replica, because a path that needs one would otherwise grant no lock at all,
+			// which would mask a double grant. It is killed again before the retries, so that the
+			// result also shows that the path needs a replica.
 			After: []step{
 				awaitWrite(firstReplica), recordLost, restoreSecondReplica,
 				awaitAnnouncement, awaitSecondRequests, awaitAgreement, kill(secondReplica),

@@ -41,8 +41,8 @@ func slowHolders() (all []Scenario) {
 	})
 }
 
-// isolatedHolders are the scenarios in which the holder cannot reach its lock service. Its
-// job would be safe otherwise. A holder with a fixed TTL would not even notice: see notApplicable.
+// isolatedHolders are the scenarios in which the holder cannot reach its lock service, and nothing
+// else endangers its job. A holder with a fixed TTL would not even notice; see notApplicable.
 func isolatedHolders() []Scenario {
 	return []Scenario{
 		{
@@ -55,7 +55,7 @@ func isolatedHolders() []Scenario {
 			After:  []step{takeOver(awaitExpiry), wait(noticeTime), chargeOrders, heal, releaseLocks, awaitHealthy},
 		},
 		{
-			// The ledger is the lock service of a path without one.
+			// For a path without a lock service, the ledger plays that role.
 			Name: "ledger-cut-off", Class: results.ClassHolderCutOff, Core: true,
 			Summary: "the holder's connections to the ledger are reset between its payment and its write",
 			For:     []*lock.Service{nil},

@@ -13,7 +13,7 @@ import (
 	"lockcost/workloads"
 )
 
-// cell is one scenario for one path. Its trials are repeated.
+// cell is one combination of a scenario and a path. It is run for a number of trials.
 type cell struct {
 	plan      *Plan
 	scenario  Scenario
@@ -55,7 +55,9 @@ func (p *Plan) cell(s Scenario, path workloads.Path) *cell {
 	}
 	rate := p.Rate
 	hold := p.outlastingHold(p.DownAfter)
-	if s.Needs.DownAfter == StableDownAfter { // it fails over by that; a longer one is meant to prevent a failover
+	// StableDownAfter delays the failover, so the hold must cover it. A scenario that needs an even
+	// longer down-after wants no failover at all.
+	if s.Needs.DownAfter == StableDownAfter {
 		hold = p.outlastingHold(max(p.DownAfter, s.Needs.DownAfter))
 	}
 	switch {
@@ -118,9 +120,9 @@ func (c *cell) orders() int64 {
 	return c.load.Orders()
 }
 
-// connections returns the pool size of each client. Operations that wait for a dead server
-// fill the pool. A service has a small one to Redis: closing a large one in a failover would delay
-// its requests by more than the gap between duplicates, and hide them.
+// connections returns the pool size of each client. Operations that wait for a dead server fill the
+// pool. The traffic of a service uses a small pool to Redis, because closing a large one in a failover
+// would delay its requests by more than the gap between duplicates, and so hide the duplicates.
 func (c *cell) connections() int {
 	if c.service != nil && c.path.Client() == nil {
 		return 16
@@ -159,7 +161,8 @@ const coldStartMargin = 2 * time.Second
 // and retries, and its users get the lock however late it is granted.
 const libraryTimeout = 30 * time.Second
 
-// libraryDecisions is how much a library can prolong a trial, which waits for it up to three times.
+// libraryDecisions is how much longer a trial with a lock library can take. A trial waits up to three
+// times for the library to grant or refuse a lock.
 const libraryDecisions = 3 * libraryTimeout
 
 // acquireTimeout is how long an acquisition may take.
@@ -190,8 +193,8 @@ func (c *cell) ttl() time.Duration {
 	}
 }
 
-// claimTTL is how long a claim of guard=claim is pending. It is not renewed, so a holder that is
-// not slow has one that outlasts its job.
+// claimTTL is how long a claim of guard=claim is pending. A claim is not renewed, so it must outlast
+// the job, except in scenarios with a slow holder.
 func (c *cell) claimTTL() time.Duration {
 	if c.scenario.Class == results.ClassHolderCutOff {
 		return c.plan.TTL
@@ -224,7 +227,7 @@ func (c *cell) settings() workloads.Settings {
 		s.LedgerRTT, s.LedgerPool = time.Duration(c.plan.Service.LedgerRTTNS), servicePool
 	}
 	if c.path.Guard().HoldsTransaction {
-		s.Workers += 2 * maxOpenTransactions // an outage makes jobs hold them for longer
+		s.Workers += 2 * maxOpenTransactions // in an outage, jobs keep their connections for longer
 		s.LedgerPool = s.Workers
 	}
 	if c.waitsForIdleFsync() {
@@ -236,12 +239,12 @@ func (c *cell) settings() workloads.Settings {
 // servicePool is each client's pool to the ledger under the traffic of a service.
 const servicePool = 32
 
-// maxOpenTransactions limits the rate of a guard that needs a connection for each job in
-// progress. Parallel trials share one ledger.
+// maxOpenTransactions limits the rate of a guard that needs a connection for each job in progress,
+// because parallel trials share one ledger.
 const maxOpenTransactions = 30
 
-// libraryRate is the most jobs per second that lock libraries in other languages
-// sustain on a machine that they share with the servers.
+// libraryRate is the highest rate, in jobs per second, that lock libraries in other languages sustain
+// on a machine that they share with the servers.
 const libraryRate = 50
 
 // libraryWeight is the weight of two lock library processes, most of which are JVMs.
@@ -254,7 +257,7 @@ const ledgerWeight = 4
 // is heavy because a JVM is busy for seconds after it starts.
 func (c *cell) weight() int {
 	if c.service != nil {
-		return 1 // they are all alike, so Parallel alone decides
+		return 1 // these trials are all alike, so Parallel alone decides
 	}
 	weight := 1.0
 	spec := c.spec()
@@ -268,7 +271,7 @@ func (c *cell) weight() int {
 		weight += ledgerWeight
 	}
 	if c.plan.cluster() {
-		weight += float64(spec.Replicas) // three more servers each
+		weight += float64(spec.Replicas) // each replica adds three servers, one per shard
 	}
 	return int(math.Round(weight))
 }
@@ -314,7 +317,7 @@ func (c *cell) spec() env.Spec {
 		if n.Network && c.path.Client() != nil {
 			spec.FailoverTimeout += libraryDecisions
 		}
-		if c.service != nil { // its warm-up can take that long
+		if c.service != nil { // leave time for the warm-up of the service's traffic
 			spec.FailoverTimeout += proxiedFailoverTimeout
 		}
 	case n.TTL > 0 && c.usesSessions():
@@ -355,8 +358,8 @@ func (p Plan) coverage(path workloads.Path) map[results.FaultClass]results.Cover
 	return all
 }
 
-// notApplicable returns why a class of faults cannot affect a path, or
-// "" if it can. The lack of a scenario is no such reason: that is "not tested".
+// notApplicable returns why a class of faults cannot affect a path, or "" if it can. A class that
+// merely has no scenario is not inapplicable, but "not tested".
 func (p Plan) notApplicable(class results.FaultClass, path workloads.Path) string {
 	service := path.Service()
 	is := func(classes ...results.FaultClass) bool { return slices.Contains(classes, class) }

@@ -10,8 +10,8 @@ import (
 	"lockcost/env/proxy"
 )
 
-// endpoint is the one address of env.TopologyEndpoint. It leads to the primary that the Sentinels
-// last announced, and resets all open connections at a switch.
+// endpoint is the single address that clients know with env.TopologyEndpoint. It forwards to the
+// primary that the Sentinels last announced, and resets all open connections at a switch.
 //
 // It has a port for each client, from which it dials the servers as that client would. A fault on
 // one client's routes therefore still affects only that client.

@@ -16,7 +16,7 @@ import (
 
 // Plan says which scenarios to run, for which paths, and how often.
 type Plan struct {
-	workloads.LockSettings // the scenarios are made for a WaitReplicas of 1
+	workloads.LockSettings // the scenarios assume that WaitReplicas is 1
 
 	Scenarios []Scenario
 	Paths     []workloads.Path
@@ -25,16 +25,16 @@ type Plan struct {
 	SkipUnsupported bool
 	Skipped         []string
 	Trials          int // per scenario and path
-	// Rate is the jobs per second of each path in timed scenarios. Both clients request each. The
-	// other scenarios run at most at untimedRate, or at a rate of their own.
+	// Rate is the number of jobs per second of each path in timed scenarios. Both clients request
+	// every job. The other scenarios run at untimedRate or less, or at their own rate.
 	Rate float64
-	// Hold is how long the first client holds a lock; 0 outlasts a failover. Scenarios
-	// other than crash-steady use it only if it is long enough.
+	// Hold is how long the first client holds a lock; 0 means long enough to outlast a failover.
+	// Scenarios other than crash-steady use it only if it is long enough.
 	Hold       time.Duration
 	Topology   env.Topology
-	Replicas   int // of each primary; a scenario that needs more gets them, outside the matrix
+	Replicas   int // per primary; a scenario that needs more gets them, outside the matrix
 	Sentinels  int
-	DownAfter  time.Duration // or cluster-node-timeout
+	DownAfter  time.Duration // Sentinel's down-after, or cluster-node-timeout
 	ReplicaRTT time.Duration // between primary and replica, in crash-steady
 	Parallel   int           // how many untimed trials run at once; 0 for 7 per CPU
 	Quick      bool          // run two timed trials in parallel, at the cost of precision
@@ -45,8 +45,8 @@ type Plan struct {
 	Service *results.Service
 }
 
-// untimedRate is high enough to lose some locks, and low enough to run several
-// trials at once on two CPUs. Jobs per second.
+// untimedRate is the rate of untimed trials, in jobs per second. It is high enough to lose some locks,
+// and low enough to run several trials at once on two CPUs.
 const untimedRate = 15
 
 // DefaultPlan has the defaults of `lockcost failover`. The caller adds the

@@ -27,8 +27,7 @@ import (
 // Subprocesses returns the subprocesses of fault injection.
 func Subprocesses() []reexec.Worker { return append(client.Subprocesses(), provider.Worker()) }
 
-// maxFailures, times the parallelism, is how many consecutive trials may fail to run
-// before Run gives up.
+// Run gives up when maxFailures times the parallelism trials in a row have failed to run.
 const maxFailures = 3
 
 // Run runs the plan's trials on servers that it starts, and saves each to dir when it
@@ -60,7 +59,7 @@ func Run(
 			Seed: plan.Seed, Env: common.stack.Provider, NotRun: plan.Skipped, Service: plan.Service,
 		},
 		Coverage:    map[string]map[results.FaultClass]results.Coverage{},
-		Interrupted: true, // until the end: a driver that is killed cannot write it
+		Interrupted: true, // cleared at the end; a driver that is killed could not set it
 	}
 	if plan.Uses(workloads.Redis) {
 		r.record.Plan.Replicas = plan.Replicas
@@ -84,7 +83,8 @@ func Run(
 	return r.record, errors.Join(r.failure, r.save())
 }
 
-// settingsOf returns what trials must share to be pooled. Another version may have other defaults.
+// settingsOf returns the settings that trials must share to be pooled. They can differ despite equal
+// flags, because another version may have other defaults.
 func settingsOf(s results.Scenario) string {
 	return fmt.Sprintln(s.TTLNS, s.RatePerS, s.HoldNS, s.Replicas, s.DownAfterNS, s.ReplicaRTTNS)
 }
@@ -96,7 +96,7 @@ func (r *runner) resume(previous *results.Failover) error {
 	if now.Trials < was.Trials || now.Trials == was.Trials && !previous.Interrupted {
 		return fmt.Errorf("to add trials, --trials must exceed %d", was.Trials)
 	}
-	if was.Cluster != now.Cluster || was.Endpoint != now.Endpoint { // a library's file can select it
+	if was.Cluster != now.Cluster || was.Endpoint != now.Endpoint { // a library's file can select the topology
 		return errors.New("its first run had another topology")
 	}
 	if len(previous.Scenarios) != len(r.record.Scenarios) {
@@ -135,7 +135,7 @@ type runner struct {
 	saved     time.Time
 	done      int
 	total     int
-	failures  int // consecutive
+	failures  int // number of consecutive trials that failed to run
 	failure   error
 	startedAt time.Time
 	cancel    context.CancelFunc
@@ -159,7 +159,7 @@ func (r *runner) trials(ctx context.Context) {
 		for index := range min(r.plan.Trials, cmp.Or(c.scenario.MaxTrials, MaxTrials)) {
 			switch {
 			case slices.ContainsFunc(done, func(t results.Trial) bool { return t.Index == index }):
-				// already done by an earlier run
+				// An earlier run has already done this trial.
 			case c.scenario.Timed:
 				exclusive = append(exclusive, task{i, index})
 			case c.weight() > 1:

@@ -44,7 +44,7 @@ const steadyName = "crash-steady"
 type Scenario struct {
 	Name    string
 	Variant string // "" if there is only one
-	Summary string // one line
+	Summary string // a one-line description
 	// Class is its column of the safety matrix. A scenario that changes the servers' settings,
 	// or needs more replicas than the plan has, is outside the matrix.
 	Class results.FaultClass
@@ -53,15 +53,15 @@ type Scenario struct {
 	// For lists the lock services that the scenario applies to; a nil element stands for paths
 	// without a lock. The default is the replicated Redis.
 	For []*lock.Service
-	// Only, if set, further restricts the paths. For a lock client it counts once that has been observed.
+	// Only, if set, further restricts the paths. It applies to a lock client only after the client has
+	// been observed.
 	Only func(workloads.Path) bool
 	// Requires, if set, returns why the servers cannot run the scenario.
 	Requires func(results.Environment) error
 	// Topology restricts the scenario to one Redis topology; "" for any.
 	Topology env.Topology
 	Needs    Needs
-	// Timed scenarios run alone and at the full rate, or their own, because
-	// their latencies count.
+	// Timed scenarios run alone, and at the plan's rate or their own, because their latencies are measured.
 	Timed bool
 	// MaxTrials, if positive, limits Plan.Trials for a scenario whose result hardly varies.
 	MaxTrials int
@@ -81,14 +81,14 @@ const StableDownAfter = 1200 * time.Millisecond
 
 // Needs is what a scenario's trials need.
 type Needs struct {
-	Replicas int  // at least; the plan may ask for more
+	Replicas int  // the minimum; the plan may ask for more
 	Network  bool // proxies between the servers, for network faults
 	// MinReplicas makes every Redis reject writes unless a replica lags by at most a second.
 	MinReplicas bool
 	// ClientProxies gives each client its own proxies to the lock servers.
 	ClientProxies bool
-	// LedgerProxy puts a proxy between the first client and the ledger, or else ProviderProxy one
-	// between the first client and the payment provider.
+	// LedgerProxy puts a proxy between the first client and the ledger. ProviderProxy puts one between
+	// the first client and the payment provider instead.
 	LedgerProxy, ProviderProxy bool
 	// LedgerReplica gives the trial a ledger of its own. The second client uses its replica.
 	LedgerReplica bool

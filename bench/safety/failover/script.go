@@ -34,9 +34,9 @@ type outcome struct {
 	ops   history.History
 }
 
-// runConclusive repeats an inconclusive trial, which a busy machine or a split vote
-// of the Sentinels can cause. It never discards an attempt with wrong data, except
-// where the counts are averaged.
+// runConclusive repeats an inconclusive trial, which a busy machine or a split vote of the Sentinels
+// can cause. It never discards an attempt that found wrong data, except under the traffic of a
+// service, where the counts are averaged.
 func (c *cell) runConclusive(ctx context.Context, common *shared, exclusive bool) (*outcome, error) {
 	for repeats := 0; ; repeats++ {
 		o, err := c.run(ctx, common, exclusive)
@@ -111,7 +111,8 @@ func (t *trial) runService(ctx context.Context, steps step) error {
 	)(ctx, t); err != nil {
 		return err
 	}
-	warmup := serviceWarmup + rand.N(time.Second) // or the fault would always meet the same phase of a client's polling
+	// The random part keeps the fault from always meeting the same phase of a client's polling.
+	warmup := serviceWarmup + rand.N(time.Second)
 	return t.underLoad(ctx, t.traffic.StartService(ctx, t.cell.service), sequence(wait(warmup), steps))
 }
 
@@ -162,7 +163,7 @@ func (t *trial) retryUnpaid(ctx context.Context) error {
 	}
 }
 
-// retryLimit returns how long it can take until orders that are blocked can be paid.
+// retryLimit returns the longest time that it can take until a blocked order can be paid.
 func (t *trial) retryLimit(unpaid map[results.Blocker]int64) (limit time.Duration) {
 	if unpaid[results.BlockedByError]+unpaid[results.BlockedByLateAck] > 0 {
 		limit = maxRetry

@@ -25,7 +25,7 @@ func (p Plan) spec() env.Spec {
 		spec = spec.Merge(env.Spec{Topology: p.Topology, Replicas: 1, Sentinels: p.Sentinels, DownAfter: p.DownAfter})
 	}
 	if p.endpoint() {
-		spec.Sentinels = 0 // the paths are checked as they will connect
+		spec.Sentinels = 0 // check the paths without Sentinels, since they will connect that way
 	}
 	spec.Ledger, spec.Pin = true, placement.Current().Pin()
 	spec.RelaxedLedger = p.Service != nil // parallel trials would saturate a ledger that syncs
@@ -137,7 +137,7 @@ type shared struct {
 	tables   *ledger.Tables
 	payments *provider.Process
 
-	orders atomic.Int64 // how many the trials have reserved
+	orders atomic.Int64 // number of orders that the trials have reserved
 }
 
 // startShared starts the servers of spec, and the payment provider, and creates the ledger's tables.

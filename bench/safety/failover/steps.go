@@ -33,7 +33,7 @@ func sequence(steps ...step) step {
 	}
 }
 
-// inconclusiveError says why a trial shows nothing.
+// inconclusiveError says why a trial shows nothing about its fault.
 type inconclusiveError struct{ reason string }
 
 func (e *inconclusiveError) Error() string { return e.reason }
@@ -117,8 +117,9 @@ func beginFault(_ context.Context, t *trial) error {
 	return nil
 }
 
-// requireExpiry keeps a scenario that shortens the lease from giving one to a client that has none.
-// The lock of a dead holder would expire in the trial, and stay forever in production.
+// requireExpiry checks that the client's locks expire. A scenario that shortens the lease would
+// otherwise give a lease to a client that has none. The lock of a dead holder would then expire in the
+// trial, but stay forever in production.
 func requireExpiry(_ context.Context, t *trial) error {
 	if ttl := t.cell.scenario.Needs.TTL; ttl > 0 && t.cell.path.Lease(ttl) == 0 {
 		return inconclusive("the client's locks never expire, so a dead holder blocks its order until an operator acts")
@@ -145,7 +146,7 @@ func recordLost(ctx context.Context, t *trial) error {
 	return recordLostBefore(ctx, t, t.evidence.FirstWriteNS)
 }
 
-// recordLostNow includes the locks that were granted since the first write.
+// recordLostNow is like recordLost, but includes the locks that were granted since the first write.
 func recordLostNow(ctx context.Context, t *trial) error {
 	return recordLostBefore(ctx, t, t.clock.Now())
 }

@@ -67,7 +67,8 @@ func (t *trial) awaitReturns(ctx context.Context, clients ...*client.Client) err
 }
 
 // requireDecision waits for the acquisitions in progress, and checks that the clients have granted or
-// refused one that was invoked after a time. A library whose call was cut off may yet have granted it.
+// refused one that was invoked after a time. A call that our timeout ended does not count, because the
+// library might still have granted the lock.
 func (t *trial) requireDecision(ctx context.Context, since int64, clients ...*client.Client) error {
 	// More requests would exhaust the clients' connections, and be refused for that reason alone.
 	resume := t.traffic.PauseLoad()

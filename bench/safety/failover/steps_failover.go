@@ -109,8 +109,8 @@ func awaitDemotion(ctx context.Context, t *trial) error {
 	return poll.Sleep(ctx, 300*time.Millisecond)
 }
 
-// awaitStragglers prolongs a planned failover if clients still lock on the old
-// primary. Some libraries do until it is demoted, and only then lose their locks.
+// awaitStragglers prolongs a planned failover if clients still lock on the old primary. Some libraries
+// keep doing so until it is demoted, and only then lose their locks.
 func awaitStragglers(ctx context.Context, t *trial) error {
 	lost := len(t.evidence.Lost)
 	if err := recordLostNow(ctx, t); err != nil || len(t.evidence.Lost) == lost {

@@ -26,14 +26,14 @@ import (
 const (
 	// holderOrders is how many locks the holder takes in a scenario without load.
 	holderOrders = 20
-	// holderTTL is their shortest TTL if they are meant to expire.
+	// holderTTL is the shortest TTL of those locks in scenarios where they must expire.
 	holderTTL = time.Second
 	// expiryTimeout is how long after its TTL a server may take to end a session.
 	expiryTimeout = 4 * time.Second
 	// noticeTime lets a holder notice that its lock is lost. Some lockers check
 	// only once a second.
 	noticeTime = 1500 * time.Millisecond
-	// blockedAfter is when a job of a few statements counts as blocked.
+	// blockedAfter is the time after which a job of a few statements counts as blocked.
 	blockedAfter = 3 * time.Second
 )
 
@@ -156,10 +156,10 @@ func requireLocksGone(ctx context.Context, t *trial) error {
 	return nil
 }
 
-// delayWrites makes the holder charge its orders while the proxy holds the writes
-// back, half of them at each end of the transaction. A delayed COMMIT takes effect
-// even if the holder learns that its lease has ended and disconnects. A delayed
-// first statement lets the next holder finish first, so a guard has to reject it.
+// delayWrites makes the holder charge its orders while the proxy holds the writes back. Half of the
+// transactions are delayed at their first statement, and half at their COMMIT. A delayed COMMIT takes
+// effect even if the holder learns that its lease has ended and disconnects. A delayed first statement
+// lets the next holder finish first, so a guard has to reject it.
 func delayWrites(ctx context.Context, t *trial) error {
 	atCommit, atStart := halves(t.takeover.Jobs)
 	if err := setProxy(env.RouteState{HoldFrom: "COMMIT"})(ctx, t); err != nil {
@@ -193,7 +193,8 @@ func disconnectLedgerReplica(ctx context.Context, t *trial) error {
 	return t.stack.LedgerReplica.Disconnect(ctx)
 }
 
-// promoteLedgerReplica also checks that the replica lacks the charges that the holder has made.
+// promoteLedgerReplica promotes the ledger's replica, and checks that it lacks the charges that the
+// holder has made.
 func promoteLedgerReplica(ctx context.Context, t *trial) error {
 	if err := errors.Join(t.stack.LedgerReplica.Promote(ctx), t.collect(ctx)); err != nil {
 		return err

@@ -44,7 +44,8 @@ func requireSplit(ctx context.Context, t *trial) error {
 	return nil
 }
 
-// awaitBareMajority allows for holders that a slow ledger has delayed.
+// awaitBareMajority retries requireBareMajority for a while, because a slow ledger may have delayed
+// the holders.
 func awaitBareMajority(ctx context.Context, t *trial) error {
 	return poll.Until(ctx, topology.SettleTimeout, func() error { return requireBareMajority(ctx, t) })
 }
@@ -83,7 +84,7 @@ func requireEmptyNode(ctx context.Context, t *trial) error {
 	return nil
 }
 
-// awaitService follows the moment at which the servers accept writes again.
+// awaitService is the steps to run once the servers accept writes again.
 var awaitService = sequence(recordWritable, recordLost, awaitGrant, awaitSecondRequests)
 
 // awaitElection waits until another member of an ensemble leads.
@@ -94,7 +95,7 @@ func awaitElection(ctx context.Context, t *trial) error {
 	return nil
 }
 
-// rejoin gets servers back with restore, and waits until all are healthy.
+// rejoin returns a step that brings servers back with restore, and waits until all are healthy.
 func rejoin(restore step) step {
 	return func(ctx context.Context, t *trial) error {
 		if err := restore(ctx, t); err != nil {
@@ -107,6 +108,6 @@ func rejoin(restore step) step {
 	}
 }
 
-// noQuorumTime lasts until the first acquisitions have timed out, and their
-// clients have given up on the rollback.
+// noQuorumTime is long enough for the first acquisitions to time out, and for their clients to give up
+// on the rollback.
 const noQuorumTime = 3 * time.Second

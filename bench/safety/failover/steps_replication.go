@@ -21,11 +21,12 @@ func stallReplication(targets nodes) step {
 	)
 }
 
-// linkDownTime is the shortest time for which disconnectReplicas leaves the primary alone.
+// linkDownTime is the shortest time for which disconnectReplicas keeps the replicas disconnected.
 const linkDownTime = 2 * time.Second
 
-// disconnectReplicas is like stallReplication, but the primary knows that it has no replica. The
-// clients decide twice, since Redisson counts the replicas again only after a wait has failed.
+// disconnectReplicas is like stallReplication, but the primary knows that it has no replica. It waits
+// for two rounds of decisions from the clients, since Redisson counts the replicas again only after a
+// wait has failed.
 var disconnectReplicas = sequence(
 	network(reset, replicas, primary), writeMarker,
 	awaitDecision(decisionWindow), awaitDecision(linkDownTime-decisionWindow), requireMarker(replicas, false),
@@ -80,7 +81,7 @@ func requireUnacknowledged(ctx context.Context, t *trial) error {
 	return requireMarker(firstReplica, true)(ctx, t)
 }
 
-// restoreSecondReplica restarts it as a replica of the new primary.
+// restoreSecondReplica restarts the second replica as a replica of the new primary.
 func restoreSecondReplica(ctx context.Context, t *trial) error {
 	if err := restart(secondReplica)(ctx, t); err != nil || t.stack.Redis.IsCluster() {
 		return err // in a cluster it learns of the new primary by gossip

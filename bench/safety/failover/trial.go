@@ -27,16 +27,16 @@ import (
 type trial struct {
 	cell      *cell
 	exclusive bool   // no other trial runs at the same time
-	prefix    string // of all keys
+	prefix    string // common prefix of all keys
 	clock     history.Clock
 	stack     *env.Stack
-	tables    *ledger.Tables // of the ledger that is audited
+	tables    *ledger.Tables // the tables of the ledger that is audited
 	payments  *provider.Process
 	endpoint  *endpoint // nil unless the clients know only one address
 
 	servers  *topology.Servers
 	topology topology.Topology
-	proxy    *proxy.Process // of the first client, to the ledger or the provider; nil in most scenarios
+	proxy    *proxy.Process // the first client's proxy to the ledger or the provider; usually nil
 	traffic  *traffic.Traffic
 	takeover *traffic.Takeover // nil under load
 	gone     map[int64]bool    // the orders of takeover whose locks have expired or were evicted

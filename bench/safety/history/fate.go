@@ -4,8 +4,8 @@ package history
 type Fate uint8
 
 const (
-	// FateUnknown means that the lock expired, or the service was unavailable, before
-	// anything confirmed or refuted it.
+	// FateUnknown means that the lock expired, or the service was unavailable, before anything showed
+	// whether the lock was intact.
 	FateUnknown Fate = iota
 	// FateIntact means that the service still honored the lock at the end of its hold.
 	FateIntact

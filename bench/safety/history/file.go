@@ -21,7 +21,7 @@ type Header struct {
 	Scenario  string    `json:"scenario"`
 	Variant   string    `json:"variant,omitempty"`
 	Path      string    `json:"path"`
-	Trial     int       `json:"trial"`      // its index
+	Trial     int       `json:"trial"`      // the trial's index
 	StartedAt time.Time `json:"started_at"` // the times count from here
 	// FaultNS is when the fault was injected. If it is below 0, there was no
 	// fault, and everything counts as before it.

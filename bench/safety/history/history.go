@@ -64,7 +64,7 @@ const (
 	Unpaid  = "unpaid"
 	Paid    = "paid"
 	Stale   = "stale"
-	Claimed = "claimed" // by another job
+	Claimed = "claimed" // another job has claimed the order
 
 	InProgress = "in-progress" // the provider is processing another payment with the same idempotency key
 

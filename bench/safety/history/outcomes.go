@@ -38,8 +38,8 @@ func Errors(ops []Op) map[string]int64 {
 	return kinds
 }
 
-// Answered reports whether the service said if the lock was free. Unreplicated means that
-// it was.
+// Answered reports whether the service said whether the lock was free. The result Unreplicated means
+// that it was free.
 func (o *Op) Answered() bool {
 	return o.granted() || o.Acquire.Result == Held || o.Acquire.Result == Unreplicated
 }

@@ -27,10 +27,11 @@ type Evidence struct {
 	OnePrimary bool
 	// Degraded means that the scenario may make acquisitions fail before the fault.
 	Degraded bool
-	Hold     time.Duration // of a lock under load
+	Hold     time.Duration // how long a lock is held under load
 	// ShortHold means that locks are meant to be released before a failover ends.
 	ShortHold bool
-	// Counted means that the counts are the result, so an overload spoils even a trial with anomalies.
+	// Counted means that the number of anomalies is the result, so an overload invalidates even a
+	// trial that found some.
 	Counted bool
 
 	// The times are on the trial's history.Clock; 0 for what did not happen.
@@ -55,8 +56,8 @@ func (e *Evidence) Notef(format string, args ...any) {
 	e.Trial.Reason = strings.TrimPrefix(e.Trial.Reason+"; "+fmt.Sprintf(format, args...), "; ")
 }
 
-// Trial returns the result of a trial. Retries count only for liveness, payments and
-// charges, so that their number inflates nothing else.
+// Trial returns the result of a trial. Retries count only for liveness, payments and charges, so that
+// they do not inflate the other counts.
 func Trial(e *Evidence) results.Trial {
 	ops := history.WithoutRetries(e.Ops)
 	r := e.Trial
@@ -188,7 +189,7 @@ func Liveness(e *Evidence) *results.Liveness {
 			l.Unpaid[results.BlockedByError]++
 		}
 	}
-	if l.Unpaid[results.BlockedByNoReplica] > 0 { // the expiry of an orphaned lock would not help
+	if l.Unpaid[results.BlockedByNoReplica] > 0 { // with no replica, the expiry of an orphaned lock would not help
 		l.Unpaid[results.BlockedByNoReplica] += l.Unpaid[results.BlockedByOrphanedLock]
 		delete(l.Unpaid, results.BlockedByOrphanedLock)
 	}

@@ -17,7 +17,7 @@ import (
 // so its anomalies are counted at once, and only its times are kept. The zero value is
 // ready to use. It is not safe for concurrent use.
 type Tally struct {
-	Granted, Failed int64 // holders' acquires
+	Granted, Failed int64 // numbers of the holders' acquires
 	Lost            int64
 
 	unverified   int64
@@ -56,7 +56,7 @@ func (t *Tally) Add(contest []history.Op, shard int) {
 	}
 	if !s.granted {
 		t.Failed++
-		if holder.Answered() { // the key is new, so any other answer is a failure too
+		if holder.Answered() { // the key is new, so any answer but a grant is a failure
 			t.errors[holder.Acquire.Result]++
 		}
 		t.samples = append(t.samples, s)
@@ -76,8 +76,8 @@ func (t *Tally) Add(contest []history.Op, shard int) {
 	t.samples = append(t.samples, s)
 }
 
-// LostCharges counts the acknowledged charges that the ledger lacks. It uses up charges, which has
-// the number of charges in the ledger by order.
+// LostCharges counts the acknowledged charges that the ledger lacks. charges has the number of charges
+// in the ledger by order, and is modified.
 func (t *Tally) LostCharges(charges map[int64]int64) (lost int64) {
 	for _, order := range t.charged {
 		if charges[order]--; charges[order] < 0 {

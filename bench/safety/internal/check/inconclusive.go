@@ -27,7 +27,7 @@ func otherCause(e *Evidence) string {
 		if op.Pay.InvokedNS < e.FaultNS {
 			early[op.Order]++
 		}
-		op.Release = nil // the fault may well break that
+		op.Release = nil // ignore the release, which the fault may have broken
 		for kind := range history.Errors([]history.Op{op}) {
 			failed[op.Order] = kind
 		}
@@ -85,7 +85,8 @@ func unhealthyStart(e *Evidence, ops []history.Op) string {
 	return ""
 }
 
-// maxStep is when an acquire or a read is so late that the job is no longer that of the service.
+// maxStep is the duration beyond which an acquire or a read is so slow that the job no longer
+// represents the service.
 const maxStep = 500 * time.Millisecond
 
 // overloaded returns a reason if too many jobs failed under load, where no scenario breaks the
@@ -97,7 +98,7 @@ func overloaded(e *Evidence, ops []history.Op) string {
 			continue
 		}
 		total++
-		op.Release = nil // the fault may well break that
+		op.Release = nil // ignore the release, which the fault may have broken
 		late := e.Counted && op.Read.ReturnedNS-op.Read.InvokedNS > int64(maxStep)
 		if late || len(history.Errors([]history.Op{op})) > 0 {
 			failed++
@@ -119,7 +120,7 @@ func unexposedLoss(e *Evidence, ops []history.Op) string {
 	if e.Lost == nil && e.FirstWriteNS > 0 {
 		return "the failover took longer than locks were held, so a lost lock could not be detected"
 	}
-	released := map[int64]int64{} // by a holder that did not know of the loss
+	released := map[int64]int64{} // releases by holders that did not know of the loss
 	for _, op := range ops {
 		if op.Release != nil && op.NotifiedNS == 0 && op.Acquire.ReturnedNS <= e.Lost[op.Order] {
 			released[op.Order] = op.Release.InvokedNS

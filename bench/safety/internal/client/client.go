@@ -29,7 +29,7 @@ type Client struct {
 	*workloads.Session
 
 	mu      sync.Mutex
-	held    map[int64]int64      // when each lock was granted, by order, until its release begins
+	held    map[int64]int64      // grant times by order; an entry is removed when the release begins
 	pending map[*history.Op]bool // the acquisitions that have not returned
 	latest  Attempts
 }

@@ -98,7 +98,7 @@ func runHolder(ctx context.Context, h holderConfig, child *reexec.Child) error {
 	defer c.Close()
 	var jobs []*Job
 	return reexec.Serve(child, nil, func(begin *beginRequest) (any, error) {
-		until := Point("") // Finish
+		until := Point("") // the empty point means Finish
 		if begin != nil {
 			jobs, until = c.AcquireAll(ctx, begin.First, begin.Orders), begin.Until
 		}

@@ -10,8 +10,8 @@ import (
 	"lockcost/bench/safety/history"
 )
 
-// Job is a job that a scenario runs step by step. It is a coroutine, which is suspended at
-// each Point. One that was granted its lock must be ended with Release or Finish.
+// Job is a job that a scenario runs step by step. It is a coroutine, which is suspended at each Point.
+// A Job that was granted its lock must be ended with Release or Finish.
 type Job struct {
 	observer
 	next      func() (Point, bool)

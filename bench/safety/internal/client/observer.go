@@ -21,7 +21,7 @@ const (
 	BeforeRead  Point = "before-read"
 	BeforePay   Point = "before-payment"
 	BeforeWrite Point = "between-read-and-write" // after the payment, before the last check of the lease
-	AfterCheck  Point = "after-lease-check"      // and before the write
+	AfterCheck  Point = "after-lease-check"      // after the last check of the lease, before the write
 	AfterWrite  Point = "after-write"            // before the release, also if nothing was written
 )
 
@@ -32,7 +32,7 @@ type observer struct {
 	Op         history.Op
 
 	client  *Client
-	latency time.Duration // of the payment
+	latency time.Duration // duration of the payment
 	// at is called at each point. It reports whether the job may go on; otherwise the job
 	// only releases its lock.
 	at func(Point) bool
@@ -150,7 +150,7 @@ func (o *observer) lost(held context.Context) bool {
 	return true
 }
 
-// ledgerStep is step for the ledger. Without a ledger it returns no step.
+// ledgerStep is like step, for an operation on the ledger. It returns no step if there is no ledger.
 func (o *observer) ledgerStep(held context.Context, do func() (result string, err error)) (*history.Step, error) {
 	if !o.client.Settings.Ledger {
 		_, err := do()

@@ -104,8 +104,7 @@ func (e *Ensemble) AwaitHealthy(ctx context.Context, timeout time.Duration) erro
 	})
 }
 
-// Failovers returns 1 if the epoch has changed, however often. It fails if a
-// member does not answer.
+// Failovers returns 1 if the epoch has changed, no matter how often. It fails if a member does not answer.
 func (e *Ensemble) Failovers(ctx context.Context) (int64, error) {
 	states, err := e.states(ctx, e.servers.Of(e.service))
 	if err != nil {

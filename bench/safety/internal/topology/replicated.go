@@ -30,7 +30,7 @@ type Replicated struct {
 	primary  string
 	observer *primary.Observer
 
-	firstEpoch int64 // of a cluster
+	firstEpoch int64 // the cluster's epoch at the start
 	stop       context.CancelFunc
 	polling    sync.WaitGroup
 }
@@ -47,7 +47,7 @@ func openReplicated(ctx context.Context, servers *Servers) (_ *Replicated, err e
 		return nil, err
 	}
 	ctx, r.stop = context.WithCancel(ctx)
-	if r.redis.IsCluster() { // it publishes no events
+	if r.redis.IsCluster() { // a cluster publishes no events
 		r.polling.Go(func() { r.observer.Run(ctx) })
 	}
 	return r, nil
@@ -120,8 +120,8 @@ func (r *Replicated) Probe(ctx context.Context, nodes []string) bool {
 	return false
 }
 
-// Alone reports whether the Leader is the only node that is up. One that is not yet its
-// replica will be reconfigured without an operator.
+// Alone reports whether the Leader is the only node that is up. Any other running node counts, even if
+// it is not a replica yet, because it will be reconfigured without an operator.
 func (r *Replicated) Alone(ctx context.Context) bool {
 	return !slices.ContainsFunc(r.servers.Of(workloads.Redis), func(node string) bool {
 		return node != r.primary && r.servers.Redis(node).Ping(ctx).Err() == nil
@@ -172,7 +172,8 @@ func (r *Replicated) AwaitAgreement(ctx context.Context) error {
 	return nil
 }
 
-// checkCluster checks that the other primaries assign ClusterSlot to the Leader, and that it serves.
+// checkCluster checks that the other primaries assign ClusterSlot to the Leader, and that the Leader
+// accepts requests.
 func (r *Replicated) checkCluster(ctx context.Context) error {
 	leads := func(s env.Shard) bool { return s.Owns(ClusterSlot) && r.servers.nodeAt(s.Primary) == r.primary }
 	for _, other := range r.redis.Shards[1:] {

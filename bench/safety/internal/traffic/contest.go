@@ -10,10 +10,10 @@ import (
 	"lockcost/bench/safety/internal/client"
 )
 
-// Contests is a steady load for a failover of unknown length. In each contest one client
-// locks a new order and the other challenges it: it requests the same lock every Hold until
-// the service answers. Only then does the holder charge and release. So the locks that are
-// held when an outage begins are tested when it ends, unless they expire first.
+// Contests is a steady load for a failover of unknown length. In each contest, one client locks a new
+// order. The other client, the challenger, requests the same lock every Hold until the service
+// answers. Only then does the holder charge and release. So the locks that are held when an outage
+// begins are tested when it ends, unless they expire first.
 type Contests struct {
 	Rate    float64 // new contests per second
 	Hold    time.Duration

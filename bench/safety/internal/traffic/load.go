@@ -69,7 +69,7 @@ func (t *Traffic) StartLoad(ctx context.Context, s Schedule, precise bool) (stop
 		Rate: 2 * s.Rate, Duration: s.duration(), Workers: 8192, // two requests for each order
 		Timeout: timeout, Hold: timeout + s.Hold + ledgerTimeout, Sleep: !precise, NoStallDetection: !precise,
 	}
-	var grants sync.Map // a *grant by order, from its first request until its second
+	var grants sync.Map // maps each order to its *grant, between its first and second request
 	return start(ctx, plan, func(ctx context.Context, o *load.Op) error {
 		r, ok := s.request(o.Slot)
 		if !ok {

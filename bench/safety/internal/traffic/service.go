@@ -12,17 +12,17 @@ import (
 	"lockcost/results"
 )
 
-// Service is the traffic of a user's service. Unlike a Schedule it takes no notice of a fault.
+// Service is the traffic of a user's service. Unlike a Schedule, it is not timed to expose a fault.
 type Service struct{ results.Traffic }
 
 // Orders returns how many orders the load can use.
 func (s *Service) Orders() int64 { return int64(s.RatePerS*maxServiceDuration.Seconds()) + 2 }
 
-// maxServiceDuration allows for Sentinel's default down-after of 30 s.
+// maxServiceDuration is long enough for Sentinel's default down-after of 30 s.
 const maxServiceDuration = 2 * time.Minute
 
-// among reports whether the n-th order is among a share of all orders. Multiples of an irrational step
-// spread them evenly, and independently of those with another step.
+// among reports whether the n-th order belongs to a given share of all orders. Using multiples of an
+// irrational step spreads these orders evenly, and independently of a selection with another step.
 func among(n int64, share, step float64) bool { return math.Mod(float64(n)*step, 1) < share }
 
 // Duplicated reports whether the n-th order is requested twice.

@@ -22,8 +22,8 @@ import (
 type Config struct {
 	Path      workloads.Path
 	Stacks    [2]*env.Stack  // the servers, at the addresses that each client dials
-	Providers [2]string      // likewise, the payment provider
-	Options   client.Options // of both clients; Open sets the names and providers
+	Providers [2]string      // the payment provider, at the address that each client dials
+	Options   client.Options // for both clients; Open sets the names and providers
 	// The orders are numbered from FirstOrder. Nobody else may use them.
 	FirstOrder, Orders int64
 }
