@@ -19,11 +19,11 @@ func (s *runPlotter) percentiles() []chart.Page {
 	return all
 }
 
-// maxLines is the most lines that stay distinguishable in one panel.
+// maxLines is the largest number of lines that stay distinguishable in one panel.
 const maxLines = 8
 
-// distribution has a panel for each comparison, or several if it has too many paths. Each
-// of those repeats the control and the baseline.
+// distribution draws a panel for each comparison, or several panels if it has too many paths. Each of
+// them repeats the control and the baseline.
 func (s *runPlotter) distribution(title string, metric results.SpanName) chart.Page {
 	styles := stylesOf(s.record.Paths)
 	var panels []chart.Panel
@@ -60,7 +60,8 @@ func (s *runPlotter) distribution(title string, metric results.SpanName) chart.P
 		panels[i].X = chart.Percentiles(end)
 		panels[i].Y = chart.Log("latency", chart.Duration, ys...)
 	}
-	return s.page(title, "A tail that the control ping has too is not the lock's.", chart.Panels{Panels: panels})
+	return s.page(title, "If ping, which takes no lock, has the same tail, the lock is not its cause.",
+		chart.Panels{Panels: panels})
 }
 
 // curveOf reads quantiles from a distribution, up to the highest one that has

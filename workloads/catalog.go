@@ -12,7 +12,7 @@ import (
 	"lockcost/workloads/lock/redis"
 )
 
-// Catalog lists the controls, the locks without a guard, and the pairs that have a name.
+// Catalog lists the controls, the locks without a guard, and the named combinations of a lock and a guard.
 func Catalog() []Path {
 	all := locks()
 	for _, service := range Services() {
@@ -50,12 +50,12 @@ func locks() []Path {
 	return []Path{
 		{
 			Name: "null", Kind: KindControl, Control: true,
-			Summary: "no lock: the overhead of the load driver",
+			Summary: "no lock: measures the overhead of the load generator",
 			locker:  noLock,
 		},
 		{
 			Name: "ping", Kind: KindControl, Control: true,
-			Summary: "one PING instead of a lock: the cost of a round trip",
+			Summary: "one PING instead of a lock: measures the cost of a round trip",
 			service: Redis,
 			locker:  func(p lockerDeps) (lock.Locker, error) { return redis.NewPing(p.redis), nil },
 		},

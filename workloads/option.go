@@ -15,7 +15,8 @@ type option struct {
 	name   string
 	values []string // allowed values, default first
 	help   string
-	// Without values, syntax stands for one in the help, and parse returns its canonical form.
+	// If values is nil, syntax describes a value in the help, and parse returns the canonical form of
+	// a value.
 	syntax string
 	parse  func(string) (string, error)
 }
@@ -39,7 +40,7 @@ func (o option) check(value string) (string, error) {
 const maxPool = 4096
 
 var poolOption = option{
-	name: "pool", syntax: "N", help: "a connection pool of its own; default: one for all paths, sized for the rate",
+	name: "pool", syntax: "N", help: "size of a separate connection pool; by default, all paths share one",
 	parse: func(value string) (string, error) {
 		n, err := strconv.Atoi(value)
 		if err != nil || n < 1 || n > maxPool {
@@ -50,7 +51,7 @@ var poolOption = option{
 }
 
 var pollOption = option{
-	name: "poll", syntax: "TIME[-TIME]", help: "interval between attempts on a held lock, or its range",
+	name: "poll", syntax: "TIME[-TIME]", help: "time between attempts on a held lock, fixed or as a range",
 	parse: func(value string) (string, error) {
 		_, _, err := parseInterval(value)
 		return value, err

@@ -41,8 +41,9 @@ func WriteFailover(w io.Writer, f *results.Failover, details bool) error {
 	return Write(w, sections)
 }
 
-// lowerRates says which paths ran below the plan's rate, or could not start their requests in
-// time. The default rate is only for timed scenarios, so the others count if --rate was set.
+// lowerRates says which paths ran below the plan's rate, or could not start their requests in time.
+// The default rate applies only to timed scenarios, so untimed ones are included only if --rate was
+// set.
 func lowerRates(f *results.Failover) (notes []string) {
 	rateSet := slices.ContainsFunc(f.Arguments, func(arg string) bool { return strings.HasPrefix(arg, "--rate=") })
 	untimed := false
@@ -125,8 +126,9 @@ func scenarioLabels(f *results.Failover) (labels []string) {
 // scenarios has a section for each scenario.
 func scenarios(f *results.Failover, labels []string) []Section {
 	sections := []Section{{Lead: []string{
-		"Counts are sums over all trials. 1/3: it happened in one of three. Events that are not listed were not seen.",
-		"First write: from the fault until the servers accept writes again. Times are medians.",
+		"Counts are sums over all trials, and 1/3 means that an event happened in one of three trials. Events that are " +
+			"not listed were not seen.",
+		"“First write” is the time from the fault until the servers accept writes again. Times are medians.",
 	}}}
 	for _, label := range labels {
 		sections = append(sections, scenario(f, label))

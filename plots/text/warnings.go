@@ -12,15 +12,14 @@ import (
 	"lockcost/results/units"
 )
 
-// Warnings returns what disturbed or limits the numbers of a summarized record, one
-// sentence each.
+// Warnings returns a sentence for each thing that disturbed or limits the numbers of a summarized record.
 func Warnings(r *results.Record) []string {
 	var paths []*results.Path
 	for _, c := range results.Comparisons(r.Paths) {
 		paths = append(paths, c.Subjects()...)
 	}
 	var stalls, excluded string
-	if r.Plan.Keys == 0 { // a long wait for a hot key is no stall, and none is excluded
+	if r.Plan.Keys == 0 { // a long wait for a hot key is not a stall, and no sample is excluded
 		stalls, excluded = stallNote(r), excludedNote(r)
 	}
 	return nonEmpty([]string{
@@ -42,7 +41,7 @@ func errorNote(paths []*results.Path) string {
 			shares = append(shares, name+" "+units.Percent(o.Ratio(o.Errors)))
 		}
 	}
-	return fmt.Sprintf("Errors: %s (%s). Of failed calls, only timeouts count in the percentiles.",
+	return fmt.Sprintf("Errors: %s (%s). The percentiles include timeouts, but no other failed calls.",
 		all.Kinds(), strings.Join(shares, ", "))
 }
 
@@ -94,8 +93,8 @@ func failoverNote(r *results.Record) string {
 	return ""
 }
 
-// LowerRate says why the job was measured below the planned rate, or returns "". Synced commits
-// have a rate of their own.
+// LowerRate says why the job was measured below the planned rate, or returns "". It ignores the
+// measurement with synced commits, which always has its own rate.
 func LowerRate(r *results.Record) string {
 	i := slices.IndexFunc(r.Paths, func(p results.Path) bool {
 		return p.RatePerS < r.Plan.RatePerS && !p.LedgerSync && !p.Control
@@ -142,14 +141,14 @@ func rttNote(paths []*results.Path) string {
 				run.ClientRTT.Warning(results.ClientRTT)))
 		}
 		if warnings = nonEmpty(warnings); 2*len(warnings) > len(p.Runs) {
-			return "Proxy off target in most rounds; " + warnings[0] + "."
+			return "The injected delay missed its target in most rounds; " + warnings[0] + "."
 		}
 	}
 	return ""
 }
 
-// stallNote reports the stalls of the acquire, and those of the job unless it only inherits
-// them.
+// stallNote reports the stalls of the acquire. It reports those of the job too, unless they are just
+// the same stalls.
 func stallNote(r *results.Record) string {
 	var notes []string
 	var reportedNS int64
@@ -159,7 +158,7 @@ func stallNote(r *results.Record) string {
 			continue
 		}
 		reportedNS = s.LongestNS
-		note := fmt.Sprintf("Server stalls in the %s: the longest %s.", span, units.Duration(s.LongestNS))
+		note := fmt.Sprintf("A server stalled during the %s, for up to %s.", span, units.Duration(s.LongestNS))
 		if s.Worst != nil {
 			p99 := s.Worst.Summary[span][results.P99]
 			if notes == nil && p99.TypicalNS > 0 && 2*p99.TypicalNS < p99.ValueNS {
@@ -187,7 +186,7 @@ func stealNote(paths []*results.Path) string {
 	if sum <= notableRatio*runs {
 		return ""
 	}
-	return fmt.Sprintf("CPU steal: %s of the time.", units.Percent(sum/runs))
+	return fmt.Sprintf("The hypervisor took %s of the CPU time (steal).", units.Percent(sum/runs))
 }
 
 // Excluded says how many samples are missing from the percentiles because of driver stalls,
@@ -197,12 +196,12 @@ func Excluded(r *results.Record) string {
 	if share == 0 {
 		return ""
 	}
-	return "Percentiles exclude up to " + units.Percent(share) + " of a path's samples after driver stalls."
+	return "Percentiles exclude up to " + units.Percent(share) + " of a path's samples because the load generator stalled."
 }
 
 func excludedNote(r *results.Record) string {
 	if excludedRatio(r) > notableRatio {
-		return Excluded(r) + " --details has them."
+		return Excluded(r) + " Use --details to see the percentiles with these samples."
 	}
 	return Excluded(r)
 }

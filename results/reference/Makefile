@@ -23,7 +23,7 @@ hot-key: need-deps need-clients ## the wait for six locks on one key (6 min)
 		--durability relaxed --duration 15s \
 		--paths row-lock,setnx:poll=100ms,redisson,redisson:lock=fair,etcd,zookeeper
 
-review: need-core-deps need-clients ## the review of a service with Redisson (6 min)
+review: need-core-deps need-clients ## the review of a service with Redisson (5 min)
 	$(MEASURE) review review --config service.yaml
 
 quick: need-core-deps ## the four default paths in every fault, with the outages (3 min)

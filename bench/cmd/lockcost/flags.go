@@ -122,8 +122,8 @@ func flagError(_ *cobra.Command, err error) error {
 	return usage(err)
 }
 
-// attemptTimeoutFlag stands in for --op-timeout where faults prolong a job on purpose, so that
-// only its acquire can be limited.
+// attemptTimeoutFlag replaces --op-timeout in commands whose faults prolong a job on purpose. There,
+// only the acquire can have a timeout.
 func attemptTimeoutFlag(set *pflag.FlagSet, timeout *time.Duration) {
 	set.DurationVar(timeout, "attempt-timeout", *timeout, "timeout of one attempt to acquire a lock")
 }
@@ -193,6 +193,7 @@ func (p *percentages) Set(s string) error {
 }
 
 func hotKeyFlags(set *pflag.FlagSet, keys *int, share *float64) {
-	set.IntVar(keys, "keys", 0, "number of accounts whose locks jobs compete for (default a lock for each order)")
-	set.Var((*percentage)(share), "hot-share", "jobs that pay from one of these accounts")
+	set.IntVar(keys, "keys", 0, "number of accounts whose locks the jobs compete for (by default, each order has "+
+		"its own lock)")
+	set.Var((*percentage)(share), "hot-share", "share of the jobs that lock one of the --keys accounts")
 }

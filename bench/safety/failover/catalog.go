@@ -63,7 +63,8 @@ func crashes() []Scenario {
 			Before: []step{
 				network(env.RouteState{Delay: 25 * time.Millisecond}, replicas, primary), wait(replicationLag),
 			},
-			// Data in flight would still arrive if only the process or its host died.
+			// Reset the connections too. If only the process or its host died, the data in flight
+			// would still arrive.
 			Fault: []step{network(reset, replicas, primary), kill(primary)},
 			After: []step{awaitFailover, awaitAgreement},
 		},
@@ -78,12 +79,13 @@ func crashes() []Scenario {
 		{
 			Name: "wait-residual", Class: results.ClassDoubleCrash, Core: true,
 			Summary: "the primary and the replicas that acknowledged are killed; " +
-				"the lagging one is promoted, and has a replica only for a while",
+				"the lagging replica is promoted, and briefly has a replica of its own",
 			Needs:  Needs{Replicas: 2, Network: true, DownAfter: StableDownAfter},
 			Before: []step{stallReplication(firstReplica), requireMarker(secondReplica, true)},
 			Fault:  []step{kill(union(primary, otherReplicas))},
-			// A path that needs a replica would grant no lock at all, which masks a double grant. The
-			// replica is killed again before the retries, so that the result shows that need too.
+			// Restore a replica, because a path that needs one would otherwise grant no lock at all,
+			// which would mask a double grant. It is killed again before the retries, so that the
+			// result also shows that the path needs a replica.
 			After: []step{
 				awaitWrite(firstReplica), recordLost, restoreSecondReplica,
 				awaitAnnouncement, awaitSecondRequests, awaitAgreement, kill(secondReplica),
@@ -91,7 +93,7 @@ func crashes() []Scenario {
 		},
 		{
 			Name: "restart-empty", Class: results.ClassRestart, Core: true,
-			Summary: "the primary restarts before a failover begins: empty, unless it has an append-only file",
+			Summary: "the primary restarts before a failover begins; without an append-only file, it comes back empty",
 			Needs:   Needs{Replicas: 1, DownAfter: 3 * time.Second, Hold: failoverMargin},
 			Fault:   []step{kill(primary), restart(primary)},
 			After:   []step{awaitWrite(primary), recordLost, awaitSecondRequests, requireUndetected, awaitAgreement},
