@@ -155,6 +155,10 @@ func (s *servers) check(ctx context.Context, path workloads.Path) error {
 		// Without load, a replica reports what it has synced only once a second.
 		s.plan.WaitTimeout = max(s.plan.WaitTimeout, firstAckTimeout)
 	}
+	// Register briefly opens a pool of its own, for which the budget has no room beside the path's.
+	if err := s.namespace.Register(ctx); err != nil {
+		return err
+	}
 	conditions := s.plan.Conditions(results.Network{})
 	open, err := s.open(ctx, conditions, path)
 	if err != nil {
@@ -162,9 +166,6 @@ func (s *servers) check(ctx context.Context, path workloads.Path) error {
 	}
 	defer open.close()
 	if err := path.Check(ctx, open.paths[0], s.settings(conditions)); err != nil {
-		return err
-	}
-	if err := s.namespace.Register(ctx); err != nil {
 		return err
 	}
 	t := task{s.namespace.allocate(s.plan, load.Plan{Rate: 1, Duration: time.Second}, conditions.Effect), open.paths[0]}

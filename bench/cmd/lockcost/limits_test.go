@@ -64,15 +64,15 @@ func watchClients(t *testing.T, addr, field string) func() int {
 			select {
 			case _, open := <-stop:
 				last = !open
-			case <-time.After(20 * time.Millisecond):
+			case <-time.After(5 * time.Millisecond): // a pool that only checks the server is open briefly
 			}
 		}
 	}()
 	return func() int { close(stop); return <-peak }
 }
 
-// It does not run in parallel, because the peak has been higher on a busy machine.
 func TestRun_StaysWithinMaxclients(t *testing.T) {
+	t.Parallel()
 	envtest.Long(t)
 	for _, c := range []struct {
 		maxclients, least, most int
