@@ -136,7 +136,7 @@ driver-image: ## an image with the command, for bench/kubernetes (DRIVER_IMAGE=n
 
 ##@ Develop
 
-test: core-deps ## the short tests, on real Redis and MariaDB (5 min)
+test: core-deps ## the short tests, on real Redis and MariaDB (3 min)
 	@.ci/test ./... -short
 
 # Java reads our interval logs, Chromium renders the review, and the race detector needs gcc.
@@ -146,8 +146,9 @@ test-deps: versions
 		gcc=gcc /usr/include/stdlib.h=libc6-dev nutcracker=nutcracker haproxy=haproxy \
 		pgbouncer=pgbouncer pgpool=pgpool2
 
-RACE = $(addprefix lockcost/,bench/cost bench/safety/failover bench/load env/proxy \
-	workloads/clients workloads/ledger workloads/lock/internal/session workloads/lock/redis workloads/pool)
+RACE = $(addprefix lockcost/,bench/cost bench/load bench/review bench/safety/drill bench/safety/failover \
+	env/proxy workloads/clients workloads/ledger workloads/lock/etcd workloads/lock/internal/session \
+	workloads/lock/redis workloads/lock/zookeeper workloads/pool)
 
 DOCKER = $(shell docker version >/dev/null 2>&1 && echo yes)
 
