@@ -87,39 +87,46 @@ func faultPlan(path workloads.Path) Plan {
 	return plan
 }
 
+// reporter returns the function that reports a wrong verdict of these runs. It allows another attempt
+// only if the machine stalled in one of them: for a fifth of it, or just when it ended.
+func reporter(t *testing.T, times *envtest.Times, runs ...results.Run) func(format string, args ...any) {
+	for _, run := range runs {
+		if run.Driver.Excluded > run.Offered/5 || run.Driver.InFlightAtEnd+run.Driver.LateAtEnd > 10 {
+			return times.Errorf
+		}
+	}
+	return t.Errorf
+}
+
 // Redis stalls for 200 ms of 3 s. The 200 arrivals in that time wait 200, 199, …, 1 ms.
 // The P99 of 3000 samples is the 31st largest, 170 ms; the P90 is unaffected.
-func TestMeasure_ServerStall(t *testing.T) {
+func TestMeasure_ServerStall(t *testing.T) { envtest.Retry(t, testMeasureServerStall) }
+
+func testMeasureServerStall(t *testing.T, times *envtest.Times) {
 	stack := processtest.Start(t, env.Spec{})
 	var frozen time.Duration // 200 ms plus scheduling delays
-	var run results.Run
-	for range 3 { // a busy machine may disturb the driver just then
-		run = measureWithFault(t, stack, faultPlan(mustFind(t, "setnx")), duringRun, func() {
-			if err := stack.Faults.Pause("primary"); err != nil {
-				t.Error(err)
-			}
-			start := time.Now()
-			time.Sleep(200 * time.Millisecond)
-			if err := stack.Faults.Resume("primary"); err != nil {
-				t.Error(err)
-			}
-			frozen = time.Since(start)
-		})
-		if run.Verdict != results.Invalid {
-			break
+	run := measureWithFault(t, stack, faultPlan(mustFind(t, "setnx")), duringRun, func() {
+		if err := stack.Faults.Pause("primary"); err != nil {
+			t.Error(err)
 		}
-		t.Logf("retrying: %v", run.Reasons)
-	}
+		start := time.Now()
+		time.Sleep(200 * time.Millisecond)
+		if err := stack.Faults.Resume("primary"); err != nil {
+			t.Error(err)
+		}
+		frozen = time.Since(start)
+	})
 	if run.Verdict == results.Invalid {
-		t.Fatalf("verdict %s: %v; want a usable run", run.Verdict, run.Reasons)
+		reporter(t, times, run)("verdict %s: %v; want a usable run", run.Verdict, run.Reasons)
+		return
 	}
 	acquire := run.Spans[results.SpanAcquire]
 	want := frozen - 30*time.Millisecond
 	if p99 := time.Duration(*acquire.P99NS); p99 < want-25*time.Millisecond || p99 > want+50*time.Millisecond {
-		t.Errorf("P99 = %v, want about %v", p99, want)
+		times.Errorf("P99 = %v, want about %v", p99, want)
 	}
 	if p90 := time.Duration(*acquire.P90NS); p90 > 50*time.Millisecond {
-		t.Errorf("P90 = %v, want it unaffected by the stall", p90)
+		times.Errorf("P90 = %v, want it unaffected by the stall", p90)
 	}
 	if run.Offered != 3000 || run.Granted != 3000 {
 		t.Errorf("offered %d, granted %d, want all 3000", run.Offered, run.Granted)
@@ -129,21 +136,7 @@ func TestMeasure_ServerStall(t *testing.T) {
 // The test re-executes itself, and the child gets SIGSTOP for 200 ms while it measures.
 func TestMeasure_DriverStall(t *testing.T) {
 	if os.Getenv("LOCKCOST_TEST_FROZEN") != "" {
-		stack := processtest.Start(t, env.Spec{})
-		run := measureWithFault(t, stack, faultPlan(mustFind(t, "setnx")), duringRun, func() {
-			// A stopped process cannot resume itself, so a shell sends both signals.
-			_ = exec.Command("sh", "-c", "kill -STOP $PPID; sleep 0.2; kill -CONT $PPID").Run()
-		})
-		if run.Verdict != results.Valid || run.Driver.Excluded == 0 {
-			t.Errorf("verdict %s, %v; %d operations excluded; want a valid run with exclusions",
-				run.Verdict, run.Reasons, run.Driver.Excluded)
-		}
-		if pause := time.Duration(run.Driver.StallMaxNS); pause < 150*time.Millisecond {
-			t.Errorf("longest driver stall = %v, want about 200ms", pause)
-		}
-		if p90 := time.Duration(*run.Spans[results.SpanAcquire].P90NS); p90 > 100*time.Millisecond {
-			t.Errorf("acquire P90 = %v, want it unaffected by the driver stall", p90)
-		}
+		envtest.Retry(t, testMeasureDriverStall)
 		return
 	}
 	child := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$", "-test.v")
@@ -155,6 +148,26 @@ func TestMeasure_DriverStall(t *testing.T) {
 	}
 	if strings.Contains(string(out), "--- SKIP") {
 		envtest.Missing(t, string(out))
+	}
+}
+
+func testMeasureDriverStall(t *testing.T, times *envtest.Times) {
+	stack := processtest.Start(t, env.Spec{})
+	run := measureWithFault(t, stack, faultPlan(mustFind(t, "setnx")), duringRun, func() {
+		// A stopped process cannot resume itself, so a shell sends both signals.
+		_ = exec.Command("sh", "-c", "kill -STOP $PPID; sleep 0.2; kill -CONT $PPID").Run()
+	})
+	if run.Driver.Excluded == 0 {
+		t.Error("no operation was excluded")
+	}
+	if run.Verdict != results.Valid {
+		reporter(t, times, run)("verdict %s, %v; want a valid run", run.Verdict, run.Reasons)
+	}
+	if pause := time.Duration(run.Driver.StallMaxNS); pause < 150*time.Millisecond {
+		times.Errorf("longest driver stall = %v, want about 200ms", pause)
+	}
+	if p90 := time.Duration(*run.Spans[results.SpanAcquire].P90NS); p90 > 100*time.Millisecond {
+		times.Errorf("acquire P90 = %v, want it unaffected by the driver stall", p90)
 	}
 }
 
@@ -259,20 +272,22 @@ func TestMeasure_Contention(t *testing.T) {
 	plan.Keys = 1
 	plan.Hold = 50 * time.Millisecond
 	plan.Rate = 200
-	plan.Duration = time.Second
+	plan.Duration, plan.OpTimeout = time.Second, 5*time.Second
 	run := measureWithFault(t, stack, plan, beforeRun, func() {})
 	if run.Held == 0 || run.Granted == 0 || run.Held+run.Granted != run.Offered {
 		t.Errorf("granted %d, held %d of %d", run.Granted, run.Held, run.Offered)
 	}
-	if run.Spans[results.SpanAcquire].Count != run.Granted || run.Spans[results.SpanRefused].Count != run.Held {
-		t.Errorf("acquire has %d samples and refused %d",
-			run.Spans[results.SpanAcquire].Count, run.Spans[results.SpanRefused].Count)
+	// An operation that a driver stall has delayed is in neither span.
+	acquired, refused := run.Spans[results.SpanAcquire].Count, run.Spans[results.SpanRefused].Count
+	if acquired > run.Granted || refused > run.Held || acquired+refused+run.Driver.Excluded != run.Offered {
+		t.Errorf("acquire has %d samples and refused %d, with %d excluded; want %d and %d",
+			acquired, refused, run.Driver.Excluded, run.Granted, run.Held)
 	}
 	if c := run.Contention; c.Granted+c.GaveUp != c.Jobs || c.Jobs < run.Offered {
 		t.Errorf("got %+v, want each of %d jobs to be granted or to give up", c, run.Offered)
 	}
 
-	plan.AcquireTimeout = 500 * time.Millisecond
+	plan.AcquireTimeout = 5 * time.Second
 	plan.Rate, plan.Hold = 20, 10*time.Millisecond
 	if retrying := measureWithFault(t, stack, plan, beforeRun, func() {}); retrying.Held > 0 {
 		t.Errorf("%d of %d refused despite retries, want none", retrying.Held, retrying.Offered)

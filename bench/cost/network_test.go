@@ -26,6 +26,10 @@ func rttPlan(t *testing.T) Plan {
 // The client's RTT comes from a timer, unless any path of the plan needs the proxy.
 func TestMeasure_RTTs(t *testing.T) {
 	envtest.Long(t)
+	envtest.Retry(t, testMeasureRTTs)
+}
+
+func testMeasureRTTs(t *testing.T, times *envtest.Times) {
 	for name, others := range map[string][]workloads.Path{"timer": nil, "proxy": {mustFind(t, "redis-py")}} {
 		plan := rttPlan(t)
 		plan.Paths, plan.Duration = append(plan.Paths, others...), 500*time.Millisecond
@@ -37,7 +41,7 @@ func TestMeasure_RTTs(t *testing.T) {
 			run := measureOnNetwork(t, stack, plan, n, beforeRun, func() {})
 			added := n.ReplicaRTTNS + n.ClientRTTNS
 			if p50 := *run.Spans[results.SpanAcquire].P50NS; p50 < added || p50 > added+int64(testRTT)/2 {
-				t.Errorf("%s, %+v: acquire P50 = %v, want just over %v", name, n, time.Duration(p50), time.Duration(added))
+				times.Errorf("%s, %+v: acquire P50 = %v, want just over %v", name, n, time.Duration(p50), time.Duration(added))
 			}
 			if name == "timer" {
 				n.ClientRTTNS = 0

@@ -2,6 +2,7 @@ package cost
 
 import (
 	"errors"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -64,6 +65,10 @@ func crowdOut(t *testing.T, stack *env.Stack, on *atomic.Bool) {
 
 func TestRun_BusyMachine(t *testing.T) {
 	envtest.Long(t)
+	envtest.Retry(t, testRunBusyMachine)
+}
+
+func testRunBusyMachine(t *testing.T, times *envtest.Times) {
 	for name, beforeRounds := range map[string]bool{"before the rounds": true, "during the rounds": false} {
 		t.Run(name, func(t *testing.T) {
 			plan := runPlan(t, "setnx", "setnx-wait")
@@ -82,15 +87,21 @@ func TestRun_BusyMachine(t *testing.T) {
 				t.Fatal(err)
 			}
 			table := results.Tables(record.Paths)[0]
-			if table.Lowered() != beforeRounds || table.Acquire.RatePerS != plan.Rate {
-				t.Errorf("acquire at %v/s, job at %v/s; want 400/s, and a lower rate for the job = %v",
-					table.Acquire.RatePerS, table.Job.RatePerS, beforeRounds)
+			if table.Acquire.RatePerS != plan.Rate {
+				t.Errorf("acquire at %v/s, want 400/s", table.Acquire.RatePerS)
+			}
+			// Both the lower rate and the queue compare the median job's time with the fastest job's.
+			if table.Lowered() != beforeRounds {
+				times.Errorf("%s: job at %v/s, want a lower rate = %v", name, table.Job.RatePerS, beforeRounds)
 			}
 			acquire, job := table.Acquire.Find("setnx-wait"), table.Job.Find("setnx-wait")
 			if acquire.Cost[results.SpanAcquire] == nil {
-				t.Error("the acquire has no cost")
+				runs := slices.Concat(acquire.Runs, table.Acquire.Baseline().Runs)
+				reporter(t, times, runs...)("%s: the acquire has no cost", name)
 			}
-			if reason := analysis.Queued(*job); job.Cost[results.SpanJob] != nil || !strings.Contains(reason, "too busy") {
+			if reason := analysis.Queued(*job); reason == "" {
+				times.Errorf("%s: the jobs did not queue", name)
+			} else if job.Cost[results.SpanJob] != nil || !strings.Contains(reason, "too busy") {
 				t.Errorf("job: costs %v, reason %q; want none, because the machine was too busy", job.Cost, reason)
 			}
 		})

@@ -82,6 +82,10 @@ func checkWarning(t *testing.T, record *results.Record, pattern string) {
 
 func TestRun_ServerStall(t *testing.T) {
 	envtest.Long(t)
+	envtest.Retry(t, testRunServerStall)
+}
+
+func testRunServerStall(t *testing.T, times *envtest.Times) {
 	const stall = 500 * time.Millisecond
 	plan, dir := runPlan(t, "setnx"), newRunDir(t)
 	plan.Warmup = 0
@@ -98,8 +102,14 @@ func TestRun_ServerStall(t *testing.T) {
 		t.Fatal(err)
 	}
 	logged := hlog.Pool(intervals, func(i hlog.Interval) bool { return i.Span == results.SpanAcquire }).Quantile(0.99)
-	if got := setnx.Summary[results.SpanAcquire][results.P99].ValueNS; got != logged || got < int64(stall/4) {
-		t.Errorf("P99 = %d ns, want the %d of the merged log, and a good part of %v", got, logged, stall)
+	got := setnx.Summary[results.SpanAcquire][results.P99].ValueNS
+	if got < int64(stall/4) || len(setnx.Usable()) < plan.Rounds {
+		times.Errorf("P99 = %v in %d rounds without a long driver stall, want a good part of %v in %d",
+			time.Duration(got), len(setnx.Usable()), stall, plan.Rounds)
+		return
+	}
+	if got != logged {
+		t.Errorf("P99 = %d ns, want the %d of the merged log", got, logged)
 	}
 	checkWarning(t, record, `^Server stalls in the acquire: .*the longest \d+ ms`)
 }
@@ -107,6 +117,10 @@ func TestRun_ServerStall(t *testing.T) {
 // The ledger stops for longer than the timeout, in two of twelve rounds.
 func TestRun_LedgerStall(t *testing.T) {
 	envtest.Long(t)
+	envtest.Retry(t, testRunLedgerStall)
+}
+
+func testRunLedgerStall(t *testing.T, times *envtest.Times) {
 	plan := runPlan(t, "setnx", "fencing")
 	plan.Ledger, plan.Rounds = true, 12
 	stack := processtest.Start(t, plan.Spec())
@@ -120,20 +134,25 @@ func TestRun_LedgerStall(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if problems := analysis.Problems(record.Paths); problems != "" || record.Anomalies != nil {
-		t.Errorf("got problems %q and anomalies %v, want none", problems, record.Anomalies)
+	if record.Anomalies != nil {
+		t.Errorf("got anomalies %v, want none", record.Anomalies)
+	}
+	if problems := analysis.Problems(record.Paths); problems != "" { // as after a stall in a third round
+		times.Errorf("got problems %q, want none", problems)
 	}
 	for _, p := range record.Paths[1:] {
+		if len(p.Runs) != plan.Rounds {
+			t.Errorf("%s: %d rounds, want %d", p.Path, len(p.Runs), plan.Rounds)
+		}
 		acquire, job := p.Summary[results.SpanAcquire][results.P99], p.Summary[results.SpanJob][results.P99]
-		if len(p.Runs) != plan.Rounds || job.ValueNS < int64(plan.OpTimeout/2) || acquire.LowerBound ||
-			5*acquire.ValueNS > job.ValueNS {
-			t.Errorf("%s: %d rounds, acquire P99 %s, job P99 %s; want 12, and the stalls in the job alone",
-				p.Path, len(p.Runs), text.Latency(acquire), text.Latency(job))
+		if job.ValueNS < int64(plan.OpTimeout/2) || acquire.LowerBound || 5*acquire.ValueNS > job.ValueNS {
+			times.Errorf("%s: acquire P99 %s, job P99 %s; want the stalls in the job alone",
+				p.Path, text.Latency(acquire), text.Latency(job))
 		}
 	}
 	for _, metric := range results.Metrics {
 		if cost := record.Paths[2].Cost[metric][results.P50]; cost.MarginNS == nil || cost.DiffNS > int64(plan.OpTimeout/20) {
-			t.Errorf("%s: cost %s, want that of a round without a stall", metric, text.Cost(cost))
+			times.Errorf("%s: cost %s, want that of a round without a stall", metric, text.Cost(cost))
 		}
 	}
 }
@@ -185,6 +204,11 @@ func TestRun_ResumeAfterServerDied(t *testing.T) {
 
 // A path costs as many RTTs as it was counted to have extra round trips.
 func TestRun_ExtraRoundTrips(t *testing.T) {
+	envtest.Long(t)
+	envtest.Retry(t, testRunExtraRoundTrips)
+}
+
+func testRunExtraRoundTrips(t *testing.T, times *envtest.Times) {
 	const rtt = 5 * time.Millisecond
 	cases := []struct {
 		path, work string
@@ -202,6 +226,7 @@ func TestRun_ExtraRoundTrips(t *testing.T) {
 	}
 	plan.Rate, plan.Rounds, plan.Duration, plan.Ledger = 100, 4, 400*time.Millisecond, true
 	plan.ReplicaRTTs, plan.LedgerRTTs = []time.Duration{rtt}, []time.Duration{rtt}
+	plan.OpTimeout, plan.WaitTimeout = 5*time.Second, time.Second // so that a stall changes no count
 	stack := processtest.Start(t, plan.Spec())
 	record, err := Run(t.Context(), plan, stack, newRunDir(t), nil, func(experiment.Progress) {})
 	if err != nil {
@@ -211,7 +236,7 @@ func TestRun_ExtraRoundTrips(t *testing.T) {
 		p := record.Paths[2+i]
 		cost := p.Cost[results.SpanJob][results.P50]
 		if cost.Rounds == 0 || math.Abs(float64(cost.DiffNS)/float64(rtt)-c.rtts) > 0.4 {
-			t.Errorf("%s costs %s, want %v × the RTT of %v", c.path, text.Cost(cost), c.rtts, rtt)
+			times.Errorf("%s costs %s, want %v × the RTT of %v", c.path, text.Cost(cost), c.rtts, rtt)
 		}
 		if got := text.ExtraWork(p, record.Paths[1]); got != c.work {
 			t.Errorf("%s: extra work = %q, want %q", c.path, got, c.work)

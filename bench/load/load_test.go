@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"lockcost/env/envtest"
 	"lockcost/env/timer"
 	"lockcost/results"
 )
@@ -31,6 +32,15 @@ func mustRun(t *testing.T, p Plan, do Operation) *Recording {
 		t.Fatal(err)
 	}
 	return r
+}
+
+// reporter returns the function that reports a wrong count of a run. It allows another attempt only
+// if the driver stalled in that run.
+func reporter(t *testing.T, times *envtest.Times, r *Recording) func(format string, args ...any) {
+	if r.Stats.Stalls > 0 || r.Stats.Excluded > 0 {
+		return times.Errorf
+	}
+	return t.Errorf
 }
 
 func TestRun_Accounting(t *testing.T) {
@@ -89,7 +99,9 @@ func TestRun_ExactRate(t *testing.T) {
 	}
 }
 
-func TestRun_EvenArrivals(t *testing.T) {
+func TestRun_EvenArrivals(t *testing.T) { envtest.Retry(t, testRunEvenArrivals) }
+
+func testRunEvenArrivals(t *testing.T, times *envtest.Times) {
 	var mu sync.Mutex
 	var starts []time.Duration
 	p := plan()
@@ -108,7 +120,7 @@ func TestRun_EvenArrivals(t *testing.T) {
 		}
 	}
 	if tiny > len(starts)/2 {
-		t.Errorf("%d of %d gaps are under a tenth of the planned one: the arrivals come in bursts", tiny, len(starts))
+		times.Errorf("%d of %d gaps are under a tenth of the planned one: the arrivals come in bursts", tiny, len(starts))
 	}
 }
 
@@ -138,7 +150,9 @@ func TestRun_EarlyTimer(t *testing.T) {
 // A 300 ms server stall at 1000/s delays arrivals by 300, 299, …, 1 ms, so in one second
 // P99 is 290 ms and P90 is 200 ms. With enough workers that is service time, and with one
 // it is queueing; the latency must include it either way.
-func TestRun_NoCoordinatedOmission(t *testing.T) {
+func TestRun_NoCoordinatedOmission(t *testing.T) { envtest.Retry(t, testRunNoCoordinatedOmission) }
+
+func testRunNoCoordinatedOmission(t *testing.T, times *envtest.Times) {
 	for _, workers := range []int{1, 2000} {
 		var frozen sync.RWMutex
 		var once sync.Once
@@ -161,25 +175,27 @@ func TestRun_NoCoordinatedOmission(t *testing.T) {
 		slack := 25e6 + float64(r.Stats.Stalls*r.Stats.StallMaxNS)
 		for q, want := range map[float64]float64{0.99: 290e6, 0.90: 200e6} {
 			if got := float64(acquire.Quantile(q)); math.Abs(got-want) > slack {
-				t.Errorf("%d workers: latency P%v is %.0f ms, want about %.0f ms", workers, 100*q, got/1e6, want/1e6)
+				times.Errorf("%d workers: latency P%v is %.0f ms, want about %.0f ms", workers, 100*q, got/1e6, want/1e6)
 			}
 		}
 		if workers == 1 {
 			if r.Stats.Queued < 250 {
-				t.Errorf("one worker: %d slots queued, want about 299", r.Stats.Queued)
+				reporter(t, times, r)("one worker: %d slots queued, want about 299", r.Stats.Queued)
 			}
 			if service := r.Spans[results.SpanAcquireService].Quantile(0.99); service > 100e6 {
-				t.Errorf("one worker: service P99 is %.0f ms, but only one operation met the stall", float64(service)/1e6)
+				times.Errorf("one worker: service P99 is %.0f ms, but only one operation met the stall", float64(service)/1e6)
 			}
 		} else if r.Stats.Queued > 0 {
-			t.Errorf("%d slots queued despite idle workers, want 0", r.Stats.Queued)
+			reporter(t, times, r)("%d slots queued despite idle workers, want 0", r.Stats.Queued)
 		}
 	}
 }
 
 // A server with half the needed throughput completes every operation eventually, but only
 // half of them in the window.
-func TestRun_InFlightAtEnd(t *testing.T) {
+func TestRun_InFlightAtEnd(t *testing.T) { envtest.Retry(t, testRunInFlightAtEnd) }
+
+func testRunInFlightAtEnd(t *testing.T, times *envtest.Times) {
 	var mu sync.Mutex
 	p := plan()
 	p.Duration, p.Warmup, p.Rate = time.Second, 200*time.Millisecond, 100
@@ -189,8 +205,11 @@ func TestRun_InFlightAtEnd(t *testing.T) {
 		o.Sleep(20 * time.Millisecond) // 50/s
 		return nil
 	})
-	if r.Completed != 100 || r.InWindow > 60 || r.InWindow < 30 {
+	if r.Completed != 100 || r.InWindow > 60 {
 		t.Errorf("completed %d, of which %d inside the window; want 100 and about 50", r.Completed, r.InWindow)
+	}
+	if r.InWindow < 30 {
+		reporter(t, times, r)("completed %d inside the window, want about 50", r.InWindow)
 	}
 	in := r.Stats
 	if in.InFlightAtStart+r.Offered != r.InWindow+in.InFlightAtEnd {
@@ -198,7 +217,7 @@ func TestRun_InFlightAtEnd(t *testing.T) {
 			in.InFlightAtStart, r.Offered, r.InWindow, in.InFlightAtEnd)
 	}
 	if in.LateAtEnd > 5 {
-		t.Errorf("LateAtEnd = %d, want at most 5", in.LateAtEnd)
+		reporter(t, times, r)("LateAtEnd = %d, want at most 5", in.LateAtEnd)
 	}
 }
 
@@ -278,7 +297,9 @@ func TestRun_Warmup(t *testing.T) {
 	}
 }
 
-func TestRun_HoldOutsideStages(t *testing.T) {
+func TestRun_HoldOutsideStages(t *testing.T) { envtest.Retry(t, testRunHoldOutsideStages) }
+
+func testRunHoldOutsideStages(t *testing.T, times *envtest.Times) {
 	p := plan()
 	p.Hold, p.Duration = 20*time.Millisecond, 100*time.Millisecond
 	r := mustRun(t, p, func(_ context.Context, o *Op) error {
@@ -292,7 +313,7 @@ func TestRun_HoldOutsideStages(t *testing.T) {
 		t.Errorf("total is %v, less than the hold", time.Duration(got))
 	}
 	if got := r.Spans[results.SpanRelease].Quantile(0.5); got > int64(p.Hold)/2 {
-		t.Errorf("release is %v: the hold is counted in it", time.Duration(got))
+		times.Errorf("release is %v: the hold is counted in it", time.Duration(got))
 	}
 }
 

@@ -56,6 +56,10 @@ func echo(t *testing.T, n int) []net.Conn {
 func TestPoller_ReducesLag(t *testing.T) {
 	envtest.Long(t)
 	envtest.RequireDedicatedCPU(t)
+	envtest.Retry(t, testPollerReducesLag)
+}
+
+func testPollerReducesLag(t *testing.T, times *envtest.Times) {
 	conns := echo(t, 50)
 	measure := func(polled bool) *Recording {
 		p := plan()
@@ -86,15 +90,19 @@ func TestPoller_ReducesLag(t *testing.T) {
 		add(1, measure(false))
 	}
 	if polled, asleep := analysis.Median(lag[0]), analysis.Median(lag[1]); polled >= asleep {
-		t.Errorf("lag at P50: %d ns polled, %d ns sleeping", polled, asleep)
+		times.Errorf("lag at P50: %d ns polled, %d ns sleeping", polled, asleep)
 	}
 	if polled, asleep := analysis.Median(reply[0]), analysis.Median(reply[1]); polled > 2*asleep {
-		t.Errorf("a round trip at P50: %d ns polled, %d ns sleeping", polled, asleep)
+		times.Errorf("a round trip at P50: %d ns polled, %d ns sleeping", polled, asleep)
 	}
 }
 
 func TestPoller_CPUAccounting(t *testing.T) {
 	envtest.RequireDedicatedCPU(t)
+	envtest.Retry(t, testPollerCPUAccounting)
+}
+
+func testPollerCPUAccounting(t *testing.T, times *envtest.Times) {
 	busy := func(work time.Duration) float64 {
 		p := plan()
 		p.Rate = 500
@@ -114,7 +122,7 @@ func TestPoller_CPUAccounting(t *testing.T) {
 		return nil
 	})
 	if half := busy(time.Millisecond); half < 0.4 {
-		t.Errorf("utilization at half load = %.2f, want at least 0.5", half)
+		times.Errorf("utilization at half load = %.2f, want at least 0.5", half)
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"lockcost/env/envtest"
 	"lockcost/results"
 )
 
@@ -33,7 +34,9 @@ func TestRun_BusyWorkers(t *testing.T) {
 }
 
 // Waiting for the only worker is queueing, not driver lag.
-func TestRun_QueueingIsNotLag(t *testing.T) {
+func TestRun_QueueingIsNotLag(t *testing.T) { envtest.Retry(t, testRunQueueingIsNotLag) }
+
+func testRunQueueingIsNotLag(t *testing.T, times *envtest.Times) {
 	p := plan()
 	p.Workers = 1
 	p.Arrivals = Poisson
@@ -54,14 +57,15 @@ func TestRun_QueueingIsNotLag(t *testing.T) {
 	}
 	// A driver stall can cover the whole wait of one slot, which is then rightly lag.
 	if blamed := busy - r.Stats.Queued; blamed > 1+r.Stats.Stalls {
-		t.Errorf("%d of %d slots that waited for the worker were blamed on the driver, which stalled %d times",
+		reporter(t, times, r)("%d of %d slots that waited for the worker were blamed on the driver, which stalled %d times",
 			blamed, busy, r.Stats.Stalls)
 	}
 	if lag := r.Spans[results.SpanLag]; lag != nil && lag.Count() > r.Offered-r.Stats.Queued*4/5 {
-		t.Errorf("%d of %d slots have a lag, although %d queued", lag.Count(), r.Offered, r.Stats.Queued)
+		reporter(t, times, r)("%d of %d slots have a lag, although %d queued", lag.Count(), r.Offered, r.Stats.Queued)
 	}
 	if r.Stats.Queued < r.Offered/3 {
-		t.Errorf("%d of %d slots queued, with the worker busy three quarters of the time", r.Stats.Queued, r.Offered)
+		reporter(t, times, r)("%d of %d slots queued, with the worker busy three quarters of the time",
+			r.Stats.Queued, r.Offered)
 	}
 }
 
@@ -81,7 +85,9 @@ func TestRun_ExpiredSlots(t *testing.T) {
 	}
 }
 
-func TestRun_Timeout(t *testing.T) {
+func TestRun_Timeout(t *testing.T) { envtest.Retry(t, testRunTimeout) }
+
+func testRunTimeout(t *testing.T, times *envtest.Times) {
 	p := plan()
 	p.Timeout, p.Duration = 200*time.Millisecond, 200*time.Millisecond
 	p.Classify = func(err error) (Outcome, string) {
@@ -96,7 +102,8 @@ func TestRun_Timeout(t *testing.T) {
 	}
 	// The timeout runs from the intended start, so a late operation has less time.
 	if got := r.Spans[results.SpanFailed].Span().MaxNS; got < int64(150*time.Millisecond) {
-		t.Errorf("longest timeout = %v, want 200 ms", time.Duration(got))
+		times.Errorf("longest timeout = %v, want 200 ms", time.Duration(got))
+		return
 	}
 	for _, span := range []results.SpanName{results.SpanAcquire, results.SpanAcquireService, results.SpanJob} {
 		if samples(r, span) == 0 || r.Recorded[span].TimedOutNS == 0 {

@@ -35,6 +35,10 @@ func startProcess(t *testing.T, targets ...string) *proxy.Process {
 // Calibrate and Watch measure with separate probes, and must agree.
 func TestCalibrate_MatchesWatch(t *testing.T) {
 	envtest.Long(t)
+	envtest.Retry(t, testCalibrateMatchesWatch)
+}
+
+func testCalibrateMatchesWatch(t *testing.T, times *envtest.Times) {
 	p := startProcess(t, startEcho(t).addr)
 	seen := map[time.Duration]time.Duration{}
 	for _, rtt := range []time.Duration{10 * time.Millisecond, 20 * time.Millisecond} {
@@ -42,21 +46,24 @@ func TestCalibrate_MatchesWatch(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if c.RTT != rtt || c.OneWay <= 0 || 2*c.OneWay > rtt || c.Overhead <= 0 {
-			t.Errorf("%v: %+v; want a positive overhead and a delay of under half the RTT", rtt, c)
+		if c.RTT != rtt {
+			t.Errorf("got a calibration for %v, want %v", c.RTT, rtt)
+		}
+		if c.OneWay <= 0 || 2*c.OneWay > rtt || c.Overhead <= 0 {
+			times.Errorf("%v: %+v; want a positive overhead and a delay of under half the RTT", rtt, c)
 		}
 		trips := watch(t, p, func(s env.RTT) bool { return s.Probes >= 20 })
 		if trips.Failed != 0 {
 			t.Errorf("%v: %+v; want no failed probe", rtt, trips)
 		}
 		if trips.P50+trips.Direct < 2*c.OneWay {
-			t.Errorf("%v: applied delay is below %v: %+v", rtt, c.OneWay, trips)
+			times.Errorf("%v: applied delay is below %v: %+v", rtt, c.OneWay, trips)
 		}
 		seen[rtt] = trips.P50
 		t.Logf("%v: %+v, then %v", rtt, c, seen[rtt])
 	}
 	if r := float64(seen[20*time.Millisecond]) / float64(seen[10*time.Millisecond]); r < 1.6 || r > 2.4 {
-		t.Errorf("RTT ratio = %.2f, want about 2: %v", r, seen)
+		times.Errorf("RTT ratio = %.2f, want about 2: %v", r, seen)
 	}
 }
 

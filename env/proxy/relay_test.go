@@ -45,7 +45,9 @@ func medianRTT(t *testing.T, c net.Conn) time.Duration {
 	})
 }
 
-func TestRelay_Delay(t *testing.T) {
+func TestRelay_Delay(t *testing.T) { envtest.Retry(t, testRelayDelay) }
+
+func testRelayDelay(t *testing.T, times *envtest.Times) {
 	server := startEcho(t)
 	r := startRelay(t, server.addr)
 	direct, proxied := dial(t, server.addr), dial(t, r.Addrs()[0])
@@ -59,11 +61,11 @@ func TestRelay_Delay(t *testing.T) {
 		}
 	}
 	if ratio := float64(rtts[20*time.Millisecond]) / float64(rtts[10*time.Millisecond]); ratio < 1.6 || ratio > 2.2 {
-		t.Errorf("RTT ratio = %.2f, want about 2: %v", ratio, rtts)
+		times.Errorf("RTT ratio = %.2f, want about 2: %v", ratio, rtts)
 	}
 	r.SetDelay(0)
 	if after := medianRTT(t, proxied) - medianRTT(t, direct); after > 5*time.Millisecond+2*before {
-		t.Errorf("overhead after removing the delay = %v, want about %v", after, before)
+		times.Errorf("overhead after removing the delay = %v, want about %v", after, before)
 	}
 }
 

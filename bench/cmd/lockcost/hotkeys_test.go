@@ -56,12 +56,16 @@ func TestRun_OverloadedKey(t *testing.T) {
 
 // Without waiting, a key is an M/G/1/1 system, which refuses ρ / (1+ρ) of its jobs (Erlang B).
 func TestRun_OneAttemptOnHotKey(t *testing.T) {
-	t.Parallel()
+	envtest.Long(t)
+	envtest.Retry(t, testRunOneAttemptOnHotKey)
+}
+
+func testRunOneAttemptOnHotKey(t *testing.T, times *envtest.Times) {
 	_, paths := runHot(t, "--paths setnx,optimistic --keys 1 --hot-share 50% --hold 40ms --rate 100 --duration 3s "+
 		"--acquire-timeout 0")
 	for name, h := range paths {
 		if want := h.Utilization / (1 + h.Utilization); math.Abs(h.GaveUpRatio-want) > 0.15 {
-			t.Errorf("%s: %.2f gave up at a utilization of %.2f, want %.2f", name, h.GaveUpRatio, h.Utilization, want)
+			times.Errorf("%s: %.2f gave up at a utilization of %.2f, want %.2f", name, h.GaveUpRatio, h.Utilization, want)
 		}
 		if h.Cold[results.P50].Samples == 0 {
 			t.Errorf("%s: got no cold jobs, want half of all", name)
@@ -72,6 +76,10 @@ func TestRun_OneAttemptOnHotKey(t *testing.T) {
 // A queue is close to ideal. redis-py sleeps for 100 ms between attempts, as poll=100ms does.
 func TestRun_QueueAgainstPolling(t *testing.T) {
 	envtest.Long(t)
+	envtest.Retry(t, testRunQueueAgainstPolling)
+}
+
+func testRunQueueAgainstPolling(t *testing.T, times *envtest.Times) {
 	for _, name := range []string{"redis-py", "redisson"} {
 		if _, err := must(workloads.Find(name))(t).Client().InstallDir(); err != nil {
 			envtest.Missing(t, err)
@@ -79,18 +87,22 @@ func TestRun_QueueAgainstPolling(t *testing.T) {
 	}
 	summary, paths := runHot(t, "--paths row-lock,redisson:lock=fair,redis-py,setnx:poll=100ms --keys 1 --hold 10ms "+
 		"--rate 45 --duration 10s --seed 1")
-	if !strings.Contains(summary, "is the latency of redis-py and setnx:poll=100ms:") {
-		t.Error("want the summary to blame the polling interval of the last two paths")
-	}
 	for name, polls := range map[string]bool{
 		"row-lock": false, "redisson:lock=fair": false, "redis-py": true, "setnx:poll=100ms": true,
 	} {
 		h := paths[name]
-		if (h.OvertakenRatio > 0.5) != polls || h.Requests == 0 {
-			t.Errorf("%s: %.2f of the waiters were overtaken, with %.1f requests", name, h.OvertakenRatio, h.Requests)
+		if h.Requests == 0 {
+			t.Errorf("%s: got no requests", name)
+		}
+		if (h.OvertakenRatio > 0.5) != polls || h.Sleeps != polls {
+			times.Errorf("%s: %.2f of the waiters were overtaken, and a hand-over takes %v; want polling = %v",
+				name, h.OvertakenRatio, time.Duration(h.HandOverNS), polls)
 		}
 		if p99 := time.Duration(h.Wait[results.P99].ValueNS); polls && p99 < 300*time.Millisecond {
-			t.Errorf("%s: got a P99 of %v, want several polling intervals", name, p99)
+			times.Errorf("%s: got a P99 of %v, want several polling intervals", name, p99)
 		}
+	}
+	if !times.Failed() && !strings.Contains(summary, "is the latency of redis-py and setnx:poll=100ms:") {
+		t.Error("want the summary to blame the polling interval of the last two paths")
 	}
 }

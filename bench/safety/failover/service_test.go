@@ -54,6 +54,10 @@ func unprotected(s results.Service) analysis.Design {
 // a formula come from another trial, as they do in a review.
 func TestService_Formulas(t *testing.T) {
 	envtest.Long(t)
+	envtest.Retry(t, testServiceFormulas)
+}
+
+func testServiceFormulas(t *testing.T, attempt *envtest.Times) {
 	const rate, ms = 120, int64(time.Millisecond)
 	service := func(ttl, hold int64, retries int, delay int64) results.Service {
 		return results.Service{Path: "setnx", TTLNS: ttl * ms, Traffic: results.Traffic{
@@ -122,7 +126,7 @@ func TestService_Formulas(t *testing.T) {
 			} {
 				t.Logf("%s: %v, and %.0f by the formula", harm, n.counted, n.formula)
 				if max(n.counted, n.formula) >= 10 && (n.counted > 2*n.formula || n.formula > 2*n.counted) {
-					t.Errorf("%s: the two differ by more than a factor of two", harm)
+					attempt.Errorf("%s: %s: the two differ by more than a factor of two", t.Name(), harm)
 				}
 			}
 			if c.share*risk.Orders() < 20 {

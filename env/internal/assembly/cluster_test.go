@@ -24,12 +24,17 @@ func onClusters(t *testing.T, spec env.Spec, test func(*testing.T, *env.Stack)) 
 }
 
 func TestCluster_ReplicaRTT(t *testing.T) {
+	envtest.Long(t)
+	envtest.Retry(t, testClusterReplicaRTT)
+}
+
+func testClusterReplicaRTT(t *testing.T, times *envtest.Times) {
 	const rtt = 50 * time.Millisecond
 	onClusters(t, env.Spec{Delays: true}, func(t *testing.T, s *env.Stack) {
 		for _, want := range []time.Duration{rtt, 0} {
 			setRTT(t, s, want, 0)
 			if got := checkCluster(t, s); (got > rtt/2) != (want > 0) {
-				t.Errorf("WAIT takes %v, want about %v", got, want)
+				times.Errorf("WAIT takes %v, want about %v", got, want)
 			}
 			s.Redis.NATMap = s.Delayer.NATMap()
 			announced, err := env.ReadShards(t.Context(), envtest.Client(t, s, s.Redis.Primary))

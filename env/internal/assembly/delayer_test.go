@@ -18,9 +18,14 @@ var delayedSpec = env.Spec{Replicas: 2, Sentinels: 3, Delays: true, DownAfter: 2
 const testRTT = 20 * time.Millisecond
 
 func TestDelayer_RTTs(t *testing.T) {
+	envtest.Long(t)
+	envtest.Retry(t, testDelayerRTTs)
+}
+
+func testDelayerRTTs(t *testing.T, times *envtest.Times) {
 	s := processtest.Start(t, delayedSpec)
-	t.Run("replicas", func(t *testing.T) { testReplicaRTT(t, s) })
-	t.Run("clients", func(t *testing.T) { testClientRTT(t, s) })
+	t.Run("replicas", func(t *testing.T) { testReplicaRTT(t, times, s) })
+	t.Run("clients", func(t *testing.T) { testClientRTT(t, times, s) })
 }
 
 func TestDelayer_Lifecycle(t *testing.T) {
@@ -29,19 +34,19 @@ func TestDelayer_Lifecycle(t *testing.T) {
 	t.Run("closed", func(t *testing.T) { testDelayerClosed(t, s) })
 }
 
-func testReplicaRTT(t *testing.T, s *env.Stack) {
+func testReplicaRTT(t *testing.T, times *envtest.Times, s *env.Stack) {
 	setRTT(t, s, 0, 0)
 	baseline := medianWait(t, s, 2)
 	setRTT(t, s, testRTT, 0)
 	if d := medianWait(t, s, 2); d < testRTT || d < 2*baseline {
-		t.Errorf("WAIT 2 takes %v with an RTT of %v, and %v without", d, testRTT, baseline)
+		times.Errorf("WAIT 2 takes %v with an RTT of %v, and %v without", d, testRTT, baseline)
 	}
 	if natMap := s.Delayer.NATMap(); natMap != nil {
 		t.Errorf("NATMap() = %v without a client RTT, want nil", natMap)
 	}
 	setRTT(t, s, 0, 0)
 	if d := medianWait(t, s, 2); d > testRTT/2 {
-		t.Errorf("WAIT 2 takes %v after removing the RTT, want about %v", d, baseline)
+		times.Errorf("WAIT 2 takes %v after removing the RTT, want about %v", d, baseline)
 	}
 }
 
@@ -63,7 +68,7 @@ func medianWait(t *testing.T, s *env.Stack, n int) time.Duration {
 	})
 }
 
-func testClientRTT(t *testing.T, s *env.Stack) {
+func testClientRTT(t *testing.T, times *envtest.Times, s *env.Stack) {
 	setRTT(t, s, 0, testRTT)
 	natMap := s.Delayer.NATMap()
 	for _, addr := range append(s.Redis.Replicas, s.Redis.Primary) {
@@ -72,11 +77,11 @@ func testClientRTT(t *testing.T, s *env.Stack) {
 		baseline := envtest.Median(t, func() error { return direct.Ping(t.Context()).Err() })
 		d := envtest.Median(t, func() error { return proxied.Ping(t.Context()).Err() })
 		if d < testRTT || d < 2*baseline {
-			t.Errorf("a round trip to %s takes %v with an RTT of %v, and %v without", addr, d, testRTT, baseline)
+			times.Errorf("a round trip to %s takes %v with an RTT of %v, and %v without", addr, d, testRTT, baseline)
 		}
 	}
 	if d := medianWait(t, s, 2); d > testRTT/2 {
-		t.Errorf("WAIT takes %v without a replica RTT", d)
+		times.Errorf("WAIT takes %v without a replica RTT", d)
 	}
 }
 
@@ -119,14 +124,18 @@ func setRTT(t *testing.T, s *env.Stack, replica, client time.Duration) {
 
 func TestDelayer_Watch(t *testing.T) {
 	envtest.Long(t)
+	envtest.Retry(t, testDelayerWatch)
+}
+
+func testDelayerWatch(t *testing.T, times *envtest.Times) {
 	s := processtest.Start(t, delayedSpec)
 	for _, c := range []struct{ replica, client time.Duration }{
 		{0, 0}, {10 * time.Millisecond, 0}, {0, 20 * time.Millisecond}, {20 * time.Millisecond, 10 * time.Millisecond},
 	} {
 		setRTT(t, s, c.replica, c.client)
 		replica, client := watchFor(t, s, 500*time.Millisecond)
-		checkRTT(t, "replicas", replica, c.replica)
-		checkRTT(t, "clients", client, c.client)
+		checkRTT(t, times, "replicas", replica, c.replica)
+		checkRTT(t, times, "clients", client, c.client)
 	}
 }
 
@@ -144,7 +153,7 @@ func watchFor(t *testing.T, s *env.Stack, d time.Duration) (replica, client env.
 }
 
 // checkRTT checks that a measured RTT is within 50% of want.
-func checkRTT(t *testing.T, name string, got env.RTT, want time.Duration) {
+func checkRTT(t *testing.T, times *envtest.Times, name string, got env.RTT, want time.Duration) {
 	t.Helper()
 	t.Logf("%s: %+v", name, got)
 	if want == 0 {
@@ -157,7 +166,7 @@ func checkRTT(t *testing.T, name string, got env.RTT, want time.Duration) {
 		t.Errorf("%s: %+v; want successful probes at the requested RTT", name, got)
 	}
 	if got.P50 < want/2 || got.P50 > want+want/2 {
-		t.Errorf("%s: want an RTT of %v, got %+v", name, want, got)
+		times.Errorf("%s: want an RTT of %v, got %+v", name, want, got)
 	}
 }
 

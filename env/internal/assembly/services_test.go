@@ -76,6 +76,11 @@ func testPeersCut(t *testing.T, s *env.Stack, service *env.Service) {
 
 // Each kind of server has its own RTT probe.
 func TestDelayer_Services(t *testing.T) {
+	envtest.Long(t)
+	envtest.Retry(t, testDelayerServices)
+}
+
+func testDelayerServices(t *testing.T, times *envtest.Times) {
 	all := env.Services{etcd.Servers: 1, zookeeper.Servers: 1}
 	specs := map[string]env.Spec{"redis": {Services: all, RedlockNodes: 1}}
 	for service := range all {
@@ -92,7 +97,7 @@ func TestDelayer_Services(t *testing.T) {
 				baseline := ask(n.Addr)
 				delayed := ask(natMap[n.Addr])
 				if delayed < testRTT || delayed < 2*baseline {
-					t.Errorf("a round trip to %s takes %v with an RTT of %v, and %v without", n.Name, delayed, testRTT, baseline)
+					times.Errorf("a round trip to %s takes %v with an RTT of %v, and %v without", n.Name, delayed, testRTT, baseline)
 				}
 			}
 			if err := s.Delayer.Set(t.Context(), testRTT, 0); err == nil {

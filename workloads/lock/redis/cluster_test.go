@@ -282,6 +282,10 @@ func TestCluster_Failover(t *testing.T) {
 // The two topologies alternate, so that noise affects both alike.
 func TestCluster_Overhead(t *testing.T) {
 	envtest.Long(t)
+	envtest.Retry(t, testClusterOverhead)
+}
+
+func testClusterOverhead(t *testing.T, times *envtest.Times) {
 	var lockers []lock.Locker
 	for _, config := range []redis.Config{
 		{
@@ -310,6 +314,7 @@ func TestCluster_Overhead(t *testing.T) {
 	slices.Sort(latencies[1])
 	single, cluster := latencies[0][samples/2], latencies[1][samples/2]
 	if ratio := float64(cluster) / float64(single); ratio > 1.3 {
-		t.Errorf("acquire P50 is %v on a cluster and %v on one primary: ratio %.2f, want at most 1.3", cluster, single, ratio)
+		times.Errorf("acquire P50 is %v on a cluster and %v on one primary: ratio %.2f, want at most 1.3",
+			cluster, single, ratio)
 	}
 }

@@ -35,6 +35,10 @@ func TestMain(m *testing.M) {
 func TestLoad_Resolves100Microseconds(t *testing.T) {
 	envtest.Long(t)
 	envtest.RequireDedicatedCPU(t)
+	envtest.Retry(t, testLoadResolves100Microseconds)
+}
+
+func testLoadResolves100Microseconds(t *testing.T, times *envtest.Times) {
 	plan := load.Plan{Rate: 1000, Duration: 400 * time.Millisecond, Warmup: 20 * time.Millisecond, Timeout: time.Second}
 	paths := []results.Path{{Path: "fast"}, {Path: "slower"}}
 	for i, delay := range []time.Duration{200 * time.Microsecond, 300 * time.Microsecond} {
@@ -53,7 +57,7 @@ func TestLoad_Resolves100Microseconds(t *testing.T) {
 	}
 	cost := paths[1].Cost[results.SpanAcquire][results.P50]
 	if !cost.Resolved() || cost.DiffNS < 50_000 || cost.DiffNS > 200_000 {
-		t.Errorf("P50 difference = %s, want about 100 µs", text.Cost(cost))
+		times.Errorf("P50 difference = %s, want about 100 µs", text.Cost(cost))
 	}
 }
 

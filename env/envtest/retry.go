@@ -1,0 +1,61 @@
+package envtest
+
+import (
+	"fmt"
+	"strings"
+	"sync"
+	"testing"
+)
+
+// Retry runs a test that compares measured times, and gives it up to three attempts, because a stall
+// of the machine can spoil any one of them.
+//
+// A retry is only for a comparison of two times, such as a latency and the delay that was injected.
+// The test reports those to Times. It reports everything else to t, and so fails at the first attempt:
+// errors, exact counts, verdicts and outputs. If one of these depends on timing, make it deterministic,
+// for example with a longer timeout. Where lockcost derives it from the times of a real run, report
+// it to Times only if the same run shows that the machine stalled.
+//
+// The test must run alone, so it must not be parallel. See .ci/timing-tests.
+func Retry(t *testing.T, test func(*testing.T, *Times)) {
+	t.Helper()
+	const attempts = 3
+	for n := 1; ; n++ {
+		var times Times
+		var attempt *testing.T
+		t.Run(fmt.Sprint("attempt ", n), func(t *testing.T) { // a subtest, so that its servers end with it
+			attempt = t
+			test(t, &times)
+		})
+		report := strings.Join(times.failures, "\n")
+		switch {
+		case attempt != nil && attempt.Skipped():
+			t.SkipNow()
+		case report == "":
+			return
+		case t.Failed() || n == attempts:
+			t.Fatalf("attempt %d:\n%s", n, report)
+		}
+		t.Logf("attempt %d will be repeated:\n%s", n, report)
+	}
+}
+
+// Times collects the comparisons of times that fail in one attempt of Retry. It is safe for concurrent use.
+type Times struct {
+	mu       sync.Mutex
+	failures []string
+}
+
+// Errorf records a failed comparison. The attempt continues.
+func (t *Times) Errorf(format string, args ...any) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.failures = append(t.failures, fmt.Sprintf(format, args...))
+}
+
+// Failed reports whether a comparison has failed, so that the test can omit checks that depend on it.
+func (t *Times) Failed() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return len(t.failures) > 0
+}
