@@ -96,7 +96,7 @@ func (p Path) openClient(ctx context.Context, stack *env.Stack, s Settings) (*cl
 		return nil, lock.Unsupportedf("a custom client cannot run on a cluster with --replica-rtt or --client-rtt")
 	}
 	target := clients.Target{
-		Redis: stack.Redis, Servers: dialAddrs(stack, stack.Services[p.service.Name].Addrs),
+		Redis: stack.Redis, ZooKeeper: dialAddrs(stack, stack.Services[p.service.Name].Addrs),
 		Prefix: s.Prefix, TTL: s.TTL, ForceTTL: s.ForceTTL,
 	}
 	arguments := p.clientArguments()
@@ -117,7 +117,7 @@ func (p Path) openClient(ctx context.Context, stack *env.Stack, s Settings) (*cl
 		return start()
 	}
 	// Paths that differ only in their guard share an adapter.
-	return s.Clients.getOrStart(fmt.Sprint(p.Name, arguments, stack.Redis.DialAddr(stack.Redis.Primary), target.Servers),
+	return s.Clients.getOrStart(fmt.Sprint(p.Name, arguments, stack.Redis.DialAddr(stack.Redis.Primary), target.ZooKeeper),
 		start)
 }
 

@@ -95,10 +95,10 @@ func Custom(name, command string) Client {
 
 // Target is an adapter's servers and lock settings.
 type Target struct {
-	Redis   env.Redis
-	Servers []string // of a lock service other than Redis
-	Prefix  string   // key prefix
-	TTL     time.Duration
+	Redis     env.Redis
+	ZooKeeper []string // host:port, for a library that locks there
+	Prefix    string   // key prefix
+	TTL       time.Duration
 	// ForceTTL makes TTL override the configuration file.
 	ForceTTL bool
 }
@@ -106,45 +106,20 @@ type Target struct {
 // environment returns the environment variables for an adapter. README.md lists
 // them.
 func (c Client) environment(ctx context.Context, target Target) ([]string, error) {
-	r, natMap := target.Redis, []string{}
-	for announced, dialAddr := range r.NATMap {
-		natMap = append(natMap, announced+"="+dialAddr)
-	}
-	var nodes []string
-	if r.IsCluster() {
-		for _, addr := range r.Addrs() {
-			nodes = append(nodes, r.DialAddr(addr))
-		}
-	}
-	username, password, err := r.Credentials(ctx)
-	if err != nil {
+	r := target.Redis
+	var err error
+	if r.Username, r.Password, err = r.Credentials(ctx); err != nil {
 		return nil, err
 	}
-	var all []string
-	flag, secure := map[bool]string{true: "1"}, r.TLSOptions
-	for _, v := range [][2]string{
-		{"REDIS", r.DialAddr(r.Primary)}, {"SENTINELS", strings.Join(r.Sentinels, ",")}, {"MASTER", r.MasterName},
-		{"VIA", strings.Join(natMap, ",")}, {"USERNAME", username}, {"PASSWORD", password}, {"DB", strconv.Itoa(r.DB)},
-		{"SENTINEL_USERNAME", r.SentinelUsername}, {"SENTINEL_PASSWORD", r.SentinelPassword},
-		{"CLUSTER", strings.Join(nodes, ",")}, {"PASSWORD_FILE", absolute(r.PasswordFile)},
-		{"TLS", flag[r.TLS != nil]}, {"TLS_SERVER_NAME", secure.ServerName}, {"TLS_SKIP_VERIFY", flag[secure.SkipVerify]},
-		{"TLS_CA", absolute(secure.CA)}, {"TLS_CERT", absolute(secure.Cert)}, {"TLS_KEY", absolute(secure.Key)},
-		{"SERVERS", strings.Join(target.Servers, ",")}, {"PREFIX", target.Prefix}, {"FORCE_TTL", flag[target.ForceTTL]},
-		{"TTL_MS", strconv.FormatInt(target.TTL.Milliseconds(), 10)}, {"CONFIG", c.Config},
-	} {
-		if v[1] != "" {
-			all = append(all, "LOCKCOST_"+v[0]+"="+v[1])
-		}
+	set := r.Variables()
+	set["LOCKCOST_ZOOKEEPER"] = strings.Join(target.ZooKeeper, ",")
+	set["LOCKCOST_PREFIX"] = target.Prefix
+	set["LOCKCOST_TTL_MS"] = strconv.FormatInt(target.TTL.Milliseconds(), 10)
+	set["LOCKCOST_CONFIG"] = c.Config
+	if target.ForceTTL {
+		set["LOCKCOST_FORCE_TTL"] = "true"
 	}
-	return all, nil
-}
-
-// absolute returns the name of a file for an adapter, which runs in another directory.
-func absolute(file string) string {
-	if abs, err := filepath.Abs(file); err == nil && file != "" {
-		return abs
-	}
-	return file
+	return env.WithVariables(nil, set), nil
 }
 
 // Open starts the adapter of the library. arguments are its options, as name=value.
@@ -193,7 +168,11 @@ func (c Client) InstallDir() (string, error) {
 			return "", err
 		}
 		onDisk, err := os.ReadFile(filepath.Join(dir, file.Name()))
-		if err != nil || !bytes.Equal(embedded, onDisk) {
+		if err == nil && !bytes.Equal(embedded, onDisk) {
+			return "", fmt.Errorf("the lock client %s %w for this version of lockcost: "+
+				"run make clients in the lockcost source tree to replace the one in %s", c.Name, ErrNotInstalled, dir)
+		}
+		if err != nil {
 			return "", fmt.Errorf("the lock client %s %w in %s: "+
 				"run make clients in the lockcost source tree, or bring your own adapter with --client",
 				c.Name, ErrNotInstalled, dir)

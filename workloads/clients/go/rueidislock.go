@@ -28,10 +28,10 @@ func connection() rueidis.ClientOption {
 		InitAddress: []string{os.Getenv("LOCKCOST_REDIS")}, SelectDB: database,
 		Username: os.Getenv("LOCKCOST_USERNAME"), Password: os.Getenv("LOCKCOST_PASSWORD"),
 	}
-	if sentinels := os.Getenv("LOCKCOST_SENTINELS"); sentinels != "" {
+	if sentinels := os.Getenv("LOCKCOST_SENTINEL"); sentinels != "" {
 		option.InitAddress = strings.Split(sentinels, ",")
 		option.Sentinel = rueidis.SentinelOption{
-			MasterSet: os.Getenv("LOCKCOST_MASTER"),
+			MasterSet: os.Getenv("LOCKCOST_MASTER_NAME"),
 			Username:  os.Getenv("LOCKCOST_SENTINEL_USERNAME"), Password: os.Getenv("LOCKCOST_SENTINEL_PASSWORD"),
 		}
 	}
@@ -56,7 +56,7 @@ func connection() rueidis.ClientOption {
 		}
 		return conn, err
 	}
-	if file := os.Getenv("LOCKCOST_PASSWORD_FILE"); file != "" {
+	if file := os.Getenv("LOCKCOST_REDIS_PASSWORD_FILE"); file != "" {
 		option.AuthCredentialsFn = func(server rueidis.AuthCredentialsContext) (rueidis.AuthCredentials, error) {
 			if _, ok := isSentinel.Load(server.Address.String()); ok {
 				return rueidis.AuthCredentials{Username: option.Sentinel.Username, Password: option.Sentinel.Password}, nil

@@ -22,7 +22,7 @@ final class Curator implements Adapter.Library {
 		Adapter.exitOnFailure();
 		Map<String, String> env = System.getenv();
 		int session = Integer.parseInt(env.get("LOCKCOST_TTL_MS"));
-		var client = CuratorFrameworkFactory.newClient(env.get("LOCKCOST_SERVERS"), session, 15_000, new ExponentialBackoffRetry(1000, 3));
+		var client = CuratorFrameworkFactory.newClient(env.get("LOCKCOST_ZOOKEEPER"), session, 15_000, new ExponentialBackoffRetry(1000, 3));
 		client.getConnectionStateListenable().addListener((c, state) -> {
 			if (state == ConnectionState.LOST) {
 				Adapter.send("- lost"); // every lock of the session
@@ -32,7 +32,7 @@ final class Curator implements Adapter.Library {
 		});
 		client.start();
 		if (!client.blockUntilConnected(30, TimeUnit.SECONDS)) {
-			throw new IllegalStateException("no ZooKeeper answers at " + env.get("LOCKCOST_SERVERS"));
+			throw new IllegalStateException("no ZooKeeper answers at " + env.get("LOCKCOST_ZOOKEEPER"));
 		}
 		Adapter.serve(new Curator(client, "/" + env.get("LOCKCOST_PREFIX").replaceAll(":$", "") + "/"), session);
 	}

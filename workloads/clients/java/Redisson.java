@@ -69,7 +69,7 @@ final class Redisson implements Adapter.Library {
 			config.setLockWatchdogTimeout(Long.parseLong(env.get("LOCKCOST_TTL_MS")));
 		}
 		config.setUsername(env.get("LOCKCOST_USERNAME")).setPassword(env.get("LOCKCOST_PASSWORD"));
-		String sentinels = config.isSingleConfig() ? null : env.get("LOCKCOST_SENTINELS");
+		String sentinels = config.isSingleConfig() ? null : env.get("LOCKCOST_SENTINEL");
 		String cluster = env.get("LOCKCOST_CLUSTER");
 		int database = Integer.parseInt(env.get("LOCKCOST_DB"));
 		// Each of the three fails if the file has another mode.
@@ -79,7 +79,7 @@ final class Redisson implements Adapter.Library {
 			config.useSingleServer().setAddress(url(env.get("LOCKCOST_REDIS"))).setDatabase(database);
 		} else {
 			config.useSentinelServers()
-				.setMasterName(env.get("LOCKCOST_MASTER")).setDatabase(database).setNatMap(Adapter.via())
+				.setMasterName(env.get("LOCKCOST_MASTER_NAME")).setDatabase(database).setNatMap(Adapter.via())
 				.setSentinelUsername(env.get("LOCKCOST_SENTINEL_USERNAME")).setSentinelPassword(env.get("LOCKCOST_SENTINEL_PASSWORD"))
 				.setSentinelAddresses(urls(sentinels));
 		}

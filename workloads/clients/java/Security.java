@@ -26,7 +26,7 @@ final class Security {
 	static final boolean TLS = System.getenv("LOCKCOST_TLS") != null;
 	static final boolean SKIP_VERIFY = System.getenv("LOCKCOST_TLS_SKIP_VERIFY") != null;
 	static final String SERVER_NAME = System.getenv("LOCKCOST_TLS_SERVER_NAME");
-	static final String PASSWORD_FILE = System.getenv("LOCKCOST_PASSWORD_FILE");
+	static final String PASSWORD_FILE = System.getenv("LOCKCOST_REDIS_PASSWORD_FILE");
 
 	/** Returns what the password file contains now. */
 	static String password() {

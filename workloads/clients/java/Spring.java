@@ -79,7 +79,7 @@ final class Spring implements Adapter.Library {
 	private static RedisConfiguration servers(Map<String, String> env) {
 		String username = env.get("LOCKCOST_USERNAME"), password = env.get("LOCKCOST_PASSWORD");
 		int database = Integer.parseInt(env.get("LOCKCOST_DB"));
-		String sentinels = env.get("LOCKCOST_SENTINELS");
+		String sentinels = env.get("LOCKCOST_SENTINEL");
 		if (sentinels == null) {
 			HostAndPort primary = HostAndPort.parse(env.get("LOCKCOST_REDIS"));
 			var standalone = new RedisStandaloneConfiguration(primary.getHostText(), primary.getPort());
@@ -88,7 +88,7 @@ final class Spring implements Adapter.Library {
 			standalone.setDatabase(database);
 			return standalone;
 		}
-		var sentinel = new RedisSentinelConfiguration(env.get("LOCKCOST_MASTER"), Set.of(sentinels.split(",")));
+		var sentinel = new RedisSentinelConfiguration(env.get("LOCKCOST_MASTER_NAME"), Set.of(sentinels.split(",")));
 		sentinel.setUsername(username);
 		sentinel.setPassword(password);
 		sentinel.setDatabase(database);

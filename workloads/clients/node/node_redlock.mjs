@@ -61,15 +61,15 @@ const tls = env.LOCKCOST_TLS && {
 const client = new Redis({
 	...config.client,
 	path: undefined, keyPrefix: "", lazyConnect: true,
-	...(env.LOCKCOST_SENTINELS && !oneAddress
-		? { sentinels: env.LOCKCOST_SENTINELS.split(",").map(address), name: env.LOCKCOST_MASTER, natMap: via }
+	...(env.LOCKCOST_SENTINEL && !oneAddress
+		? { sentinels: env.LOCKCOST_SENTINEL.split(",").map(address), name: env.LOCKCOST_MASTER_NAME, natMap: via }
 		: { sentinels: undefined, ...address(env.LOCKCOST_REDIS) }), // not the team's own servers
 	db: Number(env.LOCKCOST_DB), username: env.LOCKCOST_USERNAME, password: env.LOCKCOST_PASSWORD,
 	sentinelUsername: env.LOCKCOST_SENTINEL_USERNAME, sentinelPassword: env.LOCKCOST_SENTINEL_PASSWORD,
 	tls, sentinelTLS: tls, enableTLSForSentinelMode: Boolean(tls),
 });
-if (env.LOCKCOST_PASSWORD_FILE) { // ioredis reads this option each time it connects
-	Object.defineProperty(client.options, "password", { get: () => read(env.LOCKCOST_PASSWORD_FILE).replace(/[\r\n]+$/, "") });
+if (env.LOCKCOST_REDIS_PASSWORD_FILE) { // ioredis reads this option each time it connects
+	Object.defineProperty(client.options, "password", { get: () => read(env.LOCKCOST_REDIS_PASSWORD_FILE).replace(/[\r\n]+$/, "") });
 }
 client.on("error", (e) => console.error(e.message));
 await client.connect(); // with enableOfflineQueue: false, any earlier command would fail

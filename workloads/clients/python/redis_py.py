@@ -46,7 +46,7 @@ class PasswordFile(redis.CredentialProvider):
     """Reads the password for each new connection."""
 
     def get_credentials(self):
-        with open(env["LOCKCOST_PASSWORD_FILE"]) as file:
+        with open(env["LOCKCOST_REDIS_PASSWORD_FILE"]) as file:
             password = file.read().rstrip("\r\n")
         return (env["LOCKCOST_USERNAME"], password) if "LOCKCOST_USERNAME" in env else (password,)
 
@@ -106,7 +106,7 @@ def connect():
         **tls, "db": int(env["LOCKCOST_DB"]),
         "username": env.get("LOCKCOST_USERNAME"), "password": env.get("LOCKCOST_PASSWORD"),
     }
-    if "LOCKCOST_PASSWORD_FILE" in env:
+    if "LOCKCOST_REDIS_PASSWORD_FILE" in env:
         options.update(username=None, password=None, credential_provider=PasswordFile())
     lock = config.get("lock", {"timeout": ttl})
     if "LOCKCOST_FORCE_TTL" in env:
@@ -115,13 +115,13 @@ def connect():
         del options["db"]
         nodes = [ClusterNode(*address(node)) for node in env["LOCKCOST_CLUSTER"].split(",")]
         return RedisCluster(startup_nodes=nodes, address_remap=remap, **options), lock
-    if "LOCKCOST_SENTINELS" not in env or "host" in config.get("client", {}):
+    if "LOCKCOST_SENTINEL" not in env or "host" in config.get("client", {}):
         options["host"], options["port"] = address(env["LOCKCOST_REDIS"])
         return redis.Redis(**options), lock
-    sentinels = [address(at) for at in env["LOCKCOST_SENTINELS"].split(",")]
+    sentinels = [address(at) for at in env["LOCKCOST_SENTINEL"].split(",")]
     credentials = {"username": env.get("LOCKCOST_SENTINEL_USERNAME"), "password": env.get("LOCKCOST_SENTINEL_PASSWORD")}
     sentinel = MappedSentinel(sentinels, sentinel_kwargs={**credentials, **tls}, **options)
-    return sentinel.master_for(env["LOCKCOST_MASTER"]), lock
+    return sentinel.master_for(env["LOCKCOST_MASTER_NAME"]), lock
 
 
 if "LOCKCOST_DESCRIBE" in env:
