@@ -80,7 +80,7 @@ func (r review) matrix() text.Section {
 		s.Notes = []string{"Charged: by the payment provider, according to its log. Recorded: in our database."}
 	}
 	for _, class := range r.classes() {
-		row := []string{faults[class].row}
+		row := []string{class.Sentence()}
 		for _, d := range r.Designs() {
 			row = append(row, r.outcome(d, class))
 			if u := d.Safety.Cells[class].Unattributed; u != nil {

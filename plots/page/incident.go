@@ -52,12 +52,12 @@ func (r review) describe(row []string, step analysis.IncidentStep, again, releas
 	switch class := r.Incident.Class; step.Action {
 	case analysis.ActionFault:
 		lane := laneA
-		if class == results.ClassLedgerFailover {
+		if class.Target() == results.TargetLedger {
 			lane = laneB
-		} else if onRedis[class] {
+		} else if class.HitsLockService() {
 			lane = laneRedis
 		}
-		row[lane] = text.Bold(faults[class].row)
+		row[lane] = text.Bold(class.Sentence())
 	case analysis.ActionPromotion:
 		row[laneRedis] = "a replica becomes the primary"
 		if class == results.ClassRestart {
@@ -68,7 +68,7 @@ func (r review) describe(row []string, step analysis.IncidentStep, again, releas
 		if again {
 			*client = "gets the same order, and the lock"
 		}
-		if again && onRedis[class] && !released {
+		if again && class.HitsLockService() && !released {
 			row[laneRedis] = text.Bold("does not have A's lock, and grants it to B")
 		}
 	case analysis.ActionRead:
@@ -91,10 +91,4 @@ func (r review) describe(row []string, step analysis.IncidentStep, again, releas
 			*client = "cannot release the lock: " + step.Result
 		}
 	}
-}
-
-// onRedis has the faults that hit Redis.
-var onRedis = map[results.FaultClass]bool{
-	results.ClassCrash: true, results.ClassIsolation: true, results.ClassPlannedFailover: true,
-	results.ClassDoubleCrash: true, results.ClassRestart: true, results.ClassEviction: true,
 }

@@ -13,23 +13,6 @@ import (
 	"lockcost/results/units"
 )
 
-// faults describes each fault class as a noun, and as a row of the matrix.
-var faults = map[results.FaultClass]struct{ noun, row string }{
-	results.ClassCrash:           {"a crash with replication lag", "The Redis primary crashes while its replica lags"},
-	results.ClassIsolation:       {"a network partition", "The primary is cut off, with one client"},
-	results.ClassPlannedFailover: {"a planned failover", "An operator runs SENTINEL FAILOVER"},
-	results.ClassDoubleCrash:     {"a crash of two servers", "The primary and a replica crash"},
-	results.ClassRestart:         {"a restart of Redis", "Redis restarts without its data"},
-	results.ClassEviction:        {"an eviction", "Redis runs out of memory and evicts locks"},
-	results.ClassHolderCutOff: {
-		"a client's loss of Redis", "A client that holds a lock cannot reach Redis, until its lease ends",
-	},
-	results.ClassSlowHolder:     {"a pause beyond the TTL", "A client pauses for longer than the lock's TTL"},
-	results.ClassHolderDies:     {"the death of a client", "A client dies just before its commit"},
-	results.ClassReplyLost:      {"a lost reply", "The reply of the payment provider is lost"},
-	results.ClassLedgerFailover: {"a database failover", "The database fails over to a replica that lags"},
-}
-
 // guards describes each guard to a reader who knows SQL.
 var guards = map[string]string{
 	"conditional":  "a conditional UPDATE (… WHERE NOT paid)",
@@ -87,7 +70,7 @@ func share(ratio float64) string { return fmt.Sprintf("%.4g %%", 100*ratio) }
 func nouns(classes []results.FaultClass, conjunction string) string {
 	var all []string
 	for _, class := range classes {
-		all = append(all, faults[class].noun)
+		all = append(all, class.Noun())
 	}
 	return text.List(all, conjunction)
 }

@@ -359,18 +359,17 @@ func (p Plan) coverage(path workloads.Path) map[results.FaultClass]results.Cover
 // "" if it can. The lack of a scenario is no such reason: that is "not tested".
 func (p Plan) notApplicable(class results.FaultClass, path workloads.Path) string {
 	service := path.Service()
-	is := func(classes ...results.FaultClass) bool { return slices.Contains(classes, class) }
-	replicated := is(results.ClassCrash, results.ClassIsolation, results.ClassPlannedFailover, results.ClassDoubleCrash)
+	replicated := class.Target() == results.TargetReplication
 	switch {
-	case service == nil && (replicated || is(results.ClassRestart, results.ClassEviction)):
+	case service == nil && class.HitsLockService():
 		return "there is no lock service"
-	case is(results.ClassHolderCutOff) && service != nil && !path.Unobserved() && !path.Renews():
+	case class == results.ClassHolderCutOff && service != nil && !path.Unobserved() && !path.Renews():
 		return "the lease is not renewed, so the holder does not need the lock service until it has finished"
-	case is(results.ClassEviction) && !slices.Contains(redisServices, service):
+	case class == results.ClassEviction && !slices.Contains(redisServices, service):
 		return "only Redis evicts keys"
-	case is(results.ClassPlannedFailover) && service == workloads.RedlockNodes:
+	case class == results.ClassPlannedFailover && service == workloads.RedlockNodes:
 		return "Redlock has no primary"
-	case is(results.ClassDoubleCrash) && service == workloads.Redis && p.Replicas < 2:
+	case class == results.ClassDoubleCrash && service == workloads.Redis && p.Replicas < 2:
 		return "with one replica, no server would be left"
 	case replicated && slices.Contains(singleServers, service):
 		return "there is one server and no replica"
