@@ -19,8 +19,11 @@ type Job struct {
 	TTL time.Duration
 }
 
-// Do locks key, charges the order if it is unpaid, and releases the lock. It returns nil if
-// the order is paid by then, by this job or by another.
+// Do locks key, charges the order if it is unpaid, and releases the lock. It returns nil if the
+// order is paid by then, by this job or by another, and the release has succeeded as well.
+//
+// An error therefore does not mean that the order is unpaid. The release's error is joined to
+// that of the work, because it may be the only sign that the lock was lost: see lock.ErrLost.
 func (j Job) Do(ctx context.Context, key string, orderID int64) (err error) {
 	lease, err := j.Locker.TryLock(ctx, key, j.TTL)
 	if err != nil {
