@@ -82,7 +82,7 @@ func (p Path) observe(ctx context.Context, stack *env.Stack, s Settings) (_ *Beh
 	s.Workers, s.Ledger, s.AcquireTimeout = 1, false, 0
 	var session Session
 	defer func() { err = errors.Join(err, session.Close()) }()
-	if err := session.connect(ctx, stack, []*lock.Service{Redis}, p.config(stack.Redis, s), s); err != nil {
+	if err := session.connect(ctx, stack, p, []*lock.Service{Redis}, s); err != nil {
 		return nil, err
 	}
 	if session.adapter, err = p.openClient(ctx, stack, s); err != nil {

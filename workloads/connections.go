@@ -1,12 +1,9 @@
 package workloads
 
 import (
-	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
-	"strconv"
 	"sync/atomic"
 	"time"
 
@@ -15,38 +12,6 @@ import (
 	"lockcost/workloads/lock"
 	"lockcost/workloads/lock/redis"
 )
-
-// The most connections of a pool. With more, their overhead would dominate.
-const (
-	redisPool   = 256
-	redlockPool = 128 // for each server
-	ledgerPool  = 128 // unless Settings.LedgerPool is set
-)
-
-// libraryPool is what a lock library may open to one Redis: Redisson's connectionPoolSize.
-const libraryPool = 64
-
-// LockPoolSize returns Settings.LockPool for paths that each of several clients runs: from need
-// to want, within what the paths with pools of their own leave of the budget.
-func LockPoolSize(budget env.Budget, paths []Path, clients, need, want int) (int, error) {
-	redlocks, own := 0, 0
-	for i, p := range paths {
-		switch size, _ := strconv.Atoi(p.value("pool")); {
-		case size > 0:
-			own += size
-		case p.client != nil && p.service == Redis && !slices.ContainsFunc(paths[:i], p.SharesClient):
-			own += libraryPool
-		case p.service == RedlockNodes:
-			redlocks++
-		}
-	}
-	pools := max(redlocks, 1)
-	size, err := budget.Size(clients, own+pools*min(need, redisPool), own+pools*min(want, redisPool))
-	if err != nil && own > 0 {
-		err = fmt.Errorf("%w; or run fewer --paths: libraries and pool= have own pools of %d", err, clients*own)
-	}
-	return (size - own) / pools, err
-}
 
 // sharesRedis reports whether the path can use Settings.Redis.
 func (p Path) sharesRedis() bool {
@@ -59,12 +24,20 @@ func OpenRedis(ctx context.Context, stack *env.Stack, s Settings, paths []Path) 
 	if !slices.ContainsFunc(paths, Path.sharesRedis) {
 		return nil, nil
 	}
-	return redis.OpenWarm(ctx, Path{}.config(stack.Redis, s))
+	config, err := Path{}.redisConfig(stack, s)
+	if err != nil {
+		return nil, err
+	}
+	return redis.OpenWarm(ctx, config)
 }
 
 // OpenLedger opens a pool to the ledger with all its connections established.
 func OpenLedger(ctx context.Context, stack *env.Stack, s Settings, options ...ledger.Option) (*ledger.DB, error) {
-	db, err := ledger.Open(ctx, stack.Ledger, s.Tables, min(s.Workers, cmp.Or(s.LedgerPool, ledgerPool)), options...)
+	size, err := Path{}.PoolSize(stack, s, env.KindLedger)
+	if err != nil {
+		return nil, err
+	}
+	db, err := ledger.Open(ctx, stack.Ledger, s.Tables, size, options...)
 	if err != nil {
 		return nil, err
 	}
@@ -82,11 +55,14 @@ type connections struct {
 	db           *ledger.DB
 }
 
-// connect connects to the services. config is for Redis only.
-func (c *connections) connect(ctx context.Context, stack *env.Stack, services []*lock.Service, config redis.Config,
-	s Settings) (err error) {
+// connect connects the path to the services.
+func (c *connections) connect(ctx context.Context, stack *env.Stack, p Path, services []*lock.Service,
+	s Settings) error {
+	config, err := p.redisConfig(stack, s)
+	if err != nil {
+		return err
+	}
 	c.requests = new(atomic.Int64)
-	count := func() { c.requests.Add(1) }
 	c.services = map[*lock.Service]lock.Client{}
 	for _, service := range services {
 		switch service {
@@ -100,19 +76,30 @@ func (c *connections) connect(ctx context.Context, stack *env.Stack, services []
 			}
 			c.redlockNodes, err = redis.OpenQuorum(ctx, config, dialAddrs(stack, stack.RedlockNodes))
 		default:
-			access := stack.Services[service.Name]
-			access.Addrs = dialAddrs(stack, access.Addrs)
-			workers := min(s.Workers, cmp.Or(stack.Budgets[env.Kind(service.Name)].Connections, s.Workers))
-			var client lock.Client
-			if client, err = service.Open(ctx, access,
-				lock.Options{Prefix: s.Prefix, TTL: s.TTL, Workers: workers, OnRequest: count}); err == nil {
-				c.services[service] = client
-			}
+			err = c.openService(ctx, stack, service, s)
 		}
 		if err != nil {
 			return err
 		}
 	}
+	return nil
+}
+
+// openService connects to a lock service other than Redis.
+func (c *connections) openService(ctx context.Context, stack *env.Stack, service *lock.Service, s Settings) error {
+	workers, err := Path{}.PoolSize(stack, s, env.Kind(service.Name))
+	if err != nil {
+		return err
+	}
+	access := stack.Services[service.Name]
+	access.Addrs = dialAddrs(stack, access.Addrs)
+	count := func() { c.requests.Add(1) }
+	options := lock.Options{Prefix: s.Prefix, TTL: s.TTL, Workers: workers, OnRequest: count}
+	client, err := service.Open(ctx, access, options)
+	if err != nil {
+		return err
+	}
+	c.services[service] = client
 	return nil
 }
 

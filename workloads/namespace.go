@@ -206,8 +206,8 @@ func (n *Namespace) redisKeys(locks iter.Seq[string]) (all []string) {
 func (n *Namespace) removeFrom(ctx context.Context, service *lock.Service, keys []string) error {
 	var session Session
 	defer session.Close()
-	settings := Settings{Prefix: n.KeyPrefix(), Workers: 1}
-	if err := session.connect(ctx, n.stack, []*lock.Service{service}, cleanupConfig(n.stack), settings); err != nil {
+	settings := Settings{LockSettings: LockSettings{OpTimeout: cleanupOpTimeout}, Prefix: n.KeyPrefix(), Workers: 1}
+	if err := session.connect(ctx, n.stack, Path{}, []*lock.Service{service}, settings); err != nil {
 		return err
 	}
 	remove := func(c *redis.Client) error {
@@ -226,6 +226,8 @@ func (n *Namespace) removeFrom(ctx context.Context, service *lock.Service, keys 
 	return session.services[service].RemoveAll(ctx)
 }
 
+const cleanupOpTimeout = 2 * time.Second
+
 func cleanupConfig(stack *env.Stack) redis.Config {
-	return Path{}.config(stack.Redis, Settings{Workers: 1, LockSettings: LockSettings{OpTimeout: 2 * time.Second}})
+	return newRedisConfig(stack.Redis, Settings{LockSettings: LockSettings{OpTimeout: cleanupOpTimeout}}, 1)
 }

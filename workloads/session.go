@@ -1,7 +1,6 @@
 package workloads
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -58,7 +57,7 @@ func (p Path) open(ctx context.Context, stack *env.Stack, s Settings, session *S
 	if p.sharesRedis() && s.Redis != nil {
 		session.redis, session.sharedRedis = s.Redis, true
 	}
-	if err := session.connect(ctx, stack, p.Services(), p.config(stack.Redis, s), s); err != nil {
+	if err := session.connect(ctx, stack, p, p.Services(), s); err != nil {
 		return err
 	}
 	for _, client := range session.pools() {
@@ -136,24 +135,29 @@ func (s *Session) Pay(ctx context.Context, order int64, latency time.Duration) e
 // readMargin is added to the longest expected wait to get the socket read timeout.
 const readMargin = time.Second
 
-func (p Path) config(r env.Redis, s Settings) redis.Config {
-	size := min(s.Workers, cmp.Or(s.LockPool, redisPool))
-	if p.service == RedlockNodes {
-		size = min(size, redlockPool)
-	}
-	if p.client != nil {
-		size = 1 // only for preflight checks
-	}
-	if given := p.value("pool"); given != "" {
-		size, _ = strconv.Atoi(given) // checked when the option was parsed
-	}
+// redisConfig returns the configuration of the path's client of Redis or of the Redlock nodes.
+func (p Path) redisConfig(stack *env.Stack, s Settings) (redis.Config, error) {
+	size, err := p.PoolSize(stack, s, env.KindRedis)
+	return newRedisConfig(stack.Redis, s, size), err
+}
+
+func newRedisConfig(r env.Redis, s Settings, poolSize int) redis.Config {
 	config := redis.Config{
-		Redis: r, PoolSize: size, ReadTimeout: max(s.OpTimeout, s.WaitTimeout) + readMargin, RTT: s.RedisRTT,
+		Redis: r, PoolSize: poolSize, ReadTimeout: max(s.OpTimeout, s.WaitTimeout) + readMargin, RTT: s.RedisRTT,
 	}
 	if r.IsCluster() {
 		config.Cluster = r.Addrs()
 	}
 	return config
+}
+
+// openRedis returns a client whose pool is not filled in advance.
+func (p Path) openRedis(ctx context.Context, stack *env.Stack, s Settings) (*redis.Client, error) {
+	config, err := p.redisConfig(stack, s)
+	if err != nil {
+		return nil, err
+	}
+	return redis.Open(ctx, config)
 }
 
 // Check verifies that the servers have the features and permissions that the path needs.
@@ -199,7 +203,7 @@ func (p Path) Probe(ctx context.Context, stack *env.Stack, s Settings) error {
 
 // HasLock reports whether the replicated Redis has the path's lock with the given name.
 func (p Path) HasLock(ctx context.Context, stack *env.Stack, s Settings, name string) (bool, error) {
-	c, err := redis.Open(ctx, p.config(stack.Redis, s))
+	c, err := p.openRedis(ctx, stack, s)
 	if err != nil {
 		return false, err
 	}
@@ -210,7 +214,7 @@ func (p Path) HasLock(ctx context.Context, stack *env.Stack, s Settings, name st
 // RemoveLocks deletes the path's locks with the given names from the replicated Redis,
 // whoever holds them, and returns how many existed.
 func (p Path) RemoveLocks(ctx context.Context, stack *env.Stack, s Settings, names iter.Seq[string]) (int64, error) {
-	c, err := redis.Open(ctx, p.config(stack.Redis, s))
+	c, err := p.openRedis(ctx, stack, s)
 	if err != nil {
 		return 0, err
 	}

@@ -3,6 +3,7 @@ package workloads
 import (
 	"time"
 
+	"lockcost/env"
 	"lockcost/workloads/ledger"
 	"lockcost/workloads/lock/redis"
 )
@@ -26,17 +27,17 @@ func DefaultLockSettings() LockSettings {
 // Settings are common to all paths of a run.
 type Settings struct {
 	LockSettings
-	Prefix     string // key prefix
-	Workers    int    // maximum concurrent operations, and the most connections of a pool
-	LockPool   int    // connections to each Redis; 0 for the most
-	Ledger     bool
-	Tables     string        // prefix of the ledger's tables
-	LedgerPool int           // connections to the ledger; 0 for the default
-	ForceTTL   bool          // the TTL overrides that in a lock library's configuration file
-	RedisRTT   time.Duration // added to each round trip of a built-in Redis lock, unless Redis is set
-	LedgerRTT  time.Duration // added to each round trip, unless DB is set
-	Provider   string        // host:port of the payment provider; "" if the caller does not use Session.Pay
-	ClaimTTL   time.Duration // of guard=claim; 0 for the lock's TTL
+	Prefix    string // key prefix
+	Workers   int    // maximum concurrent operations, and the most connections of a pool
+	Ledger    bool
+	Tables    string        // prefix of the ledger's tables
+	ForceTTL  bool          // the TTL overrides that in a lock library's configuration file
+	RedisRTT  time.Duration // added to each round trip of a built-in Redis lock, unless Redis is set
+	LedgerRTT time.Duration // added to each round trip, unless DB is set
+	Provider  string        // host:port of the payment provider; "" if the caller does not use Session.Pay
+	ClaimTTL  time.Duration // of guard=claim; 0 for the lock's TTL
+	// Demands size the pools to each kind of server: see Path.PoolSize.
+	Demands map[env.Kind]Demand
 	// WatchLease lets Observe sit out the real lease of a user's own client that does not renew a short
 	// one, since it may renew at a fixed interval. That takes up to 30 s.
 	WatchLease bool `json:"-"`

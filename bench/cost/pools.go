@@ -2,7 +2,6 @@ package cost
 
 import (
 	"cmp"
-	"errors"
 	"runtime"
 	"slices"
 	"time"
@@ -26,45 +25,48 @@ func (p Plan) inFlight(c results.Conditions, d time.Duration) int {
 	return int(c.RatePerS / float64(max(p.Shard.Count, 1)) * d.Seconds())
 }
 
-// sizePools sets the sizes of the pools that the paths of a schedule share. It fails if a
-// server cannot spare the connections that the load needs.
-func (s servers) sizePools(settings *workloads.Settings, c results.Conditions, paths []workloads.Path) (err error) {
-	drivers := max(s.plan.Shard.Count, 1)
+// demands returns what a schedule asks of the pools to each server, from which
+// workloads.Path.PoolSize decides their sizes.
+func (s servers) demands(c results.Conditions, paths []workloads.Path) map[env.Kind]workloads.Demand {
+	all := map[env.Kind]workloads.Demand{env.KindRedis: s.redisDemand(c, paths)}
+	for _, service := range workloads.Services() {
+		if service.Limit != nil && s.plan.Uses(service) { // each holder keeps a connection
+			need := minSpare + s.plan.inFlight(c, s.plan.Hold*3/2)
+			all[env.Kind(service.Name)] = workloads.Demand{Need: need, Clients: s.plan.Shard.Count}
+		}
+	}
+	if c.Effect == results.EffectCharge {
+		all[env.KindLedger] = s.ledgerDemand(c)
+	}
+	return all
+}
 
-	budget := s.stack.Budgets[env.KindRedis]
-	busy := 2*(budget.RTT+c.RTT(results.ClientRTT)) + c.RTT(results.ReplicaRTT)
+func (s servers) redisDemand(c results.Conditions, paths []workloads.Path) workloads.Demand {
+	busy := 2*(s.stack.Budgets[env.KindRedis].RTT+c.RTT(results.ClientRTT)) + c.RTT(results.ReplicaRTT)
 	stall := allowedStall
 	if slices.ContainsFunc(paths, workloads.Path.WaitsForReplicas) {
 		busy = max(busy, s.replicaWait)
 		stall = max(stall, s.plan.WaitTimeout) // so that WAIT times out, and not the pool
 	}
-	settings.LockPool, err = workloads.LockPoolSize(budget, s.plan.Paths, drivers,
-		minSpare+s.plan.inFlight(c, 2*busy), spareConnections+s.plan.inFlight(c, 2*busy+stall))
-	for _, service := range workloads.Services() {
-		if service.Limit != nil && s.plan.Uses(service) { // each holder keeps a connection
-			need := minSpare + s.plan.inFlight(c, s.plan.Hold*3/2)
-			_, tooFew := s.stack.Budgets[env.Kind(service.Name)].Size(drivers, need, need)
-			err = errors.Join(err, tooFew)
-		}
+	return workloads.Demand{
+		Need:    minSpare + s.plan.inFlight(c, 2*busy),
+		Want:    spareConnections + s.plan.inFlight(c, 2*busy+stall),
+		Clients: s.plan.Shard.Count, Paths: s.plan.Paths,
 	}
-	if !settings.Ledger {
-		return err
-	}
+}
 
+func (s servers) ledgerDemand(c results.Conditions) workloads.Demand {
 	// A much larger pool lets a short stall turn into a lasting overload: with 128 busy
 	// threads on one CPU, MariaDB did a third fewer jobs than with a few.
-	const perCPU, maxActive, maxSize = 24, 128, 1024
-	active := maxActive / drivers
+	const perCPU, maxActive = 24, 128
+	active := maxActive / max(s.plan.Shard.Count, 1)
 	if s.stack.Owned {
 		active = min(perCPU*cmp.Or(len(s.stack.Pinned), runtime.NumCPU()), maxActive)
 	}
-	budget = s.stack.Budgets[env.KindLedger]
-	busy = maxLedgerRoundTrips * (budget.RTT + c.RTT(results.LedgerRTT))
+	busy := maxLedgerRoundTrips * (s.stack.Budgets[env.KindLedger].RTT + c.RTT(results.LedgerRTT))
 	if slices.ContainsFunc(s.plan.Paths, func(path workloads.Path) bool { return path.Guard().HoldsTransaction }) {
 		busy += s.plan.Hold * 3 / 2
 	}
 	n := s.plan.inFlight(c, busy)
-	size, ledgerErr := budget.Size(drivers, minSpare+n, min(max(active, minSpare)+n, maxSize))
-	settings.LedgerPool = size
-	return errors.Join(err, ledgerErr)
+	return workloads.Demand{Need: minSpare + n, Want: max(active, minSpare) + n, Clients: s.plan.Shard.Count}
 }

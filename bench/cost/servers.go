@@ -95,7 +95,8 @@ func (s servers) open(ctx context.Context, c results.Conditions, paths ...worklo
 		}
 	}
 	settings := s.settings(c)
-	if err := s.sizePools(&settings, c, paths); err != nil {
+	settings.Demands = s.demands(c, paths)
+	if err := settings.CheckDemands(s.stack); err != nil {
 		return nil, err
 	}
 	open := new(sessions)

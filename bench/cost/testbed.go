@@ -87,7 +87,9 @@ func (t *Testbed) prepare(ctx context.Context, watch func(step string)) (err err
 	}
 	for _, network := range t.plan.Networks() { // now, and not after the rounds on the first
 		c := t.plan.Conditions(network)
-		if err := t.sizePools(new(t.settings(c)), c, t.Paths); err != nil {
+		settings := t.settings(c)
+		settings.Demands = t.demands(c, t.Paths)
+		if err := settings.CheckDemands(t.stack); err != nil {
 			return err
 		}
 	}

@@ -72,10 +72,15 @@ func (d *drill) openLedger(ctx context.Context) (err error) {
 	if !d.plan.Ledger {
 		return nil
 	}
-	settings, budget := d.settings, d.stack.Budgets[env.KindLedger]
 	const roundTrips = 6 // of a job
-	need := minConnections + int(d.plan.Rate*float64(len(d.plan.Paths))*roundTrips*budget.RTT.Seconds())
-	if settings.Workers, err = budget.Size(1, need, max(ledgerConnections, 2*need)); err != nil {
+	rtt := d.stack.Budgets[env.KindLedger].RTT
+	need := minConnections + int(d.plan.Rate*float64(len(d.plan.Paths))*roundTrips*rtt.Seconds())
+	settings := d.settings
+	settings.Workers = max(ledgerConnections, 2*need)
+	settings.Demands = map[env.Kind]workloads.Demand{
+		env.KindLedger: {Need: need, Want: min(settings.Workers, workloads.DefaultLedgerPool)},
+	}
+	if err := settings.CheckDemands(d.stack); err != nil {
 		return err
 	}
 	if err := d.namespace.CreateTables(ctx, false); err != nil {
@@ -115,11 +120,14 @@ func (d *drill) observeClients(ctx context.Context) (err error) {
 
 // connect starts the payment provider, creates each path's orders and connects its two clients.
 func (d *drill) connect(ctx context.Context) (err error) {
-	budget := d.stack.Budgets[env.KindRedis]
-	need := minConnections + int(d.plan.Rate*2*budget.RTT.Seconds()) // an acquire and a release
-	clients := 2 * len(d.plan.Paths)
-	if d.settings.Workers, err = workloads.LockPoolSize(budget, d.plan.Paths, clients, need,
-		max(d.plan.connections(), 2*need)); err != nil {
+	need := minConnections + int(d.plan.Rate*2*d.stack.Budgets[env.KindRedis].RTT.Seconds()) // an acquire and a release
+	want := max(d.plan.connections(), 2*need)
+	asked := workloads.Settings{Workers: want, Demands: map[env.Kind]workloads.Demand{
+		env.KindRedis: {Need: need, Want: want, Clients: 2 * len(d.plan.Paths), Paths: d.plan.Paths},
+	}}
+	// The number of workers also limits the pools to the other lock services.
+	d.settings.Workers, err = workloads.Path{}.PoolSize(d.stack, asked, env.KindRedis)
+	if err != nil {
 		return err
 	}
 	if d.payments, err = provider.Start(ctx, provider.Options{}); err != nil {

@@ -221,11 +221,12 @@ func (c *cell) settings() workloads.Settings {
 	s.Workers = c.connections()
 	s.TTL, s.ClaimTTL, s.ForceTTL = c.ttl(), c.claimTTL(), c.scenario.Needs.TTL > 0
 	if c.service != nil {
-		s.LedgerRTT, s.LedgerPool = time.Duration(c.plan.Service.LedgerRTTNS), servicePool
+		s.LedgerRTT = time.Duration(c.plan.Service.LedgerRTTNS)
+		s.Demands = map[env.Kind]workloads.Demand{env.KindLedger: {Want: servicePool}}
 	}
 	if c.path.Guard().HoldsTransaction {
 		s.Workers += 2 * maxOpenTransactions // an outage makes jobs hold them for longer
-		s.LedgerPool = s.Workers
+		s.Demands = map[env.Kind]workloads.Demand{env.KindLedger: {Want: s.Workers}}
 	}
 	if c.waitsForIdleFsync() {
 		s.WaitTimeout = max(s.WaitTimeout, idleFsyncDelay)

@@ -1,0 +1,37 @@
+package workloads
+
+import (
+	"errors"
+	"testing"
+
+	"lockcost/env"
+)
+
+func TestPoolSize(t *testing.T) {
+	library := []Path{mustFind(t, "setnx"), mustFind(t, "redisson")}
+	for name, c := range map[string]struct {
+		path            string
+		server          env.Kind
+		demand          Demand
+		workers, budget int
+		want            int // 0 for env.ErrBudget
+	}{
+		"what is wanted":      {"setnx", env.KindRedis, Demand{Need: 4, Want: 40}, 1000, 0, 40},
+		"the workers":         {"setnx", env.KindRedis, Demand{Need: 4, Want: 40}, 8, 0, 8},
+		"most for Redis":      {"setnx", env.KindRedis, Demand{}, 1000, 0, maxRedisPool},
+		"most for Redlock":    {"redlock", env.KindRedis, Demand{}, 1000, 0, maxRedlockPool},
+		"default for ledger":  {"setnx", env.KindLedger, Demand{}, 1000, 0, DefaultLedgerPool},
+		"another service":     {"setnx", "postgres", Demand{Need: 4}, 1000, 30, 30},
+		"share of the budget": {"setnx", env.KindRedis, Demand{Need: 4, Want: 40, Clients: 3}, 1000, 30, 10},
+		"beside a library":    {"setnx", env.KindRedis, Demand{Need: 4, Want: 40, Paths: library}, 1000, 70, 6},
+		"too small a budget":  {"setnx", env.KindRedis, Demand{Need: 11, Want: 40, Clients: 3}, 1000, 30, 0},
+		"the option":          {"setnx:pool=3", env.KindRedis, Demand{Need: 4, Want: 40}, 1000, 0, 3},
+	} {
+		stack := &env.Stack{Budgets: map[env.Kind]env.Budget{c.server: {Connections: c.budget}}}
+		s := Settings{Workers: c.workers, Demands: map[env.Kind]Demand{c.server: c.demand}}
+		got, err := mustFind(t, c.path).PoolSize(stack, s, c.server)
+		if got != c.want || errors.Is(err, env.ErrBudget) != (c.want == 0) {
+			t.Errorf("%s: got %d, %v; want %d", name, got, err, c.want)
+		}
+	}
+}
