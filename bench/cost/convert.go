@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"lockcost/bench/cost/internal/job"
 	"lockcost/bench/load"
 	"lockcost/results"
 	"lockcost/workloads"
@@ -21,7 +22,7 @@ func toRuns(recordings []*load.Recording, round int) []results.Run {
 		runs[i] = results.Run{
 			Round: round, Interleaved: len(recordings), StartedAt: r.WindowStart.UTC(), Interrupted: r.Interrupted,
 			Offered: r.Offered, Completed: r.Completed, Expired: r.Expired, Granted: r.Done,
-			Held: r.Refused[kindHeld], Unreplicated: r.Refused[kindUnreplicated], Errors: r.Failed,
+			Held: r.Refused[job.KindHeld], Unreplicated: r.Refused[job.KindUnreplicated], Errors: r.Failed,
 			TimedOut: r.TimedOut, FailedAfterAcquire: r.FailedLate, TimedOutAfterAcquire: r.TimedOutLate,
 			Spans: r.Recorded, Driver: r.Stats,
 		}
@@ -37,6 +38,13 @@ func toRuns(recordings []*load.Recording, round int) []results.Run {
 func toPath(p workloads.Path) results.Path {
 	return results.Path{Path: p.Name, Options: p.Options(), Kind: results.Kind(p.Kind), Control: p.Control,
 		Runs: []results.Run{}}
+}
+
+// entry returns an empty record for the schedule's i-th path.
+func (s Schedule) entry(i int) results.Path {
+	entry := toPath(s.Paths[i])
+	entry.Conditions = s.Conditions
+	return entry
 }
 
 func (p Plan) record() results.Plan {

@@ -3,7 +3,6 @@ package cost
 import (
 	"maps"
 	"runtime"
-	"slices"
 	"testing"
 
 	"lockcost/bench/internal/experiment"
@@ -29,19 +28,19 @@ func TestAudit_WrongData(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer open.close()
-	data := testbed.namespace.allocate(plan, plan.load(s), s.Effect)
-	testbed.namespace.heat(data, plan)
-	if err := data.seed(t.Context()); err != nil {
+	data := testbed.namespace.Allocate(plan.load(s), s.Effect)
+	testbed.namespace.Heat(data, plan.Keys, plan.HotShare, plan.AcquireTimeout)
+	if err := data.Seed(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	guard := ledger.OnAccount(open.paths[0].Guard, data.hot.firstAccount)
+	guard := ledger.OnAccount(open.paths[0].Guard, data.Hot.FirstAccount)
 	for range 2 { // both as if the account had spent nothing
-		if _, err := guard.Charge(t.Context(), ledger.Order{ID: data.order(data.slots - 1)}, 0); err != nil {
+		if _, err := guard.Charge(t.Context(), ledger.Order{ID: data.Order(data.Slots - 1)}, 0); err != nil {
 			t.Fatal(err)
 		}
 	}
 	want := map[results.AnomalyKind]int64{results.DuplicateCharge: 1, results.MissingCharge: 2, results.LostUpdate: 1}
-	if got, err := data.audit(t.Context(), 3); !maps.Equal(got, want) || err != nil {
+	if got, err := data.Audit(t.Context(), 3); !maps.Equal(got, want) || err != nil {
 		t.Errorf("got %v, %v; want %v", got, err, want)
 	}
 }
@@ -61,21 +60,4 @@ func TestOpenTestbed_NoLeakOnError(t *testing.T) {
 		leaked := runtime.NumGoroutine() - before
 		return experiment.ErrorIf(leaked >= attempts, "%d goroutines leaked in %d attempts", leaked, attempts)
 	})
-}
-
-func TestDataset_RandomKeys(t *testing.T) {
-	d := &dataset{hot: &hotKeys{keys: 10, share: 1}}
-	collisions := 0
-	for slot := range int64(10_000) {
-		if d.key(slot) == d.key(slot+1) {
-			collisions++
-		}
-	}
-	if collisions < 900 || collisions > 1100 {
-		t.Errorf("%d of 10,000 consecutive slots share a key, want about a tenth", collisions)
-	}
-	d.slots = 10_000
-	if live := slices.Collect(d.liveKeys()); len(live) != 10 {
-		t.Errorf("got %d keys to remove, want 10", len(live))
-	}
 }

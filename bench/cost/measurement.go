@@ -9,8 +9,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/prometheus/procfs"
-
+	"lockcost/bench/cost/internal/dataset"
+	"lockcost/bench/cost/internal/intervallog"
+	"lockcost/bench/cost/internal/job"
+	"lockcost/bench/cost/internal/monitor"
 	"lockcost/bench/internal/experiment"
 	"lockcost/bench/load"
 	"lockcost/env"
@@ -26,11 +28,11 @@ type measurement struct {
 	schedule  Schedule
 	stack     *env.Stack
 	meter     *usage.Meter
-	primary   *primaryWatch
+	primary   *monitor.Primary
 	sessions  *sessions
-	namespace *namespace
-	data      *dataset
-	logs      *logWriter
+	namespace *dataset.Namespace
+	data      *dataset.Dataset
+	logs      *intervallog.Writer
 	watch     func(experiment.Interval)
 
 	anomalies []results.Anomaly
@@ -38,80 +40,76 @@ type measurement struct {
 
 // run returns a run for each path, without verdicts, or nil if nothing was measured.
 func (m *measurement) run(ctx context.Context) ([]results.Run, error) {
-	stopProxies, err := watchProxies(ctx, m.stack)
+	stopProxies, err := monitor.WatchProxies(ctx, m.stack)
 	if err != nil {
 		return nil, err
 	}
-	plan := m.data.plan
-	plan.Classify = m.primary.classify
+	plan := m.data.Plan
+	plan.Classify = func(err error) (load.Outcome, string) {
+		m.primary.NoteError(err)
+		return job.Classify(err)
+	}
 	plan.Observe = m.observe
 	var endCount func(context.Context, *results.Run, int64, int)
 	if len(m.schedule.Paths) == 1 { // the servers' counters cannot be split among paths
-		endCount = countWork(ctx, m.meter, m.sessions.paths[0])
+		endCount = monitor.CountWork(ctx, m.meter, m.sessions.paths[0])
 	}
 	var jobs []load.Job
 	for _, session := range m.sessions.paths {
-		jobs = append(jobs, (&task{m.data, session}).job)
+		task := &job.Task{Dataset: m.data, Session: session}
+		jobs = append(jobs, task.Job)
 	}
 
-	stopSeeding := m.data.seedInBackground(ctx)
-	steal := watchSteal()
+	stopSeeding := m.data.SeedInBackground(ctx)
+	steal := monitor.WatchSteal()
 	recordings, err := load.Interleave(ctx, plan, jobs)
 	stolen := steal()
 	stopSeeding()
 
-	cleanup, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
+	cleanup, cancel := context.WithTimeout(context.WithoutCancel(ctx), dataset.CleanupTimeout)
 	defer cancel()
 	runs := toRuns(recordings, m.schedule.Round)
-	failovers := m.primary.changes(cleanup)
+	failovers := m.primary.Changes(cleanup)
 	err = errors.Join(err, stopProxies(cleanup, runs), m.sessions.err())
 	if len(runs) == 0 {
 		return nil, err
 	}
-	m.data.slots = recordings[0].Slots // after Ctrl-C, only these have keys to remove
+	m.data.Slots = recordings[0].Slots // after Ctrl-C, only these have keys to remove
 	if endCount != nil {
 		endCount(cleanup, &runs[0], recordings[0].Slots, max(plan.Shard.Count, 1))
 	}
-	err = errors.Join(err, m.logs.close())
+	err = errors.Join(err, m.logs.Close())
 	if runs[0].Interrupted && !slices.ContainsFunc(runs, func(r results.Run) bool { return r.Offered > 0 }) {
 		return nil, err
 	}
-	if hot := m.data.hot; hot != nil {
-		hot.record(&runs[0], recordings[0])
+	if hot := m.data.Hot; hot != nil {
+		hot.Record(&runs[0], recordings[0])
 	}
 	m.annotate(runs, failovers, stolen)
 	m.audit(ctx, runs)
 	return runs, err
 }
 
-// watchSteal returns a function that returns the share of CPU time that the hypervisor has
-// taken since the call: see results.Run.StealRatio.
-func watchSteal() func() float64 {
-	read := func() (seconds float64) {
-		fs, err := procfs.NewDefaultFS()
-		if err != nil {
-			return 0
-		}
-		stat, _ := fs.Stat() // empty on an error
-		return stat.CPUTotal.Steal / float64(max(len(stat.CPU), 1))
+// openLogs returns nil if the schedule has no logs.
+func openLogs(s Schedule) (*intervallog.Writer, error) {
+	var entries []results.Path
+	for i := range s.Paths {
+		entries = append(entries, s.entry(i))
 	}
-	start, before := time.Now(), read()
-	return func() float64 { return max(0, read()-before) / time.Since(start).Seconds() }
+	return intervallog.Open(s.LogDir, entries, s.Round, s.Duration*time.Duration(len(s.Paths)))
 }
 
 // maxLiveSamples limits how many samples are sorted each second on the driver's CPU.
 const maxLiveSamples = 2000
 
 func (m *measurement) observe(in load.Interval) error {
-	entry := toPath(m.schedule.Paths[in.Job])
-	entry.Conditions = m.schedule.Conditions
-	now := experiment.Interval{Path: entry.Label()}
+	now := experiment.Interval{Path: m.schedule.entry(in.Job).Label()}
 	if acquire := in.Samples[results.SpanAcquire]; len(acquire) > 0 {
 		sorted := slices.Sorted(slices.Values(acquire[:min(len(acquire), maxLiveSamples)]))
 		now.P99 = sorted[len(sorted)*99/100]
 	}
 	m.watch(now)
-	return errors.Join(m.sessions.err(), m.logs.add(in))
+	return errors.Join(m.sessions.err(), m.logs.Add(in))
 }
 
 // audit looks for wrong data and lost locks.
@@ -133,12 +131,12 @@ func (m *measurement) audit(ctx context.Context, runs []results.Run) {
 			subjects = append(subjects, path.Label())
 		}
 	}
-	if m.data.paths = subjects; subjects == nil {
+	if m.data.Paths = subjects; subjects == nil {
 		return
 	}
-	earlier, earlierErr := m.namespace.checkLedger(ctx)
+	earlier, earlierErr := m.namespace.CheckLedger(ctx)
 	m.anomalies = append(m.anomalies, earlier...)
-	wrong, err := m.data.audit(ctx, done)
+	wrong, err := m.data.Audit(ctx, done)
 	for _, kind := range slices.Sorted(maps.Keys(wrong)) {
 		add(results.Anomaly{Kind: kind, Count: wrong[kind], Paths: subjects})
 	}
@@ -167,7 +165,8 @@ func (m *measurement) annotate(runs []results.Run, failovers []string, steal flo
 		run.Driver.PoolSize, run.Driver.PoolWaitNS = session.PoolSize, int64(lockWait)
 		run.Driver.LedgerPoolSize, run.Driver.LedgerPoolWaitNS = session.LedgerPoolSize, int64(ledgerWait)
 		if lost := session.SessionsLost(); lost > 0 {
-			warn(run, fmt.Sprintf("sessions lost: %d, including the warm-up, each with all its locks", lost))
+			run.Warnings = append(run.Warnings,
+				fmt.Sprintf("sessions lost: %d, including the warm-up, each with all its locks", lost))
 		}
 	}
 }

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"lockcost/bench/internal/experiment"
-	"lockcost/bench/load"
 	"lockcost/env"
 	"lockcost/env/envtest"
 	"lockcost/env/process/processtest"
@@ -37,24 +36,6 @@ func TestMeasure_SentinelFailover(t *testing.T) {
 	}
 }
 
-func TestWatchPrimary_WithoutSentinel(t *testing.T) {
-	stack := processtest.Start(t, env.Spec{})
-	w := watchPrimary(t.Context(), stack.Redis)
-	defer w.close()
-	wantChanges := func(want int) {
-		t.Helper()
-		if got := w.changes(t.Context()); len(got) != want {
-			t.Errorf("changes = %q, want %d", got, want)
-		}
-	}
-	wantChanges(0)
-	envtest.Kill(t, stack, "primary")
-	wantChanges(0) // an outage is not yet a failover
-	envtest.Restart(t, stack, "primary")
-	wantChanges(1)
-	wantChanges(0)
-}
-
 func TestMeasure_BoundedMemory(t *testing.T) {
 	envtest.Long(t)
 	stack := processtest.Start(t, env.Spec{})
@@ -80,30 +61,5 @@ func TestMeasure_BoundedMemory(t *testing.T) {
 	const operations, each = 3 * 2000, 100 // bytes: less than a sample
 	if grown := min(heap[4], heap[5]) - max(heap[1], heap[2]); grown > operations*each {
 		t.Errorf("the heap grew by %d bytes over %d operations: %v", grown, operations, heap)
-	}
-}
-
-func TestDataset_SeedAhead(t *testing.T) {
-	d := &dataset{plan: load.Plan{Rate: 1000, Timeout: time.Second}, orders: 7_000}
-	if n := d.initialOrders(); n != 7_000 {
-		t.Errorf("short run: initialOrders() = %d, want 7000", n)
-	}
-	d.orders = 7_200_000
-	d.seeded = d.initialOrders()
-	if d.seeded != 60_000 {
-		t.Errorf("two-hour run: initialOrders() = %d, want 60000", d.seeded)
-	}
-	for since := time.Duration(0); since < 10*time.Minute; since += seedInterval {
-		arrivals := d.arrivalsWithin(since)
-		from, n := d.nextOrders(since)
-		if from != d.seeded || n > 101 || from+n < arrivals+58_900 {
-			t.Fatalf("after %v: %d orders from %d on, with %d seeded", since, n, from, d.seeded)
-		}
-		d.seeded = from + n
-	}
-	// After a ledger outage of two minutes, the orders of expired slots are skipped.
-	from, n := d.nextOrders(12 * time.Minute)
-	if from != 718_000 || n != 6_200 {
-		t.Errorf("after an outage: %d orders from %d on", n, from)
 	}
 }

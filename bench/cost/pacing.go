@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"lockcost/bench/cost/internal/delayserver"
+	"lockcost/bench/cost/internal/job"
 	"lockcost/bench/load"
 	"lockcost/env/placement"
 	"lockcost/results"
@@ -53,15 +54,15 @@ func choosePacing(ctx context.Context, s servers) (results.Driver, error) {
 		return results.Driver{}, err
 	}
 	defer open.close()
-	t := task{s.namespace.allocate(s.plan, all, conditions.Effect), open.paths[0]}
-	if err := t.seed(ctx); err != nil {
+	t := &job.Task{Dataset: s.namespace.Allocate(all, conditions.Effect), Session: open.paths[0]}
+	if err := t.Seed(ctx); err != nil {
 		return results.Driver{}, err
 	}
 	plan.Warmup, plan.Duration = pacingWarmup, pacingWindow
 	measured := map[bool][]int64{} // errors in nanoseconds, by whether the driver slept
 	for trial := range int64(2 * pacingTrials) {
 		plan.Sleep = trial%2 == 1
-		latencies, err := t.measureReference(ctx, plan, trial*load.Slots(plan), reference.Locker())
+		latencies, err := measureReference(ctx, t, plan, trial*load.Slots(plan), reference.Locker())
 		if err != nil {
 			return results.Driver{}, fmt.Errorf("calibrating the driver: %w", err)
 		}
@@ -75,10 +76,10 @@ func choosePacing(ctx context.Context, s servers) (results.Driver, error) {
 
 // measureReference runs jobs from slot first on, each followed by a request to a server
 // that takes referenceDelay. It returns the latencies of those requests.
-func (t *task) measureReference(ctx context.Context, plan load.Plan, first int64,
+func measureReference(ctx context.Context, t *job.Task, plan load.Plan, first int64,
 	server lock.Locker) (*hlog.Histogram, error) {
 	recording, err := load.Run(ctx, plan, load.Operation(func(ctx context.Context, o *load.Op) error {
-		if err := t.runOnce(ctx, first+o.Slot); err != nil {
+		if err := t.RunOnce(ctx, first+o.Slot); err != nil {
 			return err
 		}
 		o.Skip()

@@ -1,8 +1,16 @@
 // Package cost measures what the paths cost. Within a round the paths take turns in
 // short slices on one open-loop schedule from bench/load.
 //
-// Start reading at Run. A Testbed holds the prepared servers, Rounds.Measure runs the
-// rounds, Testbed.Measure runs one schedule, and jobTimer.do times one job.
+// Start reading at Run. Each of these parts uses only those below it:
+//
+//   - Run (run.go) makes a record, or resumes one.
+//   - planEntries (rates.go) chooses the rates, and Rounds (rounds.go) measures the rounds.
+//   - A Testbed (testbed.go) holds the prepared servers. Its Measure runs one Schedule, with
+//     measurement.go. It calibrates the driver with pacing.go, and warms up with warmup.go.
+//   - servers (servers.go) opens paths on a stack, with pools.go and services.go.
+//   - A Plan (plan.go, check.go, network.go, shard.go, convert.go) says what to measure.
+//   - The internal packages know nothing of plans. Package job times one job, dataset has its keys
+//     and orders, monitor watches the servers, and intervallog writes the logs.
 package cost
 
 import (
@@ -13,10 +21,12 @@ import (
 	"strings"
 	"time"
 
+	"lockcost/bench/cost/internal/job"
 	"lockcost/bench/load"
 	"lockcost/env"
 	"lockcost/results"
 	"lockcost/workloads"
+	"lockcost/workloads/lock"
 )
 
 // Range of the number of workers if the plan does not set it.
@@ -91,6 +101,10 @@ func (p Plan) workers(rate float64) int {
 	return cmp.Or(p.Workers, int(min(max(math.Ceil(need), minWorkers), maxWorkers)))
 }
 
+// LowRate is a number of jobs per second that is too little load to cause a queue on any machine that
+// can run the servers, and enough for a P99 within seconds.
+const LowRate = 200
+
 // roundSamples is enough for a P99.
 const roundSamples = 500
 
@@ -147,8 +161,26 @@ func (p Plan) load(s Schedule) load.Plan {
 		Rate: s.RatePerS, Arrivals: p.Arrivals, Seed: p.Seed + uint64(s.Round),
 		Warmup: warmup, Duration: s.Duration * time.Duration(len(s.Paths)), Slice: p.slice(s.Conditions),
 		Workers: p.workers(s.RatePerS), Timeout: p.OpTimeout + p.AcquireTimeout, Hold: p.Hold,
-		Stages: stages, Classify: classify, Shard: p.Shard.toLoad(),
+		Stages: job.Stages, Classify: job.Classify, Shard: p.Shard.toLoad(),
 	}
+}
+
+const (
+	// minSliceJobs is how many times as long as one job a slice must be, so that few
+	// operations overlap those of the previous path. It is also the minimum number of
+	// arrivals in a slice.
+	minSliceJobs = 10
+	// maxLedgerRoundTrips is that of a job with a marker row or a token from the ledger.
+	maxLedgerRoundTrips = 6
+)
+
+// slice returns the minimum length of a slice under the conditions.
+func (p Plan) slice(c results.Conditions) time.Duration {
+	job := p.Hold + c.RTT(results.ReplicaRTT) + 2*c.RTT(results.ClientRTT)
+	if c.Effect == results.EffectCharge {
+		job += maxLedgerRoundTrips * c.RTT(results.LedgerRTT)
+	}
+	return max(p.Slice, minSliceJobs*job, time.Duration(minSliceJobs*float64(time.Second)/c.RatePerS))
 }
 
 // Spec returns the servers that the plan's paths need.
@@ -203,19 +235,22 @@ func (p Plan) UnguardedNote() string {
 		strings.Join(labels, ", "))
 }
 
+// hasClients reports whether any path uses an out-of-process lock client.
+func (p Plan) hasClients() bool {
+	return slices.ContainsFunc(p.Paths, func(path workloads.Path) bool { return path.Client() != nil })
+}
+
+// Uses reports whether any path other than the control uses the service.
+func (p Plan) Uses(service *lock.Service) bool {
+	return slices.ContainsFunc(p.Paths, func(path workloads.Path) bool {
+		return slices.Contains(path.Services(), service)
+	})
+}
+
 // callsProvider reports whether the jobs pay at a provider, instead of only waiting for Hold.
 // An idempotency key needs a call to be measured, and then all paths make one.
 func (p Plan) callsProvider() bool {
 	return p.Ledger && slices.ContainsFunc(p.Paths, workloads.Path.SendsProviderKey)
-}
-
-// Shard is one driver's share of a distributed load. The drivers are separate processes
-// that do not communicate: each derives the same timetable from the same plan. The zero
-// Shard is the whole load.
-type Shard struct {
-	Number, Count int           // Number starts at 1
-	StartAt       time.Time     // when the first run's warm-up begins
-	Gap           time.Duration // from the end of a run's window to the next run; 0 for DefaultGap
 }
 
 // rateFor returns the rate at which each hot key has this utilization, if a job holds it for service.

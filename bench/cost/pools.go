@@ -25,48 +25,55 @@ func (p Plan) inFlight(c results.Conditions, d time.Duration) int {
 	return int(c.RatePerS / float64(max(p.Shard.Count, 1)) * d.Seconds())
 }
 
+// poolLoad is what the demand for connections depends on, besides the schedule.
+type poolLoad struct {
+	plan        Plan
+	stack       *env.Stack
+	replicaWait time.Duration // what an acquire with WAIT and its release took; 0 if unknown
+}
+
 // demands returns what a schedule asks of the pools to each server, from which
 // workloads.Path.PoolSize decides their sizes.
-func (s servers) demands(c results.Conditions, paths []workloads.Path) map[env.Kind]workloads.Demand {
-	all := map[env.Kind]workloads.Demand{env.KindRedis: s.redisDemand(c, paths)}
+func (l poolLoad) demands(c results.Conditions, paths []workloads.Path) map[env.Kind]workloads.Demand {
+	all := map[env.Kind]workloads.Demand{env.KindRedis: l.redisDemand(c, paths)}
 	for _, service := range workloads.Services() {
-		if service.Limit != nil && s.plan.Uses(service) { // each holder keeps a connection
-			need := minSpare + s.plan.inFlight(c, s.plan.Hold*3/2)
-			all[env.Kind(service.Name)] = workloads.Demand{Need: need, Clients: s.plan.Shard.Count}
+		if service.Limit != nil && l.plan.Uses(service) { // each holder keeps a connection
+			need := minSpare + l.plan.inFlight(c, l.plan.Hold*3/2)
+			all[env.Kind(service.Name)] = workloads.Demand{Need: need, Clients: l.plan.Shard.Count}
 		}
 	}
 	if c.Effect == results.EffectCharge {
-		all[env.KindLedger] = s.ledgerDemand(c)
+		all[env.KindLedger] = l.ledgerDemand(c)
 	}
 	return all
 }
 
-func (s servers) redisDemand(c results.Conditions, paths []workloads.Path) workloads.Demand {
-	busy := 2*(s.stack.Budgets[env.KindRedis].RTT+c.RTT(results.ClientRTT)) + c.RTT(results.ReplicaRTT)
+func (l poolLoad) redisDemand(c results.Conditions, paths []workloads.Path) workloads.Demand {
+	busy := 2*(l.stack.Budgets[env.KindRedis].RTT+c.RTT(results.ClientRTT)) + c.RTT(results.ReplicaRTT)
 	stall := allowedStall
 	if slices.ContainsFunc(paths, workloads.Path.WaitsForReplicas) {
-		busy = max(busy, s.replicaWait)
-		stall = max(stall, s.plan.WaitTimeout) // so that WAIT times out, and not the pool
+		busy = max(busy, l.replicaWait)
+		stall = max(stall, l.plan.WaitTimeout) // so that WAIT times out, and not the pool
 	}
 	return workloads.Demand{
-		Need:    minSpare + s.plan.inFlight(c, 2*busy),
-		Want:    spareConnections + s.plan.inFlight(c, 2*busy+stall),
-		Clients: s.plan.Shard.Count, Paths: s.plan.Paths,
+		Need:    minSpare + l.plan.inFlight(c, 2*busy),
+		Want:    spareConnections + l.plan.inFlight(c, 2*busy+stall),
+		Clients: l.plan.Shard.Count, Paths: l.plan.Paths,
 	}
 }
 
-func (s servers) ledgerDemand(c results.Conditions) workloads.Demand {
+func (l poolLoad) ledgerDemand(c results.Conditions) workloads.Demand {
 	// A much larger pool lets a short stall turn into a lasting overload: with 128 busy
 	// threads on one CPU, MariaDB did a third fewer jobs than with a few.
 	const perCPU, maxActive = 24, 128
-	active := maxActive / max(s.plan.Shard.Count, 1)
-	if s.stack.Owned {
-		active = min(perCPU*cmp.Or(len(s.stack.Pinned), runtime.NumCPU()), maxActive)
+	active := maxActive / max(l.plan.Shard.Count, 1)
+	if l.stack.Owned {
+		active = min(perCPU*cmp.Or(len(l.stack.Pinned), runtime.NumCPU()), maxActive)
 	}
-	busy := maxLedgerRoundTrips * (s.stack.Budgets[env.KindLedger].RTT + c.RTT(results.LedgerRTT))
-	if slices.ContainsFunc(s.plan.Paths, func(path workloads.Path) bool { return path.Guard().HoldsTransaction }) {
-		busy += s.plan.Hold * 3 / 2
+	busy := maxLedgerRoundTrips * (l.stack.Budgets[env.KindLedger].RTT + c.RTT(results.LedgerRTT))
+	if slices.ContainsFunc(l.plan.Paths, func(path workloads.Path) bool { return path.Guard().HoldsTransaction }) {
+		busy += l.plan.Hold * 3 / 2
 	}
-	n := s.plan.inFlight(c, busy)
-	return workloads.Demand{Need: minSpare + n, Want: max(active, minSpare) + n, Clients: s.plan.Shard.Count}
+	n := l.plan.inFlight(c, busy)
+	return workloads.Demand{Need: minSpare + n, Want: max(active, minSpare) + n, Clients: l.plan.Shard.Count}
 }

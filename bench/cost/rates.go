@@ -22,10 +22,6 @@ const (
 	maxHalvings = 6
 )
 
-// LowRate is a number of jobs per second that is too little load to cause a queue on any machine that
-// can run the servers, and enough for a P99 within seconds.
-const LowRate = 200
-
 // MaxSyncedRate is the highest rate, per second, at which Plan.LedgerSync measures.
 const MaxSyncedRate = 250
 

@@ -15,24 +15,6 @@ import (
 	"lockcost/workloads/lock"
 )
 
-const (
-	// minSliceJobs is how many times as long as one job a slice must be, so that few
-	// operations overlap those of the previous path. It is also the minimum number of
-	// arrivals in a slice.
-	minSliceJobs = 10
-	// maxLedgerRoundTrips is that of a job with a marker row or a token from the ledger.
-	maxLedgerRoundTrips = 6
-)
-
-// slice returns the minimum length of a slice under the conditions.
-func (p Plan) slice(c results.Conditions) time.Duration {
-	job := p.Hold + c.RTT(results.ReplicaRTT) + 2*c.RTT(results.ClientRTT)
-	if c.Effect == results.EffectCharge {
-		job += maxLedgerRoundTrips * c.RTT(results.LedgerRTT)
-	}
-	return max(p.Slice, minSliceJobs*job, time.Duration(minSliceJobs*float64(time.Second)/c.RatePerS))
-}
-
 // duration returns the measured time of each path in a round under the conditions.
 func (p Plan) duration(c results.Conditions) time.Duration {
 	if !p.OneRate || c.RatePerS == p.Rate {

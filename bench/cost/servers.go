@@ -7,6 +7,8 @@ import (
 	"slices"
 	"time"
 
+	"lockcost/bench/cost/internal/dataset"
+	"lockcost/bench/cost/internal/job"
 	"lockcost/bench/internal/poll"
 	"lockcost/bench/load"
 	"lockcost/env"
@@ -24,10 +26,17 @@ import (
 type servers struct {
 	plan      Plan
 	stack     *env.Stack
-	namespace *namespace
+	namespace *dataset.Namespace
 	provider  *provider.Process // nil unless Plan.callsProvider
 	// replicaWait is what an acquire with WAIT and its release took on the user's servers.
 	replicaWait time.Duration
+}
+
+// newNamespace returns a namespace for the plan. A sharedID of "" makes it private to this driver.
+func newNamespace(ctx context.Context, plan Plan, stack *env.Stack, sharedID string) (*dataset.Namespace, error) {
+	return dataset.NewNamespace(ctx, stack, dataset.Options{
+		Paths: plan.withControl(), TTL: plan.TTL, Ledger: plan.Ledger, SharedID: sharedID, Driver: plan.Shard.Number,
+	})
 }
 
 // sessions are the open connections of a schedule. Its paths share one pool to Redis and one
@@ -59,8 +68,17 @@ func (s *sessions) err() (err error) {
 	return err
 }
 
+// baseSettings returns the plan's settings with the namespace's prefixes.
+func (s servers) baseSettings() workloads.Settings {
+	settings := s.plan.settings()
+	settings.Prefix = s.namespace.KeyPrefix()
+	settings.Tables = s.namespace.TablePrefix()
+	settings.Clients = &s.namespace.Clients
+	return settings
+}
+
 func (s servers) settings(c results.Conditions) workloads.Settings {
-	settings := s.namespace.settings(s.plan)
+	settings := s.baseSettings()
 	settings.Workers = s.plan.workers(c.RatePerS)
 	settings.Ledger = c.Effect == results.EffectCharge
 	if !s.plan.clientProxy() {
@@ -70,6 +88,10 @@ func (s servers) settings(c results.Conditions) workloads.Settings {
 		settings.Provider = s.provider.Addr
 	}
 	return settings
+}
+
+func (s servers) demands(c results.Conditions, paths []workloads.Path) map[env.Kind]workloads.Demand {
+	return poolLoad{plan: s.plan, stack: s.stack, replicaWait: s.replicaWait}.demands(c, paths)
 }
 
 // configure sets up the network. It makes Redis sync every write if one of the paths needs
@@ -168,14 +190,15 @@ func (s *servers) check(ctx context.Context, path workloads.Path) error {
 	if err := s.namespace.Register(ctx); err != nil {
 		return err
 	}
-	t := task{s.namespace.allocate(s.plan, load.Plan{Rate: 1, Duration: time.Second}, conditions.Effect), open.paths[0]}
-	if err := t.seed(ctx); err != nil {
+	data := s.namespace.Allocate(load.Plan{Rate: 1, Duration: time.Second}, conditions.Effect)
+	t := job.Task{Dataset: data, Session: open.paths[0]}
+	if err := t.Seed(ctx); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, s.plan.OpTimeout+s.plan.WaitTimeout+2*firstAckTimeout)
 	defer cancel()
 	for deadline := time.Now().Add(firstAckTimeout); ; time.Sleep(50 * time.Millisecond) {
-		err = t.runOnce(ctx, 0)
+		err = t.RunOnce(ctx, 0)
 		transient := errors.Is(err, lock.ErrUnreplicated) || errors.Is(err, lock.ErrLost) // the first job is slow
 		if !transient || time.Now().After(deadline) {
 			break
@@ -192,7 +215,7 @@ func (s *servers) check(ctx context.Context, path workloads.Path) error {
 	case err != nil:
 		return fmt.Errorf("path %s: %w", path.Label(), err)
 	case path.WaitsForReplicas() && !path.Synced() && path.Client() == nil && !s.stack.Owned:
-		s.replicaWait = env.MinRTT(func() error { return lock.Probe(ctx, t.session.Locker, t.key(0)) })
+		s.replicaWait = env.MinRTT(func() error { return lock.Probe(ctx, t.Session.Locker, t.Key(0)) })
 	}
 	return nil
 }

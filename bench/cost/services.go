@@ -6,15 +6,7 @@ import (
 	"lockcost/env"
 	"lockcost/results"
 	"lockcost/workloads"
-	"lockcost/workloads/lock"
 )
-
-// Uses reports whether any path other than the control uses the service.
-func (p Plan) Uses(service *lock.Service) bool {
-	return slices.ContainsFunc(p.Paths, func(path workloads.Path) bool {
-		return slices.Contains(path.Services(), service)
-	})
-}
 
 // durability derives from the servers' settings how many of them hold a granted lock in
 // memory and on disk, and how the ledger commits. It returns nil if the path has neither a

@@ -16,6 +16,15 @@ import (
 	"lockcost/results/units"
 )
 
+// Shard is one driver's share of a distributed load. The drivers are separate processes
+// that do not communicate: each derives the same timetable from the same plan. The zero
+// Shard is the whole load.
+type Shard struct {
+	Number, Count int           // Number starts at 1
+	StartAt       time.Time     // when the first run's warm-up begins
+	Gap           time.Duration // from the end of a run's window to the next run; 0 for DefaultGap
+}
+
 // Time budget for the work between two runs.
 const (
 	setupTime   = 5 * time.Second // audit the ledger and open sessions
@@ -88,10 +97,6 @@ func awaitShards(ctx context.Context, stack *env.Stack, start time.Time) (*resul
 	return &results.Clock{OffsetNS: int64(offset), UncertaintyNS: int64(uncertainty)},
 		poll.Sleep(ctx, time.Until(start.Add(-startupTime)))
 }
-
-// shardOrderStride separates the orders of different drivers in the tables that they
-// share. Hot orders belong to all drivers, and have lower numbers.
-const shardOrderStride = 1 << 40
 
 // sharedID hashes the plan, so that only drivers with the same plan share keys and tables.
 func (p Plan) sharedID() (id string, err error) {

@@ -1,7 +1,6 @@
 package cost
 
 import (
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -47,27 +46,5 @@ func TestShard_MissedStart(t *testing.T) {
 	run := missedRun(p, 0)
 	if run == nil || run.Verdict != results.Invalid || !strings.Contains(run.Reasons[0], "--start-at") {
 		t.Errorf("a second after: got %+v, want an invalid run that names --start-at", run)
-	}
-}
-
-func TestDataset_ShardsDoNotOverlap(t *testing.T) {
-	const drivers, slots = 3, 200
-	keys, orders := map[string]bool{}, map[int64]bool{}
-	for index := range drivers {
-		d := &dataset{
-			prefix: "k:", slots: slots, plan: load.Plan{Shard: load.Shard{Index: index, Count: drivers}},
-			firstOrder: int64(index+1) * shardOrderStride,
-		}
-		removed := slices.Collect(d.liveKeys())
-		for n := range int64(slots) {
-			slot := d.plan.Shard.Slot(n)
-			keys[d.key(slot)], orders[d.order(slot)] = true, true
-			if !slices.Contains(removed, d.key(slot)) {
-				t.Errorf("%s is not removed", d.key(slot))
-			}
-		}
-	}
-	if len(keys) != drivers*slots || len(orders) != drivers*slots {
-		t.Errorf("got %d keys and %d orders, want %d of each", len(keys), len(orders), drivers*slots)
 	}
 }

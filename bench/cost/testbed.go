@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"lockcost/bench/cost/internal/monitor"
 	"lockcost/bench/internal/experiment"
 	"lockcost/bench/internal/poll"
 	"lockcost/env"
@@ -31,7 +32,7 @@ type Testbed struct {
 	skipped       []string // the other paths, each with the reason
 	replicas      *int     // nil if unknown
 	meter         *usage.Meter
-	primary       *primaryWatch
+	primary       *monitor.Primary
 	anomalies     []results.Anomaly
 	shardSchedule *shardSchedule // nil for a single driver
 }
@@ -59,7 +60,7 @@ func openTestbed(ctx context.Context, plan Plan, stack *env.Stack) (*Testbed, er
 	return &Testbed{
 		servers: servers{plan: plan, stack: stack, namespace: namespace},
 		skipped: plan.Skipped, meter: usage.NewMeter(stack),
-		replicas: replicaCount(ctx, stack), primary: watchPrimary(ctx, stack.Redis),
+		replicas: monitor.ReplicaCount(ctx, stack), primary: monitor.WatchPrimary(ctx, stack.Redis),
 	}, nil
 }
 
@@ -82,7 +83,7 @@ func (t *Testbed) prepare(ctx context.Context, watch func(step string)) (err err
 	if len(t.skipped) > 0 && !slices.ContainsFunc(t.Paths, isSubject) {
 		return fmt.Errorf("no path can run: %s", t.skipped[len(t.skipped)-1])
 	}
-	if t.Paths, err = workloads.Observe(ctx, t.stack, t.namespace.settings(t.plan), t.Paths); err != nil {
+	if t.Paths, err = workloads.Observe(ctx, t.stack, t.baseSettings(), t.Paths); err != nil {
 		return err
 	}
 	for _, network := range t.plan.Networks() { // now, and not after the rounds on the first
@@ -142,7 +143,7 @@ func (t *Testbed) join(ctx context.Context) error {
 	}
 	private := t.namespace
 	t.namespace = shared
-	if err := errors.Join(private.remove(ctx), shared.Register(ctx)); err != nil {
+	if err := errors.Join(private.Remove(ctx), shared.Register(ctx)); err != nil {
 		return err
 	}
 	if t.plan.hasClients() { // restart the adapters now; there is no time between runs
@@ -162,12 +163,12 @@ func (t *Testbed) Close(ctx context.Context) error {
 	if t.shardSchedule != nil {
 		_ = poll.Sleep(ctx, time.Until(t.shardSchedule.next))
 	}
-	err := t.namespace.remove(ctx)
+	err := t.namespace.Remove(ctx)
 	if err != nil {
-		t.namespace.incidents = append(t.namespace.incidents, err.Error())
+		t.namespace.Incidents = append(t.namespace.Incidents, err.Error())
 	}
 	err = errors.Join(err, t.meter.Close(), t.provider.Close())
-	t.primary.close()
+	t.primary.Close()
 	return err
 }
 
@@ -227,13 +228,13 @@ func (t *Testbed) Measure(ctx context.Context, s Schedule, watch func(experiment
 	if ctx.Err() != nil {
 		return nil, nil
 	}
-	defer func() { err = t.primary.explain(ctx, err) }()
+	defer func() { err = t.primary.Explain(ctx, err) }()
 	plan := t.plan.load(s)
 	plan.Sleep = !t.Driver.Spins || t.stack.SharesDriverCPUs()
 	plan.Start = t.shardSchedule.reserve(plan)
-	data := t.namespace.allocate(t.plan, plan, s.Effect)
+	data := t.namespace.Allocate(plan, s.Effect)
 	if s.Hot {
-		t.namespace.heat(data, t.plan)
+		t.namespace.Heat(data, t.plan.Keys, t.plan.HotShare, t.plan.AcquireTimeout)
 	}
 	if run := missedRun(plan, s.Round); run != nil {
 		return []results.Run{*run}, nil
@@ -244,7 +245,7 @@ func (t *Testbed) Measure(ctx context.Context, s Schedule, watch func(experiment
 		return nil, err
 	}
 	defer open.close()
-	if err := data.seed(ctx); err != nil {
+	if err := data.Seed(ctx); err != nil {
 		return nil, err
 	}
 	logs, err := openLogs(s)
@@ -278,8 +279,8 @@ func (t *Testbed) Measure(ctx context.Context, s Schedule, watch func(experiment
 // Report moves the anomalies and incidents that Measure and Close have found to a record, and
 // reports whether there were any.
 func (t *Testbed) Report(anomalies *[]results.Anomaly, e *results.Environment) (found bool) {
-	found = t.anomalies != nil || t.namespace.incidents != nil
+	found = t.anomalies != nil || t.namespace.Incidents != nil
 	*anomalies, t.anomalies = append(*anomalies, t.anomalies...), nil
-	e.Incidents, t.namespace.incidents = append(e.Incidents, t.namespace.incidents...), nil
+	e.Incidents, t.namespace.Incidents = append(e.Incidents, t.namespace.Incidents...), nil
 	return found
 }

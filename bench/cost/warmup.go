@@ -60,11 +60,6 @@ func warmUp(ctx context.Context, s servers, paths []workloads.Path,
 		where, length)), nil
 }
 
-// hasClients reports whether any path uses an out-of-process lock client.
-func (p Plan) hasClients() bool {
-	return slices.ContainsFunc(p.Paths, func(path workloads.Path) bool { return path.Client() != nil })
-}
-
 // warmUpPath acquires and releases locks as fast as it can.
 func warmUpPath(ctx context.Context, s servers, path workloads.Path, n results.Network, length time.Duration) error {
 	conditions := results.Conditions{RatePerS: s.plan.Rate, Effect: results.EffectNone, Network: n}

@@ -1,4 +1,4 @@
-package cost
+package intervallog
 
 import (
 	"errors"
@@ -13,12 +13,11 @@ import (
 	"lockcost/env/envtest"
 	"lockcost/results"
 	"lockcost/results/hlog"
-	"lockcost/workloads"
 )
 
-func mustOpenLogs(t *testing.T, dir string, window time.Duration) *logWriter {
+func mustOpenLogs(t *testing.T, dir string, window time.Duration) *Writer {
 	t.Helper()
-	w, err := openLogs(Schedule{Paths: []workloads.Path{mustFind(t, "setnx")}, Duration: window, LogDir: dir})
+	w, err := Open(dir, []results.Path{{Path: "setnx"}}, 0, window)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -26,17 +25,17 @@ func mustOpenLogs(t *testing.T, dir string, window time.Duration) *logWriter {
 }
 
 // addSecond logs ten operations, and then reuses their samples as the load generator does.
-func addSecond(w *logWriter, second int) error {
+func addSecond(w *Writer, second int) error {
 	samples := slices.Repeat([]int64{int64(second+1) * 1000}, 10)
 	defer clear(samples)
-	return w.add(load.Interval{
+	return w.Add(load.Interval{
 		WindowStart: time.Unix(1e9, 0), Start: time.Duration(second) * time.Second, Length: time.Second,
 		Completed: 10, Samples: map[results.SpanName][]int64{results.SpanJob: samples},
 	})
 }
 
 // Only the log of a long window is written while the load runs.
-func TestLogWriter_WritesEveryInterval(t *testing.T) {
+func TestWriter_WritesEveryInterval(t *testing.T) {
 	for _, seconds := range []int{5, 2 * maxBacklog} {
 		dir, window := t.TempDir(), time.Duration(seconds)*time.Second
 		w := mustOpenLogs(t, dir, window)
@@ -49,7 +48,7 @@ func TestLogWriter_WritesEveryInterval(t *testing.T) {
 		if _, err := hlog.Read(results.Path{Path: "setnx"}, dir); (err == nil) != (window > maxUnlogged) {
 			t.Errorf("reading the log during a window of %v: got error %v", window, err)
 		}
-		if err := w.close(); err != nil {
+		if err := w.Close(); err != nil {
 			t.Fatal(err)
 		}
 		intervals, err := hlog.Read(results.Path{Path: "setnx"}, dir)
@@ -61,7 +60,7 @@ func TestLogWriter_WritesEveryInterval(t *testing.T) {
 	}
 }
 
-func TestLogWriter_WriteError(t *testing.T) {
+func TestWriter_WriteError(t *testing.T) {
 	dir := t.TempDir()
 	w := mustOpenLogs(t, dir, time.Hour)
 	if err := os.Mkdir(filepath.Join(dir, "setnx.hlog"), 0o755); err != nil {
@@ -73,7 +72,7 @@ func TestLogWriter_WriteError(t *testing.T) {
 		}
 		return nil
 	})
-	if err := w.close(); err == nil || !strings.Contains(err.Error(), "setnx.hlog") {
-		t.Errorf("close() = %v, want an error that names the file", err)
+	if err := w.Close(); err == nil || !strings.Contains(err.Error(), "setnx.hlog") {
+		t.Errorf("Close() = %v, want an error that names the file", err)
 	}
 }

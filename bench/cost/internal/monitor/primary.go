@@ -1,4 +1,6 @@
-package cost
+// Package monitor watches the servers and the machine while a schedule runs: changes of the primary,
+// the RTTs of the proxies, the work of each operation, and stolen CPU time.
+package monitor
 
 import (
 	"cmp"
@@ -11,16 +13,15 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"lockcost/bench/internal/primary"
-	"lockcost/bench/load"
 	"lockcost/env"
 	"lockcost/results"
 )
 
 const timeOfDay = "15:04:05.0 UTC"
 
-// primaryWatch describes the failovers during a run. It adds no load, because it polls only
+// Primary describes the failovers during a run. It adds no load, because it polls only
 // between measurements. Without Sentinel, READONLY errors are the only evidence of the time.
-type primaryWatch struct {
+type Primary struct {
 	observer *primary.Observer // nil if there is no primary to observe
 	sentinel bool
 	start    time.Time
@@ -34,8 +35,9 @@ type errorBurst struct {
 	first, last time.Time
 }
 
-func watchPrimary(ctx context.Context, r env.Redis) *primaryWatch {
-	w := &primaryWatch{sentinel: len(r.Sentinels) > 0, start: time.Now()}
+// WatchPrimary starts to watch. The caller must call Close.
+func WatchPrimary(ctx context.Context, r env.Redis) *Primary {
+	w := &Primary{sentinel: len(r.Sentinels) > 0, start: time.Now()}
 	if r.Primary != "" {
 		// If the primary does not answer, the paths report it.
 		w.observer, _ = primary.Observe(ctx, r, w.start, 0)
@@ -43,26 +45,25 @@ func watchPrimary(ctx context.Context, r env.Redis) *primaryWatch {
 	return w
 }
 
-func (w *primaryWatch) close() {
+// Close closes the connections to the servers.
+func (w *Primary) Close() {
 	if w.observer != nil {
 		w.observer.Close()
 	}
 }
 
-// classify wraps the package's classify to time READONLY errors, which come from a demoted
-// primary.
-func (w *primaryWatch) classify(err error) (load.Outcome, string) {
+// NoteError notes the time of an operation's READONLY error, which comes from a demoted primary.
+func (w *Primary) NoteError(err error) {
 	if redis.IsReadOnlyError(err) {
 		w.mu.Lock()
 		w.readOnly.last = time.Now().UTC()
 		w.readOnly.first = cmp.Or(w.readOnly.first, w.readOnly.last)
 		w.mu.Unlock()
 	}
-	return classify(err)
 }
 
-// explain puts rejected credentials before err, which a lock library may report as a timeout.
-func (w *primaryWatch) explain(ctx context.Context, err error) error {
+// Explain puts rejected credentials before err, which a lock library may report as a timeout.
+func (w *Primary) Explain(ctx context.Context, err error) error {
 	if err == nil || w.observer == nil {
 		return err
 	}
@@ -70,8 +71,8 @@ func (w *primaryWatch) explain(ctx context.Context, err error) error {
 	return errors.Join(w.observer.Rejected(), err)
 }
 
-// changes describes the failovers since the last call.
-func (w *primaryWatch) changes(ctx context.Context) (changes []string) {
+// Changes describes the failovers since the last call.
+func (w *Primary) Changes(ctx context.Context) (changes []string) {
 	if w.observer != nil {
 		w.observer.Poll(ctx)
 		for _, c := range w.observer.Changes()[w.reported:] {
@@ -89,7 +90,7 @@ func (w *primaryWatch) changes(ctx context.Context) (changes []string) {
 	return changes
 }
 
-func (w *primaryWatch) describe(c results.PrimaryChange) string {
+func (w *Primary) describe(c results.PrimaryChange) string {
 	at := func(ns int64) string { return w.start.Add(time.Duration(ns)).UTC().Format(timeOfDay) }
 	if w.sentinel && c.From.Addr != c.To.Addr {
 		return fmt.Sprintf("the primary changed from %s to %s at %s, according to Sentinel",
@@ -114,9 +115,9 @@ func serverInfo(ctx context.Context, r env.Redis, addr string) map[string]string
 	return env.ParseInfo(text)
 }
 
-// replicaCount returns how many replicas the primary has, or nil if it does not report them.
+// ReplicaCount returns how many replicas the primary has, or nil if it does not report them.
 // For a cluster it is the minimum over the shards.
-func replicaCount(ctx context.Context, stack *env.Stack) (count *int) {
+func ReplicaCount(ctx context.Context, stack *env.Stack) (count *int) {
 	if stack.Owned {
 		return new(len(stack.Redis.Replicas))
 	}

@@ -1,4 +1,6 @@
-package cost
+// Package intervallog writes the latencies of each second of a schedule to disk, without disturbing
+// the load.
+package intervallog
 
 import (
 	"fmt"
@@ -7,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"lockcost/bench/cost/internal/job"
 	"lockcost/bench/load"
 	"lockcost/results"
 	"lockcost/results/hlog"
@@ -15,40 +18,41 @@ import (
 const (
 	// maxUnlogged is the longest window whose logs are written only when it has ended.
 	maxUnlogged = 5 * time.Second
-	// maxBacklog is how many intervals of each path can wait for the disk before add blocks.
+	// maxBacklog is how many intervals of each path can wait for the disk before Add blocks.
 	maxBacklog = 60
 	// logPause leaves the driver's CPU to the operations between two steps of writing.
 	logPause = 200 * time.Microsecond
 )
 
-// logWriter writes the interval logs of one schedule on a goroutine. A nil logWriter writes nothing.
-type logWriter struct {
+// Writer writes the interval logs of one schedule on a goroutine. A nil Writer writes nothing.
+type Writer struct {
 	logs    []hlog.RunLog // by path; they belong to the goroutine
 	totals  []hlog.Counts // by path
 	live    bool          // the goroutine starts with the first interval, and not after the last
 	start   sync.Once
-	entries chan logEntry
+	entries chan entry
 	done    chan struct{} // closed when the goroutine has ended
 	err     error         // why it has
 }
 
-type logEntry struct {
+type entry struct {
 	hlog.Entry
 	path        int
 	windowStart time.Time
 }
 
-// openLogs returns nil if the schedule has no logs.
-func openLogs(s Schedule) (*logWriter, error) {
-	if s.LogDir == "" {
+// Open returns a Writer with a log in dir for each path, or nil if dir is "". The paths share a
+// window of the given length.
+func Open(dir string, paths []results.Path, round int, window time.Duration) (*Writer, error) {
+	if dir == "" {
 		return nil, nil
 	}
-	w := &logWriter{
-		totals: make([]hlog.Counts, len(s.Paths)), live: s.Duration*time.Duration(len(s.Paths)) > maxUnlogged,
-		entries: make(chan logEntry, maxBacklog*len(s.Paths)), done: make(chan struct{}),
+	w := &Writer{
+		totals: make([]hlog.Counts, len(paths)), live: window > maxUnlogged,
+		entries: make(chan entry, maxBacklog*len(paths)), done: make(chan struct{}),
 	}
-	for _, path := range s.Paths {
-		log := hlog.RunLog{Dir: s.LogDir, File: toPath(path).FileName(), Round: s.Round, Conditions: s.Conditions}
+	for _, path := range paths {
+		log := hlog.RunLog{Dir: dir, File: path.FileName(), Round: round, Conditions: path.Conditions}
 		if err := log.Open(); err != nil {
 			return nil, err
 		}
@@ -59,14 +63,14 @@ func openLogs(s Schedule) (*logWriter, error) {
 }
 
 // pause does not wait if the writer has fallen behind.
-func (w *logWriter) pause() {
+func (w *Writer) pause() {
 	if w.live && len(w.entries) <= len(w.logs) {
 		time.Sleep(logPause)
 	}
 }
 
-// add queues an interval. An error refers to an earlier one.
-func (w *logWriter) add(in load.Interval) error {
+// Add queues an interval. An error refers to an earlier one.
+func (w *Writer) Add(in load.Interval) error {
 	if w == nil || w.totals[in.Job].Offered+in.Completed+in.Expired == 0 && in.Length == 0 {
 		return nil
 	}
@@ -74,17 +78,17 @@ func (w *logWriter) add(in load.Interval) error {
 	total.Offered += in.Completed + in.Expired
 	total.Expired += in.Expired
 	total.TimedOut += in.TimedOut
-	total.Held += in.Refused[kindHeld]
-	total.Unreplicated += in.Refused[kindUnreplicated]
+	total.Held += in.Refused[job.KindHeld]
+	total.Unreplicated += in.Refused[job.KindUnreplicated]
 	failed := map[string]int64{} // the goroutine may still use the previous map
 	maps.Copy(failed, total.Errors)
 	for kind, n := range in.Failed {
 		failed[kind] += n
 	}
 	total.Errors = failed
-	entry := hlog.Entry{Start: in.Start, Length: in.Length, Counts: *total, Samples: map[results.SpanName][]int64{}}
+	next := hlog.Entry{Start: in.Start, Length: in.Length, Counts: *total, Samples: map[results.SpanName][]int64{}}
 	for name, samples := range in.Samples {
-		entry.Samples[name] = slices.Clone(samples)
+		next.Samples[name] = slices.Clone(samples)
 	}
 	if w.live {
 		w.start.Do(func() { go w.write() })
@@ -92,13 +96,13 @@ func (w *logWriter) add(in load.Interval) error {
 	select {
 	case <-w.done:
 		return w.err
-	case w.entries <- logEntry{entry, in.Job, in.WindowStart}:
+	case w.entries <- entry{next, in.Job, in.WindowStart}:
 		return nil
 	}
 }
 
 // write writes entries until there are no more, or one fails.
-func (w *logWriter) write() {
+func (w *Writer) write() {
 	defer close(w.done)
 	for e := range w.entries {
 		log := &w.logs[e.path]
@@ -110,8 +114,8 @@ func (w *logWriter) write() {
 	}
 }
 
-// close waits until all intervals are written and fsynced.
-func (w *logWriter) close() error {
+// Close waits until all intervals are written and fsynced.
+func (w *Writer) Close() error {
 	if w == nil {
 		return nil
 	}

@@ -1,4 +1,6 @@
-package cost
+// Package job turns a workloads.Job into an operation of the load generator. It times the parts
+// of the job, and classifies its errors.
+package job
 
 import (
 	"cmp"
@@ -6,6 +8,7 @@ import (
 	"errors"
 	"time"
 
+	"lockcost/bench/cost/internal/dataset"
 	"lockcost/bench/load"
 	"lockcost/results"
 	"lockcost/results/analysis"
@@ -18,8 +21,8 @@ import (
 	"lockcost/workloads/provider"
 )
 
-// stages are the parts of an operation that are timed.
-var stages = []results.SpanName{
+// Stages are the parts of an operation that are timed.
+var Stages = []results.SpanName{
 	stageAcquire: results.SpanAcquireService, stageEffect: results.SpanEffect, stageRelease: results.SpanRelease,
 	stageWait: results.SpanWait, stageClientCall: results.SpanClientCall,
 	stageClientIPC: results.SpanClientIPC, stageClientPlain: results.SpanClientPlain,
@@ -38,24 +41,24 @@ const (
 
 // Kinds of refusals.
 const (
-	kindHeld         = "held"
-	kindUnreplicated = "unreplicated"
+	KindHeld         = "held"
+	KindUnreplicated = "unreplicated"
 )
 
-// task is one path's part of a schedule.
-type task struct {
-	*dataset
-	session *workloads.Session
+// Task is one path's part of a schedule.
+type Task struct {
+	*dataset.Dataset
+	Session *workloads.Session
 }
 
 // jobTimer times the stages of one worker's jobs. It stands between the job and its lock and
 // guard, and its context carries the traces that break down an acquire.
 type jobTimer struct {
-	*task
+	*Task
 	lock.Lease // of the job in progress
 	op         *load.Op
 	guard      ledger.Guard
-	// Only with hot keys: when the job had its key to itself, since hotKeys.epoch, and how often it paid.
+	// Only with hot keys: when the job had its key to itself, by HotKeys.Now, and how often it paid.
 	granted  time.Duration
 	payments int32
 
@@ -64,42 +67,42 @@ type jobTimer struct {
 	client clients.Trace
 }
 
-// job returns the context and the operation of one of load's workers.
-func (t *task) job(ctx context.Context) (context.Context, load.Operation) {
-	c := &jobTimer{task: t}
+// Job returns the context and the operation of one of load's workers.
+func (t *Task) Job(ctx context.Context) (context.Context, load.Operation) {
+	c := &jobTimer{Task: t}
 	return clients.WithTrace(redis.WithTrace(pool.WithTrace(ctx, &c.pool), &c.redis), &c.client), c.do
 }
 
 func (c *jobTimer) do(ctx context.Context, o *load.Op) error {
-	*c = jobTimer{task: c.task, op: o, guard: c.session.Guard}
+	*c = jobTimer{Task: c.Task, op: o, guard: c.Session.Guard}
 	defer c.trace(o)
-	if c.hot != nil {
+	if c.Hot != nil {
 		return c.contend(ctx)
 	}
 	return c.attempt(ctx)
 }
 
 func (c *jobTimer) attempt(ctx context.Context) error {
-	return workloads.Job{Locker: c, Guard: c, Pay: c.pay, TTL: c.ttl}.Do(ctx, c.key(c.op.Slot), c.order(c.op.Slot))
+	return workloads.Job{Locker: c, Guard: c, Pay: c.pay, TTL: c.TTL}.Do(ctx, c.Key(c.op.Slot), c.Order(c.op.Slot))
 }
 
 // contend runs the job of a schedule with hot keys, and records its turn. An optimistic job
 // repeats its work until it succeeds or the acquire timeout has passed.
 func (c *jobTimer) contend(ctx context.Context) error {
-	hot := c.hot
-	turn := analysis.Turn{Key: c.hotKey(c.op.Slot), Arrived: hot.now()}
+	hot := c.Hot
+	turn := analysis.Turn{Key: c.HotKey(c.op.Slot), Arrived: hot.Now()}
 	if turn.Key > 0 {
-		c.guard = ledger.OnAccount(c.guard, hot.firstAccount+turn.Key-1)
+		c.guard = ledger.OnAccount(c.guard, hot.FirstAccount+turn.Key-1)
 	}
 	err := c.attempt(ctx)
-	for n := 0; c.session.Optimistic() && errors.Is(err, ledger.ErrStale); n++ {
+	for n := 0; c.Session.Optimistic() && errors.Is(err, ledger.ErrStale); n++ {
 		c.granted, err = 0, lock.ErrHeld
-		if pause := lock.Backoff(n); hot.now()+pause-turn.Arrived < hot.timeout {
+		if pause := lock.Backoff(n); hot.Now()+pause-turn.Arrived < hot.Timeout {
 			c.op.Sleep(pause)
 			err = c.attempt(ctx)
 		}
 	}
-	turn.Ended, turn.Payments = hot.now(), c.payments
+	turn.Ended, turn.Payments = hot.Now(), c.payments
 	turn.Waited = cmp.Or(c.granted, turn.Ended)
 	switch {
 	case err == nil:
@@ -110,30 +113,30 @@ func (c *jobTimer) contend(ctx context.Context) error {
 	default:
 		turn.Result = analysis.TurnFailed
 	}
-	hot.turns[c.op.Slot] = turn
+	hot.Turns[c.op.Slot] = turn
 	return err
 }
 
 // grant notes that the job has its key to itself.
 func (c *jobTimer) grant() {
-	if c.hot != nil {
-		c.granted = c.hot.now()
+	if c.Hot != nil {
+		c.granted = c.Hot.Now()
 	}
 }
 
 func (c *jobTimer) TryLock(ctx context.Context, key string, ttl time.Duration) (_ lock.Lease, err error) {
-	if c.Lease, err = c.session.Locker.TryLock(ctx, key, ttl); err != nil {
+	if c.Lease, err = c.Session.Locker.TryLock(ctx, key, ttl); err != nil {
 		return nil, err
 	}
 	c.op.End(stageAcquire)
-	if !c.session.WaitsInLedger() {
+	if !c.Session.WaitsInLedger() {
 		c.grant()
 	}
 	return c, nil
 }
 
 func (c *jobTimer) Read(ctx context.Context, order int64, token uint64) (ledger.Order, error) {
-	if c.hot != nil && c.session.WaitsInLedger() {
+	if c.Hot != nil && c.Session.WaitsInLedger() {
 		return c.lockRow(ctx, order)
 	}
 	o, err := c.guard.Read(ctx, order, token)
@@ -143,7 +146,7 @@ func (c *jobTimer) Read(ctx context.Context, order int64, token uint64) (ledger.
 // lockRow is Read for a row lock, which it waits for until the acquire timeout.
 func (c *jobTimer) lockRow(job context.Context, order int64) (ledger.Order, error) {
 	ctx, cancel := context.WithCancel(job) // a deadline would also end the transaction after the grant
-	timeout := time.AfterFunc(c.hot.timeout, cancel)
+	timeout := time.AfterFunc(c.Hot.Timeout, cancel)
 	o, err := c.guard.Read(ctx, order, 0)
 	if !timeout.Stop() {
 		return o, lock.ErrHeld
@@ -156,12 +159,12 @@ func (c *jobTimer) lockRow(job context.Context, order int64) (ledger.Order, erro
 
 func (c *jobTimer) pay(ctx context.Context) error {
 	c.payments++
-	if !c.session.HasProvider() {
-		c.op.Sleep(c.plan.Hold)
+	if !c.Session.HasProvider() {
+		c.op.Sleep(c.Plan.Hold)
 		return nil
 	}
 	var err error
-	c.op.Outside(func() { err = c.session.Pay(ctx, c.order(c.op.Slot), c.plan.Hold) })
+	c.op.Outside(func() { err = c.Session.Pay(ctx, c.Order(c.op.Slot), c.Plan.Hold) })
 	if err != nil {
 		return &providerError{err}
 	}
@@ -179,7 +182,7 @@ func (c *jobTimer) Charge(ctx context.Context, o ledger.Order, token uint64) (le
 }
 
 func (c *jobTimer) Unlock(ctx context.Context) error {
-	if c.tables != nil {
+	if c.HasOrders() {
 		c.op.End(stageEffect)
 	}
 	defer c.op.End(stageRelease)
@@ -212,13 +215,13 @@ func markLedgerError(held context.Context, err error) error {
 	return &ledgerError{err}
 }
 
-// classify maps an operation's error to an outcome and an error kind.
-func classify(err error) (load.Outcome, string) {
+// Classify maps an operation's error to an outcome and an error kind.
+func Classify(err error) (load.Outcome, string) {
 	switch {
 	case errors.Is(err, lock.ErrHeld):
-		return load.Refused, kindHeld
+		return load.Refused, KindHeld
 	case errors.Is(err, lock.ErrUnreplicated):
-		return load.Refused, kindUnreplicated
+		return load.Refused, KindUnreplicated
 	case errors.Is(err, lock.ErrLost): // outranks what it caused in the ledger
 		return load.Failed, lock.Kind(lock.ErrLost)
 	case errors.Is(err, ledger.ErrStale):
@@ -237,10 +240,10 @@ func classify(err error) (load.Outcome, string) {
 	return load.Failed, kind
 }
 
-// runOnce runs one job without timing it, and without the hold.
-func (t *task) runOnce(ctx context.Context, slot int64) error {
+// RunOnce runs one job without timing it, and without the hold.
+func (t *Task) RunOnce(ctx context.Context, slot int64) error {
 	job := workloads.Job{
-		Locker: t.session.Locker, Guard: t.session.Guard, TTL: t.ttl, Pay: func(context.Context) error { return nil },
+		Locker: t.Session.Locker, Guard: t.Session.Guard, TTL: t.TTL, Pay: func(context.Context) error { return nil },
 	}
-	return job.Do(ctx, t.key(slot), t.order(slot))
+	return job.Do(ctx, t.Key(slot), t.Order(slot))
 }

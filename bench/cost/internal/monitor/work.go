@@ -1,4 +1,4 @@
-package cost
+package monitor
 
 import (
 	"context"
@@ -8,10 +8,10 @@ import (
 	"lockcost/workloads"
 )
 
-// countWork reads the counters of the servers and of a session that has them to itself.
+// CountWork reads the counters of the servers and of a session that has them to itself.
 // end adds to a run what each of this driver's operations has used since. The servers also
 // count the operations of the other drivers.
-func countWork(ctx context.Context, meter *usage.Meter, session *workloads.Session) (
+func CountWork(ctx context.Context, meter *usage.Meter, session *workloads.Session) (
 	end func(ctx context.Context, run *results.Run, operations int64, drivers int),
 ) {
 	before, first := meter.Read(ctx), session.RoundTrips()

@@ -1,0 +1,198 @@
+// Package dataset gives each schedule of a cost measurement its own lock keys and orders. It writes
+// the orders to the ledger, audits them afterwards, and removes everything at the end.
+package dataset
+
+import (
+	"context"
+	"iter"
+	"math/rand/v2"
+	"slices"
+	"strconv"
+	"sync"
+	"time"
+
+	"lockcost/bench/internal/poll"
+	"lockcost/bench/load"
+	"lockcost/results"
+	"lockcost/results/analysis"
+	"lockcost/workloads/ledger"
+)
+
+// Dataset maps the slots of one schedule to lock keys and orders.
+type Dataset struct {
+	Plan       load.Plan
+	TTL        time.Duration
+	prefix     string // of the keys
+	Slots      int64
+	Hot        *HotKeys // nil if each slot has a key of its own
+	persistent bool     // a lock library may keep keys for longer than TTL
+
+	tables     *ledger.Tables // nil if no order is charged
+	firstOrder int64
+	orders     int64
+	seeded     int64    // how many of the orders the ledger has
+	charged    int64    // how many of those in the window had a charge at the last audit
+	Paths      []string // that charged them
+}
+
+// HotKeys are the keys that the jobs of a schedule compete for.
+type HotKeys struct {
+	keys         int
+	share        float64
+	Timeout      time.Duration // of a wait
+	FirstAccount int64
+	epoch        time.Time       // the times of turns count from here
+	Turns        []analysis.Turn // by slot
+}
+
+// Now returns the time for a turn.
+func (h *HotKeys) Now() time.Duration { return time.Since(h.epoch) }
+
+// Record adds the turns of a schedule that has ended to its run.
+func (h *HotKeys) Record(run *results.Run, r *load.Recording) {
+	turns := slices.DeleteFunc(h.Turns, func(t analysis.Turn) bool { return t.Ended == 0 }) // never started
+	start := r.WindowStart.Sub(h.epoch)
+	for i := range turns {
+		t := &turns[i]
+		t.Arrived, t.Waited, t.Ended = t.Arrived-start, t.Waited-start, t.Ended-start
+	}
+	analysis.SetContention(run, turns, h.keys, r.Window, h.Timeout)
+	h.Turns = nil
+}
+
+// HotKey returns the number of the slot's hot key, from 1, or 0 if it has a key of its own. The
+// choice is random, because keys that take turns would hardly ever collide.
+func (d *Dataset) HotKey(slot int64) int64 {
+	if d.Hot == nil {
+		return 0
+	}
+	random := rand.New(rand.NewPCG(d.Plan.Seed, uint64(slot)))
+	if random.Float64() >= d.Hot.share {
+		return 0
+	}
+	return 1 + random.Int64N(int64(d.Hot.keys))
+}
+
+// Key returns the name of the slot's lock.
+func (d *Dataset) Key(slot int64) string {
+	key := append(make([]byte, 0, 64), d.prefix...)
+	if n := d.HotKey(slot); n > 0 {
+		key, slot = append(key, "hot:"...), n
+	}
+	return string(strconv.AppendInt(key, slot, 10))
+}
+
+// Order returns the ID of the slot's order.
+func (d *Dataset) Order(slot int64) int64 { return d.firstOrder + d.Plan.Shard.Nth(slot) }
+
+// HasOrders reports whether the jobs charge orders in a ledger.
+func (d *Dataset) HasOrders() bool { return d.tables != nil }
+
+// liveKeys yields the keys that may still exist. Those of older slots have expired.
+func (d *Dataset) liveKeys() iter.Seq[string] {
+	return func(yield func(string) bool) {
+		live := 2*int64(d.Plan.Rate*(d.TTL+d.Plan.Hold+d.Plan.Timeout).Seconds()) + minSeedRows // a generous estimate
+		if d.persistent {
+			live = d.Slots
+		}
+		hot := map[int64]bool{}
+		for i := max(0, d.Slots-live); i < d.Slots; i++ {
+			slot := d.Plan.Shard.Slot(i)
+			n := d.HotKey(slot)
+			if !hot[n] && !yield(d.Key(slot)) {
+				return
+			}
+			hot[n] = n > 0
+		}
+	}
+}
+
+// Only the first minute's orders are written before a schedule. The rest follow while it
+// runs, a minute ahead, which adds about 1 % to its writes. Writing all of them first would
+// take minutes and gigabytes, and the ledger would still be flushing when the load begins.
+const (
+	seedAhead        = time.Minute
+	minSeedRows      = 10_000
+	seedInterval     = 100 * time.Millisecond
+	seedBatchDivisor = 10 // a tenth of the missing orders at a time, because there are many after an outage
+)
+
+// arrivalsWithin returns how many of this driver's operations start within t.
+func (d *Dataset) arrivalsWithin(t time.Duration) int64 {
+	return int64(d.Plan.Rate / float64(max(d.Plan.Shard.Count, 1)) * t.Seconds())
+}
+
+func (d *Dataset) initialOrders() int64 {
+	return min(d.orders, max(minSeedRows, d.arrivalsWithin(seedAhead)))
+}
+
+// Seed writes the accounts and the first orders. It must precede any operation.
+func (d *Dataset) Seed(ctx context.Context) error {
+	if d.tables == nil {
+		return nil
+	}
+	if d.Hot != nil {
+		if err := d.tables.SeedAccounts(ctx, d.Hot.FirstAccount, d.Hot.keys); err != nil {
+			return err
+		}
+	}
+	d.seeded = d.initialOrders()
+	return d.tables.Seed(ctx, d.firstOrder, int(d.seeded))
+}
+
+// SeedInBackground writes the remaining orders in time, until stop is called. It retries a batch that
+// fails. An operation fails only if its order is still missing when it starts.
+func (d *Dataset) SeedInBackground(ctx context.Context) (stop func()) {
+	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	var wg sync.WaitGroup
+	wg.Go(func() {
+		start := time.Now()
+		for d.seeded < d.orders && poll.Sleep(ctx, seedInterval) == nil {
+			from, n := d.nextOrders(time.Since(start))
+			if n > 0 && d.tables.SeedMissing(ctx, d.firstOrder+from, int(n)) == nil {
+				d.seeded = from + n
+			}
+		}
+	})
+	return func() {
+		cancel()
+		wg.Wait()
+	}
+}
+
+// nextOrders returns the batch to write now. It skips orders whose operations have
+// already timed out.
+func (d *Dataset) nextOrders(elapsed time.Duration) (from, n int64) {
+	from = max(d.seeded, d.arrivalsWithin(elapsed-2*d.Plan.Timeout-d.Plan.Hold))
+	missing := d.arrivalsWithin(elapsed+seedAhead) - from
+	return from, min((missing+seedBatchDivisor-1)/seedBatchDivisor, d.orders-from)
+}
+
+// auditPerOrder is how long the ledger may take to check one order.
+const auditPerOrder = 20 * time.Microsecond
+
+// CleanupTimeout is how long removing keys and tables may take, also after Ctrl-C.
+const CleanupTimeout = 30 * time.Second
+
+// Audit counts wrong data: orders with more than one charge, lost updates of accounts, and how many
+// of the jobs that were reported done in the window left no charge. It runs even if ctx is done.
+func (d *Dataset) Audit(ctx context.Context, done int64) (wrong map[results.AnomalyKind]int64, err error) {
+	if d.tables == nil {
+		return nil, nil
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), CleanupTimeout+time.Duration(d.orders)*auditPerOrder)
+	defer cancel()
+	skip := load.WarmupSlots(d.Plan)
+	found, err := d.tables.Audit(ctx, d.firstOrder+skip, int(d.orders-skip))
+	if err != nil {
+		return nil, err
+	}
+	d.charged = found.Orders
+	wrong = map[results.AnomalyKind]int64{
+		results.DuplicateCharge: found.Duplicated, results.MissingCharge: max(done-found.Orders, 0),
+	}
+	if d.Hot != nil {
+		wrong[results.LostUpdate], err = d.tables.LostUpdates(ctx, d.Hot.FirstAccount, d.Hot.keys)
+	}
+	return wrong, err
+}

@@ -1,0 +1,120 @@
+package dataset
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"lockcost/bench/load"
+	"lockcost/env"
+	"lockcost/results"
+	"lockcost/results/analysis"
+	"lockcost/workloads"
+)
+
+// Options describe a measurement to its Namespace.
+type Options struct {
+	Paths  []workloads.Path
+	TTL    time.Duration // of the locks
+	Ledger bool          // whether to create tables
+	// SharedID, if set, names a namespace that several drivers share. Driver is then the number of
+	// this one, from 1.
+	SharedID string
+	Driver   int
+}
+
+// shardOrderStride separates the orders of different drivers in the tables that they
+// share. Hot orders belong to all drivers, and have lower numbers.
+const shardOrderStride = 1 << 40
+
+// Namespace divides a workloads.Namespace into datasets.
+type Namespace struct {
+	*workloads.Namespace
+	Incidents []string // not yet in the record
+
+	options             Options
+	nextOrder, accounts int64
+	datasets            []*Dataset
+}
+
+// NewNamespace creates the tables of a private namespace, or with a SharedID those that no
+// other driver has created yet.
+func NewNamespace(ctx context.Context, stack *env.Stack, o Options) (*Namespace, error) {
+	n := &Namespace{Namespace: workloads.NewNamespace(stack, o.SharedID, o.Paths), options: o}
+	if o.SharedID != "" {
+		n.nextOrder = int64(o.Driver) * shardOrderStride
+	}
+	if o.Ledger {
+		if err := n.CreateTables(ctx, o.SharedID != ""); err != nil {
+			return nil, errors.Join(err, n.Remove(ctx))
+		}
+	}
+	return n, nil
+}
+
+// Allocate reserves new keys and orders for a schedule. Drivers that share a namespace
+// get the same keys by calling it in the same order.
+func (n *Namespace) Allocate(schedule load.Plan, effect results.Effect) *Dataset {
+	number := len(n.datasets)
+	d := &Dataset{
+		Plan: schedule, TTL: n.options.TTL, Slots: load.Slots(schedule),
+		prefix:     fmt.Sprintf("%s%d:", n.KeyPrefix(), number),
+		persistent: slices.ContainsFunc(n.options.Paths, func(p workloads.Path) bool { return p.Client() != nil }),
+	}
+	n.datasets = append(n.datasets, d)
+	if effect == results.EffectCharge {
+		d.tables, d.firstOrder, d.orders = n.Tables, n.nextOrder, d.Slots
+		n.nextOrder += d.orders
+	}
+	return d
+}
+
+// Heat gives a dataset hot keys, with new accounts. The given share of its jobs go to them, and
+// wait for at most timeout.
+func (n *Namespace) Heat(d *Dataset, keys int, share float64, timeout time.Duration) {
+	d.Hot = &HotKeys{
+		keys: keys, share: share, Timeout: timeout, FirstAccount: n.accounts + 1,
+		epoch: time.Now(), Turns: make([]analysis.Turn, d.Slots),
+	}
+	n.accounts += int64(keys)
+}
+
+// locks yields the names of the locks that may have left keys.
+func (n *Namespace) locks(yield func(string) bool) {
+	for _, d := range n.datasets {
+		for key := range d.liveKeys() {
+			if !yield(key) {
+				return
+			}
+		}
+	}
+}
+
+// CheckLedger notes a failover of the ledger. It returns the charges of earlier schedules that were
+// lost in it, because a replica may lag by more than one.
+func (n *Namespace) CheckLedger(ctx context.Context) (lost []results.Anomaly, err error) {
+	incidents := n.LedgerFailover(ctx)
+	n.Incidents = append(n.Incidents, incidents...)
+	for _, d := range n.datasets {
+		if incidents == nil || d.charged == 0 {
+			continue
+		}
+		wrong, err := d.Audit(ctx, d.charged)
+		if err != nil {
+			return lost, err
+		}
+		if count := wrong[results.MissingCharge]; count > 0 {
+			lost = append(lost, results.Anomaly{Kind: results.MissingCharge, Count: count, Paths: d.Paths})
+		}
+	}
+	return lost, nil
+}
+
+// Remove deletes the keys and tables, even if ctx is canceled.
+func (n *Namespace) Remove(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), CleanupTimeout)
+	defer cancel()
+	return n.Close(ctx, n.locks)
+}

@@ -1,0 +1,54 @@
+package monitor
+
+import (
+	"context"
+	"fmt"
+
+	"lockcost/env"
+	"lockcost/results"
+)
+
+// WatchProxies probes the proxies until stop is called, which adds the measured RTTs to
+// the runs and checks that no traffic bypassed a proxy.
+func WatchProxies(ctx context.Context, stack *env.Stack) (stop func(context.Context, []results.Run) error, err error) {
+	if stack.Delayer == nil {
+		return func(context.Context, []results.Run) error { return nil }, nil
+	}
+	if err := stack.Delayer.StartWatch(ctx); err != nil {
+		return nil, fmt.Errorf("probing the proxies: %w", err)
+	}
+	return func(ctx context.Context, runs []results.Run) error {
+		fault := stack.Delayer.Check(ctx)
+		replica, client, err := stack.Delayer.StopWatch(ctx)
+		for i := range runs {
+			run := &runs[i]
+			if fault != nil {
+				run.ProxyFault = fault.Error()
+			}
+			run.ReplicaRTT, run.ClientRTT = toMeasuredRTT(replica), toMeasuredRTT(client)
+			warn(run, run.ReplicaRTT.Warning(results.ReplicaRTT))
+			warn(run, run.ClientRTT.Warning(results.ClientRTT))
+		}
+		if err != nil {
+			return fmt.Errorf("probing the proxies: %w", err)
+		}
+		return nil
+	}, nil
+}
+
+func toMeasuredRTT(t env.RTT) *results.MeasuredRTT {
+	if t.Requested == 0 {
+		return nil
+	}
+	return &results.MeasuredRTT{
+		TargetNS: int64(t.Requested), P50NS: int64(t.P50), P90NS: int64(t.P90), P99NS: int64(t.P99),
+		DirectNS: int64(t.Direct), OverheadNS: int64(t.Overhead), Probes: t.Probes, Failed: t.Failed,
+	}
+}
+
+// warn adds a warning to the run, unless it is empty.
+func warn(run *results.Run, warning string) {
+	if warning != "" {
+		run.Warnings = append(run.Warnings, warning)
+	}
+}
