@@ -54,7 +54,8 @@ func (b Budget) Size(pools, need, want int) (int, error) {
 	if b.Connections == 0 {
 		return want, nil
 	}
-	if need = pools * min(need, want); need > b.Connections {
+	need = pools * min(need, want)
+	if need > b.Connections {
 		return 0, fmt.Errorf("%w: the load needs %d and may open %d: %s", ErrBudget, need, b.Connections, b.Reason)
 	}
 	return min(want, b.Connections/pools), nil

@@ -49,7 +49,8 @@ func (r *LedgerReplica) primaryPosition(ctx context.Context) (p binlogPosition, 
 		return p, err
 	}
 	columns := []any{&p.file, &p.offset, new(string), new(string)}
-	if p.replicationSQL = mariaDBReplication; !strings.Contains(version, "MariaDB") {
+	p.replicationSQL = mariaDBReplication
+	if !strings.Contains(version, "MariaDB") {
 		p.replicationSQL, columns = mySQLReplication, append(columns, new(string)) // the executed GTIDs
 	}
 	if err := db.QueryRowContext(ctx, p.position).Scan(columns...); err != nil {

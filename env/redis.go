@@ -64,7 +64,8 @@ func (r Redis) Credentials(context.Context) (username, password string, err erro
 		return r.Username, r.Password, nil
 	}
 	data, err := os.ReadFile(r.PasswordFile)
-	if password = strings.TrimRight(string(data), "\r\n"); err != nil || password == "" {
+	password = strings.TrimRight(string(data), "\r\n")
+	if err != nil || password == "" {
 		err = cmp.Or(err, fmt.Errorf("%s is empty or a pipe", r.PasswordFile))
 		return "", "", fmt.Errorf("--redis-password-file: %w", err)
 	}
@@ -154,7 +155,8 @@ func Probe(ctx context.Context, r Redis) (Unavailable, error) {
 		if err := ping(); err != nil { // an outage, not a missing command
 			return nil, err
 		}
-		if r.Unavailable[command] = reasonFor(refusal); r.Supports(command) {
+		r.Unavailable[command] = reasonFor(refusal)
+		if r.Supports(command) {
 			return nil, refusal
 		}
 	}

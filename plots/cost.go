@@ -1,7 +1,6 @@
 package plots
 
 import (
-	"cmp"
 	"image/color"
 	"slices"
 
@@ -47,7 +46,12 @@ func (s *runPlotter) costPanel(t results.Table) chart.Titled {
 	}
 	for _, job := range t.Job.Paths {
 		row, acquire := rowOf(*job), t.Acquire.Find(job.Name())
-		if row.Placeholder = skipReason(*cmp.Or(acquire, job)); row.Placeholder == "" {
+		if acquire != nil {
+			row.Placeholder = skipReason(*acquire)
+		} else {
+			row.Placeholder = skipReason(*job)
+		}
+		if row.Placeholder == "" {
 			row.Cells = []chart.Cell{
 				bar(acquire, results.SpanAcquire, results.P50, chart.Blue),
 				bar(acquire, results.SpanAcquire, results.P99, chart.Blue),

@@ -45,7 +45,8 @@ func checkFigures(t *testing.T, name string, figures []figure) {
 		fmt.Fprintln(&got, f.name)
 		var seen []string
 		for _, text := range checkTexts(t, f.name, svg) {
-			if text = mask(text, strings.HasPrefix(name, "sweep")); !slices.Contains(seen, text) {
+			text = mask(text, strings.HasPrefix(name, "sweep"))
+			if !slices.Contains(seen, text) {
 				seen = append(seen, text)
 				fmt.Fprintln(&got, "  "+text)
 			}

@@ -17,7 +17,8 @@ import (
 func (s *runPlotter) wait() chart.Page {
 	var networks []results.Conditions
 	for _, c := range s.comparisons {
-		if c.RatePerS = 0; !slices.Contains(networks, c.Conditions) {
+		c.RatePerS = 0
+		if !slices.Contains(networks, c.Conditions) {
 			networks = append(networks, c.Conditions)
 		}
 	}
@@ -50,7 +51,8 @@ func (s *runPlotter) waitPanel(network results.Conditions) chart.Panel {
 	styles := stylesOf(s.record.Paths)
 	for _, p := range s.record.Paths {
 		h := p.HotKey
-		if p.RatePerS = 0; h == nil || p.Conditions != network {
+		p.RatePerS = 0
+		if h == nil || p.Conditions != network {
 			continue
 		}
 		i := slices.IndexFunc(lines, func(l chart.Line) bool { return l.Name == p.Name() })

@@ -47,8 +47,19 @@ func MinSamples(p Percentile) int64 {
 // At returns percentile p of the span in nanoseconds. ok is false if the record
 // does not have it.
 func (s Span) At(p Percentile) (ns int64, ok bool) {
-	if value := map[Percentile]*int64{P50: s.P50NS, P90: s.P90NS, P99: s.P99NS, P999: s.P999NS}[p]; value != nil {
-		return *value, true
+	var value *int64
+	switch p {
+	case P50:
+		value = s.P50NS
+	case P90:
+		value = s.P90NS
+	case P99:
+		value = s.P99NS
+	case P999:
+		value = s.P999NS
 	}
-	return 0, false
+	if value == nil {
+		return 0, false
+	}
+	return *value, true
 }

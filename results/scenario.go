@@ -62,12 +62,13 @@ func (s Scenario) Conclusive() []Trial {
 
 // EventSum returns the field that has the sum for an event.
 func (s *Scenario) EventSum(event Event) *int64 {
-	return map[Event]*int64{
+	sums := map[Event]*int64{
 		ChargedTwice: &s.ChargedTwice, RecordedTwice: &s.RecordedTwice, PaidNotRecorded: &s.PaidNotRecorded, Stuck: &s.Stuck,
 		DoubleGrant: &s.DoubleGrants, LostCharge: &s.LostCharges, RepeatedToken: &s.RepeatedTokens,
 		FalseRejection: &s.FalseRejections, OrphanedLock: &s.OrphanedLocks, LostGrant: &s.LostGrants,
 		OutlivedLease: &s.OutlivedLeases,
-	}[event]
+	}
+	return sums[event]
 }
 
 // Occurrences returns in how many conclusive trials an event happened, and how many

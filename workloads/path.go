@@ -46,7 +46,8 @@ const (
 )
 
 func (p *Path) setGuard(name string) {
-	if p.guard = findGuard(name); p.Guarded() {
+	p.guard = findGuard(name)
+	if p.Guarded() {
 		p.Kind = KindGuarded
 		p.Summary += "; " + p.guard.Summary
 	}

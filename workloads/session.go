@@ -64,7 +64,8 @@ func (p Path) open(ctx context.Context, stack *env.Stack, s Settings, session *S
 		session.PoolSize += client.PoolSize()
 	}
 	if s.Ledger {
-		if session.db = s.DB; s.DB == nil {
+		session.db = s.DB
+		if s.DB == nil {
 			if session.db, err = OpenLedger(ctx, stack, s, ledger.WithRTT(s.LedgerRTT)); err != nil {
 				return err
 			}

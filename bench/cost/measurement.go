@@ -131,7 +131,8 @@ func (m *measurement) audit(ctx context.Context, runs []results.Run) {
 			subjects = append(subjects, path.Label())
 		}
 	}
-	if m.data.Paths = subjects; subjects == nil {
+	m.data.Paths = subjects
+	if subjects == nil {
 		return
 	}
 	earlier, earlierErr := m.namespace.CheckLedger(ctx)

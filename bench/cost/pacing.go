@@ -59,18 +59,22 @@ func choosePacing(ctx context.Context, s servers) (results.Driver, error) {
 		return results.Driver{}, err
 	}
 	plan.Warmup, plan.Duration = pacingWarmup, pacingWindow
-	measured := map[bool][]int64{} // errors in nanoseconds, by whether the driver slept
+	var spinningErrors, sleepingErrors []int64 // in nanoseconds
 	for trial := range int64(2 * pacingTrials) {
 		plan.Sleep = trial%2 == 1
 		latencies, err := measureReference(ctx, t, plan, trial*load.Slots(plan), reference.Locker())
 		if err != nil {
 			return results.Driver{}, fmt.Errorf("calibrating the driver: %w", err)
 		}
-		measured[plan.Sleep] = append(measured[plan.Sleep], referenceError(latencies))
+		if plan.Sleep {
+			sleepingErrors = append(sleepingErrors, referenceError(latencies))
+		} else {
+			spinningErrors = append(spinningErrors, referenceError(latencies))
+		}
 	}
 	// The errors are noisy, and runs are easier to compare if the choice repeats. So the
 	// driver sleeps only if even its best spinning trial is far worse.
-	spinning, sleeping := slices.Min(measured[false]), analysis.Median(measured[true])
+	spinning, sleeping := slices.Min(spinningErrors), analysis.Median(sleepingErrors)
 	return results.Driver{Spins: spinning/2 <= sleeping, SpinningErrorNS: &spinning, SleepingErrorNS: &sleeping}, nil
 }
 

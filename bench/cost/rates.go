@@ -148,7 +148,8 @@ func trySolo(ctx context.Context, t *Testbed, c results.Conditions, last bool) (
 			if err = cmp.Or(err, ctx.Err()); err != nil {
 				return nil, false, err
 			}
-			if entry.Solo = &runs[0]; entry.Solo.Verdict == results.Valid && !rateTooHigh(*entry) {
+			entry.Solo = &runs[0]
+			if entry.Solo.Verdict == results.Valid && !rateTooHigh(*entry) {
 				break
 			}
 		}

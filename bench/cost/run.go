@@ -39,7 +39,8 @@ func Run(
 		}
 	}()
 
-	if record = previous; record == nil {
+	record = previous
+	if record == nil {
 		if record, err = newRecord(ctx, t); err != nil {
 			return new(results.Record), err // for the anomalies
 		}

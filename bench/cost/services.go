@@ -39,13 +39,15 @@ func lockDurability(path workloads.Path, byRole map[results.Role][]results.Serve
 	nodes := byRole[results.Role(service.Name)]
 	if service == workloads.Redis {
 		nodes = slices.Concat(byRole[results.RolePrimary], byRole[results.RoleReplica])
-		if d.Memory = 1; path.Replicated() {
+		d.Memory = 1
+		if path.Replicated() {
 			d.Memory += s.WaitReplicas
 		}
 		// A lock lives in one shard, and the user may not have given the replicas' addresses.
 		d.Nodes = max(len(nodes)/max(1, len(byRole[results.RolePrimary])), d.Memory)
 	} else {
-		if d.Nodes = len(nodes); service == workloads.RedlockNodes { // its quorum counts nodes that are down too
+		d.Nodes = len(nodes)
+		if service == workloads.RedlockNodes { // its quorum counts nodes that are down too
 			d.Nodes = max(d.Nodes, s.Nodes[service.Name])
 		}
 		d.Memory = d.Nodes/2 + 1

@@ -133,7 +133,8 @@ func (c *collector) drain(until time.Duration) (err error) {
 
 // step accounts for work worth n samples, and yields the CPU after every stepSamples.
 func (c *collector) step(n int) {
-	if c.steps += n; c.steps >= stepSamples {
+	c.steps += n
+	if c.steps >= stepSamples {
 		c.steps = 0
 		_ = c.timer.Wait(c.driver.clock.Now() + stepPause)
 	}

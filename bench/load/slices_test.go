@@ -14,12 +14,14 @@ func TestRotation_BalancedAndShuffled(t *testing.T) {
 		var order [jobs]int
 		for i := range order {
 			start := time.Second + time.Duration(cycle*jobs+i)*slice
-			if order[i] = rotation.job(start); rotation.job(start+slice-1) != order[i] {
+			order[i] = rotation.job(start)
+			if rotation.job(start+slice-1) != order[i] {
 				t.Fatalf("the job changes within the slice at %v", start)
 			}
 		}
 		orders[order] = true
-		if slices.Sort(order[:]); order != [jobs]int{0, 1, 2, 3} {
+		slices.Sort(order[:])
+		if order != [jobs]int{0, 1, 2, 3} {
 			t.Errorf("cycle %d has jobs %v, want each once", cycle, order)
 		}
 	}

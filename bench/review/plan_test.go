@@ -41,7 +41,8 @@ func TestPlan_HotKeys(t *testing.T) {
 	if c := p.hotKeys(); c.Rate/float64(c.Keys) != 5 || c.Keys != 20 || len(c.Paths) != 1 || c.Check() != nil {
 		t.Errorf("got %v/s on %d keys (%v), want 5/s on each of 20", c.Rate, c.Keys, c.Check())
 	}
-	if p.HotShare = 0.05; p.checkHotKeys() == nil {
+	p.HotShare = 0.05
+	if p.checkHotKeys() == nil {
 		t.Error("got no error for 25 orders a second on a key that each holds for 40 ms")
 	}
 }

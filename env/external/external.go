@@ -74,7 +74,8 @@ func (p Provider) parse() (s *env.Stack, err error) {
 		return nil, err
 	}
 	usesTLS := s.Redis.TLS != nil
-	if s.Ledger = p.Ledger; p.Ledger != "" {
+	s.Ledger = p.Ledger
+	if p.Ledger != "" {
 		address, err := database.Parse(p.Ledger)
 		// It gets no client certificate: a MariaDB without a CA disconnects a client that has one.
 		if err == nil && address.VerifiesTLS && p.TLS.CA != "" {

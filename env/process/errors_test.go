@@ -40,7 +40,8 @@ func wantStartError(ctx context.Context, t *testing.T, dir string, spec env.Spec
 	t.Helper()
 	t.Setenv("TMPDIR", dir)
 	s, err := process.Provider{}.Start(ctx, spec)
-	if processtest.SkipIfMissing(t, err); err == nil {
+	processtest.SkipIfMissing(t, err)
+	if err == nil {
 		t.Fatalf("Start succeeded, want an error (Close: %v)", s.Close())
 	}
 	for _, w := range want {
@@ -87,7 +88,8 @@ func TestStart_UnusableDir(t *testing.T) {
 	dir := t.TempDir()
 	t.Setenv("TMPDIR", filepath.Join(dir, "missing"))
 	_, err := process.Provider{}.Start(t.Context(), env.Spec{})
-	if processtest.SkipIfMissing(t, err); err == nil || !strings.Contains(err.Error(), "set TMPDIR") {
+	processtest.SkipIfMissing(t, err)
+	if err == nil || !strings.Contains(err.Error(), "set TMPDIR") {
 		t.Errorf("got %v, want a hint about TMPDIR", err)
 	}
 	if os.Geteuid() == 0 { // MariaDB runs as nobody, who cannot enter it

@@ -118,7 +118,7 @@ func TestLedger_ThreadPoolOnOneCPU(t *testing.T) {
 	if err != nil {
 		envtest.Missing(t, err)
 	}
-	for relaxed, want := range map[bool]string{true: "pool-of-threads", false: "one-thread-per-connection"} {
+	for want, relaxed := range map[string]bool{"pool-of-threads": true, "one-thread-per-connection": false} {
 		s := processtest.Start(t, env.Spec{NoRedis: true, Ledger: true, RelaxedLedger: relaxed, Pin: cpus[:1]})
 		if ledger := envtest.Inspect(t, s)[0]; ledger.Kind == "MariaDB" && ledger.Settings["thread_handling"] != want {
 			t.Errorf("relaxed = %v: thread_handling = %q, want %q", relaxed, ledger.Settings["thread_handling"], want)

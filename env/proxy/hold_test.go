@@ -151,7 +151,8 @@ func TestHold_ConnectionRefused(t *testing.T) {
 func TestRelay_Backpressure(t *testing.T) {
 	for _, delayed := range []bool{false, true} {
 		eachDirection(t, func(t *testing.T, f *fixture, d direction, from, to *net.TCPConn) {
-			if f.set(t, d.hold); delayed {
+			f.set(t, d.hold)
+			if delayed {
 				f.set(t, proxy.State{Delay: time.Hour})
 			}
 			_ = from.SetWriteDeadline(time.Now().Add(300 * time.Millisecond))

@@ -105,7 +105,8 @@ func (s *stream) forward() {
 	switch errno {
 	case 0:
 		s.bytes.Next(n)
-		if c.bytes -= n; c.bytes == 0 && len(s.chunks) == 1 {
+		c.bytes -= n
+		if c.bytes == 0 && len(s.chunks) == 1 {
 			s.chunks = s.chunks[:0] // keep the array, so that light traffic makes no garbage
 		} else if c.bytes == 0 {
 			s.chunks = s.chunks[1:]

@@ -19,7 +19,8 @@ func cpuTime(pid int, withChildren bool) (used time.Duration, ok bool) {
 	if pid <= 0 || unix.ClockGettime(int32(^pid<<3|sched), &t) != nil {
 		return 0, false
 	}
-	if used = time.Duration(t.Nano()); !withChildren {
+	used = time.Duration(t.Nano())
+	if !withChildren {
 		return used, true
 	}
 	if p, err := procfs.NewProc(pid); err == nil {

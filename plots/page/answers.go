@@ -64,7 +64,8 @@ func (r review) assumed(value, flag string) string {
 func (r review) service() []string {
 	s := r.Service
 	lock, _, _ := strings.Cut(s.Path, ":")
-	if lock = r.assumed(lock, "lock"); s.ClientConfig != "" {
+	lock = r.assumed(lock, "lock")
+	if s.ClientConfig != "" {
 		lock += " (" + s.ClientConfig + ")"
 	}
 	lease := "without a TTL"

@@ -48,7 +48,10 @@ func (r review) incident() text.Section {
 // describe fills in the row of a step. again is set if the other client has done the same, and
 // released once one has ended its job.
 func (r review) describe(row []string, step analysis.IncidentStep, again, released bool) {
-	client := &row[map[string]int{"A": laneA, "B": laneB}[step.Client]]
+	client := &row[laneA]
+	if step.Client == "B" {
+		client = &row[laneB]
+	}
 	switch class := r.Incident.Class; step.Action {
 	case analysis.ActionFault:
 		lane := laneA
@@ -74,20 +77,23 @@ func (r review) describe(row []string, step analysis.IncidentStep, again, releas
 	case analysis.ActionRead:
 		*client = "reads the order: " + step.Result
 	case analysis.ActionPay:
-		if *client, row[laneProvider] = "pays", "charges the customer"; again {
+		*client, row[laneProvider] = "pays", "charges the customer"
+		if again {
 			row[laneProvider] = text.Bold("charges the customer again")
 		}
 		if r.Service.DatabaseOnly {
 			*client = "does the work"
 		}
 	case analysis.ActionCharge:
-		if *client = "records the charge"; step.Result != "charged" {
+		*client = "records the charge"
+		if step.Result != "charged" {
 			*client = "cannot record the charge: " + step.Result
 		} else if again && r.Service.DatabaseOnly {
 			*client = text.Bold("records the charge again")
 		}
 	case analysis.ActionRelease:
-		if *client = "releases the lock"; step.Result != "released" {
+		*client = "releases the lock"
+		if step.Result != "released" {
 			*client = "cannot release the lock: " + step.Result
 		}
 	}

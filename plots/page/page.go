@@ -114,8 +114,11 @@ func (r review) writeHTML(w io.Writer) error {
 func marked(cell string) template.HTML {
 	plain, mark := text.StripMarkup(cell)
 	plain = template.HTMLEscapeString(plain)
-	if tag := map[string]string{"**": "strong", "`": "code"}[mark]; tag != "" {
-		plain = "<" + tag + ">" + plain + "</" + tag + ">"
+	switch mark {
+	case "**":
+		plain = "<strong>" + plain + "</strong>"
+	case "`":
+		plain = "<code>" + plain + "</code>"
 	}
 	return template.HTML(plain)
 }

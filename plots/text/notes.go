@@ -36,7 +36,8 @@ func ranking(r *results.Record) string {
 		if len(here) == 0 {
 			return ""
 		}
-		if ranked++; ranked == 1 {
+		ranked++
+		if ranked == 1 {
 			cheapest = here
 		}
 		cheapest = slices.DeleteFunc(cheapest, func(name string) bool { return !slices.Contains(here, name) })

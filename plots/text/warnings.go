@@ -141,7 +141,8 @@ func rttNote(paths []*results.Path) string {
 			warnings = append(warnings, cmp.Or(run.ReplicaRTT.Warning(results.ReplicaRTT),
 				run.ClientRTT.Warning(results.ClientRTT)))
 		}
-		if warnings = nonEmpty(warnings); 2*len(warnings) > len(p.Runs) {
+		warnings = nonEmpty(warnings)
+		if 2*len(warnings) > len(p.Runs) {
 			return "Proxy off target in most rounds; " + warnings[0] + "."
 		}
 	}

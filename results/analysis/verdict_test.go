@@ -194,7 +194,8 @@ func TestSetVerdicts_AcquireApartFromJob(t *testing.T) {
 	} {
 		run, path, plan := borderlineRun()
 		c.change(&run)
-		if SetVerdicts(&run, path, plan); run.Verdict != results.Saturated || run.AcquireVerdict != c.want {
+		SetVerdicts(&run, path, plan)
+		if run.Verdict != results.Saturated || run.AcquireVerdict != c.want {
 			t.Errorf("%s: job %s, acquire %s %q; want saturated, %s", name, run.Verdict, run.AcquireVerdict,
 				run.AcquireReasons, c.want)
 		}

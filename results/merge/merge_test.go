@@ -155,7 +155,8 @@ func TestMerge_EqualsSingleDriver(t *testing.T) {
 			span.MeanNS = got.Spans[name].MeanNS
 			want.Spans[name] = span
 		}
-		if want.Driver.Stalls = got.Driver.Stalls; !reflect.DeepEqual(got, want) {
+		want.Driver.Stalls = got.Driver.Stalls
+		if !reflect.DeepEqual(got, want) {
 			t.Errorf("run %d:\n got %+v\nwant %+v", i, got, want)
 		}
 	}
@@ -195,7 +196,8 @@ func TestMerge_WorstVerdictWins(t *testing.T) {
 			}
 		}, results.Saturated, "shards 1"},
 		{"one saturated, merged invalid", func(shard int, r *results.Run) {
-			if r.AchievedPerS /= 2; shard == 1 {
+			r.AchievedPerS /= 2
+			if shard == 1 {
 				r.Verdict = results.Saturated
 			}
 		}, results.Invalid, "shards 1"},

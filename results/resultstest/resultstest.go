@@ -84,10 +84,16 @@ func Sweep() *results.Capacity {
 		},
 	}
 	for _, name := range c.Plan.Paths {
-		for i, rate := range []float64{10_000, 13_000, 1300, 2000} {
-			micros := []int64{3000, 8000}[i%2]
-			p := Path(name, micros, micros)
-			p.RatePerS, p.Effect = rate, []results.Effect{results.EffectNone, results.EffectCharge}[i/2]
+		for _, step := range []struct {
+			effect results.Effect
+			rate   float64
+			micros int64
+		}{
+			{results.EffectNone, 10_000, 3000}, {results.EffectNone, 13_000, 8000},
+			{results.EffectCharge, 1300, 3000}, {results.EffectCharge, 2000, 8000},
+		} {
+			p := Path(name, step.micros, step.micros)
+			p.RatePerS, p.Effect = step.rate, step.effect
 			c.Points = append(c.Points, results.Point{Path: p})
 		}
 	}

@@ -63,8 +63,9 @@ func writeBench(w io.Writer, r *results.Record) error {
 
 // benchLines returns the lines of all runs with this verdict, those of the controls last.
 func benchLines(r *results.Record, verdict results.Verdict) []string {
-	lines := map[bool][]string{} // by Control
+	var subjects, controls []string
 	for _, p := range r.Paths {
+		var lines []string
 		jobsQueued := analysis.Queued(p) != ""
 		for _, run := range p.Runs {
 			for _, span := range results.Metrics {
@@ -73,12 +74,17 @@ func benchLines(r *results.Record, verdict results.Verdict) []string {
 					v = queued
 				}
 				if v == verdict && run.Completed > 0 && p.Measures(span) {
-					lines[p.Control] = append(lines[p.Control], benchLine(span, p, run))
+					lines = append(lines, benchLine(span, p, run))
 				}
 			}
 		}
+		if p.Control {
+			controls = append(controls, lines...)
+		} else {
+			subjects = append(subjects, lines...)
+		}
 	}
-	return append(lines[false], lines[true]...)
+	return append(subjects, controls...)
 }
 
 func benchLine(span results.SpanName, p results.Path, run results.Run) string {

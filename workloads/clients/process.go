@@ -226,7 +226,8 @@ func (a *Adapter) watchdog() {
 		case <-tick.C:
 		}
 		heartbeats := a.heartbeats.Load()
-		if missed++; heartbeats != last {
+		missed++
+		if heartbeats != last {
 			missed, last = 0, heartbeats
 		}
 		if missed > ticks {

@@ -114,10 +114,12 @@ func TestGuards_ChargeOnce(t *testing.T) {
 				t.Errorf("%s: read %+v, want an unpaid order %d of version 0", name, o, id)
 			}
 			mustCharge(t, g, o, token, Charged)
-			if o = mustRead(t, g, id, token+1000); !o.Paid {
+			o = mustRead(t, g, id, token+1000)
+			if !o.Paid {
 				t.Errorf("%s: read %+v after the charge, want a paid order", name, o)
 			}
-			if o = mustRead(t, f.Plain(), id, 0); o.version != 1 {
+			o = mustRead(t, f.Plain(), id, 0)
+			if o.version != 1 {
 				t.Errorf("%s: version %d after the charge, want 1", name, o.version)
 			}
 			table := f.tables.charges

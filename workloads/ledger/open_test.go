@@ -125,7 +125,8 @@ func TestFill_OpensAllConnections(t *testing.T) {
 			_, err := d.Plain().Read(t.Context(), int64(i+1), 0)
 			return Charged, err
 		})
-		if stats = d.pool.Stats(); stats.OpenConnections != size || stats.WaitCount != 0 {
+		stats = d.pool.Stats()
+		if stats.OpenConnections != size || stats.WaitCount != 0 {
 			t.Errorf("%d open, %d waits inside database/sql; want %d and none", stats.OpenConnections, stats.WaitCount, size)
 		}
 		ctx, cancel := context.WithCancel(t.Context())

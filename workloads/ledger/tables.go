@@ -102,7 +102,8 @@ func (t *Tables) create(ctx context.Context) (err error) {
 		created = append(created, t.tables.all()[i])
 	}
 	writer, err := t.findWriter(ctx)
-	if t.writer.take(writer); err != nil || t.shared {
+	t.writer.take(writer)
+	if err != nil || t.shared {
 		return err
 	}
 	return t.checkReadBack(ctx)

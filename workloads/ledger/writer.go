@@ -63,10 +63,12 @@ func (w *writerWatch) await(ctx context.Context, pool *sql.DB, f func() error) e
 		if !isReadOnly(err) && !isConnLost(err) {
 			return err
 		}
-		if dropIdle(pool); again || isReadOnly(err) { // one broken connection is no outage
+		dropIdle(pool)
+		if again || isReadOnly(err) { // one broken connection is no outage
 			w.refused()
 		}
-		if time.Sleep(pause); ctx.Err() != nil || time.Now().After(deadline) {
+		time.Sleep(pause)
+		if ctx.Err() != nil || time.Now().After(deadline) {
 			return err
 		}
 	}

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -108,7 +107,9 @@ func (f *checkFlags) run(c *cobra.Command, _ []string) (err error) {
 	if report != nil {
 		err = f.print(c, report, func(w io.Writer) error { return text.WriteCheck(w, report, f.details) })
 	}
-	report = cmp.Or(report, &results.CheckReport{})
+	if report == nil {
+		report = &results.CheckReport{}
+	}
 	if junit != nil {
 		err = errors.Join(err, text.WriteJUnit(junit, report, runErr), junit.Close())
 	}

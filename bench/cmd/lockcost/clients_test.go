@@ -80,11 +80,13 @@ func TestClientConfig_SelectsTopology(t *testing.T) {
 		}
 	}
 	f := &failoverFlags{plan: failover.DefaultPlan()}
-	if check(f.flags, f.check, "--paths", "redisson"); f.plan.Topology != env.TopologyEndpoint {
+	check(f.flags, f.check, "--paths", "redisson")
+	if f.plan.Topology != env.TopologyEndpoint {
 		t.Errorf("failover has the topology %s, want an endpoint", f.plan.Topology)
 	}
 	r := &reviewFlags{plan: review.DefaultPlan()}
-	if check(r.flags, r.check, "--lock", "redisson"); !r.plan.Endpoint {
+	check(r.flags, r.check, "--lock", "redisson")
+	if !r.plan.Endpoint {
 		t.Error("review has no endpoint")
 	}
 }

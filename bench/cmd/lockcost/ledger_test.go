@@ -216,7 +216,8 @@ func startRun(t *testing.T, args ...string) (wait func(statuses ...int) string) 
 	})
 	return func(statuses ...int) string {
 		t.Helper()
-		if <-done; !slices.Contains(statuses, status) {
+		<-done
+		if !slices.Contains(statuses, status) {
 			t.Fatalf("exit status = %d, want one of %v", status, statuses)
 		}
 		return stdout

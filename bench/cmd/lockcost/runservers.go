@@ -164,7 +164,8 @@ func (f *runFlags) stackSpec(need env.Spec) env.Spec {
 		need.Replicas = max(need.Replicas, f.replicas)
 		need.Sentinels = f.sentinels
 	}
-	if need.Topology = f.topology; f.topology == env.TopologyCluster {
+	need.Topology = f.topology
+	if f.topology == env.TopologyCluster {
 		need.Sentinels = 0
 	}
 	need.Pin = placement.Current().Pin()

@@ -16,7 +16,7 @@ func simulate(t *testing.T, passes func(rate float64, long bool) bool) results.L
 	plan := DefaultPlan()
 	plan.SLOs = []results.SLO{{Span: results.SpanAcquire, Percentile: results.P99, LimitNS: 5e6}}
 	c := &results.Capacity{Search: plan.search()}
-	runs := map[bool]results.Run{true: resultstest.Path("", 100).Runs[0], false: resultstest.Path("", 9000).Runs[0]}
+	fast, slow := resultstest.Path("", 100).Runs[0], resultstest.Path("", 9000).Runs[0]
 	entry := results.Path{Path: "setnx"}
 	for range 200 {
 		rate, long, ok := next(analysis.Steps(c, entry, plan.SLOs[0]), c.Search)
@@ -25,7 +25,11 @@ func simulate(t *testing.T, passes func(rate float64, long bool) bool) results.L
 			return c.Limits[0]
 		}
 		entry.RatePerS = rate
-		addRun(c, entry, runs[passes(rate, long)], long)
+		run := slow
+		if passes(rate, long) {
+			run = fast
+		}
+		addRun(c, entry, run, long)
 	}
 	t.Fatal("the search does not end")
 	return results.Limit{}

@@ -44,11 +44,13 @@ func Describe(ctx context.Context, stack *env.Stack) (results.Environment, error
 		})
 	}
 	e.Topology = topology(servers)
-	if e.ClusterShards = len(stack.Redis.Shards); e.ClusterShards > 0 {
+	e.ClusterShards = len(stack.Redis.Shards)
+	if e.ClusterShards > 0 {
 		e.Topology = "Cluster of " + e.Topology
 	}
 	if c := stack.Redis.TLS; c != nil {
-		if e.TLS = "TLS"; c.ServerName != "" {
+		e.TLS = "TLS"
+		if c.ServerName != "" {
 			e.TLS += " to " + c.ServerName
 		}
 		if c.InsecureSkipVerify {
@@ -132,7 +134,8 @@ func topology(servers []env.Server) string {
 		case results.RoleReplica, results.RoleSentinel:
 			g = group{label: string(role), noun: true}
 		}
-		if count[g]++; count[g] == 1 {
+		count[g]++
+		if count[g] == 1 {
 			groups = append(groups, g)
 		}
 	}

@@ -27,7 +27,8 @@ func (e evidence) judge(doubt, unfinished error) results.Check {
 	if c.Reason == "" { // what no lock can prevent is no news if a key has covered it
 		c.Causes = slices.DeleteFunc(c.Causes, func(c results.Cause) bool { return c.Kind != results.CauseBug })
 	}
-	switch doubt = cmp.Or(doubt, unfinished, e.unresolved()); {
+	doubt = cmp.Or(doubt, unfinished, e.unresolved())
+	switch {
 	case c.Reason != "":
 		c.Verdict = results.CheckFailed
 	case doubt != nil:

@@ -63,7 +63,8 @@ func findLock(l events, order, name string) *lock {
 		score, pattern := lockScore(l.on(k).after(call), use, label), keyPattern(shape(label))
 		if name != "" {
 			pattern = keyPattern(strings.ReplaceAll(name, "{order}", "*"))
-			if score++; !pattern.MatchString(k.name) {
+			score++
+			if !pattern.MatchString(k.name) {
 				continue
 			}
 		}

@@ -76,7 +76,8 @@ func observePayment(ctx context.Context, t *trial) error {
 	}
 	l = t.events()
 	if name := t.plan.LockKey; name != noLock {
-		if t.lock = findLock(l, t.order, name); t.lock == nil && name != "" {
+		t.lock = findLock(l, t.order, name)
+		if t.lock == nil && name != "" {
 			return fmt.Errorf("no key matches --lock-key %s: %s", name, describeKeys(l.before(l.of(called)[0])))
 		}
 	}

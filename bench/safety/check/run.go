@@ -114,7 +114,8 @@ func (s *service) run(ctx context.Context, c check, report *results.CheckReport)
 func (t *trial) perform(ctx context.Context, steps []step) (results.Check, error) {
 	var doubt error
 	for _, step := range steps {
-		if doubt = step(ctx, t); doubt != nil {
+		doubt = step(ctx, t)
+		if doubt != nil {
 			break
 		}
 	}
@@ -229,7 +230,8 @@ func (t *trial) endLeftOverLeases(ctx context.Context) error {
 	if t.lock.held(l) && !l.of(leftOver).any() {
 		t.watchLeftOver(ctx, t.note(leftOver, "No request is running, but the lock still exists"))
 	}
-	if l = t.events(); len(t.expiring(l)) == 0 || l.of(keptAlive).any() {
+	l = t.events()
+	if len(t.expiring(l)) == 0 || l.of(keptAlive).any() {
 		return nil
 	}
 	t.pause(t.instances...)

@@ -86,7 +86,8 @@ func expect(t *testing.T, p Plan, want outcomes) *results.CheckReport {
 		for _, cause := range c.Causes {
 			text += ", " + cause.Name
 		}
-		if got[c.Name] = text; text != want[c.Name] {
+		got[c.Name] = text
+		if text != want[c.Name] {
 			t.Logf("%s: %s: %+v", c.Name, c.Reason, c.Timeline)
 		}
 	}

@@ -190,7 +190,8 @@ func (d *drill) audit(ctx context.Context, p *pathRun, events map[results.Event]
 	if providerErr == nil {
 		events[results.ChargedTwice] = history.Duplicates(payments)
 	}
-	if err = errors.Join(err, providerErr); !d.plan.Ledger {
+	err = errors.Join(err, providerErr)
+	if !d.plan.Ledger {
 		return err
 	}
 	charges, ledgerErr := d.namespace.Tables.Charges(ctx, p.firstOrder, p.orders)

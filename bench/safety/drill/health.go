@@ -36,7 +36,8 @@ func (d *drill) checkBaseline(ctx context.Context) error {
 		if err != nil {
 			return fmt.Errorf("path %s: looking for its locks: %w", p.Label(), err)
 		}
-		if p.unseen = !seen; p.unseen {
+		p.unseen = !seen
+		if p.unseen {
 			d.warnf("This Redis does not have the locks of %s under the requested keys. The drill can find lost locks, "+
 				"but if there are none it will be inconclusive.", p.Label())
 		}
@@ -113,7 +114,8 @@ func (d *drill) awaitRecovery(ctx context.Context, t *trigger) (recoveredNS int6
 		over := len(now.changes) > 0 || failed || lost || !d.record.Observable && len(reported) > 0
 		recoveredNS = 0
 		if over && d.clock.Since(since.ns) >= d.plan.Settle && granting(since, now) {
-			if recoveredNS = since.ns; !running {
+			recoveredNS = since.ns
+			if !running {
 				break
 			}
 		}

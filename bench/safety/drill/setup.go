@@ -55,7 +55,8 @@ func (d *drill) prepare(ctx context.Context, dir *store.Dir[results.Drill]) (err
 	if d.observer, err = primary.Observe(ctx, d.stack.Redis, d.clock.Start, d.plan.OpTimeout); err != nil {
 		return err
 	}
-	if r.Observable = d.observer.Observable(); !r.Observable {
+	r.Observable = d.observer.Observable()
+	if !r.Observable {
 		d.warnf("The endpoint does not report a run_id in INFO. The drill can find lost locks, " +
 			"but if there are none it will be inconclusive.")
 	}
@@ -106,7 +107,8 @@ func (d *drill) checkPaths(ctx context.Context) error {
 			return err
 		}
 	}
-	if d.plan.Paths = supported; supported == nil {
+	d.plan.Paths = supported
+	if supported == nil {
 		return skipped
 	}
 	return nil

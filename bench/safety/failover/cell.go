@@ -347,7 +347,8 @@ func (p Plan) coverage(path workloads.Path) map[results.FaultClass]results.Cover
 	for _, class := range results.FaultClasses {
 		c := results.Coverage{NotApplicable: p.notApplicable(class, path)}
 		for _, s := range scenarios {
-			if s = p.cell(s, path).scenario; s.Class == class {
+			s = p.cell(s, path).scenario
+			if s.Class == class {
 				c.Scenarios = append(c.Scenarios, s.Label())
 			}
 		}

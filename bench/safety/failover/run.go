@@ -224,11 +224,15 @@ func (r *runner) run(ctx context.Context, k task, exclusive bool) {
 	defer r.mu.Unlock()
 	if err == nil {
 		r.failures = 0
-	} else if r.failures++; r.failures >= maxFailures*r.plan.parallelism() {
+	} else {
+		r.failures++
+	}
+	if r.failures >= maxFailures*r.plan.parallelism() {
 		r.failure = cmp.Or(r.failure,
 			fmt.Errorf("%d trials in a row could not be run, the last %s: %w", r.failures, c.label(), err))
 	}
-	if r.failure = cmp.Or(r.failure, r.add(k, o)); r.failure != nil {
+	r.failure = cmp.Or(r.failure, r.add(k, o))
+	if r.failure != nil {
 		r.cancel()
 	}
 	r.done++

@@ -40,7 +40,8 @@ const (
 // holdLocks makes the first client lock all orders and work up to a point.
 func holdLocks(until client.Point) step {
 	return func(ctx context.Context, t *trial) error {
-		if t.takeover = t.traffic.Hold(ctx, until); len(t.takeover.Locked) == 0 {
+		t.takeover = t.traffic.Hold(ctx, until)
+		if len(t.takeover.Locked) == 0 {
 			return noLocksError(t.traffic.History())
 		}
 		return nil

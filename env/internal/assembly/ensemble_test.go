@@ -67,7 +67,8 @@ func testLeaderFailure(t *testing.T, start starter) {
 			}
 			var killed string
 			envtest.Eventually(t, "ensemble healthy", func() error {
-				if killed = envtest.Leader(t, s, service); killed == "" {
+				killed = envtest.Leader(t, s, service)
+				if killed == "" {
 					return errors.New("no unique leader")
 				}
 				return checkServices(t, s)

@@ -110,15 +110,17 @@ func (n *network) Check(ctx context.Context) error {
 // by their source IP.
 func (n *network) addClusterRoutes() {
 	nodes := n.builder.dataNodes()
-	for _, to := range nodes {
-		for bus, upstream := range map[bool]string{false: to.Addr, true: to.Peers[0]} {
-			n.addUpstream(env.Route{From: env.Peers, To: to.Name, Bus: bus}, upstream)
-			for _, from := range nodes {
-				if from != to {
-					n.options.Sources[len(n.routes)] = n.builder.sourceIP(from)
-					n.addUpstream(env.Route{From: from.Name, To: to.Name, Bus: bus}, upstream)
-				}
+	add := func(to *server, bus bool, upstream string) {
+		n.addUpstream(env.Route{From: env.Peers, To: to.Name, Bus: bus}, upstream)
+		for _, from := range nodes {
+			if from != to {
+				n.options.Sources[len(n.routes)] = n.builder.sourceIP(from)
+				n.addUpstream(env.Route{From: from.Name, To: to.Name, Bus: bus}, upstream)
 			}
 		}
+	}
+	for _, to := range nodes {
+		add(to, false, to.Addr)
+		add(to, true, to.Peers[0])
 	}
 }

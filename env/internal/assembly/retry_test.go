@@ -41,7 +41,8 @@ func TestProvider_RetriesPortInUse(t *testing.T) {
 				t.Run(fmt.Sprintf("%s, port %d", name, i), func(t *testing.T) {
 					calls := 0
 					assembly.ReplaceFreeAddr(t, func() (string, error) {
-						if calls++; calls == i {
+						calls++
+						if calls == i {
 							return taken, nil
 						}
 						return assembly.FreeAddr()

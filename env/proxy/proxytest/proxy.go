@@ -135,7 +135,8 @@ func (p *Proxy) fires(d direction) (fired bool) {
 		if c.direction != d {
 			return false
 		}
-		if c.remaining--; c.remaining > 0 || fired {
+		c.remaining--
+		if c.remaining > 0 || fired {
 			return false
 		}
 		fired = true

@@ -69,7 +69,8 @@ func TestWait_ConcurrentCallers(t *testing.T) {
 		ctx, cancel := context.WithTimeout(pool.WithTrace(t.Context(), &trace), 100*time.Millisecond)
 		defer cancel()
 		_, err := locker.TryLock(ctx, key, time.Second)
-		if s.wantGone(t, key, err, "pool-timeout"); trace.Wait <= 0 {
+		s.wantGone(t, key, err, "pool-timeout")
+		if trace.Wait <= 0 {
 			t.Error("no wait was traced")
 		}
 	})

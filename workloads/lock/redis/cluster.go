@@ -164,7 +164,8 @@ func (c *cluster) readShards(ctx context.Context) ([]env.Shard, error) {
 		case shards := <-replies:
 			return shards, nil
 		case err := <-errs:
-			if failed++; failed == len(addrs) {
+			failed++
+			if failed == len(addrs) {
 				return nil, err
 			}
 		case <-time.After(hedgeDelay):

@@ -66,7 +66,8 @@ func (s *server) testCommandsSent(t *testing.T, locker lock.Locker, key string) 
 	}[strings.TrimRight(path.Base(key), "-12")]
 	got := ""
 	for range 3 { // a reconnect adds handshake commands, and an empty script cache EVAL
-		if got = s.commandsOf(t, locker, key); got == want {
+		got = s.commandsOf(t, locker, key)
+		if got == want {
 			return
 		}
 	}
@@ -122,7 +123,8 @@ func (s *server) testTokens(t *testing.T, locker lock.Locker, key string) {
 	}
 	for range 5 {
 		lease := must(locker.TryLock(t.Context(), key, time.Minute))(t)
-		if last += step; lease.Token() != last {
+		last += step
+		if lease.Token() != last {
 			t.Errorf("got token %d, want %d", lease.Token(), last)
 		}
 		noError(t, lease.Unlock(t.Context()))
@@ -212,7 +214,8 @@ func TestWithMinter_ReleasesOnError(t *testing.T) {
 		cancel()
 		return 0, errNoToken
 	})).TryLock(ctx, prefix, 30*time.Second)
-	if s.wantGone(t, prefix, err, "mint"); !errors.Is(err, errNoToken) {
+	s.wantGone(t, prefix, err, "mint")
+	if !errors.Is(err, errNoToken) {
 		t.Errorf("got %v, want it to wrap %q", err, errNoToken)
 	}
 }
@@ -222,7 +225,8 @@ func TestControls_LockNothing(t *testing.T) {
 	controls := map[string]lock.Locker{"null": lock.Null{}, "ping": redis.NewPing(s.open(t, redis.Config{}))}
 	forEach(t, controls, func(t *testing.T, locker lock.Locker, key string) {
 		lease, err := locker.TryLock(t.Context(), key, time.Minute)
-		if s.wantGone(t, key, err, ""); err == nil && lease.Token() != 0 {
+		s.wantGone(t, key, err, "")
+		if err == nil && lease.Token() != 0 {
 			t.Errorf("got token %d, want 0", lease.Token())
 		}
 		wantLock(t, locker, key, "")

@@ -62,7 +62,8 @@ func (l *Locker) TryLock(ctx context.Context, key string, ttl time.Duration) (lo
 	}
 	if err == nil && l.counter != "" {
 		token, _ := written.Val().(int64)
-		if granted.token = uint64(token); token < 1 { // modified by another client
+		granted.token = uint64(token)
+		if token < 1 { // modified by another client
 			err = fmt.Errorf("counter %s is at %d, and tokens start at 1; delete it", l.counter, token)
 		}
 	}

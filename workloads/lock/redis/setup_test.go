@@ -190,7 +190,8 @@ var noError, wantKind = locktest.NoError, locktest.WantKind
 func wantLock(t *testing.T, locker lock.Locker, key, want string) {
 	t.Helper()
 	lease, err := locker.TryLock(t.Context(), key, time.Minute)
-	if wantKind(t, err, want); err == nil {
+	wantKind(t, err, want)
+	if err == nil {
 		noError(t, lease.Unlock(t.Context()))
 	}
 }
@@ -206,7 +207,8 @@ func wantExclusive(t *testing.T, locker lock.Locker, key string) {
 // wantGone checks the kind of err, and that the operation has left no lock.
 func (s *server) wantGone(t *testing.T, key string, err error, kind string) {
 	t.Helper()
-	if wantKind(t, err, kind); s.exists(t, key) {
+	wantKind(t, err, kind)
+	if s.exists(t, key) {
 		t.Errorf("%s exists, want no lock", key)
 	}
 }

@@ -39,7 +39,8 @@ func TestWait_RollbackWhenUnreplicated(t *testing.T) {
 func (s *server) wantHeldFirst(t *testing.T, locker lock.Locker, key string) {
 	t.Helper()
 	noError(t, s.raw.Set(t.Context(), key, "another", 0).Err())
-	if wantLock(t, locker, key, "held"); !s.exists(t, key) {
+	wantLock(t, locker, key, "held")
+	if !s.exists(t, key) {
 		t.Error("the foreign lock was deleted")
 	}
 }

@@ -40,7 +40,8 @@ func CountWork(ctx context.Context, meter *usage.Meter, session *workloads.Sessi
 			case usage.Commits:
 				work.Commits = &n
 			case usage.Requests:
-				if requests += n; session.LibraryOnRedis() {
+				requests += n
+				if session.LibraryOnRedis() {
 					work.LockRequests = &requests
 				}
 			case usage.Waits:

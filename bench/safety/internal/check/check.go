@@ -69,7 +69,8 @@ func Trial(e *Evidence) results.Trial {
 	if !r.WrongData() || e.Counted { // these reasons only invalidate a clean result
 		r.Inconclusive = cmp.Or(r.Inconclusive, unhealthyStart(e, ops), overloaded(e, ops), unexposedLoss(e, ops))
 	}
-	if r.Liveness = Liveness(e); r.Liveness != nil {
+	r.Liveness = Liveness(e)
+	if r.Liveness != nil {
 		r.NoGrants = r.Liveness.Unpaid[results.BlockedByNoReplica] > 0
 		r.Events[results.PaidNotRecorded], r.Events[results.Stuck] = unrecorded(e)
 		if r.NoGrants {

@@ -117,7 +117,8 @@ func TestTrial_Overloaded(t *testing.T) {
 	} {
 		e := &Evidence{FaultNS: NoFault, Load: true}
 		op.Acquire.Result = history.Granted
-		if e.Ops = []history.Op{op}; Trial(e).Inconclusive == "" {
+		e.Ops = []history.Op{op}
+		if Trial(e).Inconclusive == "" {
 			t.Errorf("a trial whose %s timed out is conclusive", name)
 		}
 	}

@@ -80,7 +80,8 @@ func (t *Tally) Add(contest []history.Op, shard int) {
 // the number of charges in the ledger by order.
 func (t *Tally) LostCharges(charges map[int64]int64) (lost int64) {
 	for _, order := range t.charged {
-		if charges[order]--; charges[order] < 0 {
+		charges[order]--
+		if charges[order] < 0 {
 			lost++
 		}
 	}

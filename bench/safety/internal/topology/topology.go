@@ -76,7 +76,8 @@ func (r independent) Locks(ctx context.Context) (Locks, error) {
 	for _, node := range r.nodes {
 		locks, _ := r.servers.Locks(ctx, node)
 		for order := range locks {
-			if copies[order]++; copies[order] > len(r.nodes)/2 {
+			copies[order]++
+			if copies[order] > len(r.nodes)/2 {
 				all[order] = true
 			}
 		}

@@ -56,7 +56,8 @@ func (e *failingEntry) Alive() context.Context { return e.life.Alive() }
 func (e *failingEntry) Expired() bool          { return e.life.Expired() }
 
 func (e *failingEntry) Undo(context.Context) error {
-	if e.tries++; e.tries <= e.failures {
+	e.tries++
+	if e.tries <= e.failures {
 		return errors.New("not yet")
 	}
 	return nil

@@ -48,7 +48,8 @@ func (m *manager) run(ctx context.Context) {
 			m.lost.Add(1)
 		}
 		for backoff := minReopenBackoff; !m.replace(ctx); backoff = min(2*backoff, maxReopenBackoff) {
-			if Sleep(ctx, backoff); ctx.Err() != nil {
+			Sleep(ctx, backoff)
+			if ctx.Err() != nil {
 				return
 			}
 		}
@@ -60,7 +61,8 @@ func (m *manager) replace(ctx context.Context) bool {
 	next, err := m.open(ctx)
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.failure = err; err != nil {
+	m.failure = err
+	if err != nil {
 		return false
 	}
 	m.current = next

@@ -127,7 +127,8 @@ func (s *fixture) connect(ctx context.Context, servers []string, session time.Du
 func (s *fixture) awaitLeader(t *testing.T) (leader string) {
 	t.Helper()
 	envtest.Eventually(t, "leader election", func() error {
-		if leader = envtest.Leader(t, s.Stack, s.service.Service); leader == "" {
+		leader = envtest.Leader(t, s.Stack, s.service.Service)
+		if leader == "" {
 			return env.ErrNoLeader
 		}
 		return nil
