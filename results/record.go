@@ -1,6 +1,14 @@
 // Package results defines the stored records of runs, sweeps, failover trials and drills.
 // Its subpackages save, analyze and format them, and depend on no other part of lockcost,
 // so every table can be regenerated from a result directory.
+//
+// The records use three words of their own:
+//
+//   - A span is a timed part of an operation, such as the acquire or the whole job. Spans may
+//     contain each other, as they do in a trace.
+//   - A hop is a link to which lockcost can add an RTT: from the client to the lock service, from
+//     the primary to its replicas, or from the client to the ledger.
+//   - A solo run is one in which a path has the servers to itself, instead of taking turns with others.
 package results
 
 import (

@@ -16,6 +16,9 @@
 //
 // Latency is service time plus queueing. Latency from the intended start time, which also
 // includes lag, is recorded alongside.
+//
+// A stage is one of the steps into which an operation divides its time by calling Op.End, such as
+// acquire, work and release. Each stage is recorded as a span: see package results.
 package load
 
 import (

@@ -3,6 +3,7 @@
 // A drill keeps competing clients of several paths running through one failover, which the
 // user's trigger causes. It uses the traffic, history and checkers of package failover, but
 // injects no faults: it only writes and deletes its own keys and tables.
+// Its unit is the contest, which package traffic defines.
 package drill
 
 import (

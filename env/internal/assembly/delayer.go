@@ -18,13 +18,13 @@ import (
 // primary.
 type delayer struct {
 	deployment
-	replication, clients hop
+	replication, clients delayedLink
 }
 
-// hop is a router that adds an RTT. Its routes are shared by all who dial: From is "".
-type hop struct {
+// delayedLink is a router that adds an RTT. Its routes are shared by all who dial: From is "".
+type delayedLink struct {
 	*router
-	proxy.Calibration // zero while the hop adds no RTT
+	proxy.Calibration // zero while the link adds no RTT
 }
 
 const setRTTTimeout = 30 * time.Second
@@ -44,7 +44,7 @@ func (b *builder) delayer() *delayer {
 }
 
 // set calibrates the proxies to rtt. An rtt of 0, or an error, takes them out of the path.
-func (h *hop) set(ctx context.Context, rtt time.Duration) error {
+func (h *delayedLink) set(ctx context.Context, rtt time.Duration) error {
 	h.Calibration = proxy.Calibration{}
 	if rtt == 0 {
 		return nil
@@ -60,9 +60,9 @@ func (h *hop) set(ctx context.Context, rtt time.Duration) error {
 	return nil
 }
 
-// inUse calls fn for each hop that adds an RTT.
-func (d *delayer) inUse(fn func(*hop) error) (err error) {
-	for _, h := range []*hop{&d.replication, &d.clients} {
+// inUse calls fn for each link that adds an RTT.
+func (d *delayer) inUse(fn func(*delayedLink) error) (err error) {
+	for _, h := range []*delayedLink{&d.replication, &d.clients} {
 		if h.RTT > 0 {
 			err = errors.Join(err, fn(h))
 		}
@@ -159,7 +159,7 @@ func (d *delayer) NATMap() map[string]string {
 }
 
 func (d *delayer) Check(ctx context.Context) error {
-	if err := d.inUse((*hop).checkRunning); err != nil {
+	if err := d.inUse((*delayedLink).checkRunning); err != nil {
 		return err
 	}
 	if err := checkAll(d.replicas, func(srv *server) error { return d.checkReplica(ctx, srv) }); err != nil {
@@ -170,12 +170,12 @@ func (d *delayer) Check(ctx context.Context) error {
 }
 
 func (d *delayer) StartWatch(ctx context.Context) error {
-	return d.inUse(func(h *hop) error { return h.StartWatch(ctx) })
+	return d.inUse(func(h *delayedLink) error { return h.StartWatch(ctx) })
 }
 
 func (d *delayer) StopWatch(ctx context.Context) (replica, client env.RTT, err error) {
-	measured := map[*hop]env.RTT{}
-	err = d.inUse(func(h *hop) error {
+	measured := map[*delayedLink]env.RTT{}
+	err = d.inUse(func(h *delayedLink) error {
 		rtt, err := h.StopWatch(ctx)
 		if err == nil {
 			rtt.Requested, rtt.Overhead = h.RTT, h.Overhead

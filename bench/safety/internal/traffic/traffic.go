@@ -3,6 +3,9 @@
 // fixed hold time (load.go), one that holds its locks through an outage (contest.go), that of
 // a user's service (service.go), one holder whose orders the other client takes over
 // (takeover.go), and the retries at the end of a trial (retry.go).
+//
+// A contest is all that happens to one order in a drill: one client holds its lock, and the other
+// keeps asking for that lock until the lock service answers.
 package traffic
 
 import (
