@@ -37,7 +37,6 @@ type RTT struct {
 	// include server jitter, which grows with load.
 	P50, P90, P99 time.Duration
 	Direct        time.Duration // median of the direct probes
-	Overhead      time.Duration // P50 with a delay of 0
 	Probes        int64         // proxied probes
 	Failed        int64         // proxied or direct probes without a reply
 }

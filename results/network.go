@@ -71,13 +71,12 @@ func (n Network) suffix() string {
 type MeasuredRTT struct {
 	TargetNS int64 `json:"target_ns"`
 	// Percentiles of the probes through the proxy, minus DirectNS.
-	P50NS      int64 `json:"p50_ns"`
-	P90NS      int64 `json:"p90_ns"`
-	P99NS      int64 `json:"p99_ns"`
-	DirectNS   int64 `json:"direct_p50_ns"` // median of the probes that bypass the proxy
-	OverheadNS int64 `json:"overhead_ns"`   // what the proxy adds when it delays nothing
-	Probes     int64 `json:"probes"`
-	Failed     int64 `json:"failed_probes"`
+	P50NS    int64 `json:"p50_ns"`
+	P90NS    int64 `json:"p90_ns"`
+	P99NS    int64 `json:"p99_ns"`
+	DirectNS int64 `json:"direct_p50_ns"` // median of the probes that bypass the proxy
+	Probes   int64 `json:"probes"`
+	Failed   int64 `json:"failed_probes"`
 }
 
 // rttTolerance is how far the median may be from the target without a warning.

@@ -42,9 +42,6 @@ type Record struct {
 // smaller error against a server with a known delay.
 type Driver struct {
 	Spins bool `json:"spins"` // busy-polls instead of sleeping
-	// The error of the measured time, at P50 plus at P99. It is nil if there was no choice.
-	SpinningErrorNS *int64 `json:"spinning_error_ns,omitempty"`
-	SleepingErrorNS *int64 `json:"sleeping_error_ns,omitempty"`
 }
 
 // Effect describes what is done under the lock. Only paths with the same effect are

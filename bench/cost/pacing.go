@@ -75,7 +75,7 @@ func choosePacing(ctx context.Context, s servers) (results.Driver, error) {
 	// The errors are noisy, and runs are easier to compare if the choice repeats. So the
 	// driver sleeps only if even its best spinning trial is far worse.
 	spinning, sleeping := slices.Min(spinningErrors), analysis.Median(sleepingErrors)
-	return results.Driver{Spins: spinning/2 <= sleeping, SpinningErrorNS: &spinning, SleepingErrorNS: &sleeping}, nil
+	return results.Driver{Spins: spinning/2 <= sleeping}, nil
 }
 
 // measureReference runs jobs from slot first on, each followed by a request to a server

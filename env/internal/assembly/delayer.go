@@ -178,7 +178,7 @@ func (d *delayer) StopWatch(ctx context.Context) (replica, client env.RTT, err e
 	err = d.inUse(func(h *delayedLink) error {
 		rtt, err := h.StopWatch(ctx)
 		if err == nil {
-			rtt.Requested, rtt.Overhead = h.RTT, h.Overhead
+			rtt.Requested = h.RTT
 			measured[h] = rtt
 		}
 		return err

@@ -42,7 +42,7 @@ func toMeasuredRTT(t env.RTT) *results.MeasuredRTT {
 	}
 	return &results.MeasuredRTT{
 		TargetNS: int64(t.Requested), P50NS: int64(t.P50), P90NS: int64(t.P90), P99NS: int64(t.P99),
-		DirectNS: int64(t.Direct), OverheadNS: int64(t.Overhead), Probes: t.Probes, Failed: t.Failed,
+		DirectNS: int64(t.Direct), Probes: t.Probes, Failed: t.Failed,
 	}
 }
 
