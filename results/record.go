@@ -1,6 +1,14 @@
 // Package results defines the stored records of runs, sweeps, failover trials and drills.
 // Its subpackages save, analyze and format them, and depend on no other part of lockcost,
 // so every table can be regenerated from a result directory.
+//
+// The records use three words of their own:
+//
+//   - A span is a timed part of an operation, such as the acquire or the whole job. Spans may
+//     contain each other, as they do in a trace.
+//   - A hop is a link to which lockcost can add an RTT: from the client to the lock service, from
+//     the primary to its replicas, or from the client to the ledger.
+//   - A solo run is one in which a path has the servers to itself, instead of taking turns with others.
 package results
 
 import (
@@ -34,10 +42,6 @@ type Record struct {
 // smaller error against a server with a known delay.
 type Driver struct {
 	Spins bool `json:"spins"` // busy-polls instead of sleeping
-	// The measurement error of each mode: the error at P50 plus the error at P99. It is nil if there
-	// was no choice.
-	SpinningErrorNS *int64 `json:"spinning_error_ns,omitempty"`
-	SleepingErrorNS *int64 `json:"sleeping_error_ns,omitempty"`
 }
 
 // Effect describes what is done under the lock. Only paths with the same effect are compared, because

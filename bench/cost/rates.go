@@ -22,10 +22,6 @@ const (
 	maxHalvings = 6
 )
 
-// LowRate is a number of jobs per second that is too little load to cause a queue on any machine that
-// can run the servers, and enough for a P99 within seconds.
-const LowRate = 200
-
 // MaxSyncedRate is the highest rate, per second, at which Plan.LedgerSync measures.
 const MaxSyncedRate = 250
 
@@ -152,7 +148,8 @@ func trySolo(ctx context.Context, t *Testbed, c results.Conditions, last bool) (
 			if err = cmp.Or(err, ctx.Err()); err != nil {
 				return nil, false, err
 			}
-			if entry.Solo = &runs[0]; entry.Solo.Verdict == results.Valid && !rateTooHigh(*entry) {
+			entry.Solo = &runs[0]
+			if entry.Solo.Verdict == results.Valid && !rateTooHigh(*entry) {
 				break
 			}
 		}

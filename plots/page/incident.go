@@ -48,16 +48,19 @@ func (r review) incident() text.Section {
 // describe fills in the row of a step. again is set if the other client has already done the same
 // step. released is set once a client has released the lock.
 func (r review) describe(row []string, step analysis.IncidentStep, again, released bool) {
-	client := &row[map[string]int{"A": laneA, "B": laneB}[step.Client]]
+	client := &row[laneA]
+	if step.Client == "B" {
+		client = &row[laneB]
+	}
 	switch class := r.Incident.Class; step.Action {
 	case analysis.ActionFault:
 		lane := laneA
-		if class == results.ClassLedgerFailover {
+		if class.Target() == results.TargetLedger {
 			lane = laneB
-		} else if onRedis[class] {
+		} else if class.HitsLockService() {
 			lane = laneRedis
 		}
-		row[lane] = text.Bold(faults[class].row)
+		row[lane] = text.Bold(class.Sentence())
 	case analysis.ActionPromotion:
 		row[laneRedis] = "a replica becomes the primary"
 		if class == results.ClassRestart {
@@ -68,33 +71,30 @@ func (r review) describe(row []string, step analysis.IncidentStep, again, releas
 		if again {
 			*client = "gets the lock for the same order"
 		}
-		if again && onRedis[class] && !released {
+		if again && class.HitsLockService() && !released {
 			row[laneRedis] = text.Bold("does not have A's lock, and grants it to B")
 		}
 	case analysis.ActionRead:
 		*client = "reads the order: " + step.Result
 	case analysis.ActionPay:
-		if *client, row[laneProvider] = "pays", "charges the customer"; again {
+		*client, row[laneProvider] = "pays", "charges the customer"
+		if again {
 			row[laneProvider] = text.Bold("charges the customer again")
 		}
 		if r.Service.DatabaseOnly {
 			*client = "does the work"
 		}
 	case analysis.ActionCharge:
-		if *client = "records the charge"; step.Result != "charged" {
+		*client = "records the charge"
+		if step.Result != "charged" {
 			*client = "cannot record the charge: " + step.Result
 		} else if again && r.Service.DatabaseOnly {
 			*client = text.Bold("records the charge again")
 		}
 	case analysis.ActionRelease:
-		if *client = "releases the lock"; step.Result != "released" {
+		*client = "releases the lock"
+		if step.Result != "released" {
 			*client = "cannot release the lock: " + step.Result
 		}
 	}
-}
-
-// onRedis has the faults that hit Redis.
-var onRedis = map[results.FaultClass]bool{
-	results.ClassCrash: true, results.ClassIsolation: true, results.ClassPlannedFailover: true,
-	results.ClassDoubleCrash: true, results.ClassRestart: true, results.ClassEviction: true,
 }

@@ -140,7 +140,8 @@ func rttNote(paths []*results.Path) string {
 			warnings = append(warnings, cmp.Or(run.ReplicaRTT.Warning(results.ReplicaRTT),
 				run.ClientRTT.Warning(results.ClientRTT)))
 		}
-		if warnings = nonEmpty(warnings); 2*len(warnings) > len(p.Runs) {
+		warnings = nonEmpty(warnings)
+		if 2*len(warnings) > len(p.Runs) {
 			return "The injected delay missed its target in most rounds; " + warnings[0] + "."
 		}
 	}

@@ -54,7 +54,7 @@ spring:
 
 func TestDescribe(t *testing.T) {
 	envtest.Long(t)
-	const replaced = "Replaced by those of the servers under test: "
+	const replaced = "lockcost replaces these settings with those of its own servers: "
 	const ownWait = "Ignored, because lockcost decides how long to wait for a lock: "
 	for _, c := range []struct {
 		name, library, text string

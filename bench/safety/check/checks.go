@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strconv"
 	"time"
 
 	"lockcost/bench/internal/poll"
+	"lockcost/env"
 	"lockcost/workloads/provider"
 )
 
@@ -161,6 +163,12 @@ func (t *trial) awaitHolderDone(ctx context.Context, since event) error {
 func askBoth(ctx context.Context, t *trial) error {
 	const rtt, quiet = 50 * time.Millisecond, 300 * time.Millisecond
 	primary := t.redis.primary
+	blocked := func() int {
+		info, _ := env.ReadInfo(ctx, primary.Client, "clients") // without it, only the time counts
+		n, _ := strconv.Atoi(info["blocked_clients"])
+		return n
+	}
+	blockedBefore := blocked()
 	if err := primary.Do(ctx, "client", "pause", serverTimeout.Milliseconds(), "write").Err(); err != nil {
 		return notTestedError{fmt.Errorf("it needs Redis 6.2 or later (%w)", err)}
 	}
@@ -169,6 +177,8 @@ func askBoth(ctx context.Context, t *trial) error {
 	t.ask(t.instances[0])
 	t.ask(t.instances[1])
 	t.wait(ctx, 2*patience, func(l events) bool { return time.Since(l.of(asked, queried).last().at) >= quiet+t.latency })
+	// On a busy machine, an instance can take longer than that to send its first write.
+	t.wait(ctx, patience, func(l events) bool { return l.of(called, answered).any() || blocked() >= blockedBefore+2 })
 	if err := primary.ClientUnpause(ctx).Err(); err != nil {
 		return err
 	}

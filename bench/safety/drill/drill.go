@@ -3,6 +3,7 @@
 // A drill keeps competing clients of several paths running through one failover, which the
 // user's trigger causes. It uses the traffic, history and checkers of package failover, but
 // injects no faults: it only writes and deletes its own keys and tables.
+// Its unit is the contest, which package traffic defines.
 package drill
 
 import (
@@ -191,7 +192,8 @@ func (d *drill) audit(ctx context.Context, p *pathRun, events map[results.Event]
 	if providerErr == nil {
 		events[results.ChargedTwice] = history.Duplicates(payments)
 	}
-	if err = errors.Join(err, providerErr); !d.plan.Ledger {
+	err = errors.Join(err, providerErr)
+	if !d.plan.Ledger {
 		return err
 	}
 	charges, ledgerErr := d.namespace.Tables.Charges(ctx, p.firstOrder, p.orders)

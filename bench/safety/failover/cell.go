@@ -224,11 +224,12 @@ func (c *cell) settings() workloads.Settings {
 	s.Workers = c.connections()
 	s.TTL, s.ClaimTTL, s.ForceTTL = c.ttl(), c.claimTTL(), c.scenario.Needs.TTL > 0
 	if c.service != nil {
-		s.LedgerRTT, s.LedgerPool = time.Duration(c.plan.Service.LedgerRTTNS), servicePool
+		s.LedgerRTT = time.Duration(c.plan.Service.LedgerRTTNS)
+		s.Demands = map[env.Kind]workloads.Demand{env.KindLedger: {Want: servicePool}}
 	}
 	if c.path.Guard().HoldsTransaction {
 		s.Workers += 2 * maxOpenTransactions // in an outage, jobs keep their connections for longer
-		s.LedgerPool = s.Workers
+		s.Demands = map[env.Kind]workloads.Demand{env.KindLedger: {Want: s.Workers}}
 	}
 	if c.waitsForIdleFsync() {
 		s.WaitTimeout = max(s.WaitTimeout, idleFsyncDelay)
@@ -349,7 +350,8 @@ func (p Plan) coverage(path workloads.Path) map[results.FaultClass]results.Cover
 	for _, class := range results.FaultClasses {
 		c := results.Coverage{NotApplicable: p.notApplicable(class, path)}
 		for _, s := range scenarios {
-			if s = p.cell(s, path).scenario; s.Class == class {
+			s = p.cell(s, path).scenario
+			if s.Class == class {
 				c.Scenarios = append(c.Scenarios, s.Label())
 			}
 		}
@@ -362,18 +364,17 @@ func (p Plan) coverage(path workloads.Path) map[results.FaultClass]results.Cover
 // merely has no scenario is not inapplicable, but "not tested".
 func (p Plan) notApplicable(class results.FaultClass, path workloads.Path) string {
 	service := path.Service()
-	is := func(classes ...results.FaultClass) bool { return slices.Contains(classes, class) }
-	replicated := is(results.ClassCrash, results.ClassIsolation, results.ClassPlannedFailover, results.ClassDoubleCrash)
+	replicated := class.Target() == results.TargetReplication
 	switch {
-	case service == nil && (replicated || is(results.ClassRestart, results.ClassEviction)):
+	case service == nil && class.HitsLockService():
 		return "there is no lock service"
-	case is(results.ClassHolderCutOff) && service != nil && !path.Unobserved() && !path.Renews():
+	case class == results.ClassHolderCutOff && service != nil && !path.Unobserved() && !path.Renews():
 		return "the lease is not renewed, so the holder does not need the lock service until it has finished"
-	case is(results.ClassEviction) && !slices.Contains(redisServices, service):
+	case class == results.ClassEviction && !slices.Contains(redisServices, service):
 		return "only Redis evicts keys"
-	case is(results.ClassPlannedFailover) && service == workloads.RedlockNodes:
+	case class == results.ClassPlannedFailover && service == workloads.RedlockNodes:
 		return "Redlock has no primary"
-	case is(results.ClassDoubleCrash) && service == workloads.Redis && p.Replicas < 2:
+	case class == results.ClassDoubleCrash && service == workloads.Redis && p.Replicas < 2:
 		return "with one replica, no server would be left"
 	case replicated && slices.Contains(singleServers, service):
 		return "there is one server and no replica"

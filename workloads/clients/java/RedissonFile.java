@@ -178,7 +178,7 @@ final class RedissonFile {
 			throw new Invalid(setting, misplaced(key(adapted)));
 		}
 		if (REPLACED.matcher(key).matches()) {
-			note("Replaced by those of the servers under test", where);
+			note("lockcost replaces these settings with those of its own servers", where);
 			return Optional.empty();
 		}
 		if (namesMissingClass(setting.getValueNode())) {
