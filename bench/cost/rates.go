@@ -160,7 +160,8 @@ func trySolo(ctx context.Context, t *Testbed, c results.Conditions, last bool) (
 	return entries, true, nil
 }
 
-// rateTooHigh reports whether a path's solo run calls for a lower rate.
+// rateTooHigh reports whether the rate has to be lowered, judging by the run in which the path was measured
+// alone (see trySolo).
 func rateTooHigh(p results.Path) bool {
 	switch {
 	case analysis.Saturated(p): // on the user's servers, a lock that is the limit is the result

@@ -196,7 +196,8 @@ func (t *Testbed) Entries(c results.Conditions) (entries []results.Path) {
 	return entries
 }
 
-// durability returns where the path's locks and commits are under the conditions, or nil.
+// durability returns how many servers have the path's lock when it is granted, and whether the ledger syncs
+// its commits. It returns nil for a control, and if there is neither a lock nor a ledger to describe.
 func (t *Testbed) durability(path workloads.Path, c results.Conditions) *results.Durability {
 	settings, replicas := t.settings(c), 0
 	if t.replicas != nil {

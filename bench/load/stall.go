@@ -85,8 +85,9 @@ func (p *stallTracker) watch(newTimer func(*timer.Clock) (timer.Timer, error)) (
 	var ticker sync.WaitGroup
 	ticker.Go(func() {
 		for {
-			// Ticks come at random times between slots. If two timers fire
-			// together, the second delays the worker that the first woke.
+			// The interval is random, so that ticks do not keep coinciding with the scheduled starts of
+			// operations. When the two coincide, handling the tick delays the worker that has just been
+			// woken.
 			tick := p.clock.Now() + stallTick/2 + rand.N(stallTick)
 			if t.Wait(tick) != nil {
 				return

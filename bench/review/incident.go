@@ -74,7 +74,8 @@ func incidentOf(header history.Header, ops []history.Op, trial results.Trial, ha
 	return nil
 }
 
-// stepsOf returns the steps of a job. A payment counts from its request, the others from their reply.
+// stepsOf returns the steps of a job. The time of a payment is when its request was sent, and the time of any
+// other step is when its reply arrived.
 func stepsOf(client string, op history.Op) (steps []analysis.IncidentStep) {
 	add := func(action analysis.Action, s *history.Step) {
 		if s == nil {

@@ -46,9 +46,13 @@ func DefaultPlan() Plan {
 	}}
 }
 
-// Designs returns the labels of the paths to test: today's, that with the safeguards that it lacks unless it
-// has them all, and the safeguards without a lock. Which safeguards stop a second payment does not depend on
-// the traffic. If the provider has no idempotency keys, none do.
+// Designs returns the labels of up to three paths to test. The first is what the service uses today. The
+// second keeps that lock and adds the safeguards, which are a check in the database and, unless
+// s.DatabaseOnly is set, an idempotency key for the provider. It is left out if it equals the first. The
+// third is the optimistic path, which takes no lock, with the same use of the key.
+//
+// The choice does not depend on the traffic. If the provider has no idempotency keys, no safeguard stops a
+// second payment, so only the first path is returned.
 func Designs(lock, guard string, providerKey bool, s results.Service) []string {
 	label := func(lock, guard string, key bool) string {
 		if guard != "none" {

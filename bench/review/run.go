@@ -49,8 +49,8 @@ var stages = []stage{
 
 var hotKeyStage = stage{"waiting for the hot keys", 40, 60, (*review).measureHotKeys}
 
-// Run runs a valid plan on servers that it starts. Each stage saves its measurements in a
-// subdirectory of dir, from which a later call resumes. Without any, the record is nil.
+// Run runs a valid plan on servers that it starts. Each stage saves its measurements in a subdirectory of
+// dir, from which a later call resumes. The returned review is nil if Run fails before the first stage.
 func Run(
 	ctx context.Context, plan Plan, servers env.Provider, dir *store.Dir[analysis.Review],
 	previous *analysis.Review, watch func(experiment.Progress),
@@ -110,8 +110,8 @@ func newRecord(plan Plan) *analysis.Review {
 	return r
 }
 
-// observe finds out what today's lock client does, so that a missing library or a mistake in its
-// file shows before anything is measured.
+// observe tries out the lock library that the service uses, if any, and records its behavior in p.Paths. A
+// missing library or a mistake in its configuration file is thus reported before anything is measured.
 func (p *Plan) observe(ctx context.Context, servers env.Provider) (err error) {
 	if !p.library() {
 		return nil

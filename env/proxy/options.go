@@ -13,9 +13,9 @@ type Options struct {
 	// Probe is sent to the first target to measure round trips. Calibrate and
 	// StartWatch need it.
 	Probe Probe
-	// Sources reserves targets, by index, for a client IP address. A connection from that
-	// address belongs to the reserved target, whichever listener with the same upstream
-	// accepts it. So clients that must dial the same address can have different States.
+	// Sources maps the index of a target to a client's IP address. Several targets may name the same server.
+	// A connection from that IP address to any of their listeners is treated as a connection to the target
+	// with that index. So two clients can dial the same address and still get different faults (see State).
 	Sources map[int]netip.Addr
 	// Redial lists the targets, by index, that the proxy keeps dialing for up to a second if they
 	// refuse the connection. Their clients would retry a refused connection, but not one that the

@@ -87,7 +87,8 @@ type Blockage struct {
 	TTLNS, RetryNS int64
 }
 
-// BlockageOf returns the blockage with a cause. It has no paths if that did not occur.
+// BlockageOf collects the paths whose orders stayed unpaid for the given cause in a conclusive trial. If
+// there are none, the result's Paths is empty.
 func BlockageOf(f *results.Failover, cause results.Blocker) (b Blockage) {
 	for _, s := range scenariosByKind(f) {
 		for _, trial := range s.Conclusive() {

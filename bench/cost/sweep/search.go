@@ -44,8 +44,9 @@ func next(steps []results.Step, s results.Search) (rate float64, long, ok bool) 
 	return 0, false, false
 }
 
-// grid is the R10 series of preferred numbers (ISO 3), rounded to two digits. Neighbors are
-// about 25 % apart. A limit does not repeat more closely than that on a shared machine.
+// grid lists the rates that a search tries within each power of ten. They are the R10 series of preferred
+// numbers (ISO 3), rounded to two digits, and are about 25 % apart. A finer grid would not help, because on a
+// shared machine the highest sustainable rate varies that much from one search to the next.
 var grid = []float64{10, 13, 16, 20, 25, 32, 40, 50, 63, 80}
 
 // onGrid returns the nearest rate of the grid.

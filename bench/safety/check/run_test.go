@@ -156,6 +156,9 @@ func TestRun_Bugs(t *testing.T) {
 		},
 		"asynchronous release-before-commit": {"slow-commit": twice + "released-before-commit, no-key"},
 
+		// The check waits for an instance that is late.
+		"get-then-set slow-repeat": {"simultaneous": twice + "lock-not-atomic, no-key"},
+
 		// The key and the conditional UPDATE cover these bugs.
 		"conditional key plain-delete release-before-commit ignore-errors no-release-on-error lease-in-hours": {
 			"paused-holder": "warning, release-without-owner-check",

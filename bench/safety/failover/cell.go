@@ -202,12 +202,12 @@ func (c *cell) claimTTL() time.Duration {
 	return c.ttl()
 }
 
-// guaranteedTTL is the minimum lifetime of a lock, counted from the request: see
-// history.Op.TTLNS. It is 0 for paths without a lock.
+// guaranteedTTL is the minimum lifetime of a lock, counted from the request: see history.Op.TTLNS. It is 0
+// for paths without a lock.
 //
-// A session is renewed after each third of its length, so two thirds of it are
-// left when a lock is granted. Some scenarios stop the renewal for less than a
-// third. At least one third is then left at any time.
+// For a lock that belongs to a session, it is a third of the session's TTL. The client renews the session
+// every TTL/3, so at least two thirds of the TTL normally remain. Some scenarios block the renewal for up to
+// another third, which leaves one third.
 func (c *cell) guaranteedTTL() time.Duration {
 	switch {
 	case c.path.Service() == nil:
@@ -218,7 +218,7 @@ func (c *cell) guaranteedTTL() time.Duration {
 	return c.ttl()
 }
 
-// settings returns what the path is opened with. The trial adds its own prefix.
+// settings returns the settings for opening the cell's path. Each trial adds its own key prefix to them.
 func (c *cell) settings() workloads.Settings {
 	s := c.plan.settings()
 	s.Workers = c.connections()

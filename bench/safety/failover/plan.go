@@ -45,8 +45,9 @@ type Plan struct {
 	Service *results.Service
 }
 
-// untimedRate is the rate of untimed trials, in jobs per second. It is high enough to lose some locks,
-// and low enough to run several trials at once on two CPUs.
+// untimedRate is the default rate, in jobs per second, of scenarios that do not measure latency (see
+// Scenario.Timed). It is high enough for a fault to lose some locks, and low enough to run several trials at
+// once on two CPUs.
 const untimedRate = 15
 
 // DefaultPlan has the defaults of `lockcost failover`. The caller adds the

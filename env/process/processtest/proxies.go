@@ -69,8 +69,9 @@ func Twemproxy(t testing.TB, backends ...string) (addr string) {
 	return addr
 }
 
-// Serve runs a program from the Debian package pkg until the test ends, and returns its address.
-// It finds config, in which Port is replaced, in the file server.conf. The test becomes a long test.
+// Serve runs a program from the Debian package pkg until the test ends, and returns its address. It writes
+// config to server.conf in the program's working directory, with free ports in place of the placeholders Port
+// and OtherPort. It marks the test as long (see envtest.Long).
 func Serve(t testing.TB, program, pkg, config string, args ...string) (addr string) {
 	t.Helper()
 	envtest.Long(t)

@@ -45,7 +45,7 @@ type HotKeys struct {
 	Turns        []analysis.Turn // by slot
 }
 
-// Now returns the time for a turn.
+// Now returns the time since h was created. The timestamps in h.Turns are taken from this clock.
 func (h *HotKeys) Now() time.Duration { return time.Since(h.epoch) }
 
 // Record adds the turns of a schedule that has ended to its run.
@@ -140,8 +140,9 @@ func (d *Dataset) Seed(ctx context.Context) error {
 	return d.tables.Seed(ctx, d.firstOrder, int(d.seeded))
 }
 
-// SeedInBackground writes the remaining orders in time, until stop is called. It retries a batch that
-// fails. An operation fails only if its order is still missing when it starts.
+// SeedInBackground writes the remaining orders to the ledger about a minute before they are needed, until
+// stop is called. It retries a batch that fails. Such a failure affects an operation only if its order is
+// still missing when it starts.
 func (d *Dataset) SeedInBackground(ctx context.Context) (stop func()) {
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	var wg sync.WaitGroup

@@ -29,7 +29,8 @@ type Options struct {
 // share. Hot orders belong to all drivers, and have lower numbers.
 const shardOrderStride = 1 << 40
 
-// Namespace divides a workloads.Namespace into datasets.
+// Namespace holds the lock keys and ledger tables of a measurement. It gives each schedule a Dataset, which
+// has its own key prefix and its own range of orders.
 type Namespace struct {
 	*workloads.Namespace
 	Incidents []string // not yet in the record

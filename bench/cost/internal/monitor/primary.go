@@ -19,8 +19,9 @@ import (
 
 const timeOfDay = "15:04:05.0 UTC"
 
-// Primary describes the failovers during a run. It adds no load, because it polls only
-// between measurements. Without Sentinel, READONLY errors are the only evidence of the time.
+// Primary reports the failovers of Redis during a run. It adds no load, because it polls only between
+// measurements. Without Sentinel, a poll cannot tell exactly when a failover happened, so Primary also notes
+// when operations got READONLY errors.
 type Primary struct {
 	observer *primary.Observer // nil if there is no primary to observe
 	sentinel bool

@@ -13,9 +13,10 @@ import (
 	"lockcost/results/hlog"
 )
 
-// Tally checks the contests of one path in a drill. Every contest has an order of its own,
-// so its anomalies are counted at once, and only its times are kept. The zero value is
-// ready to use. It is not safe for concurrent use.
+// Tally counts the results of one path in a drill. It is given one contest at a time, in which one client
+// holds a lock and another requests it (see traffic.Contests). No two contests share an order, so Tally can
+// check each one at once and need not keep its operations. The zero value is ready to use. It is not safe for
+// concurrent use.
 type Tally struct {
 	Granted, Failed int64 // numbers of the holders' acquires
 	Lost            int64

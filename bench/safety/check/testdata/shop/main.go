@@ -34,6 +34,7 @@ func main() {
 	db = must(sql.Open("mysql", os.Getenv("LOCKCOST_LEDGER")))
 	must(db.Exec("CREATE TABLE IF NOT EXISTS orders (id INT AUTO_INCREMENT PRIMARY KEY, paid BOOL DEFAULT FALSE)"))
 	must(db.Exec("CREATE TABLE IF NOT EXISTS charges (order_id INT)"))
+	must(db.Exec("CREATE TABLE IF NOT EXISTS arrivals (order_id INT PRIMARY KEY)"))
 	cache = redis.NewClient(&redis.Options{Addr: os.Getenv("LOCKCOST_REDIS"), DB: 2})
 	if sentinels := os.Getenv("LOCKCOST_SENTINEL"); sentinels != "" {
 		cache = redis.NewFailoverClient(&redis.FailoverOptions{

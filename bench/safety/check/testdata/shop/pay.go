@@ -18,6 +18,11 @@ var errBusy = errors.New("busy")
 
 // accept is what comes before the lock. It writes keys that must not be taken for the lock.
 func accept(order, card string) error {
+	if has("slow-repeat") { // as if the second instance were on a busy machine
+		if _, err := db.Exec("INSERT INTO arrivals VALUES (" + order + ")"); err != nil {
+			time.Sleep(800 * time.Millisecond)
+		}
+	}
 	cache.Set(ctx, "seen:"+order, 1, time.Minute)
 	if requests := cache.Incr(ctx, "requests:"+order).Val(); requests > 1 && has("rate-limit") {
 		return errors.New("too many requests")
