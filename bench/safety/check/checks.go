@@ -4,11 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strconv"
 	"time"
 
 	"lockcost/bench/internal/poll"
-	"lockcost/env"
 	"lockcost/workloads/provider"
 )
 
@@ -162,14 +160,8 @@ func (t *trial) awaitHolderDone(ctx context.Context, since event) error {
 // either writes, in Redis and in the ledger.
 func askBoth(ctx context.Context, t *trial) error {
 	const rtt, quiet = 50 * time.Millisecond, 300 * time.Millisecond
-	primary := t.redis.primary
-	blocked := func() int {
-		info, _ := env.ReadInfo(ctx, primary.Client, "clients") // without it, only the time counts
-		n, _ := strconv.Atoi(info["blocked_clients"])
-		return n
-	}
-	blockedBefore := blocked()
-	if err := primary.Do(ctx, "client", "pause", serverTimeout.Milliseconds(), "write").Err(); err != nil {
+	pause, err := t.redis.pauseWrites(ctx)
+	if err != nil {
 		return notTestedError{fmt.Errorf("it needs Redis 6.2 or later (%w)", err)}
 	}
 	t.replies.shut()
@@ -177,9 +169,7 @@ func askBoth(ctx context.Context, t *trial) error {
 	t.ask(t.instances[0])
 	t.ask(t.instances[1])
 	t.wait(ctx, 2*patience, func(l events) bool { return time.Since(l.of(asked, queried).last().at) >= quiet+t.latency })
-	// On a busy machine, an instance can take longer than that to send its first write.
-	t.wait(ctx, patience, func(l events) bool { return l.of(called, answered).any() || blocked() >= blockedBefore+2 })
-	if err := primary.ClientUnpause(ctx).Err(); err != nil {
+	if err := errors.Join(t.stepToLock(ctx, pause), pause.end(ctx)); err != nil {
 		return err
 	}
 	if err := t.awaitHolder(ctx); err != nil {
@@ -188,6 +178,31 @@ func askBoth(ctx context.Context, t *trial) error {
 	t.wait(ctx, max(patience, t.settle()), func(l events) bool {
 		return len(l.of(called)) > 1 || !t.asynchronous && l.of(answered).any()
 	})
+	return nil
+}
+
+// stepToLock waits until both instances try to write to Redis, which can take a while on a busy machine.
+// If the service writes other keys before its lock, stepToLock lets one write of each instance pass at a time.
+// Otherwise one instance could get ahead, and take the lock before the other has looked at it.
+func (t *trial) stepToLock(ctx context.Context, pause writePause) error {
+	const maxWrites = 10
+	for range maxWrites {
+		both := false
+		t.wait(ctx, patience, func(l events) bool {
+			both = pause.waiting(ctx) >= 2
+			return both || l.of(called).any() || !t.asynchronous && l.of(answered).any()
+		})
+		if !both || !t.writesBeforeLock {
+			return nil
+		}
+		if err := pause.step(ctx); err != nil {
+			return err
+		}
+		t.mark() // brings the log up to date
+		if t.lock.held(t.events()) {
+			return nil
+		}
+	}
 	return nil
 }
 

@@ -22,6 +22,8 @@ type profile struct {
 	latency      time.Duration // from a request to its call to the provider
 	contends     bool          // a request during the payment gets as far as a key in Redis
 	paysAgain    bool          // a request for a paid order gets as far as the provider
+	// writesBeforeLock reports whether the service has a lock, and creates another key in Redis before it.
+	writesBeforeLock bool
 }
 
 // noLock is the value of Plan.LockKey for a service without a lock.
@@ -80,6 +82,7 @@ func observePayment(ctx context.Context, t *trial) error {
 		if t.lock == nil && name != "" {
 			return fmt.Errorf("no key matches --lock-key %s: %s", name, describeKeys(l.before(l.of(called)[0])))
 		}
+		t.writesBeforeLock = t.lock != nil && !t.lock.matches(l.of(created).firstOr(event{}).key)
 	}
 	// Payments by both instances are a double charge, which the checks will report.
 	switch n := len(l.payments().by(t.holder.name)); {

@@ -158,6 +158,7 @@ func TestRun_Bugs(t *testing.T) {
 
 		// The check waits for an instance that is late.
 		"get-then-set slow-repeat": {"simultaneous": twice + "lock-not-atomic, no-key"},
+		"get-then-set uneven":      {"simultaneous": twice + "lock-not-atomic, no-key"},
 
 		// The key and the conditional UPDATE cover these bugs.
 		"conditional key plain-delete release-before-commit ignore-errors no-release-on-error lease-in-hours": {

@@ -180,6 +180,9 @@ func acquire(order string) (release func(), err error) {
 
 func tryLock(key, owner string) error {
 	if has("get-then-set") {
+		if has("uneven") { // one instance would take the lock before the other has looked at it
+			time.Sleep(time.Duration(cache.Incr(ctx, "turn").Val()%2) * 100 * time.Millisecond)
+		}
 		if n, err := cache.Exists(ctx, key).Result(); err != nil || n > 0 {
 			return cmp.Or(err, errBusy)
 		}
