@@ -12,9 +12,9 @@ import (
 	"lockcost/results"
 )
 
-// At 1000 operations a second, recording one second's samples takes a millisecond of the
-// driver's CPU. That delays one operation in a thousand, enough to move P99.9. So the
-// collector works in steps and yields in between.
+// At 1000 operations a second, recording one second's samples takes a millisecond of the driver's CPU. That
+// delays one operation in a thousand, enough to move P99.9. So the collector pauses for stepPause after every
+// stepSamples samples.
 const (
 	stepSamples = 1000
 	stepPause   = 200 * time.Microsecond
@@ -48,9 +48,8 @@ func newCollector(d *driver) (*collector, error) {
 	return c, nil
 }
 
-// run drains the workers' samples after each second of the window and at
-// its end. When all workers are done, it drains the rest. It stops them early
-// if ctx ends or something breaks.
+// run drains the workers' samples after each second of the window and at its end. When all workers are done, it
+// drains the rest. It stops the workers early if ctx ends or a drain fails.
 func (c *collector) run(ctx context.Context) (err error) {
 	d := c.driver
 	finished := make(chan struct{})
@@ -131,7 +130,7 @@ func (c *collector) drain(until time.Duration) (err error) {
 	return err
 }
 
-// step accounts for work worth n samples, and yields the CPU after every stepSamples.
+// step counts work equivalent to n samples, and yields the CPU whenever the count reaches stepSamples.
 func (c *collector) step(n int) {
 	c.steps += n
 	if c.steps >= stepSamples {
@@ -161,8 +160,8 @@ func (c *collector) add(s sample, stalls []driverStall) {
 	c.recorders[s.job].add(s, lag, queueing, stalls)
 }
 
-// finalDrain drains the rest when all workers are done. It returns an error if the
-// sums do not cover every planned slot.
+// finalDrain drains the remaining samples when all workers are done. Unless the run was stopped early, it
+// returns an error if the number of samples differs from the number of slots in the window.
 func (c *collector) finalDrain() error {
 	d := c.driver
 	c.snapshotStats()
@@ -173,7 +172,8 @@ func (c *collector) finalDrain() error {
 	return errors.Join(err, c.timer.Close())
 }
 
-// snapshotStats reads the driver's state before the last drain adds to it.
+// snapshotStats copies the driver's statistics to c.stats. It is called before the last drain, so that they do
+// not include the CPU time and the stalls caused by that drain.
 func (c *collector) snapshotStats() {
 	d := c.driver
 	in := &c.stats

@@ -12,9 +12,9 @@ import (
 	"lockcost/env/timer"
 )
 
-// The driver starts with initialWorkers and adds one whenever fewer than spareWorkers are
-// idle. A limit of thousands therefore costs nothing until the system stalls, and the
-// active workers stay in the CPU cache.
+// The driver starts with initialWorkers and adds one whenever fewer than spareWorkers are idle. Setting
+// Plan.Workers to thousands therefore costs nothing until the system stalls, and the active workers stay in the
+// CPU cache.
 const (
 	initialWorkers = 64
 	spareWorkers   = 32
@@ -88,18 +88,18 @@ func (d *driver) startPacing() (stop func(), err error) {
 	}, nil
 }
 
-// deferDrain reports whether the samples can wait until the run is over. A drain would
-// disturb whichever job has its turn. The window must be shorter than drainMargin.
+// deferDrain reports whether to drain the samples only once, when the run is over. That is better for
+// interleaved jobs, because a drain would disturb whichever job has its turn. It is possible only if the window
+// is shorter than drainMargin, since the driver forgets older stalls.
 func (d *driver) deferDrain() bool { return len(d.jobs) > 1 && d.plan.Duration < drainMargin }
 
-// exhausted reports whether the worker limit has been reached. From then on, if a worker claims a slot
-// late right after an operation, the system under test is to blame. Slots are claimed in order, so all
-// workers have been busy since that slot's intended start.
+// exhausted reports whether all Plan.Workers workers have been started. From then on, if a worker finishes an
+// operation and finds the next slot overdue, the delay counts as queueing and not as lag. Slots are claimed in
+// order, so all workers must have been busy since that slot's intended start.
 func (d *driver) exhausted() bool { return d.started.Load() >= int64(d.plan.Workers) }
 
-// stop starts no further slots. Operations in flight run until they finish or
-// reach their deadline. failure is the reason if the driver itself has failed,
-// or else nil.
+// stop prevents further slots from starting. Operations in flight run until they finish or reach their
+// deadline. The argument is the error if the driver itself has failed, and nil otherwise.
 func (d *driver) stop(failure error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -1,24 +1,27 @@
-// Package load is an open-loop load generator. Operations start on a schedule, whether or
-// not earlier ones have finished, so a server stall counts against every operation
-// scheduled during it. This avoids coordinated omission.
+// Package load is an open-loop load generator. Operations start on a schedule, whether or not earlier ones have
+// finished, so a server stall counts against every operation scheduled during it. This avoids coordinated
+// omission.
 //
-// The schedule gives each slot an intended start time. An idle worker claims the next
-// slot, waits for that time, and runs the operation. With a dedicated CPU the driver
-// busy-polls the network and the clock (see poller); otherwise kernel timers wake the
-// workers. Samples go to per-worker buffers, which are drained once a second. Every slot
-// is accounted for.
+// The schedule is a sequence of slots. A slot is one operation to run, with the time at which it is intended to
+// start. A run begins with a warm-up, which is not recorded, and continues with the measured window.
 //
-// An operation can be delayed for two reasons, which are measured separately:
+// The load generator itself is called the driver. Each of its workers claims the next slot, waits for the
+// intended start time, and runs the operation. If the driver has a dedicated CPU, it busy-polls the network and
+// the clock (see poller); otherwise kernel timers wake the workers. Each worker writes its samples to a buffer,
+// which a collector drains once a second. At the end, the collector checks that every slot of the window has
+// produced a sample.
+//
+// An operation can start late for two reasons, which are measured separately:
 //
 //   - Lag is caused by the driver. Its timer woke late, or it stalled.
-//   - Queueing is caused by the system. Every worker was still busy with an
-//     operation at the intended start time.
+//   - Queueing is caused by the system under test. Every worker was still busy with an operation at the
+//     intended start time.
 //
-// Latency is service time plus queueing. Latency from the intended start time, which also
-// includes lag, is recorded alongside.
+// The latency of an operation is the time that it ran plus its queueing. The latency from the intended start
+// time, which also includes lag, is recorded as well.
 //
-// A stage is one of the steps into which an operation divides its time by calling Op.End, such as
-// acquire, work and release. Each stage is recorded as a span: see package results.
+// A stage is one of the steps into which an operation divides its time by calling Op.End, such as acquire, work
+// and release. Each stage is recorded as a span, which is a named distribution of durations (see results.Span).
 package load
 
 import (
@@ -40,9 +43,9 @@ func Run(ctx context.Context, plan Plan, job Job) (*Recording, error) {
 	return recordings[0], err
 }
 
-// Interleave is like Run for one or more jobs that take turns on one unbroken schedule,
-// in slices of at least Plan.Slice. Each job gets the full rate during its slices, and
-// an equal share of the warm-up and of the window. It returns a recording for each job.
+// Interleave is like Run for one or more jobs that take turns on the same schedule, without a pause between
+// them. A turn is called a slice, and lasts at least Plan.Slice. Each job gets the full rate during its slices,
+// and an equal share of the warm-up and of the window. Interleave returns a recording for each job.
 func Interleave(ctx context.Context, plan Plan, jobs []Job) ([]*Recording, error) {
 	if err := plan.Check(); err != nil {
 		return nil, err

@@ -23,16 +23,17 @@ type Operation func(ctx context.Context, o *Op) error
 // Job adapts a stateless operation to a Job.
 func (o Operation) Job(ctx context.Context) (context.Context, Operation) { return ctx, o }
 
-// Job is called once for each worker. It returns the worker's context and
-// operation, so that operations can reuse data without a lock.
+// Job creates the operation that a worker runs, and the context to run it with. It is called once for each
+// worker, so the operation can reuse data from one call to the next without locking.
 type Job func(ctx context.Context) (context.Context, Operation)
 
 // MaxStages is how many stages an operation can have.
 const MaxStages = 7
 
-// Op is one arrival. Workers reuse it, so an operation must not retain it.
+// Op describes one call of an Operation, and records the durations of its stages. Workers reuse it, so an
+// operation must not retain it.
 type Op struct {
-	Slot int64 // its number in the schedule, from 0, including the warm-up
+	Slot int64 // the slot's number in the schedule, from 0, including the warm-up
 	// PoolWait is how long the operation waited for connections. The operation
 	// sets it.
 	PoolWait time.Duration
@@ -41,7 +42,7 @@ type Op struct {
 	timer  timer.Timer
 	marked time.Duration
 	stages [MaxStages]time.Duration // notReached for a stage that the operation did not reach
-	ends   [MaxStages]time.Duration // since the start of the run; 0 for a part of another stage
+	ends   [MaxStages]time.Duration // since the start of the run; 0 unless End was called for the stage
 }
 
 const notReached = time.Duration(-1)
@@ -57,7 +58,8 @@ func (o *Op) End(stage int) {
 // Record sets the duration of a nested stage without ending the current one.
 func (o *Op) Record(stage int, d time.Duration) { o.stages[stage] = d }
 
-// Skip discards the time since the last call to End. The whole operation still includes it.
+// Skip leaves the time since the last call to End out of every stage. The latency of the whole operation still
+// includes it.
 func (o *Op) Skip() { o.marked = o.clock.Now() }
 
 // Sleep waits for d with the worker's own timer, which is more exact than time.Sleep. The wait belongs
@@ -68,7 +70,7 @@ func (o *Op) Sleep(d time.Duration) {
 	}
 }
 
-// Outside calls f, whose time is part of the operation, but of no stage.
+// Outside calls f. The time that f takes counts toward the latency of the operation, but not toward any stage.
 func (o *Op) Outside(f func()) {
 	start := o.clock.Now()
 	f()

@@ -9,7 +9,7 @@ import (
 	"lockcost/results"
 )
 
-// Arrivals is the shape of the arrival process.
+// Arrivals says how the start times of operations are spaced.
 type Arrivals string
 
 const (
@@ -17,7 +17,7 @@ const (
 	Poisson  Arrivals = "poisson"  // independent, exponentially distributed gaps
 )
 
-// Bounds of a plan.
+// These are the limits that Plan.Check enforces.
 const (
 	MinRate    = 0.001     // arrivals per second
 	MaxRate    = 1_000_000 // arrivals per second
@@ -52,9 +52,8 @@ type Plan struct {
 	// Classify maps an operation's error to an outcome and a kind. If it is nil, every error
 	// is a failure of kind "error".
 	Classify func(error) (Outcome, string)
-	// Observe gets each job's samples after each Interval, on one of the driver's goroutines. It
-	// may use the interval only during the call. An error ends the run. Observe
-	// may be nil.
+	// Observe is called with each Interval of each job, on one of the driver's goroutines. It must not retain
+	// the interval after it returns. An error ends the run. Observe may be nil.
 	Observe func(Interval) error
 
 	// Sleep makes the driver sleep whenever it has nothing to do. That is

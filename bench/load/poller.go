@@ -11,7 +11,7 @@ import (
 	"lockcost/env/timer"
 )
 
-// PollEnv is an environment variable. If it is "off", the driver always
+// PollEnv is the name of an environment variable. If its value is "off", the driver never busy-polls, and
 // sleeps while it waits.
 const PollEnv = "LOCKCOST_POLL"
 
@@ -40,8 +40,8 @@ type poller struct {
 
 	mu       sync.Mutex
 	waiting  waiters
-	shortest time.Duration // an iteration in which nothing else ran
-	busy     time.Duration // total of the iterations in which something ran
+	shortest time.Duration // the shortest iteration so far, taken as the cost of an idle one
+	busy     time.Duration // total length of the iterations in which other goroutines ran
 	last     time.Duration // end of the last iteration
 	stalls   *stallTracker
 }
@@ -65,7 +65,8 @@ func (p *poller) start() {
 	}()
 }
 
-// wake accounts for the last iteration and fires the expired timers.
+// wake adds the iteration that has just ended to the busy time and the stall tracker, and fires the expired
+// timers.
 func (p *poller) wake(now time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -132,7 +133,7 @@ func (t *polledTimer) Stop() {
 
 func (t *polledTimer) Close() error { return nil }
 
-// fire ends a wait. A stopped timer may fire twice.
+// fire wakes the goroutine in Wait. It never blocks, because both Stop and the poller may fire the same timer.
 func (t *polledTimer) fire() {
 	select {
 	case t.fired <- struct{}{}:

@@ -34,12 +34,12 @@ func pollFunc(conn syscall.RawConn) func() {
 			return true
 		}
 		raised = true
-		// Signal only from within Read, which discards earlier readiness.
-		_, _ = unix.Write(int(fd), one) // cannot overflow in practice
+		// Signal the eventfd from within Read, because Read discards any readiness from before it was called.
+		_, _ = unix.Write(int(fd), one) // the eventfd's counter cannot overflow in practice
 		return false
 	}
 	return func() {
 		raised = false
-		_ = conn.Read(raise) // fails after the file was closed, when the poller has stopped
+		_ = conn.Read(raise) // fails only if the file is closed, and by then the poller has stopped
 	}
 }

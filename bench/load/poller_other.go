@@ -8,6 +8,6 @@ import (
 	"lockcost/env/timer"
 )
 
-// newPoller is never called here: without CPU affinity the driver has no CPU to
-// itself.
+// newPoller is never called on systems other than Linux. They lack CPU affinity, so the driver cannot have the
+// dedicated CPU that polling needs.
 func newPoller(*timer.Clock) (*poller, error) { return nil, errors.ErrUnsupported }

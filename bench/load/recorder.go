@@ -17,7 +17,7 @@ type recorder struct {
 	queued, excluded int64
 }
 
-// Indexes into recorder.spans. The stages of the plan follow.
+// These are the indexes into recorder.spans. The spans for Plan.Stages begin at spanStages.
 const (
 	spanAcquire = iota
 	spanJob
@@ -65,7 +65,8 @@ func (r *recorder) beginInterval(start, length time.Duration) {
 	}
 }
 
-// endInterval adds the interval's samples to the histograms. It reports its work to step.
+// endInterval adds the interval's samples to the histograms, and returns the interval. It calls step as it
+// proceeds, so that the caller can yield the CPU (see collector.step).
 func (r *recorder) endInterval(step func(samples int)) Interval {
 	for _, s := range r.spans {
 		if len(s.samples) == 0 {
@@ -73,7 +74,8 @@ func (r *recorder) endInterval(step func(samples int)) Interval {
 		}
 		r.interval.Samples[s.name] = s.samples
 		if s.all.Count() == 0 {
-			step(stepSamples) // the first sample allocates the histograms
+			// The first sample allocates the histograms, which is counted as a whole step of work.
+			step(stepSamples)
 		}
 		for i, ns := range s.samples {
 			s.all.Record(ns)
@@ -157,7 +159,7 @@ func (r *recorder) count(s sample, queueing time.Duration) {
 	}
 }
 
-// addIntended records the latencies from the intended start time, whoever caused them.
+// addIntended records the latencies counted from the intended start time, which include both lag and queueing.
 func (r *recorder) addIntended(s sample) {
 	timed := s.outcome == Done || s.outcome == TimedOut
 	if timed {
@@ -185,7 +187,8 @@ func (r *recorder) addStages(s sample, queueing time.Duration, stalls []driverSt
 		if s.stages[i] == notReached {
 			continue
 		}
-		end := cmp.Or(s.ends[i], s.ends[0]) // a stage without an end is part of the first
+		// A stage set with Op.Record has no end time. It is nested in the first stage, so use that stage's end.
+		end := cmp.Or(s.ends[i], s.ends[0])
 		stalled := stallOverlap(stalls, end-s.stages[i], end)
 		r.spans[spanStages+i].add(s.stages[i], stalled)
 		if i == 0 {
@@ -194,7 +197,7 @@ func (r *recorder) addStages(s sample, queueing time.Duration, stalls []driverSt
 	}
 }
 
-// finish returns the job's recording. in holds the values that all jobs of the schedule share.
+// finish returns the job's recording. The argument holds the statistics that all jobs of the schedule share.
 func (r *recorder) finish(in results.DriverStats) *Recording {
 	out := &r.recording
 	out.Spans = map[results.SpanName]*hlog.Histogram{}

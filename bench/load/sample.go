@@ -11,7 +11,7 @@ type sample struct {
 	job                     int
 	intended, started, done time.Duration // since the start of the run
 	queued                  bool          // claimed late, because all workers were busy
-	excluded                bool          // see backlog
+	excluded                bool          // part of a burst after a driver stall; see backlog
 	expired                 bool
 	outcome                 Outcome
 	kind                    string // the kind of refusal or failure
@@ -33,7 +33,7 @@ func (s sample) delays(stalls []driverStall) (lag, queueing time.Duration) {
 
 // buffer passes one worker's samples to the collector.
 type buffer struct {
-	mu      sync.Mutex // protects the samples from the drain, once a second
+	mu      sync.Mutex // protects samples, which the collector drains once a second
 	samples []sample
 	drained []sample // what the last drain took; only the collector reads it
 }
@@ -44,7 +44,7 @@ func (b *buffer) add(s sample) {
 	b.samples = append(b.samples, s)
 }
 
-// drain moves the samples since the last call to drained.
+// drain moves the samples that were added since the last call to b.drained.
 func (b *buffer) drain() {
 	b.mu.Lock()
 	defer b.mu.Unlock()

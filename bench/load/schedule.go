@@ -32,8 +32,8 @@ func newSchedule(p Plan) schedule {
 	return c
 }
 
-// constant computes each intended start from the slot number, so rounding errors do not
-// accumulate.
+// constant is a schedule with evenly spaced slots. It computes each intended start from the slot number, so
+// rounding errors do not accumulate.
 type constant struct {
 	rateMilli uint64 // arrivals per 1000 s
 	slots     int64  // number of slots in the whole schedule
@@ -72,8 +72,8 @@ func (c *constant) countBefore(t time.Duration) int64 {
 	return int64(n)
 }
 
-// poisson draws the gaps between arrivals in order, under a lock. It draws
-// those of the whole schedule, even if only a part belongs to this driver.
+// poisson is a schedule with random gaps between slots. It draws the gaps of the whole schedule in order, even
+// if only some slots belong to this driver, so that all drivers with the same seed get the same times.
 type poisson struct {
 	shard  Shard
 	mu     sync.Mutex
@@ -81,7 +81,7 @@ type poisson struct {
 	rate   float64
 	end    time.Duration
 	slot   int64   // the next slot of the whole schedule
-	at     float64 // nanoseconds
+	at     float64 // intended start of the latest slot, in nanoseconds
 }
 
 func (p *poisson) next() (int64, time.Duration, bool) {

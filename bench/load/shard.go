@@ -21,15 +21,15 @@ func (s Shard) check() error {
 
 func (s Shard) stride() int64 { return int64(max(s.Count, 1)) }
 
-// Slot returns the global number of the shard's n-th slot, counted from 0.
+// Slot returns the number, in the whole schedule, of the shard's n-th slot. Both are counted from 0.
 func (s Shard) Slot(n int64) int64 { return int64(s.Index) + n*s.stride() }
 
 func (s Shard) contains(slot int64) bool { return slot%s.stride() == int64(s.Index) }
 
-// countBelow returns how many of the first slots belong to the shard.
+// countBelow returns how many of the shard's slots have a number below slots.
 func (s Shard) countBelow(slots int64) int64 {
 	return max(0, (slots-int64(s.Index)+s.stride()-1)/s.stride())
 }
 
-// Nth is the inverse of Slot.
+// Nth returns the position of a slot among the shard's own slots. It is the inverse of Slot.
 func (s Shard) Nth(slot int64) int64 { return slot / s.stride() }

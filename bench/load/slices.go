@@ -18,7 +18,7 @@ type rotation struct {
 	seed          uint64
 
 	cycle int64
-	order []int // the jobs of that cycle
+	order []int // the order of the jobs in the cycle that was used last
 }
 
 func newRotation(p Plan, jobs int) rotation {

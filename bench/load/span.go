@@ -8,8 +8,9 @@ import (
 	"lockcost/results/hlog"
 )
 
-// span holds the current interval's samples and the cumulative histograms. Each sample is
-// stored as observed, and adjusted for the driver stalls that it overlapped.
+// span collects one kind of duration, such as the latency of the acquire. It holds the current interval's
+// samples and the histograms of the whole run. Each sample is stored twice: as observed, and adjusted by
+// subtracting the driver stalls that it overlapped.
 type span struct {
 	name              results.SpanName
 	samples, adjusted []int64
@@ -17,13 +18,13 @@ type span struct {
 	timedOut          time.Duration // the shortest latency of an operation that timed out; 0 if none did
 }
 
-// add records a latency and how much of it the driver was stalled.
+// add records a latency. The driver was stalled for the given part of it.
 func (s *span) add(latency, stalled time.Duration) {
 	s.samples = append(s.samples, int64(latency))
 	s.adjusted = append(s.adjusted, int64(max(latency-stalled, 0)))
 }
 
-// addTimeout records an operation that would have taken at least this long.
+// addTimeout records an operation that timed out, so that latency is only a lower bound.
 func (s *span) addTimeout(latency time.Duration) {
 	s.add(latency, 0)
 	s.timedOut = min(latency, cmp.Or(s.timedOut, latency))

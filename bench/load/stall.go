@@ -10,9 +10,9 @@ import (
 	"lockcost/results"
 )
 
-// Driver stalls are detected by the poller, when an iteration takes too long, or else by a
-// ticker that wakes the same way as the workers. Both see whatever delays the workers:
-// SIGSTOP, CPU steal, a runtime pause.
+// A driver that busy-polls detects a stall when an iteration of the poller takes too long. A driver that sleeps
+// uses a ticker with the same kind of timer as the workers, and detects a stall when a tick is late. Either
+// method notices whatever delays the workers, such as SIGSTOP, CPU steal or a pause of the Go runtime.
 const (
 	stallTick = time.Millisecond
 	// minDriverStall is the shortest delay that counts as a stall rather than lag. A stall may
@@ -36,7 +36,8 @@ type stallTracker struct {
 	longest  time.Duration // since the window began
 }
 
-// observe records a gap between two clock readings.
+// observe records a stall if the time between from and to, in which the driver was due to run, exceeds
+// minDriverStall.
 func (p *stallTracker) observe(from, to time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -19,7 +19,7 @@ func ErrorIf(cond bool, format string, args ...any) error {
 	return fmt.Errorf(format, args...)
 }
 
-// CheckRange returns an error unless a flag's duration is from lower to upper.
+// CheckRange returns an error that names the flag unless d is between lower and upper, inclusive.
 func CheckRange(flag string, d, lower, upper time.Duration) error {
 	return ErrorIf(d < lower || d > upper, "%s %v: must be from %v to %v", flag, d, lower, upper)
 }
@@ -36,8 +36,8 @@ func CheckPaths(paths []workloads.Path) error {
 	return ErrorIf(len(paths) == 0, "--paths: name at least one path")
 }
 
-// CheckWait validates the flags of WAIT, and checks that s.OpTimeout is longer than WAIT's timeout.
-// timeoutFlag is the name of the flag that sets s.OpTimeout.
+// CheckWait validates the flags for Redis's WAIT command, and checks that s.OpTimeout is longer than WAIT's
+// timeout. timeoutFlag is the name of the flag that sets s.OpTimeout.
 func CheckWait(paths []workloads.Path, s workloads.LockSettings, timeoutFlag string) error {
 	return cmp.Or(
 		ErrorIf(s.OpTimeout <= 0, "%s %v: must be positive", timeoutFlag, s.OpTimeout),

@@ -7,7 +7,8 @@ import (
 	"lockcost/workloads"
 )
 
-// Clients returns what workloads.Observe has found, once for each lock client of the paths.
+// Clients describes the behavior of each lock library that the paths use, as found by workloads.Observe. A
+// library client that several paths share is listed once.
 func Clients(paths []workloads.Path) (all []results.Client) {
 	for i, path := range paths {
 		if b := path.Behavior(); b != nil && !slices.ContainsFunc(paths[:i], path.SharesClient) {

@@ -65,7 +65,8 @@ func Describe(ctx context.Context, stack *env.Stack) (results.Environment, error
 	return e, nil
 }
 
-// describeMachine leaves fields empty if the OS does not report them.
+// describeMachine fills in the CPU, kernel, memory and hypervisor. It leaves a field empty if the OS does not
+// report it.
 func describeMachine(ctx context.Context, e *results.Environment) {
 	e.CPUs, _ = cpu.CountsWithContext(ctx, true) // regardless of CPU affinity
 	e.Kernel, _ = host.KernelVersionWithContext(ctx)
@@ -89,8 +90,9 @@ func firstLine(path, fallback string) string {
 	return line
 }
 
-// commit is set by make reference, with -ldflags -X. Go's own stamp is missing in a linked work tree,
-// and says "modified" as soon as one reference has been replaced.
+// commit is set by "make reference", with -ldflags -X. The VCS information that Go embeds will not do there: it
+// is missing in a linked Git worktree, and says "modified" as soon as the first reference result has been
+// rewritten.
 var commit string
 
 // Revision returns the commit that this program was built from, or "unknown".
@@ -119,7 +121,7 @@ func Revision() string {
 func topology(servers []env.Server) string {
 	type group struct {
 		label string
-		noun  bool // the label has a plural
+		noun  bool // the label is a noun that takes a plural, as in "2 replicas"
 	}
 	count := map[group]int{}
 	var groups []group

@@ -1,4 +1,5 @@
-// Package primary detects the failovers of a Redis, for runs, drills and fault trials.
+// Package primary detects when another Redis process becomes the primary. Cost measurements, drills and fault
+// trials all use it.
 package primary
 
 import (
@@ -40,7 +41,8 @@ type Observer struct {
 	start         time.Time // the origin of the times in a Change
 	shards        []*shard
 	clientTimeout time.Duration
-	// directories are the Sentinels or cluster nodes; none for a single endpoint.
+	// directories are the Sentinels or cluster nodes that can be asked for the primary's address. There are
+	// none if Redis is known only by a single endpoint.
 	directories []*redis.Client
 	stop        context.CancelFunc
 	listeners   sync.WaitGroup
@@ -60,8 +62,8 @@ type shard struct {
 	observing sync.Mutex // guards the fields below
 	lookups   int
 	current   observation
-	// former has the replaced primaries that have not been demoted yet, by index in changes.
-	// Clients that are still connected to one have yet to go through the failover.
+	// former holds the replaced primaries that have not been demoted yet. Its keys are indexes into changes.
+	// Clients that are still connected to such a primary have not noticed the failover.
 	former map[int]observation
 }
 
@@ -71,11 +73,11 @@ type observation struct {
 	conn      *redis.Client
 	invokedNS int64
 	uptime    time.Duration // negative if unknown
-	primary   bool          // false if the server does not report its role
+	primary   bool          // the server reported the role "master"; false if it reports no role
 }
 
-// Observe identifies the current primaries. clientTimeout is how long clients wait for a
-// reply before they give up a connection.
+// Observe identifies the current primaries and returns an Observer for them. Times in its changes count from
+// start. clientTimeout is how long the clients under test wait for a reply before they give up a connection.
 func Observe(ctx context.Context, r env.Redis, start time.Time, clientTimeout time.Duration) (*Observer, error) {
 	o := &Observer{redis: r, start: start, clientTimeout: max(clientTimeout, requestTimeout)}
 	listening, stop := context.WithCancel(context.WithoutCancel(ctx))
@@ -191,8 +193,9 @@ func (o *Observer) listen(ctx context.Context, addr string) {
 	}
 }
 
-// switched handles a Sentinel's announcement. If that replaces the current primary by a former
-// one, the Sentinels have failed back, and observe must not take it for a stale answer.
+// switched handles a Sentinel's announcement of a new primary. If the new one is a former primary, the
+// Sentinels have failed back to it. It is then removed from s.former, or else observe would ignore it as a
+// stale answer.
 func (s *shard) switched(ctx context.Context, from, to string) {
 	s.observing.Lock()
 	for i, former := range s.former {
@@ -209,12 +212,14 @@ func (s *shard) poll(ctx context.Context) {
 	s.observeFormer(ctx)
 }
 
-// observe records a change if another process is the primary. See probe for addr.
+// observe records a change if another process has become the primary. It asks the server at addr, or locates
+// the primary first if addr is "".
 func (s *shard) observe(ctx context.Context, addr string) {
 	s.observing.Lock()
 	defer s.observing.Unlock()
 	next, err := s.probe(ctx, addr)
-	// Sentinels have their own password. Any other error says nothing about the login.
+	// Update s.rejected only after a success or an authentication error from Redis itself. An authentication
+	// error from a Sentinel does not count, because Sentinels have their own password.
 	if err == nil || redis.IsAuthError(err) && (s.redis.IsCluster() || !errors.Is(err, errNoPrimary)) {
 		s.mu.Lock()
 		s.rejected = err != nil
@@ -241,14 +246,15 @@ func (s *shard) observe(ctx context.Context, addr string) {
 	s.changes = append(s.changes, results.PrimaryChange{
 		Shard: s.index, From: last.RedisProcess, To: next.RedisProcess,
 		LastSeenNS: last.invokedNS, SeenNS: s.now(),
-		// The uptime is a difference of whole seconds.
+		// The process has restarted if it came up after the last observation. Allow one more second, because
+		// Redis computes its uptime from whole seconds.
 		Restart: next.uptime >= 0 && next.uptime < time.Duration(s.now()-last.invokedNS)+time.Second,
 	})
 }
 
-// observeFormer asks the replaced primaries for their role, on the old connections: the
-// endpoint no longer leads to them. It waits as long as a client would, because clients stay
-// with a primary that only stalls.
+// observeFormer checks whether the replaced primaries have been demoted. It uses the old connections, because a
+// new connection to the endpoint would no longer reach them. It waits for a reply as long as a client would,
+// because clients stay connected to a primary that only stalls.
 func (s *shard) observeFormer(ctx context.Context) {
 	s.observing.Lock()
 	defer s.observing.Unlock()
@@ -261,7 +267,8 @@ func (s *shard) observeFormer(ctx context.Context) {
 	}
 }
 
-// forget records that the primary that was replaced in a change no longer acts as a primary.
+// forget records that the primary that was replaced in s.changes[change] stopped acting as a primary at time
+// ns, and closes the connection to it.
 func (s *shard) forget(change int, ns int64) {
 	_ = s.former[change].conn.Close()
 	delete(s.former, change)
@@ -331,7 +338,7 @@ func (o *Observer) identify(ctx context.Context, conn *redis.Client, timeout tim
 		var text string
 		text, err = conn.Info(ctx).Result()
 		info = env.ParseInfo(text)
-	case o.redis.Supports(env.CmdHello): // no ACL can deny it
+	case o.redis.Supports(env.CmdHello): // no ACL can deny HELLO
 		hello := redis.NewMapStringInterfaceCmd(ctx, "hello", conn.Options().Protocol)
 		err = conn.Process(ctx, hello)
 		info = map[string]string{"role": fmt.Sprint(hello.Val()["role"])}
