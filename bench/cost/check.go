@@ -17,12 +17,13 @@ import (
 
 const (
 	maxKeys = 1_000_000
-	// maxHotJobs bounds a schedule with hot keys, all of whose jobs are kept for the replay.
+	// maxHotJobs is the maximum number of jobs in a schedule with hot keys. The times of all its jobs are kept
+	// in memory, to analyze the contention afterwards.
 	maxHotJobs = 5_000_000
-	// maxDerivedRate is the highest rate that a utilization may stand for.
+	// maxDerivedRate is the highest rate that may be derived from Plan.Utilizations.
 	maxDerivedRate = 2000
-	// shortHold is a hold so short that the locks held at the end cannot look
-	// like a backlog.
+	// shortHold is the longest Hold that may exceed the warm-up. With such a short hold, too few jobs are still
+	// running at the end of the window to be mistaken for a backlog.
 	shortHold = 100 * time.Millisecond
 	// The range of session TTLs that lock services grant by default.
 	minSessionTTL = 4 * time.Second

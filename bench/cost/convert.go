@@ -11,7 +11,7 @@ import (
 	"lockcost/workloads"
 )
 
-// toRuns converts the recordings of one schedule, without verdicts.
+// toRuns converts the recordings of one schedule to runs. It does not set their verdicts.
 func toRuns(recordings []*load.Recording, round int) []results.Run {
 	var offered int64
 	for _, r := range recordings {
@@ -27,7 +27,8 @@ func toRuns(recordings []*load.Recording, round int) []results.Run {
 			Spans: r.Recorded, Driver: r.Stats,
 		}
 		if r.Window > 0 && offered > 0 {
-			// A backlog belongs to the whole schedule, so every path falls short alike.
+			// InWindow counts the operations of all paths, because a backlog cannot be blamed on one of them.
+			// Divide it in proportion to the operations that each path was offered.
 			completed := float64(r.InWindow) * float64(r.Offered) / float64(offered)
 			runs[i].AchievedPerS = completed * float64(len(recordings)) / r.Window.Seconds()
 		}
@@ -40,7 +41,7 @@ func toPath(p workloads.Path) results.Path {
 		Runs: []results.Run{}}
 }
 
-// entry returns an empty record for the schedule's i-th path.
+// entry returns the results.Path for the schedule's i-th path, without any runs.
 func (s Schedule) entry(i int) results.Path {
 	entry := toPath(s.Paths[i])
 	entry.Conditions = s.Conditions

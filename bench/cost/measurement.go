@@ -38,7 +38,8 @@ type measurement struct {
 	anomalies []results.Anomaly
 }
 
-// run returns a run for each path, without verdicts, or nil if nothing was measured.
+// run generates the load and returns a run for each path, or nil if nothing was measured. The caller sets the
+// verdicts of the runs.
 func (m *measurement) run(ctx context.Context) ([]results.Run, error) {
 	stopProxies, err := monitor.WatchProxies(ctx, m.stack)
 	if err != nil {
@@ -74,7 +75,8 @@ func (m *measurement) run(ctx context.Context) ([]results.Run, error) {
 	if len(runs) == 0 {
 		return nil, err
 	}
-	m.data.Slots = recordings[0].Slots // after Ctrl-C, only these have keys to remove
+	// After Ctrl-C, fewer slots have run than planned, and only those have keys to remove.
+	m.data.Slots = recordings[0].Slots
 	if endCount != nil {
 		endCount(cleanup, &runs[0], recordings[0].Slots, max(plan.Shard.Count, 1))
 	}
@@ -90,7 +92,7 @@ func (m *measurement) run(ctx context.Context) ([]results.Run, error) {
 	return runs, err
 }
 
-// openLogs returns nil if the schedule has no logs.
+// openLogs opens an interval log for each path of the schedule. It returns nil if s.LogDir is "".
 func openLogs(s Schedule) (*intervallog.Writer, error) {
 	var entries []results.Path
 	for i := range s.Paths {
@@ -99,7 +101,8 @@ func openLogs(s Schedule) (*intervallog.Writer, error) {
 	return intervallog.Open(s.LogDir, entries, s.Round, s.Duration*time.Duration(len(s.Paths)))
 }
 
-// maxLiveSamples limits how many samples are sorted each second on the driver's CPU.
+// maxLiveSamples limits how many samples observe sorts each second to show a P99 in the progress report. The
+// sorting takes time on the driver's CPU.
 const maxLiveSamples = 2000
 
 func (m *measurement) observe(in load.Interval) error {
@@ -112,7 +115,7 @@ func (m *measurement) observe(in load.Interval) error {
 	return errors.Join(m.sessions.err(), m.logs.Add(in))
 }
 
-// audit looks for wrong data and lost locks.
+// audit adds an anomaly to m.anomalies for lost locks and for each kind of wrong data in the ledger.
 func (m *measurement) audit(ctx context.Context, runs []results.Run) {
 	add := func(a results.Anomaly) {
 		if a.Count > 0 {
@@ -148,7 +151,8 @@ func (m *measurement) audit(ctx context.Context, runs []results.Run) {
 	}
 }
 
-// causeOfLoss returns why the path loses locks even on healthy servers, or "".
+// causeOfLoss explains why the plan makes the path lose locks even on healthy servers. It returns "" if there
+// is no such reason.
 func (p Plan) causeOfLoss(path workloads.Path) string {
 	if ttl := path.Lease(p.TTL); !path.Renews() && ttl > 0 && p.Hold >= ttl {
 		return fmt.Sprintf("a job with --hold %v outlasts the TTL of %v", p.Hold, ttl)
@@ -156,7 +160,8 @@ func (p Plan) causeOfLoss(path workloads.Path) string {
 	return ""
 }
 
-// annotate adds what the sessions know about the runs.
+// annotate adds the failovers, the stolen CPU time and each session's pool statistics to the runs. It also
+// warns of lost sessions.
 func (m *measurement) annotate(runs []results.Run, failovers []string, steal float64) {
 	for i, session := range m.sessions.paths {
 		run := &runs[i]

@@ -11,7 +11,7 @@ import (
 	"lockcost/workloads"
 )
 
-// RTTs returns the plan's field for a hop.
+// RTTs returns a pointer to the field of p that lists the round-trip times to add to a hop.
 func (p *Plan) RTTs(hop results.Hop) *[]time.Duration {
 	switch hop {
 	case results.ReplicaRTT:
@@ -35,11 +35,12 @@ func (p Plan) Networks() []results.Network {
 	return networks
 }
 
-// clientProxy reports whether the client's RTT comes from a proxy. A timer in the client leaves
-// the servers more CPU time, but paths that are compared must get their RTT in the same way.
+// clientProxy reports whether the RTT between client and lock service is added by a proxy, and not by a timer
+// in the client. A timer leaves the servers more CPU time. But if one path needs the proxy, all use it, so that
+// they remain comparable.
 func (p Plan) clientProxy() bool { return slices.ContainsFunc(p.Paths, workloads.Path.NeedsProxy) }
 
-// proxyRTTs returns the RTTs of a network that proxies add. Timers in the client add the others.
+// proxyRTTs returns n with only those RTTs that proxies add. Timers in the client add the others.
 func (p Plan) proxyRTTs(n results.Network) results.Network {
 	byProxy := results.Network{ReplicaRTTNS: n.ReplicaRTTNS}
 	if p.clientProxy() {
@@ -53,7 +54,7 @@ func (p Plan) proxied() bool {
 	return slices.ContainsFunc(p.Networks(), func(n results.Network) bool { return p.proxyRTTs(n) != results.Network{} })
 }
 
-// setProxies sets the RTTs of Plan.proxyRTTs.
+// setProxies makes the proxies add the RTTs of n, which must come from Plan.proxyRTTs.
 func setProxies(ctx context.Context, stack *env.Stack, n results.Network) error {
 	replica, client := n.RTT(results.ReplicaRTT), n.RTT(results.ClientRTT)
 	if stack.Delayer == nil {
@@ -67,14 +68,15 @@ func setProxies(ctx context.Context, stack *env.Stack, n results.Network) error 
 	return nil
 }
 
-// A proxy cannot add less than its own overhead, which lies in this range and is known only
-// once the servers run.
+// A proxy cannot add an RTT that is shorter than its own overhead. That overhead lies between these two values,
+// and can be measured only once the servers are running.
 const (
 	minProxyRTT  = 20 * time.Microsecond
 	safeProxyRTT = 500 * time.Microsecond
 )
 
-// checkProxyOverhead tries the RTTs that may be too short, so that they fail before any load.
+// checkProxyOverhead sets the proxies to each RTT of the plan that may be below their overhead, so that an
+// impossible RTT is reported before any load.
 func checkProxyOverhead(ctx context.Context, stack *env.Stack, plan Plan) error {
 	short := func(rtt time.Duration) bool { return rtt > 0 && rtt < safeProxyRTT }
 	for _, n := range plan.Networks() {

@@ -24,13 +24,13 @@ const (
 	pacingWindow   = 200 * time.Millisecond
 	pacingWarmup   = 50 * time.Millisecond
 	pacingRate     = 1000 // maximum, per second
-	pacingTrials   = 3    // per mode, since an unrelated stall can spoil a trial
+	pacingTrials   = 3    // for each of the two modes, since an unrelated stall can spoil a trial
 )
 
-// choosePacing decides whether the driver spins or sleeps between arrivals. Spinning is
-// more accurate if the machine has a CPU to spare, and worse by milliseconds otherwise.
-// Both modes measure a reference delay under the load of the real job, and the driver
-// spins unless that is clearly worse.
+// choosePacing decides whether the driver spins (busy-polls) or sleeps between arrivals. Spinning is more
+// accurate if the machine has a CPU to spare, and worse by milliseconds otherwise. In each mode, the driver
+// runs real jobs and times a server that replies after a known delay. It spins unless that gives a clearly
+// larger error.
 func choosePacing(ctx context.Context, s servers) (results.Driver, error) {
 	conditions := s.plan.Conditions(results.Network{})
 	plan := s.plan.load(Schedule{Conditions: conditions})
@@ -72,14 +72,14 @@ func choosePacing(ctx context.Context, s servers) (results.Driver, error) {
 			spinningErrors = append(spinningErrors, referenceError(latencies))
 		}
 	}
-	// The errors are noisy, and runs are easier to compare if the choice repeats. So the
-	// driver sleeps only if even its best spinning trial is far worse.
+	// The errors are noisy, and measurements are easier to compare if they all make the same choice. So the
+	// driver sleeps only if even its best spinning trial has more than twice the median error of sleeping.
 	spinning, sleeping := slices.Min(spinningErrors), analysis.Median(sleepingErrors)
 	return results.Driver{Spins: spinning/2 <= sleeping}, nil
 }
 
-// measureReference runs jobs from slot first on, each followed by a request to a server
-// that takes referenceDelay. It returns the latencies of those requests.
+// measureReference runs jobs, using the keys and orders of the slots that begin at first. After each job it
+// sends a request to a server that replies after referenceDelay. It returns the latencies of those requests.
 func measureReference(ctx context.Context, t *job.Task, plan load.Plan, first int64,
 	server lock.Locker) (*hlog.Histogram, error) {
 	recording, err := load.Run(ctx, plan, load.Operation(func(ctx context.Context, o *load.Op) error {
@@ -97,7 +97,8 @@ func measureReference(ctx context.Context, t *job.Task, plan load.Plan, first in
 	return recording.Spans[results.SpanAcquireService], ctx.Err()
 }
 
-// referenceError returns the sum of the absolute errors of P50 and P99, in nanoseconds.
+// referenceError returns how far P50 and P99 of h are from referenceDelay, as the sum of both distances in
+// nanoseconds.
 func referenceError(h *hlog.Histogram) (ns int64) {
 	if h == nil || h.Count() == 0 {
 		return math.MaxInt64 // every sample was excluded

@@ -1,16 +1,23 @@
-// Package cost measures what the paths cost. Within a round the paths take turns in
-// short slices on one open-loop schedule from bench/load.
+// Package cost measures how much latency each path adds to a job. A path is one way of protecting the job, such
+// as a plain lock or a lock with a fencing token (see workloads.Path). A control is a path that takes no lock,
+// such as ping, and shows what the network and the machine take by themselves. The ledger is the SQL database
+// in which a job charges its order, and the driver is the load generator of package load.
+//
+// A measurement consists of rounds. In each round, the paths take turns in short slices of one Schedule, and
+// each path's result is a run (see results.Run). A network is one combination of round-trip times (RTTs) that
+// lockcost adds to the connections. All results are saved in a record (see results.Record).
 //
 // Start reading at Run. Each of these parts uses only those below it:
 //
-//   - Run (run.go) makes a record, or resumes one.
+//   - Run (run.go) creates a record, or resumes one.
 //   - planEntries (rates.go) chooses the rates, and Rounds (rounds.go) measures the rounds.
-//   - A Testbed (testbed.go) holds the prepared servers. Its Measure runs one Schedule, with
-//     measurement.go. It calibrates the driver with pacing.go, and warms up with warmup.go.
-//   - servers (servers.go) opens paths on a stack, with pools.go and services.go.
+//   - A Testbed (testbed.go) holds the prepared servers. Its Measure method runs one Schedule (measurement.go).
+//     It also calibrates the driver (pacing.go) and warms up servers and lock libraries (warmup.go).
+//   - The type servers (servers.go) connects paths to the servers. Its pools are sized in pools.go, and
+//     services.go works out how durable a lock is.
 //   - A Plan (plan.go, check.go, network.go, shard.go, convert.go) says what to measure.
-//   - The internal packages know nothing of plans. Package job times one job, dataset has its keys
-//     and orders, monitor watches the servers, and intervallog writes the logs.
+//   - The internal packages do not depend on Plan. Package job times one job, dataset provides its keys and
+//     orders, monitor watches the servers, and intervallog writes the logs.
 package cost
 
 import (
@@ -29,7 +36,7 @@ import (
 	"lockcost/workloads/lock"
 )
 
-// Range of the number of workers if the plan does not set it.
+// These bound the number of workers if the plan does not set it.
 const (
 	minWorkers = 64
 	maxWorkers = 4096
@@ -41,29 +48,31 @@ type Plan struct {
 
 	Paths []workloads.Path // without ping, which is always measured as well
 	Rate  float64
-	// JobRate, if not 0, is the rate of the job. Otherwise that is Rate, halved as often as the
-	// ledger requires. The acquire is then measured apart, at Rate and without the ledger.
+	// JobRate, if not 0, is the rate at which whole jobs are measured. If it is 0, they are measured at Rate,
+	// halved until the ledger can keep up. Whenever the two rates differ, the acquire is also measured
+	// separately, at Rate and without the ledger.
 	JobRate float64
-	// OneRate measures the acquire at the job's rate instead, and makes the rounds longer if that is
-	// lowered, so that each keeps a P99.
+	// OneRate omits that separate measurement, so that the acquire is measured at the same rate as the job. If
+	// the rate is lowered, the rounds become longer, so that each still has enough samples for a P99.
 	OneRate  bool
 	Duration time.Duration // measured time of each path in a round
 	Slice    time.Duration // minimum length of a path's turn
 	Warmup   time.Duration // before each schedule
-	Rounds   int           // on each network
+	Rounds   int           // number of rounds on each network
 	Arrivals load.Arrivals
 	Workers  int    // maximum operations in flight; 0 derives it from the rate
 	Seed     uint64 // for the order of the paths and for Poisson arrivals
 	Hold     time.Duration
-	// Keys is the number of hot keys, each the lock of an account, and HotShare the share of the
-	// jobs that pay from one of these, 0 to 1. Every other job has a key of its own.
+	// Keys is the number of hot keys, which are locks that many jobs compete for. Each protects one account.
+	// HotShare is the share of the jobs, from 0 to 1, that pay from one of these accounts. Every other job has
+	// a key of its own.
 	Keys     int
 	HotShare float64
-	// Utilizations, if set, replace Rate by the rates at which the first path keeps each hot key
-	// busy for these shares of the time.
+	// Utilizations, if set, replaces Rate by one rate for each element. An element is the share of the time for
+	// which the first path should keep each hot key locked.
 	Utilizations []float64
-	// The RTTs to add. The i-th values form the i-th network; a single value applies to
-	// all networks.
+	// These are the round-trip times to add. The i-th values form the i-th network. A list with a single value
+	// applies to all networks.
 	ReplicaRTTs, LedgerRTTs, ClientRTTs []time.Duration
 
 	Ledger bool // whether there is a ledger; without one, paths only acquire and release
@@ -71,8 +80,8 @@ type Plan struct {
 	Durability env.Durability
 	// RelaxedLedger is passed to the servers: see env.Spec.
 	RelaxedLedger bool
-	// LedgerSync repeats the first network with a ledger that syncs each commit, at a rate that leaves
-	// the disk headroom.
+	// LedgerSync measures the first network a second time, with a ledger that syncs each commit to disk. The
+	// rate is lowered so that the disk is not overloaded.
 	LedgerSync bool
 	// Nodes is how many servers to start for each lock service, by its name.
 	// Services that are missing here have their default number.
@@ -84,7 +93,7 @@ type Plan struct {
 	Shard           Shard    // this driver's part, if several drivers share the load
 }
 
-// DefaultPlan has the defaults of `lockcost run`, without paths.
+// DefaultPlan returns the defaults of `lockcost run`, without paths.
 func DefaultPlan() Plan {
 	return Plan{
 		Rate: 1000, Rounds: 20, HotShare: 1,
@@ -93,23 +102,24 @@ func DefaultPlan() Plan {
 	}
 }
 
-// workers defaults to twice what is needed if every operation takes until its timeout,
-// so that the workers never limit the system.
+// workers returns the maximum number of operations in flight at a rate. Unless p.Workers is set, that is twice
+// the number needed if every operation runs until its timeout, so that the workers are never the bottleneck.
 func (p Plan) workers(rate float64) int {
 	timeout := max(p.OpTimeout, p.WaitTimeout) + p.AcquireTimeout
 	need := 2 * rate / float64(max(p.Shard.Count, 1)) * (timeout + p.Hold).Seconds()
 	return cmp.Or(p.Workers, int(min(max(math.Ceil(need), minWorkers), maxWorkers)))
 }
 
-// LowRate is a number of jobs per second that is too little load to cause a queue on any machine that
-// can run the servers, and enough for a P99 within seconds.
+// LowRate is a rate, in jobs per second, that is too low to cause a queue on any machine that can run the
+// servers, but high enough to yield the samples for a P99 within seconds.
 const LowRate = 200
 
-// roundSamples is enough for a P99.
+// roundSamples is the number of samples that a round needs for a P99.
 const roundSamples = 500
 
-// DefaultDuration is long enough for each round to have a P99 of its own, from 200
-// arrivals a second. Several drivers pause between runs, so theirs are longer.
+// DefaultDuration returns the default for p.Duration. At LowRate or more, it is long enough for each round to
+// have a P99 of its own. If several drivers share the load, they have to pause between runs, so it returns a
+// longer duration.
 func (p Plan) DefaultDuration() time.Duration {
 	const maxDuration = roundSamples * time.Second / LowRate
 	if p.Keys > 0 {
@@ -121,8 +131,9 @@ func (p Plan) DefaultDuration() time.Duration {
 	return max(DefaultPlan().Duration, time.Duration(roundSamples/p.Rate*float64(time.Second)).Round(time.Millisecond))
 }
 
-// DefaultRounds gives each path about as much time as the default plan. With nine rounds
-// or more, a single stall does not widen a confidence interval.
+// DefaultRounds returns the default for p.Rounds, which gives each path about as much measured time as the
+// default plan does. Without hot keys it is at least nine, because a single stall then does not widen a
+// confidence interval.
 func (p Plan) DefaultRounds() int {
 	if p.Keys > 0 {
 		return 1
@@ -131,7 +142,8 @@ func (p Plan) DefaultRounds() int {
 	return max(9, int(time.Duration(d.Rounds)*d.Duration/max(p.Duration, p.Hold, d.Duration)))
 }
 
-// Conditions returns the plan's rate and effect on a network.
+// Conditions returns the conditions for measuring on network n: the plan's rate, and whether jobs charge an
+// order in the ledger.
 func (p Plan) Conditions(n results.Network) results.Conditions {
 	c := results.Conditions{RatePerS: p.Rate, Effect: results.EffectNone, Network: n}
 	if p.Ledger {
@@ -140,8 +152,8 @@ func (p Plan) Conditions(n results.Network) results.Conditions {
 	return c
 }
 
-// Schedule is one unbroken stream of arrivals, on new keys and new connections. Several
-// paths take turns in slices; a single path has a solo run.
+// Schedule describes one uninterrupted period of load, with new keys and new connections. If it has several
+// paths, they take turns in slices. A schedule with a single path is called a solo run.
 type Schedule struct {
 	Paths []workloads.Path
 	results.Conditions
@@ -155,7 +167,7 @@ type Schedule struct {
 func (p Plan) load(s Schedule) load.Plan {
 	warmup := p.Warmup
 	if s.Hot {
-		warmup = max(warmup, s.Duration/10) // for the queues to form
+		warmup = max(warmup, s.Duration/10) // give the queues for the hot keys time to form
 	}
 	return load.Plan{
 		Rate: s.RatePerS, Arrivals: p.Arrivals, Seed: p.Seed + uint64(s.Round),
@@ -166,11 +178,11 @@ func (p Plan) load(s Schedule) load.Plan {
 }
 
 const (
-	// minSliceJobs is how many times as long as one job a slice must be, so that few
-	// operations overlap those of the previous path. It is also the minimum number of
-	// arrivals in a slice.
+	// minSliceJobs is the minimum length of a slice, as a multiple of the duration of one job. It ensures that
+	// few operations overlap those of the previous path. It is also the minimum number of arrivals in a slice.
 	minSliceJobs = 10
-	// maxLedgerRoundTrips is that of a job with a marker row or a token from the ledger.
+	// maxLedgerRoundTrips is the most round trips that one job makes to the ledger. A job needs that many if it
+	// writes a marker row or gets its fencing token from the ledger.
 	maxLedgerRoundTrips = 6
 )
 
@@ -185,7 +197,7 @@ func (p Plan) slice(c results.Conditions) time.Duration {
 
 // Spec returns the servers that the plan's paths need.
 func (p Plan) Spec() env.Spec {
-	// with a Redis, because ping always runs
+	// The spec always includes Redis, even if no path locks there, because the ping control needs it.
 	spec := env.Spec{Ledger: p.Ledger, Delays: p.proxied(), Durability: p.Durability, RelaxedLedger: p.RelaxedLedger}
 	for _, path := range p.Paths {
 		spec = spec.Merge(path.Needs(p.settings()))
@@ -193,7 +205,7 @@ func (p Plan) Spec() env.Spec {
 	return spec
 }
 
-// settings returns what the paths are opened with, without addresses.
+// settings returns the settings for opening the plan's paths. They do not contain any addresses yet.
 func (p Plan) settings() workloads.Settings {
 	return workloads.Settings{
 		LockSettings: p.LockSettings, Workers: p.workers(p.Rate), Ledger: p.Ledger, Nodes: p.Nodes,
@@ -211,7 +223,8 @@ func (p Plan) withControl() []workloads.Path {
 	return paths
 }
 
-// measured returns the paths of a round. A PING is no control for the wait for a hot key.
+// measured returns the paths of a round. With hot keys it leaves out ping, which says nothing about the time
+// spent waiting for a key.
 func (p Plan) measured() []workloads.Path {
 	if p.Keys > 0 {
 		return p.Paths
@@ -219,8 +232,8 @@ func (p Plan) measured() []workloads.Path {
 	return p.withControl()
 }
 
-// UnguardedNote lists the paths that run without their guard because there is no ledger.
-// It is empty if there are none.
+// UnguardedNote returns a note for the user that lists the paths that run without their guard (their check in
+// the database) because there is no ledger. It returns "" if there are none.
 func (p Plan) UnguardedNote() string {
 	var labels []string
 	for _, path := range p.Paths {
@@ -247,13 +260,15 @@ func (p Plan) Uses(service *lock.Service) bool {
 	})
 }
 
-// callsProvider reports whether the jobs pay at a provider, instead of only waiting for Hold.
-// An idempotency key needs a call to be measured, and then all paths make one.
+// callsProvider reports whether the jobs call the simulated payment provider, instead of only sleeping for
+// p.Hold. The cost of an idempotency key can be measured only with a real call. So if one path sends such a
+// key, all paths make the call, to remain comparable.
 func (p Plan) callsProvider() bool {
 	return p.Ledger && slices.ContainsFunc(p.Paths, workloads.Path.SendsProviderKey)
 }
 
-// rateFor returns the rate at which each hot key has this utilization, if a job holds it for service.
+// rateFor returns the total rate of jobs at which each hot key is locked for the given share of the time, if
+// each job holds its key for the duration service.
 func (p Plan) rateFor(utilization float64, service time.Duration) float64 {
 	return utilization * float64(p.Keys) / p.HotShare / service.Seconds()
 }
@@ -267,10 +282,11 @@ func (p Plan) rateRange() (low, high float64) {
 	return p.rateFor(slices.Min(p.Utilizations), service), p.rateFor(slices.Max(p.Utilizations), service)
 }
 
-// hotDuration is the default Duration with hot keys. A queue needs one long run: each starts with
-// no waiter, so short ones would flatter the lock.
+// hotDuration returns the default Duration for a plan with hot keys. They need one long run, because every run
+// starts with an empty queue, so that short runs would understate the waiting time.
 func (p Plan) hotDuration() time.Duration {
-	const jobs, shortest, longest = 600, 12, 120 // enough for a P99; seconds
+	// The run should have enough jobs for a P99. Its limits are in seconds.
+	const jobs, shortest, longest = 600, 12, 120
 	rate, _ := p.rateRange()
 	return time.Duration(min(max(math.Ceil(jobs/(rate*p.HotShare)), shortest), longest)) * time.Second
 }

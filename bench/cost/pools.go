@@ -11,33 +11,35 @@ import (
 	"lockcost/workloads"
 )
 
-// Pools are sized by Little's law. A longer stall than they allow for makes jobs wait for a
+// Connection pools are sized by Little's law: the rate of jobs times how long each uses a connection, plus
+// spare connections and room for a server stall of allowedStall. During a longer stall, jobs wait for a
 // connection instead of a reply, and their latency includes that wait.
 const (
 	spareConnections = 16
 	allowedStall     = 32 * time.Millisecond
-	// minSpare keeps random arrivals from waiting for each other.
+	// minSpare is the minimum number of spare connections, so that jobs that happen to arrive together do not
+	// wait for each other.
 	minSpare = 4
 )
 
-// inFlight returns how many of one driver's jobs are in a step that takes d.
+// inFlight returns how many of this driver's jobs are, on average, in a step of duration d at the same time.
 func (p Plan) inFlight(c results.Conditions, d time.Duration) int {
 	return int(c.RatePerS / float64(max(p.Shard.Count, 1)) * d.Seconds())
 }
 
-// poolLoad is what the demand for connections depends on, besides the schedule.
+// poolLoad holds everything besides the schedule that determines how many connections are needed.
 type poolLoad struct {
 	plan        Plan
 	stack       *env.Stack
-	replicaWait time.Duration // what an acquire with WAIT and its release took; 0 if unknown
+	replicaWait time.Duration // see servers.replicaWait
 }
 
-// demands returns what a schedule asks of the pools to each server, from which
-// workloads.Path.PoolSize decides their sizes.
+// demands returns how many connections a schedule needs and wants for each kind of server. From that,
+// workloads.Path.PoolSize decides the sizes of the pools.
 func (l poolLoad) demands(c results.Conditions, paths []workloads.Path) map[env.Kind]workloads.Demand {
 	all := map[env.Kind]workloads.Demand{env.KindRedis: l.redisDemand(c, paths)}
 	for _, service := range workloads.Services() {
-		if service.Limit != nil && l.plan.Uses(service) { // each holder keeps a connection
+		if service.Limit != nil && l.plan.Uses(service) { // each lock holder occupies a connection
 			need := minSpare + l.plan.inFlight(c, l.plan.Hold*3/2)
 			all[env.Kind(service.Name)] = workloads.Demand{Need: need, Clients: l.plan.Shard.Count}
 		}
@@ -53,7 +55,7 @@ func (l poolLoad) redisDemand(c results.Conditions, paths []workloads.Path) work
 	stall := allowedStall
 	if slices.ContainsFunc(paths, workloads.Path.WaitsForReplicas) {
 		busy = max(busy, l.replicaWait)
-		stall = max(stall, l.plan.WaitTimeout) // so that WAIT times out, and not the pool
+		stall = max(stall, l.plan.WaitTimeout) // if a replica stalls, WAIT should time out before the pool runs dry
 	}
 	return workloads.Demand{
 		Need:    minSpare + l.plan.inFlight(c, 2*busy),

@@ -16,28 +16,33 @@ import (
 const (
 	minSolo = 500 * time.Millisecond
 	maxSolo = 5 * time.Second
-	// soloAttempts is how often a path may try a rate: one stall fails an attempt.
+	// soloAttempts is how many times trySolo may measure a path at one rate. A single stall can make an attempt
+	// fail.
 	soloAttempts = 3
 	// maxHalvings limits how far the job's rate is lowered.
 	maxHalvings = 6
 )
 
-// MaxSyncedRate is the highest rate, per second, at which Plan.LedgerSync measures.
+// MaxSyncedRate is the highest rate, in jobs per second, that is used while the ledger syncs its commits (see
+// Plan.LedgerSync).
 const MaxSyncedRate = 250
 
-// On a slow disk that rate is halved, down to minSyncedRate, until the disk is idle half of the time.
+// On a slow disk, the rate with synced commits is halved until the disk is idle half of the time, but not below
+// minSyncedRate.
 const (
 	minSyncedRate      = 25
 	maxDiskUtilization = 0.5
 )
 
-// planEntries returns the entries of a record, in the order in which they are measured.
+// planEntries chooses the rates, and returns an entry for each path under each of the conditions to measure
+// (see Testbed.Entries). They are in the order in which they will be measured.
 func planEntries(ctx context.Context, t *Testbed) (all []results.Path, err error) {
 	var planned []results.Conditions
 	for _, network := range t.plan.Networks() {
 		planned = append(planned, t.plan.Conditions(network))
 	}
-	if t.plan.LedgerSync { // last, because its disk writes can disturb what follows
+	// Measure with synced commits last, because the disk writes can disturb whatever follows.
+	if t.plan.LedgerSync {
 		synced := planned[0]
 		synced.LedgerSync = true
 		if t.plan.Keys == 0 {
@@ -65,7 +70,9 @@ func planEntries(ctx context.Context, t *Testbed) (all []results.Path, err error
 	return all, nil
 }
 
-// planRates returns the rate of the conditions, or one for each utilization of the plan.
+// planRates returns the rates to measure under the conditions. That is just c.RatePerS, unless the plan has
+// Utilizations. In that case, planRates measures how long a job of the first path holds its lock, and derives a
+// rate for each utilization.
 func planRates(ctx context.Context, t *Testbed, c results.Conditions) (rates []float64, err error) {
 	if t.plan.Utilizations == nil {
 		return []float64{c.RatePerS}, nil
@@ -78,21 +85,22 @@ func planRates(ctx context.Context, t *Testbed, c results.Conditions) (rates []f
 	if err = cmp.Or(err, ctx.Err()); err != nil {
 		return nil, err
 	}
-	job, _ := runs[0].Spans[results.SpanJob].At(results.P50) // one stall would double a mean
+	job, _ := runs[0].Spans[results.SpanJob].At(results.P50) // use medians, because one stall could double a mean
 	acquire, _ := runs[0].Spans[results.SpanAcquire].At(results.P50)
 	service := max(time.Duration(job-acquire), t.plan.Hold, 100*time.Microsecond)
 	for _, utilization := range t.plan.Utilizations {
 		rate := t.plan.rateFor(utilization, service)
-		digits := math.Pow(10, 1-math.Floor(math.Log10(rate))) // two significant ones
+		digits := math.Pow(10, 1-math.Floor(math.Log10(rate))) // round to two significant digits
 		rates = append(rates, math.Round(rate*digits)/digits)
 	}
 	return rates, nil
 }
 
-// planComparisons returns the entries to measure for the planned conditions. If the job's rate has
-// to be lowered, they begin with the acquire at the planned rate, without the ledger.
+// planComparisons returns the entries to measure for the planned conditions. If the rate of whole jobs has to
+// be lowered, they are preceded by entries that measure only the acquire, at the planned rate and without the
+// ledger.
 func planComparisons(ctx context.Context, t *Testbed, c results.Conditions) ([]results.Path, error) {
-	if t.plan.Shard.Count > 0 { // drivers cannot agree on another rate
+	if t.plan.Shard.Count > 0 { // the drivers do not communicate, so they cannot agree on a lower rate
 		return t.Entries(c), nil
 	}
 	jobs, err := chooseRate(ctx, t, c)
@@ -100,7 +108,7 @@ func planComparisons(ctx context.Context, t *Testbed, c results.Conditions) ([]r
 		return jobs, err
 	}
 	if i := slices.IndexFunc(t.Paths, isSubject); i >= 0 && t.Paths[i].NeedsLedger() {
-		return jobs, nil // without the ledger there would be no baseline
+		return jobs, nil // the first path, with which the others are compared, cannot run without the ledger
 	}
 	c.Effect = results.EffectNone
 	acquires, _, err := trySolo(ctx, t, c, true)
@@ -127,12 +135,14 @@ func chooseRate(ctx context.Context, t *Testbed, c results.Conditions) ([]result
 	}
 }
 
-// trySolo runs each path alone, without hot keys, because short slices would hide that one cannot
-// keep up. Unless this is the last rate to try, it gives up at the first path for which it is too high.
+// trySolo runs each path alone and without hot keys, stores that run in the Solo field of its entry, and
+// returns the entries. The paths run alone because taking turns in short slices would hide that one of them
+// cannot keep up. Unless last is set, trySolo stops and returns false at the first path for which the rate is
+// too high.
 func trySolo(ctx context.Context, t *Testbed, c results.Conditions, last bool) (_ []results.Path, ok bool, _ error) {
 	total := time.Duration(t.plan.Rounds) * t.plan.Duration
 	length := min(max(total/10, minSolo), maxSolo)
-	if t.plan.Keys > 0 { // the rounds are long enough to show an overload
+	if t.plan.Keys > 0 { // with hot keys, the rounds themselves are long enough to show an overload
 		length = min(length, time.Second)
 	}
 	entries := t.Entries(c)
@@ -164,12 +174,16 @@ func trySolo(ctx context.Context, t *Testbed, c results.Conditions, last bool) (
 // alone (see trySolo).
 func rateTooHigh(p results.Path) bool {
 	switch {
-	case analysis.Saturated(p): // on the user's servers, a lock that is the limit is the result
+	// On the user's servers, lower the rate only if the ledger is the bottleneck. If the lock is, that is a
+	// result to report.
+	case analysis.Saturated(p):
 		return p.NeedsHeadroom || p.Solo.AcquireVerdict == results.Valid ||
 			p.Solo.Spans[results.SpanEffect].MeanNS > p.Solo.Spans[results.SpanAcquireService].MeanNS
 	case !p.NeedsHeadroom:
 		return false
-	case p.LedgerSync: // group commit keeps the queue short even if the disk is never idle
+	// Judge a synced ledger by how busy its disk is, because group commit keeps the queue short even if the
+	// disk is never idle.
+	case p.LedgerSync:
 		return p.RatePerS/2 >= minSyncedRate && p.RatePerS*analysis.ServiceTime(p).Seconds() > maxDiskUtilization
 	}
 	return p.RatePerS/2 >= LowRate && analysis.NearLimit(p)

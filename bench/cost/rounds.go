@@ -24,28 +24,30 @@ func (p Plan) duration(c results.Conditions) time.Duration {
 	return max(p.Duration, time.Duration(jobs/max(c.RatePerS, LowRate)*float64(time.Second)))
 }
 
-// isolated reports whether a path would disturb its neighbors. It then gets one long
-// slice in each round, with a warm-up before it and a drain after it.
+// isolated reports whether a path must be measured alone, instead of taking turns with the others in short
+// slices. It then gets a schedule of its own in each round, which begins with a warm-up and lasts until all its
+// operations have ended.
 func (p Plan) isolated(path workloads.Path, entry results.Path) bool {
 	background := slices.ContainsFunc(path.Services(), func(s *lock.Service) bool { return s.Sessions })
 	return background || path.Client() != nil || // servers and runtimes that keep working after a reply
-		path.Synced() || // needs other server settings
-		analysis.Saturated(entry) || // would leave a backlog
+		path.Synced() || // needs different Redis settings than the other paths
+		analysis.Saturated(entry) || // would leave a backlog for the next path
 		p.Keys > 0 || // would contend for the next path's locks
 		p.Shard.Count > 0 || // clock skew between drivers would mix short slices
 		p.slice(entry.Conditions) > p.duration(entry.Conditions)
 }
 
-// Rounds measures comparisons on a testbed, round by round.
+// Rounds measures paths on a testbed, round by round. Paths with the same conditions form a comparison (see
+// results.Comparison), and are measured in the same rounds.
 type Rounds struct {
 	Testbed *Testbed
 	LogDir  string       // "" for no interval logs
-	Save    func() error // called whenever the paths have changed
+	Save    func() error // called whenever runs have been added to the paths
 	Watch   func(experiment.Progress)
 }
 
-// Measure appends runs to the paths, which are Entries of the testbed, until each of their
-// comparisons has the planned rounds. When ctx ends it returns without an error.
+// Measure appends runs to the paths, which must come from Testbed.Entries, until each comparison among them has
+// the planned number of rounds. When ctx ends it returns without an error.
 func (r Rounds) Measure(ctx context.Context, paths []results.Path) error {
 	comparisons := results.Comparisons(paths)
 	plan := r.Testbed.plan
@@ -77,11 +79,12 @@ func (r Rounds) Measure(ctx context.Context, paths []results.Path) error {
 	return nil
 }
 
-// remaining returns how many more rounds the comparison needs. Only an interrupted round
-// is repeated.
+// remaining returns how many more rounds the comparison needs. A round is repeated only if it was interrupted,
+// and not because of its verdict.
 func (p Plan) remaining(c results.Comparison) int { return max(0, p.Rounds-c.Rounds()) }
 
-// round measures one interleaved schedule and the solo runs, in random order.
+// round measures one round of a comparison. Each isolated path gets a schedule of its own, and all other paths
+// share one. The schedules run in random order.
 func (r Rounds) round(ctx context.Context, c results.Comparison, progress experiment.Progress) error {
 	t, number := r.Testbed, 0
 	groups := make([][]*results.Path, 1)
@@ -95,7 +98,8 @@ func (r Rounds) round(ctx context.Context, c results.Comparison, progress experi
 			groups[0] = append(groups[0], entry)
 		}
 	}
-	// The order within a group decides which path connects and warms up last.
+	// Shuffle the paths of the shared schedule too, because their order decides which one connects and warms up
+	// last.
 	random := rand.New(rand.NewPCG(t.plan.Seed, uint64(number)))
 	shuffle(random, groups[0])
 	shuffle(random, groups)
@@ -124,9 +128,10 @@ func shuffle[T any](random *rand.Rand, s []T) {
 	random.Shuffle(len(s), func(i, j int) { s[i], s[j] = s[j], s[i] })
 }
 
-// abort marks the latest runs that the cause of err has already hit, so that a resume
-// repeats their round. A server that dies under load shows first as failed operations, and
-// as err only when the next schedule cannot connect.
+// abort is called when err has ended the measurement. If a path's latest run was interrupted or had failed
+// operations, abort marks the runs of that round as interrupted, so that resuming repeats the round. This is
+// needed because a server that dies under load first causes failed operations, and causes err only when the
+// next schedule cannot connect.
 func abort(c results.Comparison, err error) {
 	var latest []*results.Run
 	for _, p := range c.Paths {

@@ -42,12 +42,12 @@ func Run(
 	record = previous
 	if record == nil {
 		if record, err = newRecord(ctx, t); err != nil {
-			return new(results.Record), err // for the anomalies
+			return new(results.Record), err // not nil, because the deferred function adds anomalies to it
 		}
 	} else if changed := ResumeConflict(previous.Plan, t.Plan(), previous.Environment, t.Environment); changed != "" {
 		return previous, fmt.Errorf("cannot resume %s: %s", dir.Name(), changed)
 	}
-	t.Driver = record.Driver // all rounds use the same pacing
+	t.Driver = record.Driver // a resumed record keeps its choice between spinning and sleeping
 
 	save := func() error {
 		record.EndedAt = time.Now().UTC()

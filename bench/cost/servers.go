@@ -22,13 +22,14 @@ import (
 	"lockcost/workloads/provider"
 )
 
-// servers opens paths on a stack, within a namespace.
+// servers connects paths to a set of running servers. The paths use only the keys and tables of the namespace.
 type servers struct {
 	plan      Plan
 	stack     *env.Stack
 	namespace *dataset.Namespace
 	provider  *provider.Process // nil unless Plan.callsProvider
-	// replicaWait is what an acquire with WAIT and its release took on the user's servers.
+	// replicaWait is how long an acquire with WAIT and its release took on the user's servers, as measured by
+	// check. It is 0 if that was not measured.
 	replicaWait time.Duration
 }
 
@@ -60,7 +61,7 @@ func (s *sessions) close() {
 	}
 }
 
-// err returns why a lock client can no longer be used, if one cannot.
+// err returns the errors of any lock clients that can no longer be used, or nil.
 func (s *sessions) err() (err error) {
 	for _, session := range s.paths {
 		err = errors.Join(err, session.Err())
@@ -94,8 +95,8 @@ func (s servers) demands(c results.Conditions, paths []workloads.Path) map[env.K
 	return poolLoad{plan: s.plan, stack: s.stack, replicaWait: s.replicaWait}.demands(c, paths)
 }
 
-// configure sets up the network. It makes Redis sync every write if one of the paths needs
-// that, and otherwise restores the setting that Redis was started with.
+// configure sets the round-trip times of the proxies for network n. It also makes Redis sync every write if one
+// of the paths needs that, and otherwise restores the setting that Redis was started with.
 func (s servers) configure(ctx context.Context, n results.Network, paths ...workloads.Path) error {
 	if err := setProxies(ctx, s.stack, s.plan.proxyRTTs(n)); err != nil {
 		return err
@@ -151,8 +152,8 @@ func (s servers) open(ctx context.Context, c results.Conditions, paths ...worklo
 // between two schedules, Sentinel needs about 6 s to replace it.
 const failoverTimeout = 15 * time.Second
 
-// reopen is like open, but retries until failoverTimeout. A server that accepts only some
-// connections gets one more try, in case it was failing just then.
+// reopen is like open, but retries until failoverTimeout. If a server refuses some of the connections
+// (pool.ErrLimit), it retries only once, in case the server was failing at that moment.
 func (s servers) reopen(ctx context.Context, c results.Conditions, paths ...workloads.Path) (*sessions, error) {
 	const pause = 500 * time.Millisecond
 	for deadline, refusals := time.Now().Add(failoverTimeout), 0; ; {
@@ -167,7 +168,7 @@ func (s servers) reopen(ctx context.Context, c results.Conditions, paths ...work
 	}
 }
 
-// firstAckTimeout is how long a replica that has just come online may take to acknowledge.
+// firstAckTimeout is how long a replica that has just come online may take to acknowledge its first write.
 const firstAckTimeout = 3 * time.Second
 
 // check verifies that the servers have what the path needs, and does one operation, so that
@@ -178,7 +179,8 @@ func (s *servers) check(ctx context.Context, path workloads.Path) error {
 		// Without load, a replica reports what it has synced only once a second.
 		s.plan.WaitTimeout = max(s.plan.WaitTimeout, firstAckTimeout)
 	}
-	// Register briefly opens a pool of its own, for which the budget has no room beside the path's.
+	// Call Register before opening the path. It briefly opens a pool of its own, and the server's connection
+	// budget has no room for both pools at once.
 	if err := s.namespace.Register(ctx); err != nil {
 		return err
 	}
@@ -200,7 +202,9 @@ func (s *servers) check(ctx context.Context, path workloads.Path) error {
 	defer cancel()
 	for deadline := time.Now().Add(firstAckTimeout); ; time.Sleep(50 * time.Millisecond) {
 		err = t.RunOnce(ctx, 0)
-		transient := errors.Is(err, lock.ErrUnreplicated) || errors.Is(err, lock.ErrLost) // the first job is slow
+		// Both errors can be temporary: a new replica may not acknowledge yet, and the first job may be so slow
+		// that its lock expires.
+		transient := errors.Is(err, lock.ErrUnreplicated) || errors.Is(err, lock.ErrLost)
 		if !transient || time.Now().After(deadline) {
 			break
 		}
@@ -221,9 +225,9 @@ func (s *servers) check(ctx context.Context, path workloads.Path) error {
 	return nil
 }
 
-// prioritizeRedis raises the scheduling priority of Redis above that of the ledger and the
-// Sentinels, which share its CPUs. Otherwise its P99 would mostly measure the ledger. It
-// applies only to servers that lockcost has pinned.
+// prioritizeRedis raises the scheduling priority of Redis above that of the ledger and the Sentinels, which
+// share its CPUs. Otherwise the P99 of Redis would mostly show how long it waits for the ledger to give up a
+// CPU. It applies only to servers that lockcost has pinned to CPUs.
 func prioritizeRedis(stack *env.Stack) placement.PriorityMode {
 	if len(stack.Pinned) == 0 { // the servers may be on the driver's CPUs
 		return ""

@@ -43,11 +43,12 @@ func lockDurability(path workloads.Path, byRole map[results.Role][]results.Serve
 		if path.Replicated() {
 			d.Memory += s.WaitReplicas
 		}
-		// A lock lives in one shard, and the user may not have given the replicas' addresses.
+		// A lock is stored in only one shard, so count the nodes of one. There are at least d.Memory, even if
+		// the user has not given the replicas' addresses.
 		d.Nodes = max(len(nodes)/max(1, len(byRole[results.RolePrimary])), d.Memory)
 	} else {
 		d.Nodes = len(nodes)
-		if service == workloads.RedlockNodes { // its quorum counts nodes that are down too
+		if service == workloads.RedlockNodes { // Redlock's quorum also counts the nodes that are down
 			d.Nodes = max(d.Nodes, s.Nodes[service.Name])
 		}
 		d.Memory = d.Nodes/2 + 1
@@ -60,7 +61,7 @@ func lockDurability(path workloads.Path, byRole map[results.Role][]results.Serve
 }
 
 func acknowledgesBeforeFsync(s results.Server) bool {
-	if fsync, ok := s.Settings["fsync"]; ok { // all services except Redis
+	if fsync, ok := s.Settings["fsync"]; ok { // all services except Redis have this setting
 		return fsync != "yes"
 	}
 	return s.Settings["appendonly"] != "yes" || s.Settings["appendfsync"] != "always"

@@ -25,15 +25,15 @@ type Shard struct {
 	Gap           time.Duration // from the end of a run's window to the next run; 0 for DefaultGap
 }
 
-// Time budget for the work between two runs.
+// These values estimate how long the work between two runs takes.
 const (
-	setupTime   = 5 * time.Second // audit the ledger and open sessions
-	seedingPerS = 20_000          // orders per second
-	startupTime = time.Second     // read the servers' counters and start workers
+	setupTime   = 5 * time.Second // to audit the ledger and open sessions
+	seedingPerS = 20_000          // orders written to the ledger per second
+	startupTime = time.Second     // to read the servers' counters and start workers
 )
 
-// DefaultGap is long enough to let operations end, open sessions and write the
-// next orders.
+// DefaultGap returns the default pause between two runs of several drivers. It is long enough to let operations
+// end, open sessions and write the next orders.
 func (p Plan) DefaultGap() time.Duration {
 	gap := setupTime + p.OpTimeout + p.Hold
 	if p.Ledger {
@@ -55,8 +55,8 @@ type shardSchedule struct {
 	gap  time.Duration
 }
 
-// reserve returns when the schedule begins. A nil timetable returns the zero time: a
-// single driver begins when it is ready.
+// reserve returns the start time for the next schedule, and advances t past it. If t is nil, it returns the
+// zero time, because a single driver begins as soon as it is ready.
 func (t *shardSchedule) reserve(schedule load.Plan) time.Time {
 	if t == nil {
 		return time.Time{}
@@ -66,8 +66,8 @@ func (t *shardSchedule) reserve(schedule load.Plan) time.Time {
 	return start
 }
 
-// missedRun returns an invalid run if this driver is too late for it, or else nil.
-// The run is not repeated, because the other drivers have already begun it.
+// missedRun returns a run that is marked as invalid if this driver is too late to start at p.Start, and nil
+// otherwise. A missed run is not repeated, because the other drivers have already begun it.
 func missedRun(p load.Plan, round int) *results.Run {
 	start := p.Start
 	remaining := time.Until(start.Add(-startupTime / 2))
@@ -83,8 +83,8 @@ func missedRun(p load.Plan, round int) *results.Run {
 	}
 }
 
-// awaitShards waits until just before the run starts. It returns this driver's clock
-// offset, or nil for a single driver.
+// awaitShards waits until just before start, when all drivers begin the run. It returns the offset between this
+// driver's clock and that of Redis, or nil if there is only one driver.
 func awaitShards(ctx context.Context, stack *env.Stack, start time.Time) (*results.Clock, error) {
 	if start.IsZero() {
 		return nil, nil
@@ -98,7 +98,8 @@ func awaitShards(ctx context.Context, stack *env.Stack, start time.Time) (*resul
 		poll.Sleep(ctx, time.Until(start.Add(-startupTime)))
 }
 
-// sharedID hashes the plan, so that only drivers with the same plan share keys and tables.
+// sharedID returns the ID of the namespace that the drivers share. It is a hash of the plan, so that only
+// drivers with the same plan share keys and tables.
 func (p Plan) sharedID() (id string, err error) {
 	plan := p.record()
 	plan.Shard = 0

@@ -20,17 +20,17 @@ import (
 	"lockcost/workloads/provider"
 )
 
-// Testbed is a stack that is ready to be measured: its servers were checked and warmed up,
-// it has lockcost's tables, and the driver was calibrated on it. Its plan never changes.
-// It is not safe for concurrent use.
+// Testbed is a set of servers that is ready to be measured. The servers have been checked and warmed up,
+// lockcost's tables exist, and the driver has been calibrated. The plan of a Testbed never changes. It is not
+// safe for concurrent use.
 type Testbed struct {
 	Environment results.Environment
 	Driver      results.Driver
-	Paths       []workloads.Path // the control, and those of the plan that the servers can run
+	Paths       []workloads.Path // the control and the plan's paths, except those that the servers cannot run
 
 	servers
-	skipped       []string // the other paths, each with the reason
-	replicas      *int     // nil if unknown
+	skipped       []string // the paths that cannot run, each with the reason
+	replicas      *int     // number of Redis replicas; nil if unknown
 	meter         *usage.Meter
 	primary       *monitor.Primary
 	anomalies     []results.Anomaly
@@ -51,7 +51,7 @@ func NewTestbed(ctx context.Context, plan Plan, stack *env.Stack, watch func(ste
 	return t, nil
 }
 
-// openTestbed creates the tables, and checks nothing.
+// openTestbed returns a Testbed whose tables exist, but whose servers have not been checked or warmed up.
 func openTestbed(ctx context.Context, plan Plan, stack *env.Stack) (*Testbed, error) {
 	namespace, err := newNamespace(ctx, plan, stack, "")
 	if err != nil {
@@ -86,7 +86,9 @@ func (t *Testbed) prepare(ctx context.Context, watch func(step string)) (err err
 	if t.Paths, err = workloads.Observe(ctx, t.stack, t.baseSettings(), t.Paths); err != nil {
 		return err
 	}
-	for _, network := range t.plan.Networks() { // now, and not after the rounds on the first
+	// Check the connection limits for every network now, so that a later network does not fail after the first
+	// has been measured.
+	for _, network := range t.plan.Networks() {
 		c := t.plan.Conditions(network)
 		settings := t.settings(c)
 		settings.Demands = t.demands(c, t.Paths)
@@ -126,11 +128,12 @@ func (t *Testbed) describe(ctx context.Context) (err error) {
 	return nil
 }
 
-// join replaces the driver's own namespace, in which it checked the servers, with the one
-// that all drivers share. Every driver removes all of it at the end, even if interrupted,
-// since the load is then useless to the others too.
+// join replaces the driver's private namespace, in which it checked the servers, with the one that all drivers
+// share. Every driver removes the whole shared namespace when it ends. It does so even if it is interrupted,
+// because without its share of the load the other drivers' results are useless anyway.
 func (t *Testbed) join(ctx context.Context) error {
-	if _, _, err := env.ClockOffset(ctx, t.stack.Redis); err != nil { // fail now, not under load
+	// Every run reads the clock offset. If that does not work, fail before any load.
+	if _, _, err := env.ClockOffset(ctx, t.stack.Redis); err != nil {
 		return err
 	}
 	id, err := t.plan.sharedID()
@@ -146,7 +149,9 @@ func (t *Testbed) join(ctx context.Context) error {
 	if err := errors.Join(private.Remove(ctx), shared.Register(ctx)); err != nil {
 		return err
 	}
-	if t.plan.hasClients() { // restart the adapters now; there is no time between runs
+	// The processes of the lock libraries must restart for the new namespace. Opening the paths does that now,
+	// because there is no time for it between runs.
+	if t.plan.hasClients() {
 		open, err := t.open(ctx, t.plan.Conditions(results.Network{}), t.Paths...)
 		if err != nil {
 			return err
@@ -172,7 +177,7 @@ func (t *Testbed) Close(ctx context.Context) error {
 	return err
 }
 
-// Plan returns the plan for the record, with what is known about the servers.
+// Plan returns the plan in the form that a record stores, together with what is known about the servers.
 func (t *Testbed) Plan() results.Plan {
 	plan := t.plan.record()
 	plan.Env = t.stack.Provider
@@ -182,7 +187,8 @@ func (t *Testbed) Plan() results.Plan {
 	return plan
 }
 
-// Entries returns an empty record for each path that can run under the conditions.
+// Entries returns an entry for each path that can run under the conditions. An entry is the results.Path in
+// which a record stores that path's runs. It has no runs yet.
 func (t *Testbed) Entries(c results.Conditions) (entries []results.Path) {
 	for _, path := range t.Paths {
 		if path.NeedsLedger() && c.Effect != results.EffectCharge || path.Control && c.LedgerSync {
@@ -203,11 +209,13 @@ func (t *Testbed) durability(path workloads.Path, c results.Conditions) *results
 	if t.replicas != nil {
 		replicas = *t.replicas
 	}
-	if path.Client() != nil { // its WAIT can be seen, but not for how many replicas it asks
+	// lockcost can see that a lock library sends WAIT, but not how many replicas it asks for, so assume one.
+	if path.Client() != nil {
 		settings.WaitReplicas = min(1, replicas)
 	}
 	d := durability(path, t.Environment, settings)
-	if d != nil && path.Service() == workloads.Redis { // the environment lacks the replicas of a user's servers
+	// t.Environment may not list the replicas of the user's own servers, so count them here.
+	if d != nil && path.Service() == workloads.Redis {
 		d.Nodes = max(d.Nodes, 1+replicas)
 	}
 	if d != nil && c.LedgerSync {
@@ -216,14 +224,14 @@ func (t *Testbed) durability(path workloads.Path, c results.Conditions) *results
 	return d
 }
 
-// Path returns the path that one of Entries stands for.
+// Path returns the path that belongs to an entry, which must come from Entries.
 func (t *Testbed) Path(entry results.Path) workloads.Path {
 	return t.Paths[slices.IndexFunc(t.Paths, func(p workloads.Path) bool { return p.Label() == entry.Name() })]
 }
 
-// Measure runs a schedule and returns a run for each of its paths, with a verdict. It calls
-// watch with each interval. The runs are nil if nothing was measured, for example because
-// ctx has ended. Runs that come with an error are still good.
+// Measure runs a schedule and returns a run for each of its paths, with a verdict. It calls watch with each
+// interval. The runs are nil if nothing was measured, for example because ctx has ended. If Measure returns
+// both runs and an error, the runs can still be used.
 func (t *Testbed) Measure(ctx context.Context, s Schedule, watch func(experiment.Interval),
 ) (_ []results.Run, err error) {
 	if ctx.Err() != nil {
@@ -277,8 +285,8 @@ func (t *Testbed) Measure(ctx context.Context, s Schedule, watch func(experiment
 	return runs, err
 }
 
-// Report moves the anomalies and incidents that Measure and Close have found to a record, and
-// reports whether there were any.
+// Report appends the anomalies and incidents that Measure and Close have found since the last call to anomalies
+// and e.Incidents. It reports whether there were any.
 func (t *Testbed) Report(anomalies *[]results.Anomaly, e *results.Environment) (found bool) {
 	found = t.anomalies != nil || t.namespace.Incidents != nil
 	*anomalies, t.anomalies = append(*anomalies, t.anomalies...), nil

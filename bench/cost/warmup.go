@@ -12,8 +12,8 @@ import (
 	"lockcost/workloads"
 )
 
-// Until its JIT compiler has run, a JVM uses several times the CPU that it does in
-// production.
+// These values control the warm-up. It is needed because a JVM uses several times as much CPU time as in
+// production until its JIT compiler has run.
 const (
 	maxWarmUp         = 20 * time.Second
 	warmUpConcurrency = 16
@@ -41,7 +41,9 @@ func warmUp(ctx context.Context, s servers, paths []workloads.Path,
 	if !s.plan.hasClients() {
 		return notes, nil
 	}
-	for _, network := range s.plan.Networks() { // a client that dials a proxy is another process
+	// Warm up on every network, because a lock library that connects through a proxy runs in a separate
+	// process.
+	for _, network := range s.plan.Networks() {
 		for i, path := range paths {
 			if path.Client() == nil || slices.ContainsFunc(paths[:i], path.SharesClient) {
 				continue

@@ -13,8 +13,8 @@ import (
 	"lockcost/results/analysis"
 )
 
-// findIncident returns an order that today's design charged twice in the trials, or nil. A planned failover
-// comes first, since that needs nothing to go wrong.
+// findIncident returns an order that the service's current design charged twice in the trials, or nil. It
+// prefers one from a planned failover, since that can happen without anything going wrong.
 func findIncident(dir string, f *results.Failover, r *analysis.Review) (*analysis.Incident, error) {
 	harm := r.Service.Harms()[0]
 	for _, class := range append([]results.FaultClass{results.ClassPlannedFailover}, results.FaultClasses...) {
@@ -25,7 +25,7 @@ func findIncident(dir string, f *results.Failover, r *analysis.Review) (*analysi
 				}
 				file := path.Join(matrixDir, trial.History)
 				header, ops, err := history.Read(filepath.Join(dir, file))
-				if errors.Is(err, fs.ErrNotExist) { // removed to save space
+				if errors.Is(err, fs.ErrNotExist) { // the history file may have been removed to save space
 					continue
 				}
 				if err != nil {

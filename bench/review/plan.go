@@ -1,8 +1,8 @@
-// Package review answers the questions of a capacity review for one service: can it lose a
-// lock, which causes harm its customers most, what should change, and what does that cost?
+// Package review answers the questions of a capacity review for one service: can it lose a lock, what harms its
+// customers most, what should change, and what does that cost?
 //
-// It measures nothing itself. Run plans the fault trials and the runs that the answers need, each in a
-// directory of its own, and collects their results in an analysis.Review.
+// It measures nothing itself. Run has package failover run the fault trials and package cost measure the
+// latencies, each in a directory of its own, and collects their results in an analysis.Review.
 package review
 
 import (
@@ -26,13 +26,13 @@ import (
 // Plan describes a review.
 type Plan struct {
 	results.Service
-	Paths  []workloads.Path // those of Designs
-	Trials int              // of a planned failover, to time it
+	Paths  []workloads.Path // the paths whose labels Designs returns
+	Trials int              // how many trials are used to time a planned failover
 	Seed   uint64
-	Drill  *results.Drill // to show beside the results; may be nil
+	Drill  *results.Drill // results of a drill to show in the review; may be nil
 }
 
-// DefaultPlan has the defaults of `lockcost review`. The caller adds the paths.
+// DefaultPlan returns the defaults of `lockcost review`. The caller adds the paths.
 func DefaultPlan() Plan {
 	return Plan{Trials: 12, Service: results.Service{
 		Replicas: 1, DownAfterNS: int64(5 * time.Second), TTLNS: int64(workloads.DefaultLockSettings().TTL),
@@ -67,15 +67,17 @@ func Designs(lock, guard string, providerKey bool, s results.Service) []string {
 	if s.NoProviderKeys {
 		return []string{today}
 	}
-	if guard != "unique" { // which rejects a second record already
+	if guard != "unique" { // a unique key already rejects a second record, so keep it
 		guard = "conditional"
 	}
 	key := !s.DatabaseOnly
 	return slices.Compact([]string{today, label(lock, guard, key), label("optimistic", "none", key)})
 }
 
-// remedies returns the paths whose costs are compared, a plain lock first. What they add does not depend on the
-// lock library. With keys, those of the recommended change send an idempotency key, which is only a header.
+// remedies returns the paths whose costs are compared, beginning with a plain lock. They do not use the
+// service's lock library, because the latency that a remedy adds does not depend on it. If keys is set, the two
+// paths that a review may recommend also send the provider an idempotency key, which only adds a header to the
+// request.
 func remedies(keys bool) (paths []workloads.Path) {
 	key := ""
 	if keys {
@@ -93,9 +95,9 @@ func remedies(keys bool) (paths []workloads.Path) {
 	return paths
 }
 
-// Limits beyond which a value is probably a mistake, or a trial would not end.
+// Beyond these limits, a value is probably a mistake, or a trial would take too long.
 const (
-	maxTime      = 12 * time.Hour // a provider forgets a key after 24 hours
+	maxTime      = 12 * time.Hour // a payment provider forgets an idempotency key after 24 hours
 	maxHotHold   = 30 * time.Second
 	maxDownAfter = 30 * time.Second
 	maxRetries   = 1000
@@ -134,7 +136,8 @@ func (p Plan) Validate() error {
 	return cmp.Or(p.timing().Validate(), p.matrix(p.Paths).Validate(), p.cost().Check())
 }
 
-// checkHotKeys refuses keys that no lock could serve.
+// checkHotKeys validates the flags for hot keys. It rejects a load under which jobs would arrive at a key
+// faster than any lock could serve them.
 func (p Plan) checkHotKeys() error {
 	if p.Keys <= 0 {
 		return experiment.ErrorIf(p.Keys < 0 || p.HotShare != 1, "--keys %d: must be positive for hot keys", p.Keys)
@@ -166,8 +169,8 @@ func (p Plan) topology() env.Topology {
 	return env.TopologySentinel
 }
 
-// sentinels returns how many Sentinels a client knows. Without faults, an endpoint is the
-// primary's own address.
+// sentinels returns how many Sentinels to start when no faults are injected. A service that knows only one
+// endpoint needs none, because the primary's own address then serves as the endpoint.
 func (p Plan) sentinels() int {
 	if p.Endpoint {
 		return 0
@@ -175,38 +178,41 @@ func (p Plan) sentinels() int {
 	return failover.DefaultPlan().Sentinels
 }
 
-// spec returns the servers of the runs without faults.
+// spec returns the servers to start for a cost measurement, in which no faults are injected.
 func (p Plan) spec(plan cost.Plan) env.Spec {
 	spec := plan.Spec()
 	spec.Replicas, spec.Sentinels, spec.Pin = p.Replicas, p.sentinels(), placement.Current().Pin()
 	return spec
 }
 
-// run plans a run without faults on the service's network.
+// run returns the plan for a cost measurement of the paths, with the service's round-trip times and lock
+// settings.
 func (p Plan) run(paths []workloads.Path, rate float64) cost.Plan {
 	c := cost.DefaultPlan()
 	c.Paths, c.Rate, c.OneRate, c.Seed, c.LockSettings = paths, rate, true, p.Seed, p.lockSettings()
-	c.RelaxedLedger = true // this machine's disk says nothing about the user's
+	c.RelaxedLedger = true // do not sync commits: this machine's disk says nothing about the user's
 	c.ClientRTTs = []time.Duration{time.Duration(p.ClientRTTNS)}
-	if slices.ContainsFunc(paths, workloads.Path.Replicated) { // the others do not depend on it
+	if slices.ContainsFunc(paths, workloads.Path.Replicated) { // only paths that wait for replicas depend on this RTT
 		c.ReplicaRTTs = []time.Duration{time.Duration(p.ReplicaRTTNS)}
 	}
 	c.LedgerRTTs = []time.Duration{time.Duration(p.LedgerRTTNS)}
 	return c
 }
 
-// cost plans the comparison of the remedies. Its jobs have no payment, whose duration would drown the
-// differences. Its rate is the same for every service: queues on this machine are not the service's.
+// cost returns the plan for comparing the latencies of the remedies. Its jobs make no payment, whose duration
+// would hide the differences. The rate is the same for every service, because a higher one would only measure
+// queues on this machine, which say nothing about the service.
 func (p Plan) cost() cost.Plan {
 	const rate = 500
 	c := p.run(remedies(false), rate)
 	c.AcquireTimeout, c.Rounds = 0, 7        // nobody waits: every order has its own lock
-	c.Duration = c.DefaultDuration() * 5 / 4 // a round has a P99 even if a driver stall excludes some samples
+	c.Duration = c.DefaultDuration() * 5 / 4 // leaves enough samples for a P99 even if a driver stall excludes some
 	return c
 }
 
-// hotKeys plans a run of today's path in which each key has the load of one of the service's. Keys
-// do not affect each other, so it has as many as yield a P99 quickly.
+// hotKeys returns the plan for measuring the wait for hot keys with the service's current path. Each key gets
+// the same load as one of the service's hot keys. Keys do not affect each other, so the plan uses as many as it
+// takes to collect the samples for a P99 quickly.
 func (p Plan) hotKeys() cost.Plan {
 	const rate, maxKeys = 100, 100_000
 	keys := min(max(math.Round(rate/p.KeyRate()), 1), maxKeys)
@@ -216,7 +222,8 @@ func (p Plan) hotKeys() cost.Plan {
 	return c
 }
 
-// matrix plans the scripted faults. They bring their own traffic and timing.
+// matrix returns the plan for testing each path once against each of the core fault scenarios. These scenarios
+// define their own traffic and timing, and do not use the service's.
 func (p Plan) matrix(paths []workloads.Path) failover.Plan {
 	f := failover.DefaultPlan()
 	f.Paths, f.Replicas, f.Trials, f.Untimed, f.Seed = paths, p.Replicas, 1, true, p.Seed
@@ -224,7 +231,7 @@ func (p Plan) matrix(paths []workloads.Path) failover.Plan {
 	if p.Replicas > 1 {
 		f.DownAfter = failover.StableDownAfter
 	}
-	f.Parallel = min(12*placement.Current().CPUs(), 64) // three trials of a library for each CPU
+	f.Parallel = min(12*placement.Current().CPUs(), 64) // allows three trials with a lock library per CPU at once
 	f.Scenarios = slices.DeleteFunc(failover.Core(f.Topology, paths), func(s failover.Scenario) bool {
 		return s.Needs.Replicas > p.Replicas
 	})
@@ -233,7 +240,8 @@ func (p Plan) matrix(paths []workloads.Path) failover.Plan {
 
 func (p Plan) remedies() []workloads.Path { return remedies(!p.DatabaseOnly && !p.NoProviderKeys) }
 
-// screening plans two short faults that show whether a remedy stops a second payment.
+// screening returns the plan for testing the remedies against two short faults, which show whether each stops a
+// second payment.
 func (p Plan) screening() failover.Plan {
 	f := p.matrix(p.remedies())
 	f.Scenarios = slices.DeleteFunc(f.Scenarios, func(s failover.Scenario) bool {
@@ -242,8 +250,9 @@ func (p Plan) screening() failover.Plan {
 	return f
 }
 
-// timing plans the trials that time a crash and a planned failover. The latter needs many, because its windows
-// depend on when each client next asks the Sentinels: with Redisson they range from 0.1 to over 1 s.
+// timing returns the plan for the trials that time a crash and a planned failover. A planned failover needs
+// many trials, because the period in which it can lose locks depends on when each client next asks the
+// Sentinels. With Redisson, that period ranges from 0.1 s to over 1 s.
 func (p Plan) timing() failover.Plan {
 	f, cpus := failover.DefaultPlan(), placement.Current().CPUs()
 	f.Rate, f.Parallel = 100, min(3*cpus, 16)
@@ -257,7 +266,7 @@ func (p Plan) timing() failover.Plan {
 	return f
 }
 
-// CheckLock returns why a path cannot be the lock of a review.
+// CheckLock returns an error if the path cannot be used as the service's lock in a review.
 func CheckLock(lock workloads.Path) error {
 	switch {
 	case lock.Control || lock.Service() != workloads.Redis || lock.Synced():

@@ -17,23 +17,23 @@ import (
 	"lockcost/workloads"
 )
 
-// matrixDir is the subdirectory with the scripted faults.
+// matrixDir is the subdirectory for the trials that Plan.matrix plans.
 const matrixDir = "matrix"
 
-// review is one call of Run.
+// review holds the state of one call of Run.
 type review struct {
 	plan         Plan
 	servers      env.Provider
 	dir          *store.Dir[analysis.Review]
 	record       *analysis.Review
 	watch        func(experiment.Progress)
-	began        time.Time     // of the current stage
-	stage, later time.Duration // estimates for that stage, and for those after it
+	began        time.Time     // when the current stage began
+	stage, later time.Duration // estimated durations of the current stage, and of all later ones together
 	matrix       *results.Failover
 }
 
-// stage is a part of a review, with its usual duration on two CPUs: with a built-in lock, and with
-// a library.
+// stage is one part of a review. Its usual duration on two CPUs is given in seconds: the field seconds applies
+// to a lock that is built into lockcost, and library to a lock library.
 type stage struct {
 	title            string
 	seconds, library int
@@ -136,18 +136,18 @@ func (r *review) estimate(stages []stage) (d time.Duration) {
 	return d
 }
 
-// progress reports the progress of a stage, with the time left for the whole review. The pace so
-// far says little, since trials end in waves.
+// progress reports the progress of a stage, with the time left for the whole review. That time comes from fixed
+// estimates, because parallel trials finish in batches, which makes the pace so far a poor guide.
 func (r *review) progress(p experiment.Progress) {
-	p.Last = "" // the label of a path means nothing to this user
+	p.Last = "" // the user of a review does not know lockcost's labels for paths
 	p.Remaining = r.later + max(r.stage-time.Since(r.began), 0)
 	if p.Warning != "" || p.Unit != "" {
 		r.watch(p)
 	}
 }
 
-// measure returns the record in a subdirectory, after running or resuming it if necessary. It
-// fails if ctx ends first.
+// measure returns the results that are stored in the directory name. If they are missing or incomplete, it
+// first calls run to produce or resume them. It fails if ctx ends first.
 func measure[R any](
 	ctx context.Context, kind store.Kind[R], name string, run func(*store.Dir[R], *R) (*R, error),
 ) (record *R, err error) {
@@ -240,7 +240,8 @@ func (r *review) testSafety(ctx context.Context) (err error) {
 	return nil
 }
 
-// timeFailovers measures the last inputs of the formulas, and applies them.
+// timeFailovers measures how long failovers take, which is the last input that the risk formulas need. It then
+// computes the risks of each design, and looks for an incident to show as an example.
 func (r *review) timeFailovers(ctx context.Context) error {
 	f, err := r.trials(ctx, "timing", r.plan.timing())
 	if err != nil {

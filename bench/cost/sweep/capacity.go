@@ -1,9 +1,8 @@
-// Package sweep finds the rate up to which each path meets an SLO, for the lock alone and
-// for the whole job.
+// Package sweep finds the rate up to which each path meets an SLO, for the lock alone and for the whole job.
 //
-// The search brackets a limit with short probes and then confirms both ends with long runs,
-// which overrule the probes. The next step follows from the record alone, so an interrupted
-// sweep can be resumed.
+// The search uses short runs, called probes, to find a rate that meets the SLO and a slightly higher one that
+// does not. It then confirms both rates with long runs, whose results overrule those of the probes. The next
+// rate to try depends only on the saved results, so an interrupted sweep can be resumed.
 package sweep
 
 import (
@@ -18,19 +17,20 @@ import (
 	"lockcost/workloads"
 )
 
-// Plan describes a sweep. The embedded plan supplies the conditions.
+// Plan describes a sweep. The embedded cost.Plan supplies the paths, the networks and the other settings of
+// each run.
 type Plan struct {
 	cost.Plan
 	SLOs []results.SLO
-	// The first, the highest and the lowest rate to try, per second.
+	// StartRate, MaxRate and MinRate are the first, the highest and the lowest rate to try, per second.
 	StartRate, MaxRate, MinRate float64
 	// Step is the length of a run that confirms a rate; a probe takes a tenth of it. Both are
 	// longer if the SLOs' percentiles need more samples.
 	Step   time.Duration
-	Repeat int // confirming runs at each end of the bracket
+	Repeat int // number of long runs that confirm the passing rate, and the failing one
 }
 
-// DefaultPlan has the defaults of `lockcost sweep`. The caller adds paths and SLOs.
+// DefaultPlan returns the defaults of `lockcost sweep`. The caller adds paths and SLOs.
 func DefaultPlan() Plan {
 	p := Plan{Plan: cost.DefaultPlan(), StartRate: 500, MaxRate: 64000, MinRate: 10, Step: 10 * time.Second, Repeat: 2}
 	p.Warmup = 300 * time.Millisecond
@@ -71,11 +71,11 @@ func (p Plan) Check() error {
 
 const minStep = 500 * time.Millisecond
 
-// maxStep is the longest measured window of a step. At very low rates, a
-// high percentile would need more, but is not worth the wait.
+// maxStep limits how far a run is lengthened to collect samples. At very low rates, a high percentile would
+// need a longer run, but is not worth the wait.
 const maxStep = 2 * time.Minute
 
-// sampleFactor is the margin over the minimum sample count of a percentile.
+// sampleFactor is how many times the minimum number of samples for a percentile a run should collect.
 const sampleFactor = 2
 
 // runDuration returns the measured time of a probe or of a long run at a rate.

@@ -70,7 +70,7 @@ func resumeConflict(previous, current *results.Capacity) string {
 	return cost.ResumeConflict(previous.Plan, current.Plan, previous.Environment, current.Environment)
 }
 
-// sweep is one call of Sweep.
+// sweep holds the state of one call of Sweep.
 type sweep struct {
 	plan    Plan
 	testbed *cost.Testbed
@@ -89,9 +89,9 @@ func (s *sweep) save() error {
 	return nil
 }
 
-// target is one limit to find.
+// target is a path and an SLO, for which the sweep finds the highest rate that meets the SLO.
 type target struct {
-	entry results.Path // without a rate
+	entry results.Path // the path and its conditions; the rate is not set
 	slo   results.SLO
 }
 
@@ -114,8 +114,8 @@ func (s *sweep) targets() (all []target) {
 	return all
 }
 
-// search advances all targets in turn, so that a slow minute of the machine affects them
-// alike and the runs at one rate are spread over time.
+// search measures one run for each target in turn, until all are finished. A period in which the machine is
+// slow thus affects all targets alike, and the runs at one rate are spread over time.
 func (s *sweep) search(ctx context.Context) error {
 	targets := s.targets()
 	for more := true; more; {
@@ -169,7 +169,7 @@ func addRun(c *results.Capacity, entry results.Path, run results.Run, long bool)
 	}
 }
 
-// progress counts the long runs, which take most of the time.
+// progress estimates how far the sweep has come. It counts only the long runs, which take most of the time.
 func (s *sweep) progress(targets []target) experiment.Progress {
 	p := experiment.Progress{Unit: "long runs"}
 	for _, point := range s.record.Points {
@@ -180,6 +180,7 @@ func (s *sweep) progress(targets []target) experiment.Progress {
 		remaining += remainingRuns(analysis.Steps(s.record, t.entry, t.slo), s.record.Search)
 	}
 	p.Total = p.Done + remaining
-	p.Remaining = time.Duration(remaining) * (s.plan.Warmup + s.plan.Step) * 3 / 2 // probes and corrections add about half
+	// Probes, and long runs that overrule a probe, add about half to the time of the expected long runs.
+	p.Remaining = time.Duration(remaining) * (s.plan.Warmup + s.plan.Step) * 3 / 2
 	return p
 }

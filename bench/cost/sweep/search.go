@@ -7,8 +7,8 @@ import (
 	"lockcost/results/analysis"
 )
 
-// failedProbes is how many probes must fail before the search turns back: one stall can
-// fail a single probe.
+// failedProbes is how many probes (short runs) must fail at a rate before the search believes that the rate is
+// too high. One is not enough, because a single stall can make a probe fail.
 const failedProbes = 2
 
 // next returns the rate to measure next, and whether it needs a long run or a probe. The

@@ -22,7 +22,7 @@ import (
 type Dataset struct {
 	Plan       load.Plan
 	TTL        time.Duration
-	prefix     string // of the keys
+	prefix     string // the prefix of the lock keys
 	Slots      int64
 	Hot        *HotKeys // nil if each slot has a key of its own
 	persistent bool     // a lock library may keep keys for longer than TTL
@@ -31,26 +31,28 @@ type Dataset struct {
 	firstOrder int64
 	orders     int64
 	seeded     int64    // how many of the orders the ledger has
-	charged    int64    // how many of those in the window had a charge at the last audit
-	Paths      []string // that charged them
+	charged    int64    // how many orders of the measured window had a charge at the last audit
+	Paths      []string // the labels of the paths that charged the orders
 }
 
 // HotKeys are the keys that the jobs of a schedule compete for.
 type HotKeys struct {
 	keys         int
 	share        float64
-	Timeout      time.Duration // of a wait
+	Timeout      time.Duration // how long a job waits for its key
 	FirstAccount int64
 	epoch        time.Time       // the times of turns count from here
-	Turns        []analysis.Turn // by slot
+	Turns        []analysis.Turn // the times and result of each job, indexed by slot
 }
 
 // Now returns the time since h was created. The timestamps in h.Turns are taken from this clock.
 func (h *HotKeys) Now() time.Duration { return time.Since(h.epoch) }
 
-// Record adds the turns of a schedule that has ended to its run.
+// Record computes the contention for the hot keys from h.Turns, and stores it in run. Call it once, after the
+// schedule has ended.
 func (h *HotKeys) Record(run *results.Run, r *load.Recording) {
-	turns := slices.DeleteFunc(h.Turns, func(t analysis.Turn) bool { return t.Ended == 0 }) // never started
+	// Drop the turns of the jobs that never started.
+	turns := slices.DeleteFunc(h.Turns, func(t analysis.Turn) bool { return t.Ended == 0 })
 	start := r.WindowStart.Sub(h.epoch)
 	for i := range turns {
 		t := &turns[i]
@@ -60,8 +62,8 @@ func (h *HotKeys) Record(run *results.Run, r *load.Recording) {
 	h.Turns = nil
 }
 
-// HotKey returns the number of the slot's hot key, from 1, or 0 if it has a key of its own. The
-// choice is random, because keys that take turns would hardly ever collide.
+// HotKey returns the number of the slot's hot key, from 1, or 0 if the slot has a key of its own. The choice is
+// random, because jobs would hardly ever collide if they used the keys in rotation.
 func (d *Dataset) HotKey(slot int64) int64 {
 	if d.Hot == nil {
 		return 0
@@ -114,7 +116,7 @@ const (
 	seedAhead        = time.Minute
 	minSeedRows      = 10_000
 	seedInterval     = 100 * time.Millisecond
-	seedBatchDivisor = 10 // a tenth of the missing orders at a time, because there are many after an outage
+	seedBatchDivisor = 10 // a batch has a tenth of the missing orders, because an outage can leave many missing
 )
 
 // arrivalsWithin returns how many of this driver's operations start within t.
@@ -161,8 +163,8 @@ func (d *Dataset) SeedInBackground(ctx context.Context) (stop func()) {
 	}
 }
 
-// nextOrders returns the batch to write now. It skips orders whose operations have
-// already timed out.
+// nextOrders returns the batch of orders to write now, as an offset from d.firstOrder and a count. It skips
+// orders whose operations have already timed out.
 func (d *Dataset) nextOrders(elapsed time.Duration) (from, n int64) {
 	from = max(d.seeded, d.arrivalsWithin(elapsed-2*d.Plan.Timeout-d.Plan.Hold))
 	missing := d.arrivalsWithin(elapsed+seedAhead) - from
@@ -175,8 +177,9 @@ const auditPerOrder = 20 * time.Microsecond
 // CleanupTimeout is how long removing keys and tables may take, also after Ctrl-C.
 const CleanupTimeout = 30 * time.Second
 
-// Audit counts wrong data: orders with more than one charge, lost updates of accounts, and how many
-// of the jobs that were reported done in the window left no charge. It runs even if ctx is done.
+// Audit counts three kinds of wrong data in the ledger: orders with more than one charge, lost updates of
+// accounts, and missing charges. To find the last, it compares the number of charged orders with done, the
+// number of jobs that reported success in the measured window. It runs even if ctx is canceled.
 func (d *Dataset) Audit(ctx context.Context, done int64) (wrong map[results.AnomalyKind]int64, err error) {
 	if d.tables == nil {
 		return nil, nil

@@ -14,10 +14,10 @@ import (
 	"lockcost/workloads"
 )
 
-// Options describe a measurement to its Namespace.
+// Options configure a Namespace.
 type Options struct {
 	Paths  []workloads.Path
-	TTL    time.Duration // of the locks
+	TTL    time.Duration // the TTL of the locks
 	Ledger bool          // whether to create tables
 	// SharedID, if set, names a namespace that several drivers share. Driver is then the number of
 	// this one, from 1.
@@ -25,23 +25,23 @@ type Options struct {
 	Driver   int
 }
 
-// shardOrderStride separates the orders of different drivers in the tables that they
-// share. Hot orders belong to all drivers, and have lower numbers.
+// shardOrderStride is the distance between the ranges of order IDs that different drivers use in shared tables.
+// Each driver's range begins at its number times this value.
 const shardOrderStride = 1 << 40
 
 // Namespace holds the lock keys and ledger tables of a measurement. It gives each schedule a Dataset, which
 // has its own key prefix and its own range of orders.
 type Namespace struct {
 	*workloads.Namespace
-	Incidents []string // not yet in the record
+	Incidents []string // failovers of the ledger and failed cleanups that have not been reported yet
 
 	options             Options
 	nextOrder, accounts int64
 	datasets            []*Dataset
 }
 
-// NewNamespace creates the tables of a private namespace, or with a SharedID those that no
-// other driver has created yet.
+// NewNamespace returns a namespace and, if o.Ledger is set, creates its tables. In a shared namespace, it
+// creates only those that no other driver has created yet.
 func NewNamespace(ctx context.Context, stack *env.Stack, o Options) (*Namespace, error) {
 	n := &Namespace{Namespace: workloads.NewNamespace(stack, o.SharedID, o.Paths), options: o}
 	if o.SharedID != "" {
@@ -72,8 +72,8 @@ func (n *Namespace) Allocate(schedule load.Plan, effect results.Effect) *Dataset
 	return d
 }
 
-// Heat gives a dataset hot keys, with new accounts. The given share of its jobs go to them, and
-// wait for at most timeout.
+// Heat gives a dataset hot keys, each of which protects a new account. The given share of the dataset's jobs
+// compete for these keys, and wait for at most timeout.
 func (n *Namespace) Heat(d *Dataset, keys int, share float64, timeout time.Duration) {
 	d.Hot = &HotKeys{
 		keys: keys, share: share, Timeout: timeout, FirstAccount: n.accounts + 1,
@@ -82,7 +82,7 @@ func (n *Namespace) Heat(d *Dataset, keys int, share float64, timeout time.Durat
 	n.accounts += int64(keys)
 }
 
-// locks yields the names of the locks that may have left keys.
+// locks yields the names of the locks whose keys may still exist on the servers.
 func (n *Namespace) locks(yield func(string) bool) {
 	for _, d := range n.datasets {
 		for key := range d.liveKeys() {
@@ -93,8 +93,9 @@ func (n *Namespace) locks(yield func(string) bool) {
 	}
 }
 
-// CheckLedger notes a failover of the ledger. It returns the charges of earlier schedules that were
-// lost in it, because a replica may lag by more than one.
+// CheckLedger checks whether the ledger has failed over, and if so adds that to n.Incidents. It then audits the
+// earlier schedules again and returns the charges that they have lost, because the promoted replica may have
+// lagged by more than one schedule.
 func (n *Namespace) CheckLedger(ctx context.Context) (lost []results.Anomaly, err error) {
 	incidents := n.LedgerFailover(ctx)
 	n.Incidents = append(n.Incidents, incidents...)

@@ -69,7 +69,7 @@ func (l *loop) watch(fd int) error {
 	return unix.EpollCtl(l.poll, unix.EPOLL_CTL_ADD, fd, &unix.EpollEvent{Events: unix.EPOLLIN, Fd: int32(fd)})
 }
 
-// serve never returns.
+// serve runs the event loop. It never returns.
 func (l *loop) serve() {
 	runtime.LockOSThread()
 	events := make([]unix.EpollEvent, 64)

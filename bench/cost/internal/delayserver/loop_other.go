@@ -7,5 +7,5 @@ import (
 	"time"
 )
 
-// listen needs epoll.
+// listen always fails, because the server needs Linux's epoll.
 func listen(time.Duration) (string, error) { return "", errors.ErrUnsupported }

@@ -16,23 +16,25 @@ import (
 )
 
 const (
-	// maxUnlogged is the longest window whose logs are written only when it has ended.
+	// maxUnlogged is the longest measured window for which writing the logs is put off until the window has
+	// ended.
 	maxUnlogged = 5 * time.Second
 	// maxBacklog is how many intervals of each path can wait for the disk before Add blocks.
 	maxBacklog = 60
-	// logPause leaves the driver's CPU to the operations between two steps of writing.
+	// logPause is how long the writer sleeps between two steps of writing, to leave the driver's CPU to the
+	// operations.
 	logPause = 200 * time.Microsecond
 )
 
 // Writer writes the interval logs of one schedule on a goroutine. A nil Writer writes nothing.
 type Writer struct {
-	logs    []hlog.RunLog // by path; they belong to the goroutine
-	totals  []hlog.Counts // by path
-	live    bool          // the goroutine starts with the first interval, and not after the last
+	logs    []hlog.RunLog // one for each path; only the writing goroutine uses them until it ends
+	totals  []hlog.Counts // one for each path
+	live    bool          // write during the run; if false, Close writes everything
 	start   sync.Once
 	entries chan entry
 	done    chan struct{} // closed when the goroutine has ended
-	err     error         // why it has
+	err     error         // the error that ended the goroutine, if any
 }
 
 type entry struct {
@@ -41,8 +43,8 @@ type entry struct {
 	windowStart time.Time
 }
 
-// Open returns a Writer with a log in dir for each path, or nil if dir is "". The paths share a
-// window of the given length.
+// Open returns a Writer with a log in dir for each path, or nil if dir is "". window is the measured time of
+// all paths together.
 func Open(dir string, paths []results.Path, round int, window time.Duration) (*Writer, error) {
 	if dir == "" {
 		return nil, nil
@@ -62,14 +64,14 @@ func Open(dir string, paths []results.Path, round int, window time.Duration) (*W
 	return w, nil
 }
 
-// pause does not wait if the writer has fallen behind.
+// pause sleeps for logPause while the load is running, unless the writer has fallen behind.
 func (w *Writer) pause() {
 	if w.live && len(w.entries) <= len(w.logs) {
 		time.Sleep(logPause)
 	}
 }
 
-// Add queues an interval. An error refers to an earlier one.
+// Add queues an interval for writing. If it returns an error, writing an earlier interval has failed.
 func (w *Writer) Add(in load.Interval) error {
 	if w == nil || w.totals[in.Job].Offered+in.Completed+in.Expired == 0 && in.Length == 0 {
 		return nil

@@ -33,32 +33,36 @@ const (
 	stageAcquire = iota
 	stageEffect
 	stageRelease
-	stageWait // part of acquire
+	stageWait // this stage and those below are parts of the acquire
 	stageClientCall
 	stageClientIPC
 	stageClientPlain
 )
 
-// Kinds of refusals.
+// These are the kinds that Classify returns for a refused lock: it is held by someone else, or too few replicas
+// have acknowledged it.
 const (
 	KindHeld         = "held"
 	KindUnreplicated = "unreplicated"
 )
 
-// Task is one path's part of a schedule.
+// Task runs the jobs of one path in a schedule. It combines the schedule's keys and orders with the path's
+// connections.
 type Task struct {
 	*dataset.Dataset
 	Session *workloads.Session
 }
 
-// jobTimer times the stages of one worker's jobs. It stands between the job and its lock and
-// guard, and its context carries the traces that break down an acquire.
+// jobTimer times the stages of one worker's jobs. It wraps the path's locker, lease and ledger guard, so that
+// it sees when each stage ends. Its traces are attached to the worker's context, and record the parts of an
+// acquire.
 type jobTimer struct {
 	*Task
-	lock.Lease // of the job in progress
+	lock.Lease // the lease of the job in progress
 	op         *load.Op
 	guard      ledger.Guard
-	// Only with hot keys: when the job had its key to itself, by HotKeys.Now, and how often it paid.
+	// These fields are used only with hot keys. granted is when the job got exclusive use of its key, on the
+	// clock of HotKeys.Now, and payments is how many times it paid.
 	granted  time.Duration
 	payments int32
 
@@ -67,7 +71,7 @@ type jobTimer struct {
 	client clients.Trace
 }
 
-// Job returns the context and the operation of one of load's workers.
+// Job implements load.Job. It returns the context and the operation for one worker of the load generator.
 func (t *Task) Job(ctx context.Context) (context.Context, load.Operation) {
 	c := &jobTimer{Task: t}
 	return clients.WithTrace(redis.WithTrace(pool.WithTrace(ctx, &c.pool), &c.redis), &c.client), c.do
@@ -86,8 +90,8 @@ func (c *jobTimer) attempt(ctx context.Context) error {
 	return workloads.Job{Locker: c, Guard: c, Pay: c.pay, TTL: c.TTL}.Do(ctx, c.Key(c.op.Slot), c.Order(c.op.Slot))
 }
 
-// contend runs the job of a schedule with hot keys, and records its turn. An optimistic job
-// repeats its work until it succeeds or the acquire timeout has passed.
+// contend runs one job of a schedule with hot keys, and records its times and result in c.Hot.Turns. An
+// optimistic job, which takes no lock, repeats its work until it succeeds or the acquire timeout has passed.
 func (c *jobTimer) contend(ctx context.Context) error {
 	hot := c.Hot
 	turn := analysis.Turn{Key: c.HotKey(c.op.Slot), Arrived: hot.Now()}
@@ -117,7 +121,7 @@ func (c *jobTimer) contend(ctx context.Context) error {
 	return err
 }
 
-// grant notes that the job has its key to itself.
+// grant records the time at which the job got exclusive use of its hot key.
 func (c *jobTimer) grant() {
 	if c.Hot != nil {
 		c.granted = c.Hot.Now()
@@ -143,9 +147,12 @@ func (c *jobTimer) Read(ctx context.Context, order int64, token uint64) (ledger.
 	return o, markLedgerError(ctx, err)
 }
 
-// lockRow is Read for a row lock, which it waits for until the acquire timeout.
+// lockRow implements Read for a path whose only lock is a row lock in the ledger. It waits for that lock until
+// the acquire timeout, and then returns lock.ErrHeld.
 func (c *jobTimer) lockRow(job context.Context, order int64) (ledger.Order, error) {
-	ctx, cancel := context.WithCancel(job) // a deadline would also end the transaction after the grant
+	// Cancel with a timer that can be stopped. A deadline on the context would also end the transaction after
+	// the row lock has been granted.
+	ctx, cancel := context.WithCancel(job)
 	timeout := time.AfterFunc(c.Hot.Timeout, cancel)
 	o, err := c.guard.Read(ctx, order, 0)
 	if !timeout.Stop() {
@@ -204,7 +211,8 @@ type ledgerError struct{ error }
 
 func (e *ledgerError) Unwrap() error { return e.error }
 
-// markLedgerError returns a ledgerError, unless the job was canceled because its lock is lost.
+// markLedgerError wraps a non-nil err in a ledgerError. If the context was canceled because the job lost its
+// lock, it returns that cause instead.
 func markLedgerError(held context.Context, err error) error {
 	switch {
 	case err == nil:
@@ -222,7 +230,7 @@ func Classify(err error) (load.Outcome, string) {
 		return load.Refused, KindHeld
 	case errors.Is(err, lock.ErrUnreplicated):
 		return load.Refused, KindUnreplicated
-	case errors.Is(err, lock.ErrLost): // outranks what it caused in the ledger
+	case errors.Is(err, lock.ErrLost): // takes precedence over any ledger error that the lost lock caused
 		return load.Failed, lock.Kind(lock.ErrLost)
 	case errors.Is(err, ledger.ErrStale):
 		return load.Failed, ledger.Kind(err)
@@ -240,7 +248,8 @@ func Classify(err error) (load.Outcome, string) {
 	return load.Failed, kind
 }
 
-// RunOnce runs one job without timing it, and without the hold.
+// RunOnce runs one job without timing it. The job skips the payment, so it does not hold its lock for
+// Plan.Hold.
 func (t *Task) RunOnce(ctx context.Context, slot int64) error {
 	job := workloads.Job{
 		Locker: t.Session.Locker, Guard: t.Session.Guard, TTL: t.TTL, Pay: func(context.Context) error { return nil },

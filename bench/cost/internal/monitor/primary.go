@@ -26,7 +26,7 @@ type Primary struct {
 	observer *primary.Observer // nil if there is no primary to observe
 	sentinel bool
 	start    time.Time
-	reported int // changes
+	reported int // how many of the observer's changes Changes has already returned
 
 	mu       sync.Mutex
 	readOnly errorBurst
@@ -36,11 +36,11 @@ type errorBurst struct {
 	first, last time.Time
 }
 
-// WatchPrimary starts to watch. The caller must call Close.
+// WatchPrimary starts watching for failovers of r. The caller must call Close.
 func WatchPrimary(ctx context.Context, r env.Redis) *Primary {
 	w := &Primary{sentinel: len(r.Sentinels) > 0, start: time.Now()}
 	if r.Primary != "" {
-		// If the primary does not answer, the paths report it.
+		// Ignore the error. If the primary does not answer, opening the paths will report that.
 		w.observer, _ = primary.Observe(ctx, r, w.start, 0)
 	}
 	return w
@@ -63,7 +63,8 @@ func (w *Primary) NoteError(err error) {
 	}
 }
 
-// Explain puts rejected credentials before err, which a lock library may report as a timeout.
+// Explain adds an error in front of err if Redis now rejects the credentials. A lock library may report that
+// problem as a mere timeout.
 func (w *Primary) Explain(ctx context.Context, err error) error {
 	if err == nil || w.observer == nil {
 		return err

@@ -8,9 +8,10 @@ import (
 	"lockcost/workloads"
 )
 
-// CountWork reads the counters of the servers and of a session that has them to itself.
-// end adds to a run what each of this driver's operations has used since. The servers also
-// count the operations of the other drivers.
+// CountWork starts counting the work that operations cause, such as round trips, commits and CPU time. It reads
+// the counters of the servers and of the session, which must be the only one of this driver that uses them. The
+// returned function reads the counters again, and stores the increase per operation in a run. It needs the
+// number of drivers, because the servers' counters include the operations of all of them.
 func CountWork(ctx context.Context, meter *usage.Meter, session *workloads.Session) (
 	end func(ctx context.Context, run *results.Run, operations int64, drivers int),
 ) {
