@@ -1,9 +1,11 @@
 // Package drill checks whether a user's own Redis loses locks in a failover.
 //
-// A drill keeps competing clients of several paths running through one failover, which the
-// user's trigger causes. It uses the traffic, history and checkers of package failover, but
-// injects no faults: it only writes and deletes its own keys and tables.
-// Its unit is the contest, which package traffic defines.
+// A drill keeps competing clients of several paths running through one failover, which is caused by a shell
+// command of the user, the trigger. It uses the traffic, history and checkers of package failover, but injects
+// no faults: it only writes and deletes its own keys and tables.
+//
+// The load consists of contests. In each, one client holds the lock of a new order while another requests it
+// (see traffic.Contests).
 package drill
 
 import (
@@ -27,7 +29,7 @@ import (
 	"lockcost/workloads/provider"
 )
 
-// cleanupTimeout limits the audit, and the removal of keys and tables.
+// cleanupTimeout is the timeout for drill.audit, and also for removing the drill's keys and tables.
 const cleanupTimeout = 30 * time.Second
 
 // Output receives the messages of a running drill.
@@ -37,7 +39,7 @@ type Output struct {
 	Ready func()
 }
 
-// drill is one call of Run.
+// drill holds the state of one call of Run.
 type drill struct {
 	plan      Plan
 	output    Output
@@ -72,7 +74,7 @@ func Run(ctx context.Context, plan Plan, stack *env.Stack, dir *store.Dir[result
 	return d.record, err
 }
 
-// run runs the load and the observer around the script.
+// run starts the load and the observer of the primary, runs d.script, and then stops them.
 func (d *drill) run(ctx context.Context) error {
 	running, stop := context.WithCancel(ctx)
 	defer stop()
@@ -100,7 +102,8 @@ func (d *drill) run(ctx context.Context) error {
 	return errors.Join(err, g.Wait())
 }
 
-// script takes the baseline, runs the trigger and waits for the recovery.
+// script measures the baseline, which is a period of load before the failover. It then runs the trigger and
+// waits for Redis to recover.
 func (d *drill) script(ctx context.Context) (err error) {
 	d.logf("taking a baseline for %v", d.plan.Baseline)
 	if poll.Sleep(ctx, d.plan.Baseline) != nil {
@@ -163,7 +166,7 @@ func (d *drill) finish(ctx context.Context, dir *store.Dir[results.Drill]) (err 
 		err = errors.Join(err, historyErr)
 	}
 	r.Inconclusive = check.DrillInconclusive(r)
-	// Save before the audit too: it may wait for a dead server until the user gives up.
+	// Save once before the audit, because the audit may wait for a dead server until the user kills lockcost.
 	err = errors.Join(err, dir.Save(r))
 
 	r.Environment.Incidents = append(r.Environment.Incidents, d.namespace.LedgerFailover(ctx)...)
@@ -180,8 +183,8 @@ func (d *drill) finish(ctx context.Context, dir *store.Dir[results.Drill]) (err 
 	return errors.Join(err, dir.Save(r))
 }
 
-// audit adds the events that only the servers know. It leaves out those of a server that
-// does not answer.
+// audit adds to events the counts that have to be read from the servers: orphaned locks, duplicate payments,
+// and duplicate or lost charges. It leaves out the counts of a server that does not answer.
 func (d *drill) audit(ctx context.Context, p *pathRun, events map[results.Event]int64) error {
 	// Every holder has tried to release its lock, so any that is left is an orphan.
 	orphans, err := p.RemoveLocks(ctx, d.stack, d.settings, lockNames(p))
@@ -204,7 +207,8 @@ func (d *drill) audit(ctx context.Context, p *pathRun, events map[results.Event]
 	return errors.Join(err, ledgerErr)
 }
 
-// bucketWidth returns a width at which a timeline is neither noisy nor too long to draw.
+// bucketWidth returns the width of the buckets in a drill's timeline. They are wide enough for their counts not
+// to be noisy, and few enough to draw.
 func bucketWidth(duration time.Duration, rate float64) time.Duration {
 	const maxBuckets, minRequests = 600, 20
 	width := max(duration/maxBuckets, time.Duration(minRequests/rate*float64(time.Second)))

@@ -96,7 +96,7 @@ func (d *drill) awaitRecovery(ctx context.Context, t *trigger) (recoveredNS int6
 	for poll.Sleep(ctx, healthInterval) == nil {
 		running, failed := t.state()
 		if triggerRunning && !running {
-			d.logf("trigger: %v", t) // redis-cli, for one, exits with 0 after an error reply
+			d.logf("trigger: %v", t) // show the output, since redis-cli exits with 0 even after an error reply
 		}
 		triggerRunning = running
 
@@ -109,9 +109,8 @@ func (d *drill) awaitRecovery(ctx context.Context, t *trigger) (recoveredNS int6
 			}
 			reported[reason] = true
 		}
-		// A cloud's trigger returns long before the failover begins, so keep waiting after it has
-		// succeeded. A lost lock does end the wait, because no later failover could change the
-		// verdict.
+		// A call to a cloud provider's API returns long before the failover begins, so keep waiting after the trigger
+		// has succeeded. A lost lock does end the wait, because no later failover could change the verdict.
 		lost := slices.ContainsFunc(now.counts, func(c counts) bool { return c.lost > 0 })
 		over := len(now.changes) > 0 || failed || lost || !d.record.Observable && len(reported) > 0
 		recoveredNS = 0
@@ -130,8 +129,8 @@ func granting(from, to snapshot) bool {
 	return slices.EqualFunc(from.counts, to.counts, func(a, b counts) bool { return b.granted > a.granted })
 }
 
-// seesLocks reports whether Redis has the lock that a path acquired last. A custom client
-// that is configured for another server would survive any failover of this one.
+// seesLocks reports whether the Redis under test has the newest lock that a path holds. If not, the path may be
+// a custom client that is configured for another server, and it would survive any failover of this one.
 func (d *drill) seesLocks(ctx context.Context, p *pathRun) (found bool, err error) {
 	err = poll.Until(ctx, d.plan.OpTimeout, func() error {
 		held := p.traffic.Held(d.clock.Now())

@@ -22,7 +22,7 @@ type pathRun struct {
 	prefix     string
 	shards     []env.Shard // nil without a cluster
 	firstOrder int64
-	expired    int64 // set when the load ends
+	expired    int64 // how many contests could not start in time; set when the load ends
 	unseen     bool  // see results.DrillPath.Unseen
 
 	mu      sync.Mutex

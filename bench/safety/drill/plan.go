@@ -27,14 +27,14 @@ type Plan struct {
 	Ledger  bool // whether there is a ledger; without one, a job only pays
 
 	Rate     float64       // jobs per second of each path
-	Hold     time.Duration // see traffic.Contests
+	Hold     time.Duration // how long a lock is held before the other client requests it
 	Baseline time.Duration // load before the trigger
 	Settle   time.Duration // healthy period that ends the drill
 	Timeout  time.Duration // counted from the trigger
 }
 
-// DefaultPlan has the defaults of `lockcost drill`, except for the paths. Its rate is low enough for
-// lock libraries.
+// DefaultPlan returns the defaults of `lockcost drill`, except for the paths. Its rate is low enough for lock
+// libraries.
 func DefaultPlan() Plan {
 	p := Plan{
 		LockSettings: workloads.DefaultLockSettings(), Rate: 100,
@@ -46,9 +46,9 @@ func DefaultPlan() Plan {
 
 const (
 	minRate = 10
-	// maxLocks limits the memory of the checker to about 2 GB.
+	// maxLocks is the most locks that a drill may request. Checking that many takes about 2 GB of memory.
 	maxLocks = 10_000_000
-	// minHold is long enough for a lock to span several observations of the primary.
+	// minHold is the shortest hold time. It ensures that the primary is polled several times while a lock is held.
 	minHold = time.Second
 )
 
@@ -93,12 +93,12 @@ func (p Plan) orders() int64 {
 	return int64(p.Rate * (p.Baseline + p.Timeout + 10*time.Second).Seconds())
 }
 
-// connections returns the pool size of each lock client. It is enough for every WAIT to
-// time out, and otherwise small, because managed services limit connections.
+// connections returns the pool size of each lock client. The pool is just large enough for the case that every
+// WAIT blocks until its timeout, because managed services limit the number of connections.
 func (p Plan) connections() int { return 8 + int(2*p.Rate*p.WaitTimeout.Seconds()) }
 
-// workers returns how many contests of a path can be in progress during an outage: those
-// that hold a lock, and those that wait for a timeout and its rollback.
+// workers returns how many contests of a path can be in progress during an outage. Some of them hold a lock.
+// The others wait for an acquire to time out, and then for the attempt to undo it.
 func (p Plan) workers() int {
 	return int(p.Rate * (p.Hold + 2*(p.OpTimeout+time.Second)).Seconds())
 }

@@ -21,7 +21,7 @@ import (
 
 const (
 	ledgerConnections = 32 // size of the pool that all clients share
-	minConnections    = 2  // connections in a pool besides those that are always busy
+	minConnections    = 2  // spare connections in a pool, beyond those that the load keeps busy
 )
 
 // prepare checks the servers, connects the clients and starts the clock.
@@ -91,7 +91,8 @@ func (d *drill) openLedger(ctx context.Context) (err error) {
 	return err
 }
 
-// checkPaths checks that the servers can run each path, and drops those that it may skip.
+// checkPaths checks that the servers can run each path. With Plan.SkipUnsupported it removes the unsupported
+// paths from the plan, and fails only if none is left.
 func (d *drill) checkPaths(ctx context.Context) error {
 	var supported []workloads.Path
 	var skipped error
@@ -122,7 +123,7 @@ func (d *drill) observeClients(ctx context.Context) (err error) {
 
 // connect starts the payment provider, creates each path's orders and connects its two clients.
 func (d *drill) connect(ctx context.Context) (err error) {
-	need := minConnections + int(d.plan.Rate*2*d.stack.Budgets[env.KindRedis].RTT.Seconds()) // an acquire and a release
+	need := minConnections + int(d.plan.Rate*2*d.stack.Budgets[env.KindRedis].RTT.Seconds()) // 2 round trips per job
 	want := max(d.plan.connections(), 2*need)
 	asked := workloads.Settings{Workers: want, Demands: map[env.Kind]workloads.Demand{
 		env.KindRedis: {Need: need, Want: want, Clients: 2 * len(d.plan.Paths), Paths: d.plan.Paths},

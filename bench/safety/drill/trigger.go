@@ -29,7 +29,8 @@ type trigger struct {
 	killed  bool // it was still running after the grace period
 }
 
-// exitOnTerm is put before the command, because dash does not run an EXIT trap when a signal kills it.
+// exitOnTerm is prepended to the trigger's command, so that the user's EXIT trap runs after SIGTERM. Without
+// it, dash would be killed by the signal and skip that trap.
 const exitOnTerm = "trap 'exit 143' TERM; "
 
 func startTrigger(command string) (*trigger, error) {
@@ -58,13 +59,12 @@ func startTrigger(command string) (*trigger, error) {
 	go func() {
 		defer close(t.done)
 		t.err = cmd.Wait()
-		child.Wait(t.gone, time.Second) // for its last output; a background child may keep the pipe open
+		child.Wait(t.gone, time.Second) // wait briefly for the rest of the output; a child may keep the pipe open
 	}()
 	return t, nil
 }
 
-// state reports whether the command is running, and whether it has failed. A nil trigger
-// does neither.
+// state reports whether the command is running, and whether it has failed. Both are false if t is nil.
 func (t *trigger) state() (running, failed bool) {
 	if t == nil {
 		return false, false

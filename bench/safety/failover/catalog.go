@@ -83,9 +83,9 @@ func crashes() []Scenario {
 			Needs:  Needs{Replicas: 2, Network: true, DownAfter: StableDownAfter},
 			Before: []step{stallReplication(firstReplica), requireMarker(secondReplica, true)},
 			Fault:  []step{kill(union(primary, otherReplicas))},
-			// Restore a replica, because a path that needs one would otherwise grant no lock at all,
-			// which would mask a double grant. It is killed again before the retries, so that the
-			// result also shows that the path needs a replica.
+			// Restore a replica, because a path that needs one would otherwise grant no lock at all, which
+			// would mask a double grant. The replica is killed again before unpaid orders are retried, so that
+			// the result also shows that the path needs a replica.
 			After: []step{
 				awaitWrite(firstReplica), recordLost, restoreSecondReplica,
 				awaitAnnouncement, awaitSecondRequests, awaitAgreement, kill(secondReplica),
@@ -143,8 +143,8 @@ func plannedFailovers() []Scenario {
 	coordinated.Summary = "SENTINEL FAILOVER COORDINATED under load: the primary hands over (Valkey 9, down-after ≥ 5 s)"
 	coordinated.Class, coordinated.Core = "", false
 	coordinated.Requires = valkey9
-	// The hand-over closes the Sentinels' connections. With a down-after of a second or less they
-	// take that for a failure, and fail over again without coordination.
+	// The hand-over closes the Sentinels' connections. With a down-after of a second or less, the Sentinels
+	// mistake that for a failure, and fail over again without coordination.
 	coordinated.Needs.DownAfter = stableNodeTimeout
 	coordinated.Fault = []step{sentinelFailover("COORDINATED")}
 	return []Scenario{manual, coordinated}

@@ -12,10 +12,11 @@ import (
 )
 
 const (
-	// DefaultNodeTimeout is the default of Plan.DownAfter on a cluster. Nodes fsync their
-	// state in the event loop, so a shorter one causes spurious failovers.
+	// DefaultNodeTimeout is the default of Plan.DownAfter on a cluster. Nodes fsync their state in the event
+	// loop and do not answer meanwhile, so a shorter timeout causes spurious failovers.
 	DefaultNodeTimeout = time.Second
-	// stableNodeTimeout is for scenarios that do not depend on failure detection.
+	// stableNodeTimeout is a down-after, or node timeout, that is long enough to avoid spurious failovers. It
+	// is for scenarios that do not need a failure to be detected.
 	stableNodeTimeout = 5 * time.Second
 )
 
@@ -78,7 +79,8 @@ func clusterFailover(options ...any) step {
 	}
 }
 
-// migrateSlot pauses halfway, so that clients meet ASK and TRYAGAIN.
+// migrateSlot moves the slot of the locks to another shard. It pauses halfway, so that clients get ASK and
+// TRYAGAIN replies.
 func migrateSlot(ctx context.Context, t *trial) error {
 	r := t.stack.Redis
 	return env.MigrateSlot(ctx, r, topology.ClusterSlot, r.Primary, t.servers.Addr(migrationTarget(t)[0]), func() {

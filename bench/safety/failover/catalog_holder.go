@@ -35,14 +35,14 @@ func slowHolders() (all []Scenario) {
 			Replicas: 1, Network: true, ClientProxies: true, LedgerProxy: true, NoLoad: true, TTL: 2 * holderTTL,
 		},
 		Before: []step{holdLocks(client.BeforeWrite)},
-		// A lease that is renewed ends only if the renewals stall too.
+		// Also cut the holder off from the lock service, because a lease that it keeps renewing would never end.
 		Fault: []step{delayWrites, network(blackHole, firstClient, lockNodes)},
 		After: []step{awaitExpiry, awaitTTL, takeOver(), heal, releaseLocks, requireDelayedCommit, awaitHealthy},
 	})
 }
 
-// isolatedHolders are the scenarios in which the holder cannot reach its lock service, and nothing
-// else endangers its job. A holder with a fixed TTL would not even notice; see notApplicable.
+// isolatedHolders are the scenarios in which the holder cannot reach its lock service, and nothing else
+// endangers its job. They skip locks with a fixed TTL, whose holder would not even notice (see notApplicable).
 func isolatedHolders() []Scenario {
 	return []Scenario{
 		{
@@ -55,7 +55,7 @@ func isolatedHolders() []Scenario {
 			After:  []step{takeOver(awaitExpiry), wait(noticeTime), chargeOrders, heal, releaseLocks, awaitHealthy},
 		},
 		{
-			// For a path without a lock service, the ledger plays that role.
+			// A path without a lock service relies on the ledger to keep other jobs out, so cut it off from the ledger.
 			Name: "ledger-cut-off", Class: results.ClassHolderCutOff, Core: true,
 			Summary: "the holder's connections to the ledger are reset between its payment and its write",
 			For:     []*lock.Service{nil},

@@ -8,16 +8,16 @@ import (
 	"lockcost/workloads/lock"
 )
 
-// Jobs per second in timed trials of quorum services. They are low because all
-// servers and their disks share a machine with the driver, Redlock waits for its slowest
+// The rates, in jobs per second, of timed trials that kill the leader of an ensemble or a Redlock node. They
+// are low because all servers and their disks share a machine with lockcost, Redlock waits for its slowest
 // node, and a JVM needs to warm up.
 const (
 	leaderRate = 50
 	nodeRate   = 100
 )
 
-// leaderLosses are the scenarios in which the leader of an ensemble is lost.
-// etcd's followers wait one to two seconds before they hold an election.
+// leaderLosses are the scenarios in which the leader of an ensemble, such as etcd, is lost. Their hold times
+// allow for etcd's followers, which wait one to two seconds before they start an election.
 func leaderLosses() []Scenario {
 	return []Scenario{
 		{
@@ -81,7 +81,7 @@ func nodeLosses() []Scenario {
 			Summary: "the first client reaches only three of five nodes, and one of them restarts empty",
 			For:     redlock,
 			Needs:   Needs{Hold: 3 * time.Second, Network: true, ClientProxies: true},
-			// The connections are reset. A black hole would delay every attempt
+			// Reset the connections instead of silently dropping their data, which would delay every attempt
 			// until its timeout.
 			Before: []step{network(reset, firstClient, unreachableNodes), awaitReleases, awaitBareMajority},
 			Fault:  []step{kill(lostNode), restart(lostNode), requireEmptyNode},

@@ -55,8 +55,8 @@ func (p *Plan) cell(s Scenario, path workloads.Path) *cell {
 	}
 	rate := p.Rate
 	hold := p.outlastingHold(p.DownAfter)
-	// StableDownAfter delays the failover, so the hold must cover it. A scenario that needs an even
-	// longer down-after wants no failover at all.
+	// A scenario that needs StableDownAfter fails over later, so its locks must be held for longer. A scenario
+	// that needs an even longer down-after does so to avoid a failover, and needs no longer hold.
 	if s.Needs.DownAfter == StableDownAfter {
 		hold = p.outlastingHold(max(p.DownAfter, s.Needs.DownAfter))
 	}
@@ -79,7 +79,7 @@ func (p *Plan) cell(s Scenario, path workloads.Path) *cell {
 	if path.Guard().HoldsTransaction {
 		rate = min(rate, math.Ceil(maxOpenTransactions/max(hold, p.Hold).Seconds()))
 	}
-	// Every scenario but crash-steady needs locks that outlast the failover.
+	// Use the plan's hold time only if it outlasts the failover, except in crash-steady, which accepts any.
 	steady := s.Name == steadyName
 	if s.Needs.Hold == 0 && p.Hold > 0 && (steady || p.Hold >= p.outlastingHold(p.DownAfter)) {
 		hold = p.Hold
@@ -94,7 +94,7 @@ func (p *Plan) cell(s Scenario, path workloads.Path) *cell {
 	}
 }
 
-// evidence returns the evidence of a trial that is about to begin.
+// evidence returns the initial evidence for a trial of the cell, before anything has been observed.
 func (c *cell) evidence() *check.Evidence {
 	s := c.scenario
 	return &check.Evidence{
@@ -120,9 +120,11 @@ func (c *cell) orders() int64 {
 	return c.load.Orders()
 }
 
-// connections returns the pool size of each client. Operations that wait for a dead server fill the
-// pool. The traffic of a service uses a small pool to Redis, because closing a large one in a failover
-// would delay its requests by more than the gap between duplicates, and so hide the duplicates.
+// connections returns the pool size of each client. It grows with the rate, because operations that wait for a
+// dead server fill the pool.
+//
+// With the traffic of a user's service, the built-in locks get a small pool. Closing a large pool in a failover would
+// delay requests by more than the gap between two duplicate requests, and the trial would miss their overlap.
 func (c *cell) connections() int {
 	if c.service != nil && c.path.Client() == nil {
 		return 16
@@ -140,7 +142,8 @@ func (c *cell) usesSessions() bool {
 	return s != nil && s.Sessions
 }
 
-// needsSentinels reports whether the path would lock differently if it were not given Sentinels.
+// needsSentinels reports whether the path's lock library must be given the Sentinels even if it is to stay on
+// the old primary, because it would lock differently without them.
 func (c *cell) needsSentinels() bool {
 	library := c.path.Client()
 	return c.plan.Topology == env.TopologySentinel && library != nil && library.Modal
@@ -157,8 +160,8 @@ func (c *cell) waitsForIdleFsync() bool { return c.scenario.Needs.NoLoad && c.pa
 // machine. Without load, nothing has warmed it up.
 const coldStartMargin = 2 * time.Second
 
-// libraryTimeout is the least time that a lock library gets for an acquisition. It has its own timeouts
-// and retries, and its users get the lock however late it is granted.
+// libraryTimeout is the shortest timeout for an acquisition by a lock library. It is long because a library has
+// its own timeouts and retries, and an application would accept the lock however late it is granted.
 const libraryTimeout = 30 * time.Second
 
 // libraryDecisions is how much longer a trial with a lock library can take. A trial waits up to three
@@ -193,8 +196,9 @@ func (c *cell) ttl() time.Duration {
 	}
 }
 
-// claimTTL is how long a claim of guard=claim is pending. A claim is not renewed, so it must outlast
-// the job, except in scenarios with a slow holder.
+// claimTTL returns how long a job's claim on an order keeps other jobs out, on paths with guard=claim. It is
+// normally the TTL of the lock. If the holder is only cut off from the lock service, it is the plan's longer
+// TTL, because a claim is not renewed and has to outlast the job.
 func (c *cell) claimTTL() time.Duration {
 	if c.scenario.Class == results.ClassHolderCutOff {
 		return c.plan.TTL
@@ -237,28 +241,28 @@ func (c *cell) settings() workloads.Settings {
 	return s
 }
 
-// servicePool is each client's pool to the ledger under the traffic of a service.
+// servicePool is the size of each client's connection pool to the ledger if the plan has a Service.
 const servicePool = 32
 
-// maxOpenTransactions limits the rate of a guard that needs a connection for each job in progress,
-// because parallel trials share one ledger.
+// maxOpenTransactions limits the number of jobs in progress, and thus the rate, of a path that keeps a transaction open
+// for the whole job. Each such job needs its own connection, and parallel trials share one ledger.
 const maxOpenTransactions = 30
 
 // libraryRate is the highest rate, in jobs per second, that lock libraries in other languages sustain
 // on a machine that they share with the servers.
 const libraryRate = 50
 
-// libraryWeight is the weight of two lock library processes, most of which are JVMs.
+// libraryWeight is what the two processes of a lock library add to cell.weight. Most libraries run in a JVM.
 const libraryWeight = 3
 
-// ledgerWeight is the weight of creating a ledger and its replica.
+// ledgerWeight is what a trial's own ledger and its replica add to cell.weight.
 const ledgerWeight = 4
 
-// weight is the CPU cost of a trial, relative to a trial of a replicated Redis. ZooKeeper
-// is heavy because a JVM is busy for seconds after it starts.
+// weight returns the CPU cost of a trial, where a trial of a replicated Redis counts as 1. ZooKeeper is heavy
+// because a JVM is busy for seconds after it starts.
 func (c *cell) weight() int {
 	if c.service != nil {
-		return 1 // these trials are all alike, so Parallel alone decides
+		return 1 // these trials all cost the same, so Plan.Parallel is the only limit needed
 	}
 	weight := 1.0
 	spec := c.spec()
@@ -277,7 +281,7 @@ func (c *cell) weight() int {
 	return int(math.Round(weight))
 }
 
-// entry returns the cell's entry in the record, without trials.
+// entry returns the cell's entry in the saved results, with no trials in it yet.
 func (c *cell) entry() results.Scenario {
 	e := results.Scenario{
 		Scenario: c.scenario.Name, Variant: c.scenario.Variant, Summary: c.scenario.Summary, Class: c.scenario.Class,
@@ -298,11 +302,12 @@ func (c *cell) entry() results.Scenario {
 // votes, they try again after twice this time.
 const failoverTimeout = 10 * time.Second
 
-// proxiedFailoverTimeout replaces failoverTimeout in scenarios with proxies. After this
-// time Sentinel reconfigures a replica, which would then bypass its proxy.
+// proxiedFailoverTimeout replaces failoverTimeout in scenarios with proxies. It is longer because Sentinel
+// reconfigures a replica after this time, and the replica would then bypass its proxy.
 const proxiedFailoverTimeout = 30 * time.Second
 
-// spec returns the servers that a trial starts. Most trials share one ledger.
+// spec returns the servers that each trial of the cell starts. They include a ledger only if the scenario needs
+// one with a replica, since all other trials share one ledger.
 func (c *cell) spec() env.Spec {
 	n := c.scenario.Needs
 	spec := env.Spec{NoRedis: true}
@@ -360,8 +365,8 @@ func (p Plan) coverage(path workloads.Path) map[results.FaultClass]results.Cover
 	return all
 }
 
-// notApplicable returns why a class of faults cannot affect a path, or "" if it can. A class that
-// merely has no scenario is not inapplicable, but "not tested".
+// notApplicable returns why a class of faults cannot affect a path, or "" if it can. It also returns "" for a
+// class that merely has no scenario for the path, which is reported as "not tested".
 func (p Plan) notApplicable(class results.FaultClass, path workloads.Path) string {
 	service := path.Service()
 	replicated := class.Target() == results.TargetReplication

@@ -10,22 +10,22 @@ import (
 	"lockcost/env/proxy"
 )
 
-// endpoint is the single address that clients know with env.TopologyEndpoint. It forwards to the
-// primary that the Sentinels last announced, and resets all open connections at a switch.
+// endpoint is a proxy that imitates the single address of a managed Redis (see env.TopologyEndpoint). It forwards to
+// the primary that the Sentinels last announced, and resets all open connections when the primary changes.
 //
-// It has a port for each client, from which it dials the servers as that client would. A fault on
-// one client's routes therefore still affects only that client.
+// It listens on a separate port for each client, and forwards that port to the address that the client itself
+// would dial. A fault on one client's routes therefore still affects only that client.
 type endpoint struct {
 	proxy  *proxy.Process
-	routes []env.Redis // by port
+	routes []env.Redis // for each port, the Redis addresses that its client would dial
 	stop   context.CancelFunc
 	done   chan error // receives the result of follow
 }
 
-// endpointLag is how long an endpoint may lead to the old primary after an announcement.
+// endpointLag is how often an endpoint checks for a new primary, and so how long it may still lead to the old one.
 const endpointLag = 10 * time.Millisecond
 
-// startEndpoint starts the trial's endpoint, and makes it the only Redis of the clients' stacks.
+// startEndpoint starts the trial's endpoint, and replaces the Redis addresses in each client's stack with it.
 func (t *trial) startEndpoint(ctx context.Context, clients []*env.Stack) (err error) {
 	e := &endpoint{done: make(chan error, 1)}
 	var targets []string

@@ -32,7 +32,7 @@ type Plan struct {
 	// Scenarios other than crash-steady use it only if it is long enough.
 	Hold       time.Duration
 	Topology   env.Topology
-	Replicas   int // per primary; a scenario that needs more gets them, outside the matrix
+	Replicas   int // per primary; see Scenario.Class for scenarios that need more
 	Sentinels  int
 	DownAfter  time.Duration // Sentinel's down-after, or cluster-node-timeout
 	ReplicaRTT time.Duration // between primary and replica, in crash-steady
@@ -40,8 +40,8 @@ type Plan struct {
 	Quick      bool          // run two timed trials in parallel, at the cost of precision
 	Untimed    bool          // run timed scenarios like the others, and record no latencies
 	Seed       uint64
-	// Service, if set, supplies the traffic and the network of ServiceScenarios, which must be the
-	// only ones.
+	// Service, if set, describes the traffic and the round-trip times of a user's service, which replace the
+	// usual load. Scenarios must then contain only ServiceScenarios.
 	Service *results.Service
 }
 
@@ -50,8 +50,7 @@ type Plan struct {
 // once on two CPUs.
 const untimedRate = 15
 
-// DefaultPlan has the defaults of `lockcost failover`. The caller adds the
-// paths, and the scenarios: see For.
+// DefaultPlan returns the defaults of `lockcost failover`. The caller must add the paths and the scenarios (see For).
 func DefaultPlan() Plan {
 	return Plan{
 		LockSettings: workloads.DefaultLockSettings(), Trials: 10, Rate: 500,
@@ -64,20 +63,20 @@ const (
 	MaxTrials    = 1000
 	minDownAfter = 100 * time.Millisecond
 	maxDownAfter = time.Minute
-	maxHold      = 25 * time.Second // the load must last for two holds and a failover
+	maxHold      = 25 * time.Second // a load must have time for two holds and a failover
 	// On an idle machine a failover takes about 300 ms longer than down-after, and Sentinel
 	// announces it after its next INFO, up to a second later. The second request therefore
 	// comes failoverMargin after down-after, and the first client holds its lock for another
 	// holdMargin.
 	failoverMargin = 1700 * time.Millisecond
-	// parallelMargin is added while other trials run.
+	// parallelMargin is added to the hold time of untimed trials, which are slower because they run in parallel.
 	parallelMargin = 300 * time.Millisecond
 	holdMargin     = 400 * time.Millisecond
-	// reconnectMargin is added for lock libraries. Some take seconds to find the new
-	// primary, and would look safe only because the holder had finished by then.
+	// reconnectMargin is added to the hold time for lock libraries. Some take seconds to find the new primary,
+	// and would look safe only because the holder had finished by then.
 	reconnectMargin = 3 * time.Second
-	// A third of a session must outlast the faults that should not end it: see
-	// cell.guaranteedTTL. ZooKeeper allows no session over 40 s.
+	// The bounds of the TTL for locks that belong to a session. Such a lock is only guaranteed for a third of the TTL
+	// (see cell.guaranteedTTL), and that third must outlast a fault. ZooKeeper allows no session over 40 s.
 	minSessionTTL = 24 * time.Second
 	maxSessionTTL = 40 * time.Second
 )
@@ -200,7 +199,7 @@ func (p Plan) parallelism() int { return cmp.Or(p.Parallel, trialsPerCPU*placeme
 // ledger is temporary.
 const tablesPrefix = "lockcost_failover_"
 
-// settings returns what every trial's path is opened with.
+// settings returns the settings for opening a path that are common to all trials.
 func (p Plan) settings() workloads.Settings {
 	return workloads.Settings{LockSettings: p.LockSettings, Ledger: true, Tables: tablesPrefix}
 }

@@ -27,7 +27,8 @@ import (
 // Subprocesses returns the subprocesses of fault injection.
 func Subprocesses() []reexec.Worker { return append(client.Subprocesses(), provider.Worker()) }
 
-// Run gives up when maxFailures times the parallelism trials in a row have failed to run.
+// maxFailures decides when Run gives up. It does so once maxFailures × parallelism consecutive trials have
+// failed to run.
 const maxFailures = 3
 
 // Run runs the plan's trials on servers that it starts, and saves each to dir when it
@@ -59,7 +60,7 @@ func Run(
 			Seed: plan.Seed, Env: common.stack.Provider, NotRun: plan.Skipped, Service: plan.Service,
 		},
 		Coverage:    map[string]map[results.FaultClass]results.Coverage{},
-		Interrupted: true, // cleared at the end; a driver that is killed could not set it
+		Interrupted: true, // cleared at the end, so that it stays set if lockcost is killed
 	}
 	if plan.Uses(workloads.Redis) {
 		r.record.Plan.Replicas = plan.Replicas
@@ -83,8 +84,8 @@ func Run(
 	return r.record, errors.Join(r.failure, r.save())
 }
 
-// settingsOf returns the settings that trials must share to be pooled. They can differ despite equal
-// flags, because another version may have other defaults.
+// settingsOf returns, as a string for comparison, the settings that must be equal for the trials of two runs to be
+// combined. They can differ despite equal flags, because another version of lockcost may have other defaults.
 func settingsOf(s results.Scenario) string {
 	return fmt.Sprintln(s.TTLNS, s.RatePerS, s.HoldNS, s.Replicas, s.DownAfterNS, s.ReplicaRTTNS)
 }
@@ -96,7 +97,7 @@ func (r *runner) resume(previous *results.Failover) error {
 	if now.Trials < was.Trials || now.Trials == was.Trials && !previous.Interrupted {
 		return fmt.Errorf("to add trials, --trials must exceed %d", was.Trials)
 	}
-	if was.Cluster != now.Cluster || was.Endpoint != now.Endpoint { // a library's file can select the topology
+	if was.Cluster != now.Cluster || was.Endpoint != now.Endpoint { // a lock library's configuration can change it
 		return errors.New("its first run had another topology")
 	}
 	if len(previous.Scenarios) != len(r.record.Scenarios) {
@@ -122,7 +123,7 @@ func (r *runner) resume(previous *results.Failover) error {
 	return nil
 }
 
-// runner is one call of Run.
+// runner holds the state of one call of Run.
 type runner struct {
 	plan     Plan
 	dir      *store.Dir[results.Failover]
@@ -147,9 +148,10 @@ type task struct {
 	index int
 }
 
-// trials runs every trial, in three shuffled groups. The first two are untimed and run in
-// parallel; the light ones go first, because starting heavy servers would disturb their
-// Sentinels. Timed trials come last and run one at a time.
+// trials runs all remaining trials in three groups, each in random order. The untimed trials of weight 1 (see
+// cell.weight) run first, in parallel. The heavier untimed ones follow, also in parallel. They are kept apart
+// because starting their servers would disturb the Sentinels of the light ones. Timed trials come last and run
+// one at a time, or two with Plan.Quick.
 func (r *runner) trials(ctx context.Context) {
 	ctx, r.cancel = context.WithCancel(ctx)
 	defer r.cancel()
@@ -186,7 +188,7 @@ func (r *runner) trials(ctx context.Context) {
 	}
 }
 
-// parallel runs up to n tasks at once. A heavy one counts as several.
+// parallel runs up to n tasks at once. A task counts as many times as its cell's weight.
 func (r *runner) parallel(ctx context.Context, tasks []task, n int) {
 	slots := semaphore.NewWeighted(int64(n))
 	var running sync.WaitGroup

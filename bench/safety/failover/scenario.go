@@ -39,32 +39,34 @@ func observableServices(match func(*lock.Service) bool) []*lock.Service {
 	return slices.DeleteFunc(workloads.Services(), func(s *lock.Service) bool { return s.Observe == nil || !match(s) })
 }
 
-// steadyName is the scenario that runs with the replica RTT, and with short hold times.
+// steadyName is the name of the only scenario that uses Plan.ReplicaRTT and accepts a short Plan.Hold.
 const steadyName = "crash-steady"
 
-// Scenario is a fault, described as steps. They run in field order while two clients
-// compete for locks.
+// Scenario is a fault, described as steps. The steps in Before, Fault and After run in that order while two
+// clients compete for locks.
 type Scenario struct {
 	Name    string
 	Variant string // "" if there is only one
 	Summary string // a one-line description
-	// Class is its column of the safety matrix. A scenario that changes the servers' settings,
-	// or needs more replicas than the plan has, is outside the matrix.
+	// Class is the kind of fault under which the result appears in the safety matrix, the table of what each
+	// fault can do to each path. A scenario that changes the servers' settings, or needs more replicas than the
+	// plan has, is left out of that table.
 	Class results.FaultClass
-	// Core scenarios decide a path's verdict for their class. The others are milder variants.
+	// Core marks the scenarios that decide a path's verdict for their Class. The others are milder variants.
 	Core bool
 	// For lists the lock services that the scenario applies to; a nil element stands for paths
 	// without a lock. The default is the replicated Redis.
 	For []*lock.Service
-	// Only, if set, further restricts the paths. It applies to a lock client only after the client has
-	// been observed.
+	// Only, if set, restricts the scenario to the paths for which it returns true. It is ignored for a lock
+	// library until workloads.Observe has found out how that library behaves.
 	Only func(workloads.Path) bool
 	// Requires, if set, returns why the servers cannot run the scenario.
 	Requires func(results.Environment) error
 	// Topology restricts the scenario to one Redis topology; "" for any.
 	Topology env.Topology
 	Needs    Needs
-	// Timed scenarios run alone, and at the plan's rate or their own, because their latencies are measured.
+	// Timed marks the scenarios whose latencies are measured. Their trials run one at a time, at the plan's
+	// rate or at Needs.Rate if that is lower.
 	Timed bool
 	// MaxTrials, if positive, limits Plan.Trials for a scenario whose result hardly varies.
 	MaxTrials int
@@ -78,8 +80,9 @@ type Scenario struct {
 	After []step
 }
 
-// StableDownAfter is the shortest down-after that suits several replicas. After a switch, a Sentinel
-// may take a second to connect to the new primary. With less it then fails over again.
+// StableDownAfter is the shortest down-after that is safe with several replicas. After a failover, a Sentinel
+// may take a second to connect to the new primary. With a shorter down-after it would take that primary for
+// dead, and fail over again.
 const StableDownAfter = 1200 * time.Millisecond
 
 // Needs is what a scenario's trials need.
@@ -103,17 +106,16 @@ type Needs struct {
 	// DownAfter is the lowest down-after at which the scenario works; 0 for
 	// any.
 	DownAfter time.Duration
-	// Rate is the jobs per second that the scenario needs to show
-	// anything; 0 for untimedRate. For a timed scenario it is the highest rate;
-	// 0 for the plan's.
+	// Rate is the number of jobs per second that an untimed scenario needs to show its effect, or 0 for
+	// untimedRate. For a timed scenario it is an upper limit on the plan's rate, or 0 for no limit.
 	Rate float64
 	// Hold is how long locks are held; 0 derives it from down-after.
 	Hold time.Duration
 	// FastElection shortens the failure detection of services whose default is slow.
 	FastElection bool
-	// TTL is the TTL of the locks in scenarios where they must expire; 0 for
-	// the plan's. Sessions that hold locks are this long too, but at least
-	// holderSession. A claim expires with them, unless the holder is only cut off.
+	// TTL is the TTL of the locks in scenarios where they must expire, or 0 to use the plan's. It is also the
+	// length of a session that holds locks, but no session is shorter than holderSession. For its effect on
+	// guard=claim, see cell.claimTTL.
 	TTL time.Duration
 }
 
@@ -138,7 +140,7 @@ func (s Scenario) applies(p workloads.Path) bool {
 
 // runsOn reports whether the scenario is possible on a topology.
 func (s Scenario) runsOn(topology env.Topology) bool {
-	if topology == env.TopologyEndpoint { // Sentinels manage the servers behind it
+	if topology == env.TopologyEndpoint { // the servers behind an endpoint are managed by Sentinels
 		topology = env.TopologySentinel
 	}
 	return s.Topology == "" || s.Topology == topology

@@ -34,9 +34,9 @@ type outcome struct {
 	ops   history.History
 }
 
-// runConclusive repeats an inconclusive trial, which a busy machine or a split vote of the Sentinels
-// can cause. It never discards an attempt that found wrong data, except under the traffic of a
-// service, where the counts are averaged.
+// runConclusive runs a trial, and repeats it up to maxRepeats times while it is inconclusive. A busy machine or
+// a split vote of the Sentinels can cause that. An attempt that found wrong data is kept even if it is
+// inconclusive, except when the plan has a Service, because the counts of those trials are averaged.
 func (c *cell) runConclusive(ctx context.Context, common *shared, exclusive bool) (*outcome, error) {
 	for repeats := 0; ; repeats++ {
 		o, err := c.run(ctx, common, exclusive)
@@ -62,7 +62,7 @@ func (c *cell) run(ctx context.Context, common *shared, exclusive bool) (_ *outc
 	}
 	e := t.evidence
 	err = t.runSteps(ctx)
-	if err == nil && c.service == nil { // a service has its own retries
+	if err == nil && c.service == nil { // the traffic of a user's service includes its own retries
 		t.countOrphans(ctx)
 		err = t.retryUnpaid(ctx)
 	}
@@ -101,7 +101,7 @@ func (t *trial) runSteps(ctx context.Context) error {
 // serviceWarmup lets a JVM compile its locking code before the fault.
 const serviceWarmup = 3 * time.Second
 
-// runService runs a scenario's steps under the service's traffic, on its network.
+// runService runs a scenario's steps under the traffic of the user's service, with that service's round-trip times.
 func (t *trial) runService(ctx context.Context, steps step) error {
 	s := t.cell.plan.Service
 	rtt := func(ns int64) env.RouteState { return env.RouteState{Delay: time.Duration(ns / 2)} }
@@ -111,7 +111,7 @@ func (t *trial) runService(ctx context.Context, steps step) error {
 	)(ctx, t); err != nil {
 		return err
 	}
-	// The random part keeps the fault from always meeting the same phase of a client's polling.
+	// Add a random time, so that the fault does not always hit the same moment in a client's polling cycle.
 	warmup := serviceWarmup + rand.N(time.Second)
 	return t.underLoad(ctx, t.traffic.StartService(ctx, t.cell.service), sequence(wait(warmup), steps))
 }
@@ -144,7 +144,8 @@ func (t *trial) countOrphans(ctx context.Context) {
 	}
 }
 
-// retryUnpaid tests liveness: see results.Liveness.
+// retryUnpaid retries the orders that are still unpaid after the scenario, to find out whether they can be paid
+// at all (see results.Liveness).
 func (t *trial) retryUnpaid(ctx context.Context) error {
 	e := t.evidence
 	if err := t.collect(ctx); err != nil {
@@ -163,13 +164,14 @@ func (t *trial) retryUnpaid(ctx context.Context) error {
 	}
 }
 
-// retryLimit returns the longest time that it can take until a blocked order can be paid.
+// retryLimit returns how long it is worth retrying, given the reasons why orders are still unpaid. It returns 0
+// if none of these reasons goes away with time.
 func (t *trial) retryLimit(unpaid map[results.Blocker]int64) (limit time.Duration) {
 	if unpaid[results.BlockedByError]+unpaid[results.BlockedByLateAck] > 0 {
 		limit = maxRetry
 	}
 	if unpaid[results.BlockedByOrphanedLock]+unpaid[results.BlockedByClaim] > 0 {
-		limit = max(limit, t.cell.claimTTL()+expiryTimeout) // no lock lasts longer than a claim
+		limit = max(limit, t.cell.claimTTL()+expiryTimeout) // claimTTL is at least the TTL of a lock
 	}
 	return limit
 }

@@ -16,8 +16,8 @@ import (
 	"lockcost/results"
 )
 
-// ServiceScenarios returns the events that a plan with a Service runs its traffic through. They
-// measure the times that the formulas of a review need: see analysis.FailoverTimes.
+// ServiceScenarios returns the scenarios for a plan with a Service: a crash and a planned failover. They measure the
+// durations from which `lockcost review` estimates the harm of a failover (see analysis.FailoverTimes).
 func ServiceScenarios() []Scenario {
 	needs := Needs{Replicas: 1, Network: true, ClientProxies: true}
 	return []Scenario{
@@ -36,8 +36,8 @@ func ServiceScenarios() []Scenario {
 	}
 }
 
-// ProbeTraffic returns the traffic that times a failover for a service: short payments, of which half are
-// requested twice. Its rate decides the resolution.
+// ProbeTraffic returns the traffic with which to time a failover for a user's service. Its payments are short,
+// and half of its orders are requested twice. The higher the rate, the more precise the times.
 func ProbeTraffic(service results.Traffic, rate float64) results.Traffic {
 	hold := min(service.HoldNS, int64(100*time.Millisecond))
 	return results.Traffic{
@@ -45,8 +45,8 @@ func ProbeTraffic(service results.Traffic, rate float64) results.Traffic {
 	}
 }
 
-// awaitBothClients lets the load run until both clients get locks again, and a second longer.
-// If one gets none, the result says that the outage is open.
+// awaitBothClients lets the load run until both clients get locks again, and then for one more second. If a
+// client gets none, it gives up without an error, and the result shows whether the outage had ended.
 func awaitBothClients(ctx context.Context, t *trial) error {
 	since := t.clock.Now()
 	_ = poll.Until(ctx, 2*topology.SettleTimeout, func() error {
@@ -56,8 +56,9 @@ func awaitBothClients(ctx context.Context, t *trial) error {
 	return poll.Sleep(ctx, time.Second)
 }
 
-// timeSwitch records results.OldPrimary and results.Split. It begins right after the promotion, before any
-// client can know of it. From then on, a lock that the new primary has not written was granted by the old one.
+// timeSwitch measures for how long after a promotion the old primary still grants locks (results.OldPrimary), and for
+// how long duplicate requests are both paid (results.Split). It must begin right after the promotion, before any client
+// can know of it. From then on, a lock that the new primary has not written was granted by the old one.
 func timeSwitch(ctx context.Context, t *trial) error {
 	promotion := t.evidence.FirstWriteNS
 	if promotion == 0 {
@@ -94,7 +95,7 @@ func timeSwitch(ctx context.Context, t *trial) error {
 		return err
 	}
 	ops := t.traffic.History()
-	if err := poll.Sleep(ctx, 300*time.Millisecond); err != nil { // for the events of the last of them
+	if err := poll.Sleep(ctx, 300*time.Millisecond); err != nil { // let the last keyspace notifications arrive
 		return err
 	}
 	old, _ := grants(ops)
@@ -102,9 +103,13 @@ func timeSwitch(ctx context.Context, t *trial) error {
 	return nil
 }
 
-// switchTimes turns counts of orders into seconds of traffic. A duplicate may write its order's lock on the new
-// primary, so only the other orders tell which primary has granted a lock. Split is counted, not derived from
-// the clients' switches, because a library that stalls during the failover lets its requests go in bursts.
+// switchTimes computes the times of timeSwitch by counting orders and dividing by their rate. old holds the
+// grants of the old primary, and all holds every operation.
+//
+// OldPrimary uses only the orders that were requested once, because a second request may write the order's lock
+// on the new primary and so hide that the old one granted it. Split uses the orders that were paid twice. It is
+// not derived from the moments when the two clients switched, because a library that stalls during the failover
+// then sends its requests in bursts.
 func (t *trial) switchTimes(old, all []history.Op) map[results.Timing]int64 {
 	service := t.cell.service
 	first, _ := t.traffic.Orders()

@@ -15,7 +15,7 @@ import (
 	"lockcost/workloads/provider"
 )
 
-// spec has every kind of server that any trial starts.
+// spec returns a specification that includes every kind of server that any trial of the plan starts.
 func (p Plan) spec() env.Spec {
 	spec := env.Spec{NoRedis: true}
 	for _, path := range p.Paths {
@@ -28,7 +28,7 @@ func (p Plan) spec() env.Spec {
 		spec.Sentinels = 0 // check the paths without Sentinels, since they will connect that way
 	}
 	spec.Ledger, spec.Pin = true, placement.Current().Pin()
-	spec.RelaxedLedger = p.Service != nil // parallel trials would saturate a ledger that syncs
+	spec.RelaxedLedger = p.Service != nil // parallel trials would saturate a ledger that syncs its commits
 	return spec
 }
 
@@ -70,9 +70,8 @@ func (p *Plan) skip(path workloads.Path, reason error) {
 	p.Scenarios = applicable(p.Scenarios, p.Paths)
 }
 
-// checkPaths checks that the servers have the features that each path needs.
-// Otherwise all trials of a path could fail. It also observes the lock clients, whose
-// behavior decides which scenarios they get.
+// checkPaths checks that the servers have the features that each path needs. Otherwise all trials of a path could fail.
+// It also tries out the lock libraries, because their behavior decides which scenarios apply to them.
 func (p *Plan) checkPaths(ctx context.Context, stack *env.Stack) error {
 	settings := p.settings()
 	settings.Prefix, settings.WatchLease = "lockcost:check:", true

@@ -12,9 +12,8 @@ import (
 	"lockcost/env"
 )
 
-// step is a step of a scenario. This file has those that work with any topology.
-// Steps named require… check a precondition, and return an inconclusiveError if it
-// does not hold.
+// step is one action of a scenario. This file has the steps that work with any topology. Steps whose names
+// begin with "require" check a precondition, and return an inconclusiveError if it does not hold.
 type step func(ctx context.Context, t *trial) error
 
 // sequence returns a step that runs steps in order.
@@ -63,7 +62,8 @@ var (
 	secondClient  = named(env.Clients[1])
 )
 
-// primary and replicas select by the initial role, leader by the current one.
+// primary and replicas select the nodes that had these roles at the start of the trial, whereas leader selects
+// the current primary or leader.
 func primary(t *trial) []string  { return []string{t.servers.Primary()} }
 func leader(t *trial) []string   { return []string{t.topology.Leader()} }
 func replicas(t *trial) []string { return t.servers.Replicas() }
@@ -137,8 +137,8 @@ func recordWritable(_ context.Context, t *trial) error {
 	return nil
 }
 
-// recordLost records which held locks the servers lack once they accept writes
-// again, unless all locks from before the fault have been released by then.
+// recordLost records the locks that clients still hold but that the servers no longer have, once the servers
+// accept writes again. It does nothing if all locks from before the fault have been released by then.
 func recordLost(ctx context.Context, t *trial) error {
 	if t.evidence.FirstWriteNS == 0 || t.clock.Since(t.evidence.FaultNS) > t.cell.load.Hold {
 		return nil
@@ -146,7 +146,7 @@ func recordLost(ctx context.Context, t *trial) error {
 	return recordLostBefore(ctx, t, t.evidence.FirstWriteNS)
 }
 
-// recordLostNow is like recordLost, but includes the locks that were granted since the first write.
+// recordLostNow is like recordLost, but also checks the locks granted since the servers began to accept writes again.
 func recordLostNow(ctx context.Context, t *trial) error {
 	return recordLostBefore(ctx, t, t.clock.Now())
 }
@@ -180,8 +180,8 @@ func awaitReleases(ctx context.Context, t *trial) error {
 	return poll.Sleep(ctx, t.cell.load.Hold+200*time.Millisecond)
 }
 
-// awaitGrant lets the load run until the outage has ended, so that its length is
-// known. If it does not end, the result says so.
+// awaitGrant lets the load run until a lock is granted again, so that the length of the outage is known. If
+// none is granted in time, the step still succeeds, and the result marks the outage as not having ended.
 func awaitGrant(ctx context.Context, t *trial) error {
 	_ = poll.Until(ctx, topology.SettleTimeout, func() error {
 		return experiment.ErrorIf(!t.traffic.GrantedSince(t.evidence.FirstWriteNS), "no grant")
@@ -189,8 +189,8 @@ func awaitGrant(ctx context.Context, t *trial) error {
 	return nil
 }
 
-// awaitHealthy waits until all servers are up and agree. If they do not, the trial
-// still counts.
+// awaitHealthy waits until all servers are up and agree on the leader. If that takes too long, it adds a note
+// to the result, but the trial still counts.
 func awaitHealthy(ctx context.Context, t *trial) error {
 	if err := t.topology.AwaitHealthy(ctx, topology.RecoveryTimeout); err != nil {
 		t.evidence.Notef("not healthy afterwards: %v", err)

@@ -11,11 +11,13 @@ import (
 	"lockcost/bench/safety/internal/topology"
 )
 
-// A fault must last until the clients have decided what to do about it. How long they take depends on
-// their settings: Redisson with checkLockSyncedSlaves: false waits for slavesSyncTimeout, and then grants
-// a lock that no replica has. So the steps in this file watch the clients instead of waiting for a time.
+// A fault must last until the clients have reached a decision, that is, until they have granted or refused the
+// locks that were requested during it. How long they take depends on their settings. For example, Redisson with
+// checkLockSyncedSlaves: false waits for slavesSyncTimeout, and then grants a lock that no replica has. So the
+// steps in this file watch the clients instead of waiting for a fixed time.
 
-// decisionWindow is long enough for some requests at the lowest rate.
+// decisionWindow is how long the load runs before a step waits for the clients' decisions. It is long enough to
+// include some requests even at the lowest rate.
 const decisionWindow = 400 * time.Millisecond
 
 // awaitDecision lets the load run for a while, and waits until the clients have granted or refused
@@ -32,9 +34,10 @@ func (t *trial) watch(ctx context.Context, window time.Duration, clients ...*cli
 	return t.requireDecision(ctx, since, clients...)
 }
 
-// awaitIsolatedClient waits until the first client has decided on the locks that it requested from an
-// isolated primary. If it refuses them, the replicas are disconnected, as repl-timeout would do after
-// a minute. A cluster needs no such test, because its primary has stopped accepting writes by then.
+// awaitIsolatedClient waits until the first client has granted or refused the locks that it requested from an
+// isolated primary. If it refuses them, the step closes the replicas' connections, as Redis would after
+// repl-timeout (a minute), and tests whether the client grants locks then. A cluster needs no such test,
+// because its primary has stopped accepting writes by then.
 func awaitIsolatedClient(ctx context.Context, t *trial) error {
 	first := t.traffic.Clients[0]
 	if first.GrantedSince(t.injectedNS) {
@@ -50,7 +53,7 @@ func awaitIsolatedClient(ctx context.Context, t *trial) error {
 	if err := t.watch(ctx, decisionWindow, first); err != nil {
 		return err
 	}
-	return t.watch(ctx, decisionWindow, first) // see disconnectReplicas
+	return t.watch(ctx, decisionWindow, first) // disconnectReplicas explains the second round
 }
 
 // awaitAttempts waits until the acquisitions that are in progress have returned.
@@ -66,11 +69,12 @@ func (t *trial) awaitReturns(ctx context.Context, clients ...*client.Client) err
 	})
 }
 
-// requireDecision waits for the acquisitions in progress, and checks that the clients have granted or
-// refused one that was invoked after a time. A call that our timeout ended does not count, because the
-// library might still have granted the lock.
+// requireDecision waits for the acquisitions in progress, and checks that the clients have granted or refused
+// at least one that was invoked after since. A call that the trial's own timeout ended does not count, because
+// the library might still have granted the lock.
 func (t *trial) requireDecision(ctx context.Context, since int64, clients ...*client.Client) error {
-	// More requests would exhaust the clients' connections, and be refused for that reason alone.
+	// Pause the load, because further requests would exhaust the clients' connections, and be refused for that
+	// reason alone.
 	resume := t.traffic.PauseLoad()
 	defer resume()
 	if err := t.awaitReturns(ctx, clients...); err != nil {

@@ -15,7 +15,7 @@ import (
 // failover-timeout is longer.
 const maxFailover = 2*failoverTimeout + 5*time.Second
 
-// replicated returns the topology of a scenario for workloads.Redis.
+// replicated returns the trial's topology as a replicated Redis. It panics if the path uses another lock service.
 func replicated(t *trial) *topology.Replicated { return t.topology.(*topology.Replicated) }
 
 // awaitFailover waits until a replica is promoted and clients know it, and notes
@@ -28,17 +28,18 @@ var outlastPartition = sequence(
 	awaitWrite(replicas), recordLost, awaitAnnouncement, awaitIsolatedClient, recordLateGrants, awaitReleases,
 )
 
-// recordLateGrants adds the locks that the old primary has granted since the promotion. Without them, a
-// second client that cannot reach the new primary in time would make a slow first one look safe.
+// recordLateGrants records as lost the locks that the old primary has granted since the promotion. Otherwise a
+// path would look safe by accident if its first client grants locks late and its second client does not reach
+// the new primary in time.
 func recordLateGrants(ctx context.Context, t *trial) error {
 	if t.evidence.Lost == nil {
-		return nil // the promotion came too late for recordLost, and the trial must still say so
+		return nil // recordLost ran too late; leave Lost nil, so that the trial is reported as inconclusive
 	}
 	return recordLostNow(ctx, t)
 }
 
-// awaitWrite waits until one of the nodes accepts a write. If none does,
-// awaitAnnouncement says why.
+// awaitWrite waits until one of the nodes accepts a write, and records the time. If none does, the step still
+// succeeds, and leaves it to awaitAnnouncement to report the failure.
 func awaitWrite(targets nodes) step {
 	return func(ctx context.Context, t *trial) error {
 		interval := 10 * time.Millisecond
@@ -66,7 +67,8 @@ func awaitAnnouncement(ctx context.Context, t *trial) error {
 	return nil
 }
 
-// awaitAgreement is awaitHealthy for scenarios that leave a server down.
+// awaitAgreement waits until the Sentinels, or the nodes of a cluster, agree on the primary. It replaces
+// awaitHealthy in scenarios that leave a server down.
 func awaitAgreement(ctx context.Context, t *trial) error {
 	if err := replicated(t).AwaitAgreement(ctx); err != nil {
 		t.evidence.Notef("not healthy afterwards: %v", err)
@@ -83,8 +85,8 @@ func requireUndetected(ctx context.Context, t *trial) error {
 	return err
 }
 
-// requireOneSwitch rejects a second failover, which no scenario causes. The locks that it
-// loses must not be blamed on the injected fault.
+// requireOneSwitch makes the trial inconclusive if the primary changed more than once, which no scenario
+// causes. The locks that a second failover loses must not be blamed on the injected fault.
 func requireOneSwitch(_ context.Context, t *trial) error {
 	if r, ok := t.topology.(*topology.Replicated); ok && len(r.Promoted()) > 1 {
 		return inconclusive(falseFailover)
@@ -98,7 +100,7 @@ func awaitDemotion(ctx context.Context, t *trial) error {
 	err := poll.Until(ctx, topology.RecoveryTimeout, func() error {
 		info, err := env.ReadInfo(ctx, t.servers.Redis(t.servers.Primary()), "replication")
 		if err != nil || info["role"] != "master" {
-			return err // the server closes its connections when it is demoted
+			return err // retry after an error, since a demotion closes the server's connections
 		}
 		return errors.New("it is still a primary")
 	})

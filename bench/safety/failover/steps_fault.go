@@ -74,8 +74,8 @@ func setRoutes(state env.RouteState, from, to nodes, bus bool) step {
 	}
 }
 
-// isolate black-holes both routes, in both directions, between a node of a cluster or of
-// ZooKeeper and its peers.
+// isolate drops all traffic, in both directions, between a node of a Redis Cluster or of ZooKeeper and its
+// peers. That includes their second port, such as the cluster bus (see env.Route.Bus).
 func isolate(node, peers nodes) step {
 	return sequence(
 		network(blackHole, peers, node), network(blackHole, node, peers),
@@ -83,8 +83,8 @@ func isolate(node, peers nodes) step {
 	)
 }
 
-// cutOffSentinels completes the partition of a first client that keeps its Sentinels: see
-// cell.needsSentinels.
+// cutOffSentinels drops the first client's traffic to the Sentinels, so that it cannot learn of the failover.
+// That is needed only if the client was given Sentinels (see cell.needsSentinels).
 func cutOffSentinels(ctx context.Context, t *trial) error {
 	if !t.cell.needsSentinels() {
 		return nil

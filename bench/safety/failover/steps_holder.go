@@ -26,18 +26,17 @@ import (
 const (
 	// holderOrders is how many locks the holder takes in a scenario without load.
 	holderOrders = 20
-	// holderTTL is the shortest TTL of those locks in scenarios where they must expire.
+	// holderTTL is the shortest TTL of the holder's locks in scenarios where they must expire.
 	holderTTL = time.Second
 	// expiryTimeout is how long after its TTL a server may take to end a session.
 	expiryTimeout = 4 * time.Second
-	// noticeTime lets a holder notice that its lock is lost. Some lockers check
-	// only once a second.
+	// noticeTime is how long a holder is given to notice that its lock is lost. Some lockers check only once a second.
 	noticeTime = 1500 * time.Millisecond
 	// blockedAfter is the time after which a job of a few statements counts as blocked.
 	blockedAfter = 3 * time.Second
 )
 
-// holdLocks makes the first client lock all orders and work up to a point.
+// holdLocks makes the first client lock all orders, and suspends each of its jobs at the given point.
 func holdLocks(until client.Point) step {
 	return func(ctx context.Context, t *trial) error {
 		t.takeover = t.traffic.Hold(ctx, until)
@@ -48,7 +47,7 @@ func holdLocks(until client.Point) step {
 	}
 }
 
-// startHolder starts a process that locks all orders and works up to a point.
+// startHolder is like holdLocks, but runs the holder in a subprocess, which can be paused or killed.
 func startHolder(until client.Point) step {
 	return func(ctx context.Context, t *trial) (err error) {
 		if t.takeover, err = t.traffic.HoldInProcess(ctx, until); err != nil || len(t.takeover.Locked) > 0 {
@@ -206,8 +205,8 @@ func promoteLedgerReplica(ctx context.Context, t *trial) error {
 	return nil
 }
 
-// forgetHalf leaves half of the holder's orders out of the takeover. Their jobs have succeeded,
-// so only a duplicate request would run them again.
+// forgetHalf removes half of the holder's orders from those that the second client will request. The holder's
+// jobs have succeeded, so in practice only some orders would be requested again, by a duplicate request.
 func forgetHalf(_ context.Context, t *trial) error {
 	t.takeover.Locked = t.takeover.Locked[len(t.takeover.Locked)/2:]
 	return nil

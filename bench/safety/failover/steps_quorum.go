@@ -28,8 +28,9 @@ func isolateLeader(ctx context.Context, t *trial) error {
 	if t.cell.path.Service().PeerRoutes {
 		return isolate(leader, followers)(ctx, t)
 	}
-	// All members dial a follower through one proxy, which recognizes the leader by the address
-	// that it introduces itself with. So the open connections are reset first.
+	// All members dial a follower through the same proxy. That proxy can recognize a connection from the leader
+	// only by the leader's address, which the leader sends when it connects. So reset the open connections
+	// first, to make it connect again.
 	fromLeader := env.RouteState{HoldFrom: t.stack.Network.Address(env.Peers, leader(t)[0])}
 	return sequence(
 		network(blackHole, peers, leader), network(reset, peers, followers), network(fromLeader, peers, followers),
@@ -44,8 +45,8 @@ func requireSplit(ctx context.Context, t *trial) error {
 	return nil
 }
 
-// awaitBareMajority retries requireBareMajority for a while, because a slow ledger may have delayed
-// the holders.
+// awaitBareMajority retries requireBareMajority for a while. A slow ledger may have delayed the release of
+// older locks, which are still on all nodes.
 func awaitBareMajority(ctx context.Context, t *trial) error {
 	return poll.Until(ctx, topology.SettleTimeout, func() error { return requireBareMajority(ctx, t) })
 }
@@ -69,8 +70,8 @@ func requireBareMajority(ctx context.Context, t *trial) error {
 	return nil
 }
 
-// requireEmptyNode checks that the restarted Redlock node has lost its locks. It may
-// have some again: a client writes to every node before it learns that it is refused.
+// requireEmptyNode checks that the restarted Redlock node has lost its locks. Up to half of them may exist
+// again, because a competing client writes its lock to every node before it learns that it has no majority.
 func requireEmptyNode(ctx context.Context, t *trial) error {
 	node := lostNode(t)[0]
 	locks, err := t.servers.Locks(ctx, node)
@@ -84,7 +85,8 @@ func requireEmptyNode(ctx context.Context, t *trial) error {
 	return nil
 }
 
-// awaitService is the steps to run once the servers accept writes again.
+// awaitService runs once the servers accept writes again. It records that time and the lost locks, and waits
+// until locks are granted again and every order that was locked at the fault has been requested a second time.
 var awaitService = sequence(recordWritable, recordLost, awaitGrant, awaitSecondRequests)
 
 // awaitElection waits until another member of an ensemble leads.
@@ -108,6 +110,6 @@ func rejoin(restore step) step {
 	}
 }
 
-// noQuorumTime is long enough for the first acquisitions to time out, and for their clients to give up
-// on the rollback.
+// noQuorumTime is how long the majority of the servers stays down. It is long enough for the first acquisitions
+// to time out, and for their clients to give up on removing the locks that they may have written.
 const noQuorumTime = 3 * time.Second

@@ -24,9 +24,9 @@ func stallReplication(targets nodes) step {
 // linkDownTime is the shortest time for which disconnectReplicas keeps the replicas disconnected.
 const linkDownTime = 2 * time.Second
 
-// disconnectReplicas is like stallReplication, but the primary knows that it has no replica. It waits
-// for two rounds of decisions from the clients, since Redisson counts the replicas again only after a
-// wait has failed.
+// disconnectReplicas is like stallReplication, but closes the connections, so the primary knows that it has no
+// replica. It waits twice for the clients to grant or refuse locks, because Redisson notices that the replicas
+// are gone only after a wait for them has failed, and may decide differently the second time.
 var disconnectReplicas = sequence(
 	network(reset, replicas, primary), writeMarker,
 	awaitDecision(decisionWindow), awaitDecision(linkDownTime-decisionWindow), requireMarker(replicas, false),
@@ -34,8 +34,8 @@ var disconnectReplicas = sequence(
 
 const markerKey = "marker"
 
-// writeMarker writes a key to the primary. Replication keeps its order, so a
-// replica without the marker has no later lock either.
+// writeMarker writes a marker key to the primary. Writes are replicated in order, so a replica that lacks the
+// marker also lacks every later lock.
 func writeMarker(ctx context.Context, t *trial) error {
 	if err := t.servers.Redis(t.servers.Primary()).Set(ctx, t.prefix+markerKey, 1, 0).Err(); err != nil {
 		return cmp.Or(requireNoFailover(ctx, t), fmt.Errorf("writing a marker to the primary: %w", err))
@@ -47,7 +47,7 @@ func writeMarker(ctx context.Context, t *trial) error {
 func requireMarker(targets nodes, want bool) step {
 	return func(ctx context.Context, t *trial) error {
 		for _, node := range targets(t) {
-			// A replica in a cluster would redirect EXISTS to its primary.
+			// Use KEYS, because a replica in a cluster would redirect EXISTS to its primary.
 			switch keys, err := t.servers.Redis(node).Keys(ctx, t.prefix+markerKey).Result(); {
 			case err != nil:
 				return fmt.Errorf("reading the marker on %s: %w", node, err)
@@ -93,11 +93,12 @@ func restoreSecondReplica(ctx context.Context, t *trial) error {
 	return nil
 }
 
-// pastTokens is about a day of grants at 1000 per second.
+// pastTokens is the value to which ageCounter sets the fencing counter: about a day of grants at 1000 per second.
 const pastTokens = 100_000_000
 
-// ageCounter sets the fencing counter as if it had been in use for a long time. A
-// new counter that falls back catches up within the trial, which hides the outage.
+// ageCounter sets the fencing counter as if it had been in use for a long time. If a restart reset a counter
+// that is still small, it would regain its old value within the trial, and the trial would not show that the
+// ledger keeps rejecting the new tokens.
 func ageCounter(ctx context.Context, t *trial) error {
 	return t.servers.Redis(t.servers.Primary()).Set(ctx, redis.CounterKey(t.prefix)+t.cell.hashTag(), pastTokens, 0).Err()
 }

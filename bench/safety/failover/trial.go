@@ -30,7 +30,7 @@ type trial struct {
 	prefix    string // common prefix of all keys
 	clock     history.Clock
 	stack     *env.Stack
-	tables    *ledger.Tables // the tables of the ledger that is audited
+	tables    *ledger.Tables // the ledger tables in which the charges are counted
 	payments  *provider.Process
 	endpoint  *endpoint // nil unless the clients know only one address
 
@@ -99,7 +99,7 @@ func (t *trial) connectClients(ctx context.Context, common *shared) (err error) 
 		config.Stacks[i] = t.clientStack(name)
 		config.Stacks[i].Ledger, config.Providers[i] = ledgers[i], common.payments.Addr
 	}
-	following := config.Stacks[:] // the clients that follow a failover
+	following := config.Stacks[:] // the clients that will move to the new primary after a failover
 	switch first, needs := config.Stacks[0], c.scenario.Needs; {
 	case needs.Pinned:
 		t.pin(&first.Redis)
@@ -138,7 +138,8 @@ func (t *trial) seed(ctx context.Context, common *shared, first int64) (ledgers 
 	return [2]string{replica.Primary, replica.DSN}, err
 }
 
-// startProxy returns the address of a proxy to a server that other trials share.
+// startProxy starts the trial's own proxy to the shared server at addr, and returns the proxy's address. Faults
+// in the proxy do not affect other trials.
 func (t *trial) startProxy(ctx context.Context, addr string) (_ string, err error) {
 	if t.proxy, err = proxy.Start(ctx, proxy.Options{Targets: []string{addr}}); err != nil {
 		return "", err

@@ -19,9 +19,9 @@ func LostCharges(ops []Op, charges map[int64]int64) int64 {
 	return lost
 }
 
-// Duplicates counts the orders with more than one entry, given the number of entries by order
-// in the provider's log or in the ledger. Acknowledgments do not matter: a payment whose
-// reply was lost is still a payment.
+// Duplicates counts the orders with more than one entry. entries maps each order to its number of entries in
+// the provider's log or in the ledger. An entry counts even if the client never got a reply for it, because the
+// customer has paid all the same.
 func Duplicates(entries map[int64]int64) (orders int64) {
 	for _, n := range entries {
 		if n > 1 {

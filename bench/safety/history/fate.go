@@ -1,13 +1,13 @@
 package history
 
-// Fate is the final state of an acknowledged lock.
+// Fate says what became of a lock after it was granted to a client.
 type Fate uint8
 
 const (
 	// FateUnknown means that the lock expired, or the service was unavailable, before anything showed
 	// whether the lock was intact.
 	FateUnknown Fate = iota
-	// FateIntact means that the service still honored the lock at the end of its hold.
+	// FateIntact means that the service still honored the lock when its holder was ready to release it.
 	FateIntact
 	// FateLost means that the service stopped honoring the lock while its lease was valid.
 	FateLost

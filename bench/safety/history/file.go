@@ -22,9 +22,9 @@ type Header struct {
 	Variant   string    `json:"variant,omitempty"`
 	Path      string    `json:"path"`
 	Trial     int       `json:"trial"`      // the trial's index
-	StartedAt time.Time `json:"started_at"` // the times count from here
-	// FaultNS is when the fault was injected. If it is below 0, there was no
-	// fault, and everything counts as before it.
+	StartedAt time.Time `json:"started_at"` // the origin of all times in the history
+	// FaultNS is when the fault was injected. It is negative if there was no fault, and all operations then
+	// count as having happened before the fault.
 	FaultNS    int64 `json:"fault_ns"`
 	RecoveryNS int64 `json:"recovery_ns,omitempty"` // when the service was healthy again; only in drills
 	EndNS      int64 `json:"end_ns"`                // when the load stopped

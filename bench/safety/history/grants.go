@@ -35,9 +35,8 @@ func grantsByOrder(ops []Op) map[int64][]*Op {
 
 func (o *Op) granted() bool { return o.Acquire.Result == Granted }
 
-// LeaseEnd returns the earliest time at which the lease can have ended. It
-// began when the server wrote the lock, which was not before the client asked
-// for it.
+// LeaseEnd returns the earliest time at which the lease can have ended. That is the time of the request plus
+// the TTL, because the server cannot have written the lock before the client asked for it.
 func (o *Op) LeaseEnd() int64 {
 	begin := o.Acquire.InvokedNS
 	if begin > 0 && o.TTLNS > math.MaxInt64-begin {
@@ -46,9 +45,8 @@ func (o *Op) LeaseEnd() int64 {
 	return begin + o.TTLNS
 }
 
-// guaranteedUntil returns how long the server must have kept the lock for this
-// holder: until the lease ended, or until the client sent its release, which
-// may have arrived at once.
+// guaranteedUntil returns the time until which the server must have kept the lock for this holder. That is the
+// end of the lease or, if earlier, the moment when the client sent its release, which may have arrived at once.
 func (o *Op) guaranteedUntil() int64 {
 	if o.Release == nil {
 		return o.LeaseEnd()
@@ -56,10 +54,9 @@ func (o *Op) guaranteedUntil() int64 {
 	return min(o.Release.InvokedNS, o.LeaseEnd())
 }
 
-// criticalSectionEnd returns until when the holder was certainly in its critical section,
-// whether or not its lease had expired. Without a release, that is the return of its last
-// step. A holder that is notified of a lost lock leaves then, or when the step in progress
-// returns.
+// criticalSectionEnd returns the time until which the holder was certainly in its critical section, whether or not its
+// lease had expired. Normally that is when it sent its release, or, if it sent none, when its last step returned. A
+// holder that is notified of a lost lock leaves at that moment, or when the step in progress returns.
 func (o *Op) criticalSectionEnd() int64 {
 	last := o.Acquire.ReturnedNS
 	for _, step := range []*Step{o.Read, o.Pay, o.Charge} {
@@ -76,8 +73,7 @@ func (o *Op) criticalSectionEnd() int64 {
 	return last
 }
 
-// HeldAt counts the locks that were granted by a time and whose release had not
-// begun.
+// HeldAt counts the locks that were held at the time ns: they had been granted, and their release had not begun.
 func HeldAt(ops []Op, ns int64) (n int64) {
 	for i := range ops {
 		o := &ops[i]
@@ -88,7 +84,7 @@ func HeldAt(ops []Op, ns int64) (n int64) {
 	return n
 }
 
-// WithoutRetries returns the operations of the scenario itself: see Op.Retry.
+// WithoutRetries returns a copy of ops without the retries that follow the end of the scenario (see Op.Retry).
 func WithoutRetries(ops []Op) []Op {
 	return slices.DeleteFunc(slices.Clone(ops), func(o Op) bool { return o.Retry })
 }

@@ -14,7 +14,7 @@ type Clock struct{ Start time.Time }
 // Now returns the current time.
 func (c Clock) Now() int64 { return int64(time.Since(c.Start)) }
 
-// Since returns how long ago a time of the trial was.
+// Since returns the time that has elapsed since ns, which is a value of Now.
 func (c Clock) Since(ns int64) time.Duration { return time.Duration(c.Now() - ns) }
 
 // Op is one client's attempt to acquire an order's lock, with the steps that it ran under

@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// Count returns how many acquisitions had a result.
+// Count returns how many acquisitions ended with the given result.
 func Count(ops []Op, result string) (n int64) {
 	for i := range ops {
 		if ops[i].Acquire.Result == result {
@@ -44,5 +44,6 @@ func (o *Op) Answered() bool {
 	return o.granted() || o.Acquire.Result == Held || o.Acquire.Result == Unreplicated
 }
 
-// Refused reports whether the client itself gave up on a lock that nobody is known to hold.
+// Refused reports whether the lock client reported a failure of its own accord, for example because no replica
+// acknowledged the lock. It is false if someone else held the lock, or if the trial's timeout ended the attempt.
 func (o *Op) Refused() bool { return !o.granted() && o.Acquire.Result != Held && !o.CutOff }

@@ -67,8 +67,8 @@ func Overlaps(ops []Op) Overlap {
 	return found
 }
 
-// overlaps reports whether the grant overlaps any of the others: whether each
-// returned before the other's end.
+// overlaps reports whether the grant overlaps any of the others. Two grants overlap if each of them returned
+// before the other one ended, as defined by the function end.
 func (o *Op) overlaps(others []*Op, end func(*Op) int64) bool {
 	return slices.ContainsFunc(others, func(other *Op) bool {
 		return o.Acquire.ReturnedNS < end(other) && other.Acquire.ReturnedNS < end(o)

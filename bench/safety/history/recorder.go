@@ -13,7 +13,8 @@ import (
 // latest.
 type Recorder struct {
 	mu sync.Mutex
-	// A flat slice would copy every operation when it grows, and stop the workers for milliseconds.
+	// batches has one element for each call of Add. A single flat slice would copy every operation when it
+	// grows, which would block the workers for milliseconds.
 	batches [][]Op
 }
 

@@ -11,19 +11,19 @@ import (
 // BucketWidth is the usual width of a timeline's buckets.
 const BucketWidth = 100 * time.Millisecond
 
-// AddTo counts the results of the acquisitions in a timeline with buckets of the given width,
-// and returns it. The timeline may be nil, or have other trials, which are aligned at their
-// faults. Its buckets are contiguous, and Bucket.Trials is how many trials overlap each.
+// AddTo adds the results of the trial's acquisitions to timeline, whose buckets have the given width, and returns the
+// updated timeline. timeline may be nil, or may already contain other trials, since all times are counted from each
+// trial's fault. The buckets are contiguous, and Bucket.Trials is the number of trials that overlap a bucket.
 //
-// An acquisition counts in the bucket in which it returned, unless that was after the end of
-// the trial. A trial without a fault cannot be aligned, and is left out.
+// An acquisition counts in the bucket in which it returned, unless that was after the end of the trial. A trial
+// without a fault cannot be aligned with the others, and is left out.
 func (t History) AddTo(timeline []results.Bucket, width time.Duration) []results.Bucket {
 	if t.FaultNS < 0 || t.EndNS <= 0 {
 		return timeline
 	}
 	bucket := func(ns int64) *results.Bucket {
 		at := ns - t.FaultNS
-		at -= (at%int64(width) + int64(width)) % int64(width) // rounds down before the fault too
+		at -= (at%int64(width) + int64(width)) % int64(width) // round down, even if at is negative
 		i, found := slices.BinarySearchFunc(timeline, at, func(b results.Bucket, at int64) int {
 			return cmp.Compare(b.AtNS, at)
 		})

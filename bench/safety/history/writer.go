@@ -11,9 +11,8 @@ import (
 	"lockcost/results/disk"
 )
 
-// Writer writes a history that is too long to keep in memory. The header is known only at
-// the end, so until Close the operations go to the file's name plus ".part". It is not safe
-// for concurrent use.
+// Writer writes a history that is too long to keep in memory. The header is known only at the end, so until Close is
+// called, the operations go to a temporary file with the suffix ".part". A Writer is not safe for concurrent use.
 type Writer struct {
 	path       string
 	part       *os.File
@@ -38,10 +37,11 @@ func (w *Writer) Append(ops []Op) {
 	}
 }
 
-// Close completes the file for Read. After an error the partial file remains.
+// Close writes the final file, which consists of the header h and the appended operations, and removes the
+// temporary file. After an error the temporary file remains.
 func (w *Writer) Close(h Header) error {
 	err := disk.Replace(w.path, func(out io.Writer) error {
-		// Concatenated gzip members are a valid gzip file.
+		// The header and the operations are compressed separately. Concatenated gzip streams are a valid gzip file.
 		if err := errors.Join(w.compressed.Close(), encode(out, h, nil)); err != nil {
 			return err
 		}

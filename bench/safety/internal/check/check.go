@@ -1,5 +1,6 @@
-// Package check turns the evidence of a trial into its result: anomalies, times
-// and liveness, or the reason why the trial is inconclusive. It does no I/O.
+// Package check computes the result of a trial from what was observed in it. The result says which anomalies
+// occurred, how long the outage lasted and whether all orders could still be paid, or why the trial is
+// inconclusive. The package does no I/O.
 package check
 
 import (
@@ -14,27 +15,27 @@ import (
 	"lockcost/results"
 )
 
-// NoFault is Evidence.FaultNS until the fault is injected.
+// NoFault is the value of Evidence.FaultNS until the fault is injected.
 const NoFault = -1
 
-// Evidence is everything that was observed in a trial. The maps with integer keys
-// are by order.
+// Evidence is everything that was observed in a trial. The integer keys of its maps are order numbers.
 type Evidence struct {
 	Locks bool // the path has a lock service
-	Load  bool // the traffic is a steady load, not a takeover
-	// OnePrimary means that one server decides on a lock. If it has lost the lock, only its
-	// predecessor can answer that the lock is held.
+	Load  bool // the traffic is a steady load, and not a traffic.Takeover
+	// OnePrimary means that a single primary decides who gets a lock. If the new primary lacks a lock, an
+	// answer that the lock is held can therefore only have come from the old primary.
 	OnePrimary bool
 	// Degraded means that the scenario may make acquisitions fail before the fault.
 	Degraded bool
 	Hold     time.Duration // how long a lock is held under load
 	// ShortHold means that locks are meant to be released before a failover ends.
 	ShortHold bool
-	// Counted means that the number of anomalies is the result, so an overload invalidates even a
-	// trial that found some.
+	// Counted means that the trial measures how many anomalies occur, and not just whether any do. An
+	// overloaded machine then makes it inconclusive even if it found anomalies.
 	Counted bool
 
-	// The times are on the trial's history.Clock; 0 for what did not happen.
+	// The following times are on the trial's history.Clock. They are 0 for events that did not happen, except
+	// that FaultNS is then NoFault.
 	FaultNS      int64
 	FirstWriteNS int64 // when servers first accepted a write after the fault
 	EndNS        int64 // when the traffic stopped
@@ -42,13 +43,13 @@ type Evidence struct {
 	Ops      []history.Op    // in the order in which the acquisitions returned
 	Charges  map[int64]int64 // rows in the ledger
 	Payments map[int64]int64 // entries in the provider's log
-	Lost     map[int64]int64 // when a lock was missing after a failover; nil if not checked
+	Lost     map[int64]int64 // when each lost lock was found missing; nil if not checked
 	Orphans  *int64          // locks that are left at the end; nil if not checked
 
-	RetryLimit time.Duration // 0 if the trial ended before the retries
-	NoReplica  bool          // a grant needed a replica after the retries, and the primary had none
+	RetryLimit time.Duration // how long unpaid orders were retried; 0 if the trial ended before that
+	NoReplica  bool          // after the retries, the primary had no replica but needed one to grant locks
 
-	Trial results.Trial // what the scenario's steps report directly
+	Trial results.Trial // the parts of the result that the scenario's steps set directly
 }
 
 // Notef records something unexpected that leaves the trial conclusive.
@@ -67,7 +68,7 @@ func Trial(e *Evidence) results.Trial {
 	r.Errors = history.Errors(ops)
 	r.Events = anomalies(e, ops)
 	r.Inconclusive = cmp.Or(otherCause(e), r.Inconclusive)
-	if !r.WrongData() || e.Counted { // these reasons only invalidate a clean result
+	if !r.WrongData() || e.Counted { // otherwise the wrong data is proof enough
 		r.Inconclusive = cmp.Or(r.Inconclusive, unhealthyStart(e, ops), overloaded(e, ops), unexposedLoss(e, ops))
 	}
 	r.Liveness = Liveness(e)
@@ -95,7 +96,8 @@ func Trial(e *Evidence) results.Trial {
 	return r
 }
 
-// anomalies counts the events that can happen to the path and were checked.
+// anomalies counts the anomalies of each kind. Kinds that cannot happen to the path, or that were not checked,
+// have no entry in the result.
 func anomalies(e *Evidence, ops []history.Op) map[results.Event]int64 {
 	events := map[results.Event]int64{
 		results.ChargedTwice:   history.Duplicates(e.Payments),
@@ -131,11 +133,11 @@ func withoutCharge(e *Evidence) (orders []int64) {
 	return slices.Compact(orders)
 }
 
-// ToRetry returns the orders without a charge, except those whose last job succeeded. If the ledger
-// has lost such a charge, no client knows it.
+// ToRetry returns the orders that have no charge in the ledger, except those whose last job was told that its charge
+// had succeeded. No client would retry such an order, because none knows that the ledger has lost the charge.
 func ToRetry(e *Evidence) []int64 {
 	acknowledged := map[int64]bool{}
-	for _, op := range e.Ops { // the latest holder of an order decides
+	for _, op := range e.Ops { // only the order's latest job counts
 		if op.Read != nil {
 			acknowledged[op.Order] = op.Charge != nil && op.Charge.Result == history.Charged
 		}
@@ -143,7 +145,7 @@ func ToRetry(e *Evidence) []int64 {
 	return slices.DeleteFunc(withoutCharge(e), func(order int64) bool { return acknowledged[order] })
 }
 
-// unrecorded counts the orders without a charge that the customer has paid, and the others.
+// unrecorded counts the orders that have no charge in the ledger, split by whether the customer has paid.
 func unrecorded(e *Evidence) (paid, unpaid int64) {
 	for _, order := range withoutCharge(e) {
 		if e.Payments[order] > 0 {
@@ -155,7 +157,8 @@ func unrecorded(e *Evidence) (paid, unpaid int64) {
 	return paid, unpaid
 }
 
-// Liveness attributes each unpaid order to the cause of its last failed retry.
+// Liveness counts the orders that are still unpaid after the retries, by the reason why their last retry
+// failed. It returns nil if the trial ended before the retries.
 func Liveness(e *Evidence) *results.Liveness {
 	if e.RetryLimit == 0 {
 		return nil

@@ -18,7 +18,7 @@ import (
 // check each one at once and need not keep its operations. The zero value is ready to use. It is not safe for
 // concurrent use.
 type Tally struct {
-	Granted, Failed int64 // numbers of the holders' acquires
+	Granted, Failed int64 // how many holders got their lock, and how many did not
 	Lost            int64
 
 	unverified   int64
@@ -26,18 +26,19 @@ type Tally struct {
 	errors       map[string]int64
 	minTTLNS     int64
 	samples      []sample
-	charged      []int64 // the order of each acknowledged charge
+	charged      []int64 // the order number of each acknowledged charge
 }
 
-// sample has the times of a holder. It contains no pointers, so that the garbage collector
-// does not slow the clients down in a long drill.
+// sample records when a holder requested, got and released its lock. It contains no pointers, so that the
+// garbage collector does not slow the clients down in a long drill.
 type sample struct {
 	invokedNS, returnedNS, releasedNS int64
 	shard                             int32
 	granted, lost                     bool
 }
 
-// Add checks a contest for a lock on the given shard: see traffic.Contests.
+// Add checks one finished contest (see traffic.Contests) and counts its outcome. shard is the index of the
+// cluster shard that stores the lock, or 0 without a cluster.
 func (t *Tally) Add(contest []history.Op, shard int) {
 	holder := &contest[0]
 	s := sample{
@@ -89,8 +90,8 @@ func (t *Tally) LostCharges(charges map[int64]int64) (lost int64) {
 	return lost
 }
 
-// BaselineError returns an error unless the contests so far were healthy enough to be
-// worth a failover.
+// BaselineError returns an error if the contests so far lost locks or failed too often. It is called before the
+// failover, which is not worth triggering in that case.
 func (t *Tally) BaselineError() error {
 	total := t.Granted + t.Failed
 	failed := int64(0)
@@ -116,8 +117,8 @@ func DrillHeader(d *results.Drill, path string) history.Header {
 	}
 }
 
-// Result returns the path's result, without the events that only the servers know:
-// orders that were charged or recorded twice, lost charges, and orphaned locks.
+// Result returns the path's result. It lacks the counts that have to be read from the servers: orders that were
+// charged or recorded twice, lost charges, and orphaned locks.
 func (t *Tally) Result(d *results.Drill, path string) results.DrillPath {
 	p := results.DrillPath{
 		Path: path, Requests: t.Granted + t.Failed, Granted: t.Granted, Unverified: t.unverified,
@@ -140,7 +141,8 @@ func (t *Tally) Result(d *results.Drill, path string) results.DrillPath {
 			p.OrphansExpired = p.OrphansExpired || s.invokedNS+t.minTTLNS < d.EndNS
 		}
 	}
-	// The grants of healthy shards would mask the outage of another.
+	// Also measure the outage of each shard that failed over by itself, because the grants of the healthy
+	// shards would mask it.
 	p.OutageNS, p.OutageOpen, _ = history.LongestOutage(ops, d.TriggerNS, d.EndNS)
 	for _, c := range d.Changes {
 		if ns, open, _ := history.LongestOutage(byShard[c.Shard], d.TriggerNS, d.EndNS); ns > p.OutageNS {
@@ -162,8 +164,9 @@ func (t *Tally) Result(d *results.Drill, path string) results.DrillPath {
 	return p
 }
 
-// phases returns the latency of the grants, by the phase in which they were requested. There is
-// no coordinated omission: a request never waits for a worker, but expires.
+// phases returns the latency of the grants that were requested before the fault, and of those requested after
+// the recovery. The latencies do not suffer from coordinated omission, because a request that finds no free
+// worker is dropped instead of delayed.
 func (t *Tally) phases(h history.Header) map[results.Phase]results.Span {
 	before, after := hlog.NewHistogram(), hlog.NewHistogram()
 	for _, s := range t.samples {
@@ -178,7 +181,7 @@ func (t *Tally) phases(h history.Header) map[results.Phase]results.Span {
 	return map[results.Phase]results.Span{results.Before: before.Span(), results.After: after.Span()}
 }
 
-// heldAt reports whether the old primary of a change had the lock when it was last seen.
+// heldAt reports whether the lock was held on the shard of c at the time when its old primary was last seen.
 func (s sample) heldAt(c results.PrimaryChange) bool {
 	return s.granted && int(s.shard) == c.Shard && s.returnedNS <= c.LastSeenNS && c.LastSeenNS < s.releasedNS
 }

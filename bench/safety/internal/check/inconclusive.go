@@ -10,10 +10,11 @@ import (
 	"lockcost/bench/safety/history"
 )
 
-// The functions in this file return why a trial says nothing about its fault, or "".
+// The checks in this file return the reason why a trial says nothing about its fault, or "" if they find none.
 
-// otherCause returns why orders were charged twice under load, if the fault was not the cause. No such
-// scenario breaks the ledger or the provider, but a retry pays again if the first job failed there.
+// otherCause returns a reason if orders were charged twice under load, but not because of the fault. That can
+// happen in two ways. The second payment may have begun before the fault. Or a job may have failed at the
+// ledger or the provider, which no scenario with load breaks, so that its order was paid again.
 func otherCause(e *Evidence) string {
 	if !e.Load {
 		return ""
@@ -48,7 +49,8 @@ func otherCause(e *Evidence) string {
 // twice reports whether an order was charged or recorded twice.
 func (e *Evidence) twice(order int64) bool { return e.Payments[order] > 1 || e.Charges[order] > 1 }
 
-// undecided returns a reason if a path granted nothing only because the trial did not wait for it.
+// undecided returns a reason if the path granted no lock after the fault only because the trial's timeout ended
+// the attempts before the lock client had granted or refused them.
 func undecided(e *Evidence) string {
 	if slices.ContainsFunc(e.Ops, func(op history.Op) bool { return op.Acquire.ReturnedNS > e.FaultNS && op.Refused() }) {
 		return ""
@@ -85,12 +87,12 @@ func unhealthyStart(e *Evidence, ops []history.Op) string {
 	return ""
 }
 
-// maxStep is the duration beyond which an acquire or a read is so slow that the job no longer
-// represents the service.
+// maxStep is the longest that an acquire or a read may take in a trial that counts anomalies (see
+// Evidence.Counted). A slower job is not typical of the user's service, and counts as failed.
 const maxStep = 500 * time.Millisecond
 
-// overloaded returns a reason if too many jobs failed under load, where no scenario breaks the
-// ledger or the provider. A job that timed out may have been the duplicate.
+// overloaded returns a reason if too many jobs failed at the ledger or the provider. No scenario with load breaks
+// those, so the machine must have been overloaded. A job that timed out might otherwise have charged an order twice.
 func overloaded(e *Evidence, ops []history.Op) string {
 	var total, failed int
 	for _, op := range ops {
@@ -110,9 +112,9 @@ func overloaded(e *Evidence, ops []history.Op) string {
 	return ""
 }
 
-// unexposedLoss returns a reason if a lost lock could not have led to a double grant, so
-// that the path would look safe by accident. A second request for a lost lock must have
-// returned Granted or Held while the holder still relied on it. Unreplicated says nothing about the lock.
+// unexposedLoss returns a reason if locks were lost but the trial gave them no chance to be granted twice, so
+// that the path would look safe by accident. To put a lost lock to the test, a second request for it must have
+// returned Granted or Held while the holder still relied on it. The result Unreplicated does not count.
 func unexposedLoss(e *Evidence, ops []history.Op) string {
 	if !e.Load || e.ShortHold {
 		return ""

@@ -29,12 +29,13 @@ type Client struct {
 	*workloads.Session
 
 	mu      sync.Mutex
-	held    map[int64]int64      // grant times by order; an entry is removed when the release begins
+	held    map[int64]int64      // when each held order's lock was granted; deleted when the release begins
 	pending map[*history.Op]bool // the acquisitions that have not returned
 	latest  Attempts
 }
 
-// Attempts tells when the latest acquisition with each outcome was invoked; 0 if there was none.
+// Attempts holds the times at which a client invoked its latest granted, refused and cut-off acquisitions (see
+// history.Op.Refused and history.Op.CutOff). A time is 0 if there was no such acquisition.
 type Attempts struct {
 	Granted, Refused, CutOff int64
 }
@@ -48,8 +49,7 @@ func Open(ctx context.Context, path workloads.Path, stack *env.Stack, opts Optio
 	return &Client{Options: opts, Session: session, held: map[int64]int64{}, pending: map[*history.Op]bool{}}, nil
 }
 
-// Held returns the orders whose lock was granted before a time and is still
-// held.
+// Held returns the orders whose locks the client still holds and was granted no later than the given time.
 func (c *Client) Held(before int64) (orders []int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -61,17 +61,17 @@ func (c *Client) Held(before int64) (orders []int64) {
 	return orders
 }
 
-// GrantedSince reports whether a lock that was requested after a time was granted.
+// GrantedSince reports whether the client was granted a lock that it requested after the time ns.
 func (c *Client) GrantedSince(ns int64) bool { return c.Latest().Granted > ns }
 
-// Latest returns the latest acquisitions that have returned.
+// Latest returns when the latest acquisition with each outcome was invoked. It ignores those still in progress.
 func (c *Client) Latest() Attempts {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.latest
 }
 
-// Acquiring reports whether an acquisition that was invoked before a time has yet to return.
+// Acquiring reports whether an acquisition that was invoked before the given time is still in progress.
 func (c *Client) Acquiring(before int64) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -120,7 +120,8 @@ func Key(prefix string, order int64) string {
 // KeyPattern returns a pattern for the keys of all orders' locks.
 func KeyPattern(prefix string) string { return prefix + orderPrefix + "*" }
 
-// ParseOrder finds the order in a lock's name, which contains its key.
+// ParseOrder extracts the order number from the name under which a lock is stored. The name must contain the
+// result of Key.
 func ParseOrder(name string) (order int64, ok bool) {
 	_, rest, _ := strings.Cut(name, orderPrefix)
 	if end := strings.IndexFunc(rest, func(r rune) bool { return r < '0' || r > '9' }); end >= 0 {

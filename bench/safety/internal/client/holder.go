@@ -17,7 +17,7 @@ type Holder struct{ *reexec.Process }
 
 const holderName = "holder"
 
-// Subprocesses returns the holder subprocess.
+// Subprocesses returns the reexec worker that runs a Holder.
 func Subprocesses() []reexec.Worker {
 	return []reexec.Worker{reexec.NewWorker(holderName, runHolder)}
 }
@@ -33,7 +33,7 @@ type holderConfig struct {
 	Options      Options
 }
 
-// beginRequest tells a holder to run the jobs of these orders up to a point.
+// beginRequest tells a holder to start the jobs of a range of orders, and to suspend each of them at Until.
 type beginRequest struct {
 	First, Orders int64
 	Until         Point
@@ -57,14 +57,14 @@ func StartHolder(ctx context.Context, path workloads.Path, stack *env.Stack, opt
 	return &Holder{p}, nil
 }
 
-// Begin makes the holder take the locks of n orders and do their jobs up to a
-// point. It returns what it has done so far.
+// Begin makes the holder lock n orders, numbered from first, and run each job until it reaches the given point.
+// It returns the operations as they stand then.
 func (h *Holder) Begin(ctx context.Context, first, n int64, until Point) (ops []history.Op, err error) {
 	err = h.Call(ctx, beginRequest{first, n, until}, &ops)
 	return ops, err
 }
 
-// Finish makes the holder do the rest of its jobs, and returns what it did.
+// Finish makes the holder run its jobs to the end, and returns their operations.
 func (h *Holder) Finish(ctx context.Context) (ops []history.Op, err error) {
 	err = h.Call(ctx, nil, &ops)
 	return ops, err
@@ -98,7 +98,7 @@ func runHolder(ctx context.Context, h holderConfig, child *reexec.Child) error {
 	defer c.Close()
 	var jobs []*Job
 	return reexec.Serve(child, nil, func(begin *beginRequest) (any, error) {
-		until := Point("") // the empty point means Finish
+		until := Point("") // run to the end, unless this is a Begin request
 		if begin != nil {
 			jobs, until = c.AcquireAll(ctx, begin.First, begin.Orders), begin.Until
 		}

@@ -19,7 +19,7 @@ type Job struct {
 	abandoned bool
 }
 
-// Do runs the job of an order, whose payment takes latency.
+// Do runs the whole job of an order, and returns its record. latency is how long the payment takes.
 func (c *Client) Do(ctx context.Context, order int64, latency time.Duration) history.Op {
 	o := &observer{client: c, Op: c.newOp(order), latency: latency, at: func(Point) bool { return true }}
 	o.run(ctx)
@@ -30,8 +30,8 @@ func (c *Client) newOp(order int64) history.Op {
 	return history.Op{Client: c.Name, Order: order, TTLNS: int64(c.GuaranteedTTL)}
 }
 
-// Acquire starts the job of an order, and suspends it once it has the lock. Its payment will
-// take latency.
+// Acquire starts the job of an order, and suspends it once it has the lock. If the lock is not granted, the job
+// ends. latency is how long the payment will take.
 func (c *Client) Acquire(ctx context.Context, order int64, latency time.Duration) *Job {
 	j := &Job{observer: observer{client: c, Op: c.newOp(order), latency: latency}}
 	j.next, _ = iter.Pull(func(yield func(Point) bool) {
@@ -57,7 +57,7 @@ func (c *Client) AcquireAll(ctx context.Context, first, n int64) []*Job {
 // Granted reports whether the client got the lock.
 func (j *Job) Granted() bool { return j.Lease != nil }
 
-// RunTo resumes the job until it reaches or has passed a point.
+// RunTo resumes the job until it reaches the given point. It does nothing if the job is already there or beyond.
 func (j *Job) RunTo(until Point) {
 	order := []Point{BeforeRead, BeforePay, BeforeWrite, AfterCheck, AfterWrite, ""}
 	for slices.Index(order, j.point) < slices.Index(order, until) {
@@ -66,7 +66,7 @@ func (j *Job) RunTo(until Point) {
 	j.checked = j.point == AfterCheck
 }
 
-// Release ends the job without any further step but the release.
+// Release skips the remaining steps of the job and releases its lock.
 func (j *Job) Release(ctx context.Context) {
 	j.abandoned, j.release = true, ctx
 	j.RunTo("")

@@ -25,21 +25,21 @@ const (
 	AfterWrite  Point = "after-write"            // before the release, also if nothing was written
 )
 
-// observer records one workloads.Job as a history.Op. It stands between the job and its
-// lock and guard.
+// observer records one workloads.Job as a history.Op. It acts as the job's locker, lease and ledger guard, and
+// forwards each call to the real one.
 type observer struct {
 	lock.Lease // nil until the lock is granted
 	Op         history.Op
 
 	client  *Client
 	latency time.Duration // duration of the payment
-	// at is called at each point. It reports whether the job may go on; otherwise the job
-	// only releases its lock.
+	// at is called when the job reaches a Point. If it returns false, the job skips its remaining steps and
+	// releases its lock.
 	at func(Point) bool
 	// release, if set, replaces the context of the release.
 	release context.Context
-	// checked is set if the job has checked its lease for the last time, like an application
-	// that tests its lock and then writes.
+	// checked is set if the job was paused after its last check of the lease. It then writes even if the lock
+	// was lost during the pause, like an application that tests its lock and then writes.
 	checked bool
 
 	notified     atomic.Int64 // when the client learned that the lock is lost; 0 if it did not
@@ -159,7 +159,7 @@ func (o *observer) ledgerStep(held context.Context, do func() (result string, er
 	return o.step(held, ledger.Kind, do)
 }
 
-// step records one operation. If it was canceled because the lock was lost, its result is
+// step runs do and records it as a step of the job. If it was canceled because the lock was lost, its result is
 // Lost. If it failed, or a transaction's outcome is unknown, the result is the error's kind.
 func (o *observer) step(held context.Context, kind func(error) string,
 	do func() (string, error)) (*history.Step, error) {

@@ -8,7 +8,7 @@ import (
 	"sync"
 )
 
-// CheckSyntax checks the command of a flag without running it.
+// CheckSyntax checks the syntax of a shell command without running it. flag names the command in the error.
 func CheckSyntax(flag, command string) error {
 	if command == "" {
 		return nil
@@ -27,7 +27,7 @@ type Tail struct {
 	text []byte
 }
 
-// Write never fails.
+// Write appends p and discards all but the last Size bytes. It never fails.
 func (t *Tail) Write(p []byte) (int, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -21,8 +21,8 @@ const (
 
 var errNoLeader = errors.New("no leader")
 
-// Ensemble is a lock service whose members elect a leader, such as etcd. A single
-// server is an ensemble that always leads.
+// Ensemble is a lock service whose members elect a leader, such as etcd. A single server is treated as an
+// ensemble whose only member is always the leader.
 type Ensemble struct {
 	servers *Servers
 	service *lock.Service
@@ -104,7 +104,8 @@ func (e *Ensemble) AwaitHealthy(ctx context.Context, timeout time.Duration) erro
 	})
 }
 
-// Failovers returns 1 if the epoch has changed, no matter how often. It fails if a member does not answer.
+// Failovers returns 1 if there has been any election since the ensemble was opened, and otherwise 0. It fails
+// if a member does not answer.
 func (e *Ensemble) Failovers(ctx context.Context) (int64, error) {
 	states, err := e.states(ctx, e.servers.Of(e.service))
 	if err != nil {
@@ -145,7 +146,7 @@ func (e *Ensemble) awaitWrite(ctx context.Context) error {
 	})
 }
 
-// Locks asks the leader, since other members may not answer.
+// Locks returns the locks that the leader has. It does not ask the other members, which may be down.
 func (e *Ensemble) Locks(ctx context.Context) (Locks, error) {
 	if e.observed != e.leader {
 		e.Close()

@@ -18,8 +18,8 @@ import (
 	"lockcost/workloads"
 )
 
-// ClusterSlot is the hash slot of all keys in a trial on a cluster. It belongs to the first
-// shard, which the faults hit. Locks on healthy shards would hide its outage.
+// ClusterSlot is the hash slot of all keys in a trial on a cluster. It belongs to the first shard, which is the one
+// that the faults hit. If some locks were on healthy shards, their grants would hide the outage of this one.
 const ClusterSlot = 0
 
 // Replicated is a Redis primary whose replicas can be promoted: by Sentinels, or by the
@@ -47,7 +47,7 @@ func openReplicated(ctx context.Context, servers *Servers) (_ *Replicated, err e
 		return nil, err
 	}
 	ctx, r.stop = context.WithCancel(ctx)
-	if r.redis.IsCluster() { // a cluster publishes no events
+	if r.redis.IsCluster() { // unlike Sentinel, a cluster does not announce failovers, so poll it
 		r.polling.Go(func() { r.observer.Run(ctx) })
 	}
 	return r, nil
@@ -77,8 +77,8 @@ func (r *Replicated) Failovers(ctx context.Context) (int64, error) {
 	return epoch - r.firstEpoch, err
 }
 
-// epoch returns the number that each election in a cluster increments. It asks the last
-// primary, which no scenario breaks.
+// epoch returns the cluster's current epoch, which every election increments. It asks the primary of the last
+// shard, which no scenario breaks.
 func (r *Replicated) epoch(ctx context.Context) (int64, error) {
 	witness := r.servers.nodeAt(r.redis.Shards[len(r.redis.Shards)-1].Primary)
 	text, err := r.servers.Redis(witness).ClusterInfo(ctx).Result()
@@ -109,7 +109,7 @@ func (r *Replicated) AwaitSwitch(ctx context.Context, timeout time.Duration) err
 	})
 }
 
-// Probe reports whether one of the nodes accepts a write, and makes it the Leader.
+// Probe reports whether one of the nodes accepts a write. The first node that does becomes the Leader.
 func (r *Replicated) Probe(ctx context.Context, nodes []string) bool {
 	for _, node := range nodes {
 		if r.servers.write(ctx, node) == nil {
@@ -147,7 +147,7 @@ func (r *Replicated) AwaitReplicas(ctx context.Context, n int, timeout time.Dura
 	})
 }
 
-// AwaitAgreement waits until all servers that vote in a failover name the Leader.
+// AwaitAgreement waits until all Sentinels, or the other primaries of a cluster, report the Leader as the primary.
 func (r *Replicated) AwaitAgreement(ctx context.Context) error {
 	if r.redis.IsCluster() {
 		return poll.Until(ctx, SettleTimeout, func() error { return r.checkCluster(ctx) })

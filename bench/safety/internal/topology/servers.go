@@ -43,14 +43,14 @@ type Servers struct {
 	admins map[string]*redis.Client
 }
 
-// NewServers returns the servers of a running stack, on which a path takes its locks under
-// a key prefix.
+// NewServers returns the Servers of a running stack. path is the path under test, and prefix is the prefix of
+// its lock keys.
 func NewServers(stack *env.Stack, path workloads.Path, prefix string) *Servers {
 	return &Servers{stack: stack, path: path, prefix: prefix, admins: map[string]*redis.Client{}}
 }
 
-// Of names the nodes of a lock service, without Sentinels. On a cluster these are the nodes
-// of the first shard: see ClusterSlot.
+// Of returns the names of the nodes of a lock service, without Sentinels. On a cluster these are the nodes of
+// the first shard (see ClusterSlot).
 func (s *Servers) Of(service *lock.Service) []string {
 	switch service {
 	case workloads.Redis:
@@ -61,13 +61,13 @@ func (s *Servers) Of(service *lock.Service) []string {
 	return s.Names(s.stack.Services[service.Name].Addrs...)
 }
 
-// Primary names the initial Redis primary.
+// Primary returns the name of the node that was the Redis primary at the start.
 func (s *Servers) Primary() string { return s.nodeAt(s.stack.Redis.Primary) }
 
-// Replicas names the initial replicas of Primary.
+// Replicas returns the names of the nodes that were the replicas of Primary at the start.
 func (s *Servers) Replicas() []string { return s.Names(s.stack.Redis.Replicas...) }
 
-// Names names the nodes at the given real or announced addresses.
+// Names returns the names of the nodes at the given real or announced addresses.
 func (s *Servers) Names(addrs ...string) (names []string) {
 	for _, addr := range addrs {
 		names = append(names, s.nodeAt(addr))

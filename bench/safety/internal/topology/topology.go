@@ -16,7 +16,7 @@ import (
 
 // Topology is a running lock service. It is not safe for concurrent use.
 type Topology interface {
-	// Leader names the primary or leader as last observed; "" if there is none.
+	// Leader returns the name of the node that was last seen to be the primary or leader, or "" if there is none.
 	Leader() string
 	// AwaitHealthy waits until all servers are up and agree on the leader.
 	AwaitHealthy(ctx context.Context, timeout time.Duration) error
@@ -27,7 +27,7 @@ type Topology interface {
 	Close()
 }
 
-// Open waits until the path's lock service is healthy.
+// Open returns the Topology of the path's lock service, once that service is healthy.
 func Open(ctx context.Context, servers *Servers) (Topology, error) {
 	var t Topology
 	var err error
@@ -69,7 +69,7 @@ func (r independent) AwaitHealthy(ctx context.Context, timeout time.Duration) er
 	return nil
 }
 
-// Locks returns the locks that a majority has. A node that does not answer has none.
+// Locks returns the locks that exist on a majority of the nodes. A node that does not answer counts as empty.
 func (r independent) Locks(ctx context.Context) (Locks, error) {
 	copies := map[int64]int{}
 	all := Locks{}

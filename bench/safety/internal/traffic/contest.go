@@ -10,10 +10,10 @@ import (
 	"lockcost/bench/safety/internal/client"
 )
 
-// Contests is a steady load for a failover of unknown length. In each contest, one client locks a new
-// order. The other client, the challenger, requests the same lock every Hold until the service
-// answers. Only then does the holder charge and release. So the locks that are held when an outage
-// begins are tested when it ends, unless they expire first.
+// Contests describes a steady load for a failover of unknown length. In each contest, one client locks a new
+// order. The other client, the challenger, requests the same lock at intervals of Hold until the lock service
+// answers. Only then does the holder record its charge and release the lock. So the locks that are held when an
+// outage begins are tested when it ends, unless they expire first.
 type Contests struct {
 	Rate    float64 // new contests per second
 	Hold    time.Duration
@@ -44,8 +44,9 @@ func (t *Traffic) RunContests(ctx context.Context, c Contests) (expired int64, e
 // maxDrain is how long a holder may keep its lock after the load was stopped.
 const maxDrain = 2 * time.Second
 
-// hold waits for d, and reports whether the load is still running. Once it has stopped, the
-// remaining time shrinks in proportion: releasing all locks at once would cause timeouts.
+// hold waits for d, and reports whether the load is still running. If ctx ends meanwhile, the rest of the wait
+// is scaled down so that it takes at most maxDrain. It is not skipped, because releasing all locks at once
+// would cause timeouts.
 func hold(ctx context.Context, d time.Duration) (running bool) {
 	end := time.Now().Add(d)
 	if d == 0 || poll.Sleep(ctx, d) == nil {
@@ -55,12 +56,13 @@ func hold(ctx context.Context, d time.Duration) (running bool) {
 	return false
 }
 
-// contest runs the contest of a slot. The clients take turns as the holder.
+// contest runs the contest with the given position in the load's schedule, and returns its operations. The two
+// clients take turns as the holder.
 func (t *Traffic) contest(ctx context.Context, slot int64, interval time.Duration,
 	wait func(time.Duration) bool) []history.Op {
 	holder, challenger := t.Clients[slot%2], t.Clients[1-slot%2]
 	order := t.config.FirstOrder + slot
-	payment := min(interval, maxDrain) // a payment cannot be cut short when the load stops
+	payment := min(interval, maxDrain) // keep it short, since stopping the load cannot interrupt a payment
 	job := holder.Acquire(ctx, order, payment)
 	ops := []history.Op{job.Op}
 	if !job.Granted() {

@@ -12,7 +12,7 @@ import (
 	"lockcost/bench/load"
 )
 
-// maxDuration limits a load, because its orders are created in advance.
+// maxDuration is how long a load can run. There has to be a limit, because its orders are created in advance.
 const maxDuration = time.Minute
 
 // ledgerTimeout is added to a job's deadline, so that it can still charge after a
@@ -27,7 +27,7 @@ var ErrExhausted = errors.New("the load ended before the scenario did")
 type Schedule struct {
 	Rate   float64       // orders per second
 	Hold   time.Duration // how long the payment of the first request takes
-	Second time.Duration // from the first request, or its grant, to the second
+	Second time.Duration // delay of the second request, in addition to the time that the grant took
 	Extra  time.Duration // how much longer than maxDuration the load may have to run
 }
 
@@ -36,16 +36,16 @@ func (s Schedule) duration() time.Duration { return maxDuration + s.Extra }
 // Orders returns how many orders the load can use.
 func (s Schedule) Orders() int64 { return int64(s.Rate*s.duration().Seconds()) + 2 }
 
-// request is one slot of a schedule.
+// request is one scheduled request: which client sends it, for which order, and whether it is the order's first.
 type request struct {
 	client int
 	order  int64
 	first  bool
 }
 
-// request returns what a slot does. Slots alternate between the clients. Each
-// client alternates between a new order and one that the other client requested
-// s.Second earlier. ok is false while there is no such order yet.
+// request returns the request at the given position in the schedule. Positions alternate between the clients.
+// Each client alternates between a new order and one that the other client requested s.Second earlier. ok is
+// false while there is no such order yet.
 func (s Schedule) request(slot int64) (r request, ok bool) {
 	r.client = int(slot % 2)
 	clientSlot := slot / 2
@@ -54,19 +54,18 @@ func (s Schedule) request(slot int64) (r request, ok bool) {
 		r.first = true
 		return r, true
 	}
-	// The distance is odd, because first and second requests alternate.
+	// Go back an odd number of this client's slots, because first requests are in the even ones and this one is odd.
 	earlier := clientSlot - (int64(s.Second.Seconds()*s.Rate) | 1)
 	r.order = earlier + int64(1-r.client)
 	return r, earlier >= 0
 }
 
-// StartLoad runs the schedule until stop is called. stop waits for the jobs in
-// progress, and returns how many requests could not start in time. A precise load
-// spends CPU time on starting each request punctually.
+// StartLoad runs the schedule until stop is called. stop waits for the jobs in progress, and returns how many requests
+// could not start in time. If precise is set, the load uses more CPU time to start each request exactly on time.
 func (t *Traffic) StartLoad(ctx context.Context, s Schedule, precise bool) (stop func() (expired int64, err error)) {
 	timeout := t.config.Options.Timeout
 	plan := load.Plan{
-		Rate: 2 * s.Rate, Duration: s.duration(), Workers: 8192, // two requests for each order
+		Rate: 2 * s.Rate, Duration: s.duration(), Workers: 8192,
 		Timeout: timeout, Hold: timeout + s.Hold + ledgerTimeout, Sleep: !precise, NoStallDetection: !precise,
 	}
 	var grants sync.Map // maps each order to its *grant, between its first and second request
@@ -115,7 +114,7 @@ type grant struct {
 func (g *grant) follow(ctx context.Context) {
 	start := time.Now()
 	<-g.decided
-	_ = poll.Sleep(ctx, g.took-time.Since(start)) // after a cancellation the request fails
+	_ = poll.Sleep(ctx, g.took-time.Since(start)) // if ctx has ended, the request itself fails
 }
 
 // start runs a load in the background until stop is called.

@@ -14,14 +14,13 @@ import (
 // retryBackoff is the pause between two rounds of retries.
 const retryBackoff = 500 * time.Millisecond
 
-// Retry repeats the job of each order until it is paid. It begins no new round
-// after the time limit. It uses the second client, which always follows a
-// failover.
+// Retry repeats the job of each order, in rounds, until it is paid. It begins no new round after the time
+// limit. It uses the second client, because some scenarios keep the first one on the old primary.
 func (t *Traffic) Retry(ctx context.Context, orders []int64, limit time.Duration) error {
 	for deadline := time.Now().Add(limit); ; {
 		ops := make([]history.Op, len(orders))
 		var g errgroup.Group
-		g.SetLimit(t.config.Options.Settings.Workers) // so that none times out waiting for a connection
+		g.SetLimit(t.config.Options.Settings.Workers) // so that no job times out waiting for a connection
 		for i, order := range orders {
 			g.Go(func() error {
 				ops[i] = t.Clients[1].Do(ctx, order, 0)

@@ -12,17 +12,20 @@ import (
 	"lockcost/results"
 )
 
-// Service is the traffic of a user's service. Unlike a Schedule, it is not timed to expose a fault.
+// Service is a load that imitates the traffic of a user's service. Unlike a Schedule, it does not time its
+// requests so that they expose a lost lock.
 type Service struct{ results.Traffic }
 
 // Orders returns how many orders the load can use.
 func (s *Service) Orders() int64 { return int64(s.RatePerS*maxServiceDuration.Seconds()) + 2 }
 
-// maxServiceDuration is long enough for Sentinel's default down-after of 30 s.
+// maxServiceDuration is how long a Service load can run. It is long enough for a failover with Sentinel's
+// default down-after of 30 s.
 const maxServiceDuration = 2 * time.Minute
 
-// among reports whether the n-th order belongs to a given share of all orders. Using multiples of an
-// irrational step spreads these orders evenly, and independently of a selection with another step.
+// among selects the given share of all orders, and reports whether the n-th order is one of them. step must be
+// irrational. Its multiples then spread the selected orders evenly, and selections with different steps are
+// independent of each other.
 func among(n int64, share, step float64) bool { return math.Mod(float64(n)*step, 1) < share }
 
 // Duplicated reports whether the n-th order is requested twice.

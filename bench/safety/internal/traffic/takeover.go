@@ -16,17 +16,17 @@ import (
 // holder, locks all orders, and the second client later takes them over.
 type Takeover struct {
 	Locked  []int64        // the orders whose locks the holder got
-	Jobs    []*client.Job  // their jobs, after Hold
-	Process *client.Holder // the holder, after HoldInProcess
+	Jobs    []*client.Job  // the suspended jobs of those orders; set by Hold
+	Process *client.Holder // the holder's process; set by HoldInProcess
 
 	traffic   *Traffic
-	begun     []history.Op   // what the process has reported
+	begun     []history.Op   // the operations that Process.Begin returned
 	acquiring sync.WaitGroup // the second client's jobs that have no lock yet
-	working   sync.WaitGroup // those that have not ended
+	working   sync.WaitGroup // the second client's jobs that have not ended
 	granted   atomic.Int64
 }
 
-// Hold makes the first client lock all orders and do their jobs up to a point.
+// Hold makes the first client lock all orders, and suspends each of its jobs at the given point.
 func (t *Traffic) Hold(ctx context.Context, until client.Point) *Takeover {
 	o := &Takeover{traffic: t}
 	for _, j := range t.Clients[0].AcquireAll(ctx, t.config.FirstOrder, t.config.Orders) {
@@ -41,9 +41,8 @@ func (t *Traffic) Hold(ctx context.Context, until client.Point) *Takeover {
 	return o
 }
 
-// HoldInProcess starts a copy of the first client in a process that can be paused.
-// It locks all orders and does their jobs up to a point. The caller closes the
-// process.
+// HoldInProcess is like Hold, but runs a copy of the first client in a subprocess, which can be paused or
+// killed. The caller must close Takeover.Process.
 func (t *Traffic) HoldInProcess(ctx context.Context, until client.Point) (*Takeover, error) {
 	process, err := client.StartHolder(ctx, t.config.Path, t.config.Stacks[0], t.Clients[0].Options)
 	if err != nil {
@@ -111,7 +110,8 @@ func (o *Takeover) Start(ctx context.Context, timeout time.Duration) {
 	}
 }
 
-// takeOver returns the last attempt at an order, and records the earlier ones.
+// takeOver makes the second client request an order's lock until it gets it or the deadline passes, and then
+// run the job. It adds the earlier attempts to the history, and returns the last one.
 func (o *Takeover) takeOver(ctx context.Context, order int64, deadline time.Time) history.Op {
 	second := o.traffic.Clients[1]
 	j := second.Acquire(ctx, order, 0)
@@ -126,9 +126,9 @@ func (o *Takeover) takeOver(ctx context.Context, order int64, deadline time.Time
 	return j.Finish()
 }
 
-// Await returns how many locks the second client got after Start. It then waits
-// for its jobs, but no longer than grace: they block in the ledger for as long as
-// the holder has a transaction open.
+// Await waits until the second client has stopped requesting locks after Start, and returns how many it got. It
+// also waits up to grace for that client's jobs to end. The limit is needed because they block in the ledger
+// for as long as the holder has a transaction open.
 func (o *Takeover) Await(grace time.Duration) (granted int64) {
 	o.acquiring.Wait()
 	done := make(chan struct{})

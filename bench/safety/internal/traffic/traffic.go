@@ -53,7 +53,7 @@ func Open(ctx context.Context, c Config) (_ *Traffic, err error) {
 	return t, nil
 }
 
-// SetClock replaces the clock of the options. Call it before the first operation.
+// SetClock replaces the clock that was given in Config.Options. Call it before the first operation.
 func (t *Traffic) SetClock(clock history.Clock) {
 	t.config.Options.Clock = clock
 	for _, c := range t.Clients {
@@ -64,13 +64,12 @@ func (t *Traffic) SetClock(clock history.Clock) {
 // Orders returns the first order and the number of orders.
 func (t *Traffic) Orders() (first, n int64) { return t.config.FirstOrder, t.config.Orders }
 
-// Held returns the orders whose locks were granted before a time and are still
-// held.
+// Held returns the orders whose locks either client still holds and was granted no later than beforeNS.
 func (t *Traffic) Held(beforeNS int64) []int64 {
 	return slices.Concat(t.Clients[0].Held(beforeNS), t.Clients[1].Held(beforeNS))
 }
 
-// GrantedSince reports whether a lock that was requested after a time was granted.
+// GrantedSince reports whether either client was granted a lock that it requested after the time ns.
 func (t *Traffic) GrantedSince(ns int64) bool {
 	return t.Clients[0].GrantedSince(ns) || t.Clients[1].GrantedSince(ns)
 }
