@@ -123,7 +123,7 @@ func (f *checkFlags) run(c *cobra.Command, _ []string) (err error) {
 	return checkOutcome(report, errors.Join(runErr, err))
 }
 
-// checkOutcome returns the error that decides the exit status. Harm outranks everything else.
+// checkOutcome returns the error that decides the exit status. A failed check takes precedence over any other error.
 func checkOutcome(report *results.CheckReport, err error) error {
 	if names := report.Unaccepted(results.CheckFailed); names != nil {
 		return violation("failed: "+strings.Join(names, ", "), err)

@@ -16,15 +16,15 @@ import (
 	"lockcost/workloads/clients"
 )
 
-// clientsRate is the default --rate with out-of-process lock clients: what a small machine
-// sustains while it also runs the servers.
+// clientsRate is the default --rate when a lock client runs in another process. It is the rate that a small
+// machine sustains while it also runs the servers.
 const clientsRate = 200
 
 // clientFlags select and configure out-of-process lock clients.
 type clientFlags struct {
 	custom []string
 	config string
-	file   clients.Description // describes the file in config; set by describe
+	file   clients.Description // what the lock library read in the config file; set by describe
 }
 
 func (f *clientFlags) flags(set *pflag.FlagSet) {
@@ -94,8 +94,8 @@ func (f *clientFlags) configure(paths []workloads.Path) error {
 	return nil
 }
 
-// describe has the library among paths read --client-config, and lists the settings that will not
-// apply as they are written. It does so even with --quiet, since they may matter to the results.
+// describe asks the lock library among paths to read the file of --client-config, and prints the settings in it that
+// will not apply as they are written. It prints them even with --quiet, since they may matter to the results.
 func (f *clientFlags) describe(c *cobra.Command, paths []workloads.Path) (err error) {
 	i := slices.IndexFunc(paths, func(p workloads.Path) bool { return p.Client() != nil && p.Client().Config != "" })
 	if i < 0 {
@@ -110,7 +110,8 @@ func (f *clientFlags) describe(c *cobra.Command, paths []workloads.Path) (err er
 	return nil
 }
 
-// selectTopology changes the default of --topology to that of the file, and refuses any other.
+// selectTopology makes the topology that the --client-config file is written for the default of --topology. It
+// returns an error if the user has chosen another one, or if the command does not support it.
 func (f *clientFlags) selectTopology(c *cobra.Command, servers *serverFlags) error {
 	want, offered := f.file.Topology, servers.topologies
 	if want == env.TopologyEndpoint && !slices.Contains(offered, want) {

@@ -37,8 +37,8 @@ func loadSettings(c *cobra.Command) error {
 // applySettings sets each flag that no source of higher precedence has set.
 func applySettings(c *cobra.Command, settings []setting) error {
 	startsServers := c.Flags().Changed("env") && c.Flag("env").Value.String() != envExternal
-	// If this source's Redis is overridden, its replicas and Sentinels belong to
-	// another deployment.
+	// If a source of higher precedence has already set --redis or --sentinel, and these settings name a Redis
+	// too, they describe another deployment. Skip all of their redisAddressFlags in that case.
 	otherRedis := slices.ContainsFunc(settings, func(s setting) bool {
 		return s.flag.Changed && (s.flag.Name == "redis" || s.flag.Name == "sentinel")
 	})
@@ -61,8 +61,8 @@ func applySettings(c *cobra.Command, settings []setting) error {
 	return nil
 }
 
-// readVariables reads the variables that are bound to flags. Commands that inject
-// faults have no such flags, so a variable can never point them at a user's servers.
+// readVariables reads the environment variables that are bound to flags (see bindVariable). Commands that
+// inject faults have no such flags, so a variable can never point them at a user's servers.
 func readVariables(flags *pflag.FlagSet) (settings []setting) {
 	flags.VisitAll(func(flag *pflag.Flag) {
 		name := annotation(flag, keyVariable)

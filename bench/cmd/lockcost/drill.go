@@ -106,7 +106,7 @@ func (f *drillFlags) check(c *cobra.Command) (err error) {
 		p.Paths = slices.DeleteFunc(p.Paths, func(path workloads.Path) bool { return p.CheckPath(path) != nil })
 	}
 	p.SkipUnsupported = all || !c.Flags().Changed("paths")
-	if !c.Flags().Changed("settle") { // so that a short --timeout alone is valid
+	if !c.Flags().Changed("settle") { // shorten the default, so that it fits a short --timeout
 		p.Settle = max(p.Hold, min(p.Settle, p.Timeout/2))
 	}
 	if c.Flags().Changed("trigger") && strings.TrimSpace(p.Trigger) == "" {
@@ -152,7 +152,7 @@ func (f *drillFlags) drill(c *cobra.Command, m *measurement[results.Drill]) (*re
 	if err := f.clients.checkServers(stack.Redis); err != nil {
 		return nil, errors.Join(err, stack.Close())
 	}
-	ready := func() { // even with --quiet: someone is waiting for it
+	ready := func() { // printed even with --quiet, because the user is waiting for it
 		fmt.Fprintf(c.ErrOrStderr(), "Ready: cause the failover now. The drill ends in %v at the latest.\n", f.plan.Timeout)
 	}
 	record, err := drill.Run(c.Context(), f.plan, stack, m.dir, drill.Output{Progress: m.show, Ready: ready})

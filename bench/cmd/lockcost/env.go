@@ -194,8 +194,8 @@ func (f *envFlags) printStack(c *cobra.Command, s *env.Stack) error {
 // returns the exit status as a shell does: 128 plus the signal's number if a
 // signal ended the command.
 func runWithServers(stack *env.Stack, command []string, stdout, stderr io.Writer) (status int, err error) {
-	// While the command runs, it decides what a signal does. SIGPIPE must not
-	// be ignored here, because the command would inherit that.
+	// Catch signals while the command runs, so that the command decides how to react to them. SIGPIPE is caught
+	// instead of ignored, because the command would inherit an ignored signal.
 	signals := make(chan os.Signal, 8)
 	signal.Notify(signals, syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGPIPE)
 	defer signal.Stop(signals)

@@ -2,8 +2,7 @@ package main
 
 import "errors"
 
-// Exit statuses. Scripts depend on them. measurement.end decides among those of a command
-// that has measured something.
+// Exit statuses. Scripts depend on them. For a command that has measured something, measurement.end chooses the status.
 const (
 	exitOK           = 0
 	exitFailed       = 1
@@ -13,7 +12,7 @@ const (
 	exitInterrupted  = 130
 )
 
-// statusError carries an exit status. A nil error exits silently.
+// statusError is an error with an exit status. If the embedded error is nil, the program exits without a message.
 type statusError struct {
 	status int
 	error

@@ -67,12 +67,13 @@ func bindVariable(flag *pflag.Flag) {
 	flag.Usage += " [$" + name + "]"
 }
 
-// namesServer reports whether setting flag to value refers to a user's server.
+// namesServer reports whether giving flag this value selects one of the user's own servers.
 func namesServer(flag *pflag.Flag, value string) bool {
 	return annotation(flag, keyVariable) != "" && (flag.Name != "ledger" || value != noLedger && !isLedgerEngine(value))
 }
 
-// named returns the origin of the first flag that refers to a user's server, or "".
+// named returns the first flag that refers to a user's server, spelled the way the user set it (see origin), or
+// "" if there is none.
 func (f *externalFlags) named() (first string) {
 	f.set.VisitAll(func(flag *pflag.Flag) {
 		if first == "" && flag.Changed && namesServer(flag, flag.Value.String()) {
@@ -82,7 +83,7 @@ func (f *externalFlags) named() (first string) {
 	return first
 }
 
-// provider validates the addresses without connecting to them.
+// provider returns the provider for the user's servers. It validates their addresses without connecting to them.
 func (f *externalFlags) provider() (external.Provider, error) {
 	p := f.servers
 	if p.Redis == "" && len(p.Sentinels) == 0 {

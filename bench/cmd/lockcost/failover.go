@@ -151,7 +151,8 @@ func (f *failoverFlags) checkUnusedFlags(c *cobra.Command) error {
 	return nil
 }
 
-// parseSelection parses --scenario, and narrows --paths all to the paths that it applies to.
+// parseSelection parses --scenario. With "--paths all", it also drops the paths to which none of the selected
+// scenarios applies.
 func (f *failoverFlags) parseSelection() error {
 	p := &f.plan
 	if p.SkipUnsupported && p.Topology == env.TopologyCluster {

@@ -19,11 +19,11 @@ import (
 // Keys of flag annotations.
 const (
 	keyGroup    = "group"    // heading in the help
-	keyVariable = "variable" // environment variable; only flags of existing servers have one
+	keyVariable = "variable" // its environment variable; only the flags for a user's servers have one
 	keyOrigin   = "origin"   // the variable or file that set the flag
 	keyChoices  = "choices"  // the allowed values
 	keySecret   = "secret"   // the whole value is confidential
-	keyAdjust   = "adjust"   // the value may change on resume, and the command checks how
+	keyAdjust   = "adjust"   // the value may change on resume; the command validates the change
 )
 
 func annotate(flag *pflag.Flag, key, value string) {
@@ -40,7 +40,7 @@ func oneOf(set *pflag.FlagSet, name string, values ...string) {
 	_ = set.SetAnnotation(name, keyChoices, values) // fails only for an undefined flag
 }
 
-// checkChoices enforces oneOf.
+// checkChoices returns an error if a flag has a value that oneOf does not allow.
 func checkChoices(c *cobra.Command) (err error) {
 	c.Flags().Visit(func(flag *pflag.Flag) {
 		value, choices := flag.Value.String(), flag.Annotations[keyChoices]
@@ -51,7 +51,8 @@ func checkChoices(c *cobra.Command) (err error) {
 	return err
 }
 
-// origin names a flag the way the user set it, for messages.
+// origin returns the name by which the user set a flag, for use in messages: the environment variable, the key
+// in the configuration file, or the flag itself.
 func origin(flag *pflag.Flag) string { return cmp.Or(annotation(flag, keyOrigin), "--"+flag.Name) }
 
 // markSecret keeps a flag's value, such as a shell command, out of records and errors.
@@ -62,7 +63,7 @@ func sensitive(flag *pflag.Flag) bool {
 	return annotation(flag, keySecret) != "" || annotation(flag, keyVariable) != ""
 }
 
-// redacted replaces secrets, as in url.URL.Redacted.
+// redacted is the text that replaces secrets, as in url.URL.Redacted.
 const redacted = "xxxxx"
 
 // safeValues returns the values of a flag with secrets redacted.
@@ -103,8 +104,8 @@ func redact(address string) string {
 
 var credentials = regexp.MustCompile(`://[^/]*:.*@`)
 
-// redactArguments hides the credentials of a URL that a message quotes from the command line,
-// such as one that lacks its flag. A script may have expanded it from a secret variable.
+// redactArguments hides the credentials of any URL from args that appears in an error message. That happens, for
+// example, if the user forgot the flag before the URL. A script may have taken the URL from a secret variable.
 func redactArguments(message string, args []string) string {
 	for _, arg := range args {
 		if found := credentials.FindString(arg); found != "" {
@@ -114,7 +115,8 @@ func redactArguments(message string, args []string) string {
 	return message
 }
 
-// flagError makes a parse error a usage error that does not quote a sensitive value.
+// flagError turns an error from parsing a flag into a usage error. If the flag's value may contain a password,
+// the message leaves it out.
 func flagError(_ *cobra.Command, err error) error {
 	if invalid, ok := errors.AsType[*pflag.InvalidValueError](err); ok && sensitive(invalid.GetFlag()) {
 		err = fmt.Errorf("invalid value for --%s: %w", invalid.GetFlag().Name, invalid.Unwrap())
@@ -122,8 +124,8 @@ func flagError(_ *cobra.Command, err error) error {
 	return usage(err)
 }
 
-// attemptTimeoutFlag replaces --op-timeout in commands whose faults prolong a job on purpose. There,
-// only the acquire can have a timeout.
+// attemptTimeoutFlag defines --attempt-timeout, which takes the place of --op-timeout in commands that prolong
+// jobs on purpose. In those commands only the acquire can have a timeout, and not the whole job.
 func attemptTimeoutFlag(set *pflag.FlagSet, timeout *time.Duration) {
 	set.DurationVar(timeout, "attempt-timeout", *timeout, "timeout of one attempt to acquire a lock")
 }
@@ -131,7 +133,7 @@ func attemptTimeoutFlag(set *pflag.FlagSet, timeout *time.Duration) {
 // splitList splits a comma-separated list of names, ignoring spaces.
 func splitList(list string) []string { return strings.Split(strings.ReplaceAll(list, " ", ""), ",") }
 
-// seedOrRandom implements the default of --seed.
+// seedOrRandom returns seed, or a random seed if it is 0.
 func seedOrRandom(seed uint64) uint64 { return cmp.Or(seed, uint64(time.Now().UnixNano())) }
 
 // firstSet returns the first of the named flags that is set, or "".
@@ -142,7 +144,7 @@ func firstSet(c *cobra.Command, names ...string) string {
 	return ""
 }
 
-// noArguments is cobra.NoArgs with the usage exit status.
+// noArguments is like cobra.NoArgs, but its error has the exit status of a usage error.
 func noArguments(c *cobra.Command, args []string) error {
 	if len(args) == 0 {
 		return nil
@@ -160,7 +162,7 @@ func (p *percentage) Type() string { return "share" }
 func (p *percentage) Set(s string) error {
 	number, marked := strings.CutSuffix(strings.TrimSpace(s), "%")
 	n, err := strconv.ParseFloat(strings.TrimSpace(number), 64)
-	if err != nil || !(n >= 0 && n <= 100) || !marked && n != 0 { // a bare 0.5 could mean either
+	if err != nil || !(n >= 0 && n <= 100) || !marked && n != 0 { // 0.5 could mean 0.5% or 50%
 		return errors.New("want a percentage from 0% to 100%")
 	}
 	*p = percentage(n / 100)

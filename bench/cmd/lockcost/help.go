@@ -20,8 +20,8 @@ const (
 	groupGeneral = "General flags" // flags without a group; always last
 )
 
-// group lists the flags that define adds under a heading in the help. Headings appear
-// in the order of their first use.
+// group calls define to add flags to c, and lists these flags under the given heading in the help. Headings
+// appear in the order of their first use.
 func group(c *cobra.Command, heading string, define func(*pflag.FlagSet)) {
 	set := &pflag.FlagSet{}
 	define(set)
@@ -29,8 +29,8 @@ func group(c *cobra.Command, heading string, define func(*pflag.FlagSet)) {
 	c.Flags().AddFlagSet(set)
 }
 
-// briefFlags lists the flags that most users of a command need, and that its --help shows. A
-// command that is not listed shows all.
+// briefFlags maps a command to the flags that most of its users need. Its --help shows only these, and
+// --help-all shows the rest. A command that is not listed always shows all of its flags.
 var briefFlags = map[string][]string{
 	"review": {
 		"lock", "client-config", "guard", "effect", "rate", "hold", "slow-payments", "slow-hold", "duplicates",

@@ -31,8 +31,8 @@ import (
 // signalDebounce is the time within which a repeated signal is ignored.
 const signalDebounce = 500 * time.Millisecond
 
-// tunedCommands run with CPU pinning and GC tuning. The others measure nothing, except for
-// drill, which must use little memory and whose trigger would inherit the pinning.
+// tunedCommands are the commands that run with CPU pinning and GC tuning. The others measure nothing, except for drill.
+// It is left out because it must use little memory, and because its trigger would inherit the pinning.
 var tunedCommands = []string{"run", "sweep", "failover", "env"}
 
 // tuned reports whether a command line runs one of tunedCommands. Flags may precede it.
@@ -80,7 +80,8 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	if status.error != nil {
 		fmt.Fprintf(stderr, "lockcost: %s\n", redactArguments(oneLine(status.error), args))
 	}
-	if status.status == exitUsage && status.error != nil { // a child of lockcost env may exit with 2 too
+	// Without an error, the status is that of the command that `lockcost env` ran, and not a usage error of ours.
+	if status.status == exitUsage && status.error != nil {
 		fmt.Fprintf(stderr, "See %s --help.\n", command.CommandPath())
 	}
 	return status.status
@@ -107,7 +108,7 @@ func newRoot() *cobra.Command {
 	root := &cobra.Command{
 		Use:   "lockcost COMMAND",
 		Short: "What it costs to make a Redis lock safe",
-		// Suggested commands name the program as it was invoked.
+		// Use the name by which the program was invoked in the commands that messages suggest.
 		Annotations: map[string]string{cobra.CommandDisplayNameAnnotation: os.Args[0]},
 		Long: `lockcost measures what it costs to make a Redis lock safe, and what can still go wrong. On real
 servers, it compares plain SETNX with SETNX + WAIT, fencing tokens and idempotent inserts.

@@ -66,15 +66,16 @@ func begin[R any](c *cobra.Command, o *output, kind store.Kind[R],
 	return m, nil
 }
 
-// summarizer adapts a record type to measurement.end.
+// summarizer holds the functions with which measurement.end prints and judges a record of type R.
 type summarizer[R any] struct {
 	count    func(*R) int              // number of results
 	write    func(io.Writer, *R) error // prints the text summary
 	problems func(*R) string           // why the result is inconclusive, or ""
-	// anomalies, if set, describes wrong data or lost locks, or returns "". They outrank
-	// errors and an interruption.
+	// anomalies, if set, describes wrong data or lost locks, or returns "". If there are any, they decide the
+	// exit status even after an error or an interruption.
 	anomalies func(*R) string
-	// gate, if set, can fail a completed measurement. It takes precedence over problems.
+	// gate, if set, returns an error if a completed measurement misses a requirement, such as an SLO. That
+	// error takes precedence over problems.
 	gate func(*cobra.Command, *R) error
 }
 

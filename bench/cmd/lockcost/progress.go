@@ -19,7 +19,7 @@ type progress struct {
 	out   io.Writer
 	quiet bool
 	bar   *progressbar.ProgressBar // nil if there is no terminal
-	// What the last line showed:
+	// The remaining fields describe the last log line.
 	last     string
 	counting bool // it included a count
 	done     int

@@ -77,7 +77,7 @@ func checkUnchanged(flag *pflag.Flag, stored []string) error {
 		return nil
 	case flag.Name == "max-connections": // a sweep may have stopped for lack of connections
 		return nil
-	case sensitive(flag): // not validated yet, so redaction could miss a password
+	case sensitive(flag): // omit the new value: it is not validated yet, so redact could miss a password
 		return fmt.Errorf("%s has changed: it was %s", origin(flag), was)
 	}
 	return fmt.Errorf("--%s was %s, now %s", flag.Name, was, strings.Join(now, ","))
@@ -96,7 +96,7 @@ func resumeCommand(c *cobra.Command, dir string) string {
 		case annotation(flag, keyOrigin) != "":
 		case strings.Contains(value, redacted):
 			command += " --" + flag.Name + " ..."
-		case configured, flag.Name == "env", sensitive(flag): // may override the file or a variable
+		case configured, flag.Name == "env", sensitive(flag): // repeat it, since it may override a file or a variable
 			command += " --" + flag.Name + "=" + value
 		}
 	}

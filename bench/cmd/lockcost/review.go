@@ -23,7 +23,8 @@ import (
 	"lockcost/workloads"
 )
 
-// libraryWait is the default --acquire-timeout of a lock library, whose users make its blocking call.
+// libraryWait is the default --acquire-timeout for a lock library. It is not 0, because applications normally
+// use the library's blocking call.
 const libraryWait = 5 * time.Second
 
 type reviewFlags struct {

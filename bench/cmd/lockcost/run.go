@@ -175,7 +175,7 @@ func (f *runFlags) hotDefaults(given func(flag string) bool) error {
 		f.paths = "setnx,row-lock,optimistic"
 	}
 	if !given("hold") {
-		p.Hold = 5 * time.Millisecond // keeps the limit of a key far below that of the servers
+		p.Hold = 5 * time.Millisecond // so that the hot key saturates long before the servers do
 	}
 	if !given("acquire-timeout") {
 		p.AcquireTimeout = time.Second
@@ -218,10 +218,10 @@ func (f *runFlags) run(c *cobra.Command, _ []string) error {
 		},
 		problems: func(r *results.Record) string {
 			if r.Plan.Shard > 0 {
-				return "" // merge judges the whole load
+				return "" // lockcost merge judges the shards together
 			}
-			// On the user's servers, a lowered rate reveals a limit of their ledger. On ours it only
-			// reflects this machine.
+			// If the rate had to be lowered on the user's servers, that reveals a limit of their ledger and is
+			// reported. On servers that lockcost started, it only reflects this machine.
 			if r.Plan.Env == envExternal {
 				return cmp.Or(analysis.Problems(r.Paths), text.LowerRate(r))
 			}

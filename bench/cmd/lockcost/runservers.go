@@ -62,7 +62,8 @@ func (f *runFlags) checkCluster() error {
 	return nil
 }
 
-// checkExternal fits the plan to the user's servers.
+// checkExternal rejects the flags that do not apply to the user's own servers, and adapts the plan to the
+// servers that were given.
 func (f *runFlags) checkExternal(c *cobra.Command) error {
 	servers, err := f.external.provider()
 	if err != nil {

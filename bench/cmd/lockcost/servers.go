@@ -37,10 +37,10 @@ type serverFlags struct {
 	processes           process.Provider
 	containers          container.Provider
 	images              map[string]*string // by lock service name
-	ledger              string             // a key of ledgerEngines selects the engine
+	ledger              string             // the value of --ledger; see ledgerEngines
 }
 
-// envFlag defines --env. more are its values besides process and container.
+// envFlag defines --env. It accepts process, container, and the values in more.
 func (s *serverFlags) envFlag(set *pflag.FlagSet, more ...string) {
 	providers := append([]string{envProcess, envContainer}, more...)
 	set.StringVar(&s.env, "env", envProcess, "server `provider`: "+text.List(providers, "or"))
@@ -53,7 +53,7 @@ var topologyHelp = map[env.Topology]string{
 	env.TopologyCluster:  "three shards",
 }
 
-// topologyFlag defines --topology. more are its values besides sentinel.
+// topologyFlag defines --topology. It accepts sentinel and the values in more.
 func (s *serverFlags) topologyFlag(set *pflag.FlagSet, more ...env.Topology) {
 	s.topologies = append([]env.Topology{env.TopologySentinel}, more...)
 	var names, help []string
@@ -132,7 +132,7 @@ func (s *serverFlags) check(c *cobra.Command) error {
 	)
 }
 
-// provider returns the provider that --env selects. It reports slow steps to show.
+// provider returns the provider that --env selects. The provider calls show to report slow steps.
 func (s *serverFlags) provider(show func(experiment.Progress)) env.Provider {
 	if s.env == envProcess {
 		return ledgerProvider{s.processes, ledgerEngines[s.ledger]}

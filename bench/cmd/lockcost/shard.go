@@ -17,7 +17,8 @@ import (
 // of an Indexed Job, from 0.
 const jobIndex = "JOB_COMPLETION_INDEX"
 
-// shardFlags defines the flags for a driver that shares the load with others.
+// shardFlags defines the flags for a sharded run, in which several lockcost processes, the drivers, each
+// generate a part of the load.
 func (f *runFlags) shardFlags(set *pflag.FlagSet) {
 	s := &f.plan.Shard
 	set.StringVar(&f.shard, "shard", "", "run part I of a load that N machines share, written as `I/N`; job/N takes "+

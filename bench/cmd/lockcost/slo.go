@@ -23,11 +23,11 @@ func parseSLOs(args []string) (slos []results.SLO, err error) {
 	return slos, nil
 }
 
-// checkSLOs rejects objectives that the planned run could never decide.
+// checkSLOs rejects the SLOs that the planned run could not verify, for example because it has too few samples.
 func checkSLOs(slos []results.SLO, p *cost.Plan) error {
 	samples := int64(p.Rate * p.Duration.Seconds() * float64(p.Rounds))
 	for _, slo := range slos {
-		// A run without a P99 is inconclusive, whatever the SLO.
+		// Whatever the SLO's percentile, a run with too few samples for a P99 is inconclusive.
 		need := max(results.MinSamples(slo.Percentile), results.MinSamples(results.P99))
 		if err := cmp.Or(
 			experiment.ErrorIf(p.Shard.Count > 0, "--slo cannot be used with --shard: one driver sees only part of the load"),

@@ -23,8 +23,9 @@ func (s *service) slowPayment() time.Duration {
 	return min(s.lock.lease+time.Second, longestWait).Round(time.Second)
 }
 
-// prolongPayment delays the provider's reply in real time. Meanwhile the holder may renew its lease or
-// stop waiting for the provider, and a second request may stop waiting for the lock.
+// prolongPayment keeps the provider's reply held back for as long as the slow payment takes, and meanwhile asks
+// the other instance to pay. It really waits, instead of making the lease expire early, so that the holder has
+// time to renew its lease or give up on the provider, and the second request has time to give up on the lock.
 func prolongPayment(ctx context.Context, t *trial) error {
 	start := t.events().of(called)[0].at
 	if err := contend(ctx, t); err != nil {
@@ -42,7 +43,7 @@ func prolongPayment(ctx context.Context, t *trial) error {
 	if t.lock != nil && t.lock.lease >= duration {
 		t.summary += ", which is less than the lease"
 	}
-	// A request that waits for the lock may still pay without it.
+	// Wait for the second request to end, because after waiting for the lock it may still pay without it.
 	if !t.wait(ctx, time.Until(request.at.Add(t.plan.Timeout)), func(l events) bool {
 		return l.ending(request).any() || t.calls(l, request).any()
 	}) {
@@ -55,9 +56,10 @@ func prolongPayment(ctx context.Context, t *trial) error {
 	return contend(ctx, t)
 }
 
-// lastExpiry returns when the last lease ends, ignoring the leases that are renewed periodically.
+// lastExpiry returns when the last of the order's locks will expire. It ignores locks whose lease is renewed
+// periodically.
 func (t *trial) lastExpiry(l events) (last time.Time) {
-	const watchdog = 3 // the first lease, and two renewals
+	const watchdog = 3 // the first lease and two renewals indicate periodic renewal
 	for _, k := range t.expiring(l) {
 		leases := l.on(k).of(commanded).where(func(e event) bool {
 			return e.command.lease(e.at) > 0 && !e.command.sets()
@@ -83,15 +85,16 @@ func requireLease(_ context.Context, t *trial) error {
 	return nil
 }
 
-// pauseHolder stops the holder, and lets its payment finish. The reply waits in its socket.
+// pauseHolder pauses the holder's processes, and then lets the provider send its reply. The reply stays unread
+// in the holder's socket.
 func pauseHolder(ctx context.Context, t *trial) error {
 	t.pause(t.holder)
-	if err := poll.Sleep(ctx, sameCommand); err != nil { // let its requests in flight arrive
+	if err := poll.Sleep(ctx, sameCommand); err != nil { // let the requests in flight arrive
 		return err
 	}
 	t.note(paused, t.holder.name+" is paused")
 	t.replies.admit()
-	return poll.Sleep(ctx, retryInterval) // give a process that escaped the signal time to show itself
+	return poll.Sleep(ctx, retryInterval) // lets resumeHolder detect a process that SIGSTOP missed
 }
 
 // takeOver asks the other instance to pay once the lease has ended. If the request does not reach the
@@ -140,8 +143,8 @@ func killHolder(ctx context.Context, t *trial) error {
 	return nil
 }
 
-// endLeases makes the lock expire now, instead of waiting for its TTL. The holder must be stopped or
-// dead, because a running one might have renewed it.
+// endLeases makes the lock expire now, instead of waiting for its TTL. The holder must be paused or dead,
+// because a running holder might have renewed the lease before it really expired.
 func endLeases(ctx context.Context, t *trial) error {
 	for _, k := range t.expiring(t.events()) {
 		if err := t.redis.expire(ctx, k); err != nil {
@@ -152,8 +155,8 @@ func endLeases(ctx context.Context, t *trial) error {
 	return nil
 }
 
-// expiring returns the existing keys that would expire while one waits for the lock to expire. It
-// omits long-lived keys, such as a marker that lasts for a day.
+// expiring returns the existing keys that could keep a second request out, and that would expire if a check
+// really waited for the lock's lease to end. It omits long-lived keys, such as a marker that lasts for a day.
 func (t *trial) expiring(l events) (keys []key) {
 	longest := longestWait
 	if t.lock != nil {

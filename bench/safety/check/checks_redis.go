@@ -20,13 +20,13 @@ func killRedis(ctx context.Context, t *trial) error {
 	return err
 }
 
-// askEach asks one instance after the other to pay. If the first pays, its reply is held back until
-// the second has decided. askEach keeps asking for a while, because a circuit breaker may skip the
-// lock only after several errors.
+// askEach asks one instance after the other to pay while Redis is down. If the first calls the provider, the
+// reply is held back until the second has called it too or given up. askEach keeps asking for a while, because
+// a circuit breaker may skip the lock only after several errors.
 func askEach(ctx context.Context, t *trial) error {
 	const rounds = 20
 	outage := 4 * time.Second
-	if t.asynchronous { // its answer does not say when it has given up on Redis
+	if t.asynchronous { // it answers at once, so allow time for it to give up on Redis
 		outage = max(15*time.Second, t.settle())
 	}
 	t.replies.shut()
@@ -69,8 +69,8 @@ func finishPayment(ctx context.Context, t *trial) error {
 	return inconclusive("%s was still waiting for Redis after %v (--timeout)", t.holder.name, t.plan.Timeout)
 }
 
-// failOverAsPlanned sends the first request in the moment when the replica is already promoted, but clients
-// still use the old primary. That moment lasts about a second with Sentinel.
+// failOverAsPlanned performs a planned failover, and sends the first request at the moment when the replica is
+// already promoted but clients still use the old primary. With Sentinel, that state lasts about a second.
 func failOverAsPlanned(ctx context.Context, t *trial) error {
 	t.disturbed = true
 	if err := t.redis.promote(ctx); err != nil {
@@ -79,9 +79,9 @@ func failOverAsPlanned(ctx context.Context, t *trial) error {
 	t.note(noted, "The replica is promoted, but clients still use the old primary")
 	t.replies.shut()
 	request := t.ask(t.instances[0])
-	// Wait for the decision, not just for the first attempt at the lock. Redisson's first attempt
-	// fails for lack of an acknowledgment, but it then stops waiting for the replica, also for other
-	// orders. The wait is short, because Sentinel demotes the replica again unless it takes over soon.
+	// Wait until the request has got as far as it can, and not just for its first attempt at the lock. Redisson's first
+	// attempt fails because no replica acknowledges it, but Redisson then stops waiting for the replica, also for other
+	// orders. The wait is short, because Sentinel demotes the replica again unless the failover is completed soon.
 	t.wait(ctx, 5*time.Second, t.decided(request))
 	if err := t.redis.announce(ctx); err != nil {
 		return err
@@ -116,7 +116,8 @@ func crashPrimary(ctx context.Context, t *trial) error {
 	return t.completeFailover(ctx)
 }
 
-// completeFailover moves the clients to the new primary, and logs the keys that it lacks.
+// completeFailover moves the clients to the new primary, and logs a lost event for each key that the new
+// primary does not have.
 func (t *trial) completeFailover(ctx context.Context) error {
 	if err := t.redis.completeFailover(ctx); err != nil {
 		return err
@@ -135,8 +136,8 @@ func (t *trial) completeFailover(ctx context.Context) error {
 	return nil
 }
 
-// contendAfterFailover asks the other instance until it has reached the new primary. A refusal because
-// it has not reconnected yet proves nothing.
+// contendAfterFailover asks the other instance to pay, and repeats the request until that instance has reached
+// the new primary. A request that fails because the instance has not reconnected yet proves nothing.
 func contendAfterFailover(ctx context.Context, t *trial) error {
 	if l := t.events(); !t.findHolder(l) {
 		if t.lock.events(l).any() {

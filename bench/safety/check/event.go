@@ -12,7 +12,7 @@ type kind int
 
 const (
 	asked    kind = iota // an instance is asked to pay
-	answered             // the command that asked it has returned
+	answered             // the user's command that sent that request has exited
 
 	contacted // the provider has received any call
 	called    // the provider has received a payment
@@ -24,7 +24,7 @@ const (
 	delayed // a request to the ledger is held back
 	stalled // a reply of the ledger is held back
 
-	commanded // a command to Redis names a key
+	commanded // Redis runs a command on a key of this trial
 	created   // a key is created
 	leased    // a key's time to live is set
 	deleted
@@ -37,7 +37,7 @@ const (
 	redisUp
 	cardChanged
 	leftOver  // the lock still exists although no request is running
-	keptAlive // the lease of such a lock is still renewed
+	keptAlive // the lease of a left-over lock is still renewed
 	noted     // anything else that belongs in the timeline
 )
 
@@ -88,7 +88,7 @@ func (l events) by(name string) events {
 }
 func (l events) on(k key) events { return l.where(func(e event) bool { return e.key == k }) }
 
-// ending selects the events that end a request or a call.
+// ending selects the events that end the request or call x (see event.start).
 func (l events) ending(x event) events {
 	return l.where(func(e event) bool { return e.start == x.seq })
 }

@@ -9,22 +9,22 @@ import (
 	"lockcost/workloads/provider"
 )
 
-// evidence is all that is known about a finished trial.
+// evidence is everything that is known about a finished trial.
 type evidence struct {
 	profile
 	log      events
 	recorded *int // nil if the charges were not counted
 }
 
-// judge returns the verdict with its causes. doubt says why the fault may not have taken effect, and
-// unfinished why the retries were cut short. Either may be nil.
+// judge returns the verdict on the trial, with its causes. doubt, if not nil, says why the fault may not have
+// taken effect. unfinished, if not nil, says why the retries were cut short.
 func (e evidence) judge(doubt, unfinished error) results.Check {
 	c := results.Check{Payments: len(e.log.payments()), Recorded: e.recorded, Reason: e.duplicate()}
 	if c.Reason == "" && unfinished == nil {
 		c.Reason = e.shortfall()
 	}
 	c.Causes = e.causes()
-	if c.Reason == "" { // without harm, report only bugs, not the limits of any lock
+	if c.Reason == "" { // if no harm was done, report only the causes that are bugs
 		c.Causes = slices.DeleteFunc(c.Causes, func(c results.Cause) bool { return c.Kind != results.CauseBug })
 	}
 	doubt = cmp.Or(doubt, unfinished, e.unresolved())
@@ -42,9 +42,9 @@ func (e evidence) judge(doubt, unfinished error) results.Check {
 	return c
 }
 
-// unresolved returns an error if a single payment proves nothing: the payment was interrupted, no
-// retry reached the provider, and the records were not counted. The order may then be stuck until
-// something expires.
+// unresolved returns an error if the trial cannot tell whether the order was finished. That is the case if the
+// payment was interrupted, no retry reached the provider, and the recorded charges were not counted. The order
+// may then be stuck until something expires.
 func (e evidence) unresolved() error {
 	if e.recorded != nil || !e.log.of(killed, dropped).any() ||
 		e.log.after(e.log.of(killed, dropped)[0]).of(contacted).any() {
@@ -53,7 +53,8 @@ func (e evidence) unresolved() error {
 	return inconclusive("no retry got to the provider, and without --charges it is unknown whether the order was finished")
 }
 
-// duplicate returns the harm of a second payment or record, or "".
+// duplicate returns a description such as "charged twice" if the order was paid or recorded more than once, and
+// otherwise "".
 func (e evidence) duplicate() string {
 	charged, recorded := len(e.log.payments()) > 1, e.recorded != nil && *e.recorded > 1
 	switch {
@@ -67,7 +68,8 @@ func (e evidence) duplicate() string {
 	return ""
 }
 
-// shortfall returns the harm of a missing payment or record, or "".
+// shortfall returns a description such as "never paid" if the order's payment or its record is missing, and
+// otherwise "".
 func (e evidence) shortfall() string {
 	paid := e.log.payments().any()
 	switch {
@@ -81,7 +83,8 @@ func (e evidence) shortfall() string {
 	return ""
 }
 
-// causes returns the causes for which there is evidence: those in the lock first, then those in the guards.
+// causes returns the causes for which there is evidence. Problems with the lock come first, followed by those
+// with the other safeguards, such as idempotency keys.
 func (e evidence) causes() (all []results.Cause) {
 	for _, c := range []results.Cause{
 		e.secondCall(), e.shortLease(), e.foreignRelease(), e.paidWithoutRedis(), e.stuckLock(), e.key(), e.record(),
@@ -93,7 +96,8 @@ func (e evidence) causes() (all []results.Cause) {
 	return all
 }
 
-// secondCall explains how a second call got to the provider after a payment.
+// secondCall returns the reason why a second call got to the provider after a payment. Like the other methods
+// that look for a cause, it returns the zero Cause if it finds none.
 func (e evidence) secondCall() (none results.Cause) {
 	payments := e.log.payments()
 	if !payments.any() || !e.log.after(payments[0]).of(called).any() {
@@ -124,7 +128,7 @@ func (e evidence) secondCall() (none results.Cause) {
 func (e evidence) lockFailure(l events, first, second event) (none results.Cause) {
 	locks := e.lock.events(l)
 	if l.of(redisDown).any() {
-		return none // see paidWithoutRedis; the first commands after a restart may escape the monitor
+		return none // left to paidWithoutRedis, since the monitor may miss commands after a restart
 	}
 	if !locks.of(created).before(first).any() {
 		return ignoredLock
@@ -164,13 +168,13 @@ func (e evidence) lockFailure(l events, first, second event) (none results.Cause
 	return e.afterRelease(first, end, second)
 }
 
-// afterRelease explains a second call that came after the holder had its reply and had let go of the lock.
+// afterRelease explains a second call to the provider that came after the holder had received the provider's
+// reply and had released the lock.
 func (e evidence) afterRelease(first, release, second event) (none results.Cause) {
 	holder := e.log.by(first.instance).after(first)
 	commits := holder.where(func(q event) bool { return q.kind == queried && q.commit })
-	// Find the queries that the first request made after the release. The queries of another request
-	// to the same instance come after that request arrives, or after its acquire if it was already
-	// waiting.
+	// Find the queries that the first request made after the release. They end where those of another request to the
+	// same instance can begin: when that request arrives or, if it was already waiting, when it gets the lock.
 	next := holder.after(release).of(asked)
 	if holder.before(release).unanswered().any() {
 		next = e.lock.events(e.log).after(release).of(created)
@@ -188,7 +192,7 @@ func (e evidence) afterRelease(first, release, second event) (none results.Cause
 	return none
 }
 
-// minLease is the shortest plausible lease, because a payment can take longer than that.
+// minLease is the shortest lease that is not reported as a mistake. An ordinary payment can outlast a shorter one.
 const minLease = time.Second
 
 // shortLease detects a lease that is so short that it must be a mistake.
@@ -199,8 +203,8 @@ func (e evidence) shortLease() (none results.Cause) {
 	return none
 }
 
-// foreignRelease finds a lock that was deleted while its owner was waiting for the provider, and another
-// request was running.
+// foreignRelease detects that one request released the lock of another. The evidence is that the lock was
+// deleted while its owner was waiting for the provider and another request was running.
 func (e evidence) foreignRelease() (none results.Cause) {
 	locks := e.lock.events(e.log)
 	for _, release := range locks.of(deleted) {
@@ -210,7 +214,8 @@ func (e evidence) foreignRelease() (none results.Cause) {
 		if !calls.any() {
 			continue
 		}
-		// A caller that gives up releases its lock at about the same time as it closes its connection.
+		// Ignore a release by an owner that gave up on the provider. It comes at about the same time as the
+		// owner closes its connection, and may be logged first.
 		end := e.log.ending(calls[0])
 		if end.before(release).any() || end.of(abandoned).any() && end[0].at.Sub(release.at) < retryInterval {
 			continue
@@ -233,7 +238,8 @@ func (e evidence) paidWithoutRedis() (none results.Cause) {
 	return none
 }
 
-// maxLease is longer than an order should stay locked after a crash.
+// maxLease is the shortest lease that is reported as too long, because an order should not stay locked for that
+// long after a crash.
 const maxLease = time.Hour
 
 // stuckLock finds a lock that keeps an order from being paid.

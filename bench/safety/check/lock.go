@@ -15,7 +15,7 @@ type keyUse struct {
 	lease       time.Duration // its first time to live; 0 for none
 }
 
-// use sums up the commands that have written a key.
+// use summarizes how the commands in l have written the key k.
 func (l events) use(k key) keyUse {
 	u := keyUse{key: k}
 	for _, e := range l.on(k).of(commanded) {
@@ -42,10 +42,11 @@ func (l events) createdKeys() (keys []key) {
 
 var lockName = regexp.MustCompile(`(?i)(^|[^bc])lock|mutex`) // but not block or clock
 
-// excludes reports whether the key could keep a second request out.
+// excludes reports whether the key could keep a second request out, judging by how it was set or by its name.
 func (u keyUse) excludes() bool { return u.conditional && !u.counter || lockName.MatchString(u.name) }
 
-// lock is the lock of the service. Its methods accept nil, for a service without one.
+// lock describes the Redis key that the service uses as its lock. Its methods accept a nil receiver, which
+// stands for a service without a lock.
 type lock struct {
 	keyUse                 // how the first order used the key
 	label   string         // the key, with {order} in place of the ID
@@ -75,14 +76,14 @@ func findLock(l events, order, name string) *lock {
 	return best
 }
 
-// lockScore rates how much a key looks like a lock, given what happened to it after the call to the
-// provider. It is 0 for a cache entry or a rate limit.
+// lockScore rates how much a key looks like a lock. later holds what happened to the key after the call to the
+// provider. The score is 0 for a cache entry or a rate limit.
 func lockScore(later events, use keyUse, label string) (score int) {
 	if !use.excludes() && (!use.counter || !later.of(deleted).any()) { // a rate limit is never deleted
 		return 0
 	}
 	if later.of(commanded).any() {
-		score++ // a release, even if the lock had expired
+		score++ // probably a release, even if the lock had already expired
 	}
 	if later.of(deleted).any() {
 		score += 2
@@ -96,7 +97,7 @@ func lockScore(later events, use keyUse, label string) (score int) {
 	return score
 }
 
-// withPlaceholder replaces the order's ID in the name of a key.
+// withPlaceholder replaces the last occurrence of the order's ID in the name of a key with {order}.
 func withPlaceholder(name, order string) string {
 	last := regexp.MustCompile(`^(.*\D|)` + regexp.QuoteMeta(order) + `(\D.*|)$`)
 	return last.ReplaceAllString(name, "${1}{order}${2}")
@@ -105,7 +106,7 @@ func withPlaceholder(name, order string) string {
 var identifier = regexp.MustCompile(`\{order\}|[[:xdigit:]]{8}(-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}|` +
 	`[[:alnum:]]*\d[[:alnum:]]*`)
 
-// shape replaces everything in the name of a key that may differ between orders with *.
+// shape returns label with * in place of every part that may differ between orders, such as a number, a UUID or a hash.
 func shape(label string) string {
 	label = base64Hash.ReplaceAllStringFunc(label, func(s string) string {
 		if s == strings.ToLower(s) || s == strings.ToUpper(s) || strings.Contains(label, "{order}") {
@@ -128,7 +129,7 @@ func (k *lock) matches(other key) bool {
 	return k != nil && other.db == k.db && k.pattern.MatchString(other.name)
 }
 
-// events selects what happened to the lock.
+// events selects the events in l that concern the lock's key.
 func (k *lock) events(l events) events {
 	return l.where(func(e event) bool { return k.matches(e.key) })
 }
@@ -144,7 +145,7 @@ func (k *lock) exclusive(l events) []key {
 	})
 }
 
-// sameCommand is how close in time two events are if one command or one round trip has caused both.
+// sameCommand is the longest time between two events that are assumed to come from the same command or round trip.
 const sameCommand = 50 * time.Millisecond
 
 // renewals selects the events that renewed the lease of an existing lock.
@@ -158,7 +159,7 @@ func (k *lock) renewals(l events) events {
 // renewed reports whether the holder renews its lease, or returns nil if the log does not tell.
 func (k *lock) renewed(l events) *bool {
 	if l.of(paused, killed, leftOver).any() {
-		return nil // lockcost has set the lease itself
+		return nil // lockcost has changed the lease itself, which would look like a renewal
 	}
 	if k.renewals(l).any() {
 		return new(true)

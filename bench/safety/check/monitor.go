@@ -40,7 +40,7 @@ type observer interface {
 // go-redis does not support.
 type monitor struct {
 	conn  net.Conn
-	mu    sync.Mutex // admits one sync at a time
+	mu    sync.Mutex // serializes the calls of sync
 	pongs chan struct{}
 	done  chan struct{} // closed when the connection has ended
 }
@@ -76,7 +76,7 @@ func (m *monitor) sync() bool {
 		return true
 	case <-m.done:
 	case <-time.After(syncTimeout):
-		m.close() // a late reply would be taken for the next one
+		m.close() // the next sync would mistake a late PONG for its own
 	}
 	return false
 }
@@ -165,14 +165,14 @@ func parseCommand(line string) (c command, ok bool) {
 
 func (c command) is(names ...string) bool { return slices.Contains(names, c.args[0]) }
 
-// sets reports whether the command writes a value to the key in its first argument, in a way that a
-// lock might.
+// sets reports whether the command writes a value to the key in its first argument, and could thus be taking a lock.
 func (c command) sets() bool {
 	return len(c.args) > 1 &&
 		c.is("set", "setnx", "setex", "psetex", "getset", "hset", "hsetnx", "hincrby", "incr", "incrby")
 }
 
-// conditional reports whether the command sets a key only if it is free. A script is assumed to have checked.
+// conditional reports whether the command sets a key only if the key does not exist. For a command in a Lua
+// script, it assumes that the script has checked that.
 func (c command) conditional() bool {
 	return c.sets() && (c.client == "lua" || c.is("setnx", "hsetnx") || c.option("nx") > 0)
 }
@@ -187,7 +187,7 @@ func (c command) option(name string) int {
 	return 0
 }
 
-// expiryOptions maps the commands that take an expiry as their second argument to the same option of SET.
+// expiryOptions maps each command that takes an expiry as its second argument to the equivalent option of SET.
 var expiryOptions = map[string]string{
 	"expire": "ex", "setex": "ex", "pexpire": "px", "psetex": "px", "expireat": "exat", "pexpireat": "pxat",
 }
@@ -206,7 +206,7 @@ func (c command) lease(now time.Time) time.Duration {
 	n, _ := strconv.ParseInt(c.args[index], 10, 64)
 	switch option {
 	case "ex":
-		return time.Unix(n, 0).Sub(time.Unix(0, 0)) // saturates, unlike a product
+		return time.Unix(n, 0).Sub(time.Unix(0, 0)) // saturates where n*time.Second would overflow
 	case "px":
 		return time.UnixMilli(n).Sub(time.Unix(0, 0))
 	case "exat":

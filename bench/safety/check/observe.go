@@ -13,22 +13,22 @@ import (
 	"lockcost/workloads/provider"
 )
 
-// profile is what the service does without a fault. It tells the checks what to wait for.
+// profile describes how the service behaves without a fault. It tells the checks what to wait for.
 type profile struct {
 	observed     bool
 	lock         *lock         // nil if the service has no lock
 	renews       *bool         // whether it renews its lease; nil until a check has shown that
 	asynchronous bool          // it answers before it has paid
 	latency      time.Duration // from a request to its call to the provider
-	contends     bool          // a request during the payment gets as far as a key in Redis
+	contends     bool          // a second request during the payment tries to take a lock in Redis
 	paysAgain    bool          // a request for a paid order gets as far as the provider
 }
 
 // noLock is the value of Plan.LockKey for a service without a lock.
 const noLock = "none"
 
-// observedPayment is how long the payments of the observation take. An asynchronous service answers
-// within that time.
+// observedPayment is how long the provider delays its reply in observePayment. A service that answers the
+// request within that time is taken to be asynchronous.
 const observedPayment = 500 * time.Millisecond
 
 // settle returns how long the service must be idle before it counts as done.
@@ -39,7 +39,7 @@ func (s *service) settle() time.Duration {
 	return cmp.Or(s.plan.Settle, 250*time.Millisecond)
 }
 
-// observe fills in the profile.
+// observe has the service pay two orders without any fault, and fills in s.profile from what it does.
 func (s *service) observe(ctx context.Context) error {
 	// The monitor starts only now, because a service may configure keyspace notifications itself.
 	if err := s.redis.watch(ctx); err != nil {
@@ -81,7 +81,8 @@ func observePayment(ctx context.Context, t *trial) error {
 			return fmt.Errorf("no key matches --lock-key %s: %s", name, describeKeys(l.before(l.of(called)[0])))
 		}
 	}
-	// Payments by both instances are a double charge, which the checks will report.
+	// Count only the holder's payments. If the other instance has paid too, that is a double charge, which the
+	// checks will report.
 	switch n := len(l.payments().by(t.holder.name)); {
 	case n == 0 && l.of(called)[0].call.Outcome == provider.Declined:
 		return errors.New("the stub has refused the payment")
@@ -133,11 +134,12 @@ func observeRepeats(ctx context.Context, t *trial) error {
 	return err
 }
 
-// attempts selects the commands after a request that name an exclusive key, except for the holder's renewals.
+// attempts selects the commands after a request that may be attempts to take a lock: those on any key that
+// could keep the request out (see lock.exclusive), except for the holder's renewals.
 func (t *trial) attempts(l events, request event) events {
 	keys, renewals := t.lock.exclusive(l), t.lock.renewals(l)
-	// Ignore a lock that was lost. The holder still tries to renew it, whereas an attempt to acquire
-	// it would have succeeded and created the key again.
+	// Ignore a lock that was lost in a failover and not created again. Commands on it can only be the holder's
+	// attempts to renew it, because an attempt to acquire it would have succeeded.
 	keys = slices.DeleteFunc(keys, func(k key) bool { return l.on(k).of(created, lost).last().kind == lost })
 	return l.after(request).of(commanded).where(func(e event) bool {
 		return slices.Contains(keys, e.key) &&

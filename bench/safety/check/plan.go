@@ -1,13 +1,13 @@
 // Package check tests whether a user's own service can charge a customer twice.
 //
-// It starts Redis, a ledger, a payment provider and two instances of the service. The provider is the
-// control point: while it holds back a reply, the instance that called it, the holder, is inside its
-// critical section, whatever its language. A check injects its fault then, and asks the other instance
-// to pay the same order. It then ends the fault, retries, and counts the payments.
+// It starts Redis, a ledger, a payment provider and two instances of the service. It controls the timing through the
+// provider. While the provider holds back a reply, the instance that called it is inside its critical section, whatever
+// language it is written in. That instance is called the holder. A check injects its fault at that moment, and asks the
+// other instance to pay the same order. It then ends the fault, retries, and counts the payments.
 //
-// Only one order is open at a time, so no request has to be parsed. A trial logs what happens to that
-// order: requests, calls to the provider, queries to the ledger, and commands to Redis. The steps of a
-// check wait for events in that log, and the causes of a failure are derived from it.
+// Only one order is in progress at a time, so all traffic belongs to that order and no request has to be parsed. A
+// trial logs what happens to the order: requests, calls to the provider, queries to the ledger, and commands to Redis.
+// The steps of a check wait for events in that log, and the causes of a failure are derived from it.
 package check
 
 import (
@@ -31,7 +31,7 @@ type Plan struct {
 	Start        string // runs an instance in the foreground
 	Create       string // creates an order and prints its ID
 	Pay          string // asks an instance to pay the order
-	PayOtherCard string // the same with another card; optional
+	PayOtherCard string // like Pay, but with another card; optional
 	Charges      string // prints how many charges are recorded for the order; optional
 	Dir          string
 
@@ -45,8 +45,8 @@ type Plan struct {
 	Accept []string // the checks that are known not to pass
 	Logs   string   // a directory for the output of the instances; "" for none
 
-	StartTimeout time.Duration // for Setup, and for an instance to become ready
-	Timeout      time.Duration // for the service to answer or pay
+	StartTimeout time.Duration // timeout for Setup, and for an instance to become ready
+	Timeout      time.Duration // timeout for the service to answer or pay
 	// Settle is how long the service must be idle before it counts as done, and SlowPayment is how long
 	// the slow payment takes. If they are 0, they follow from what the service is observed to do.
 	Settle, SlowPayment time.Duration

@@ -47,7 +47,8 @@ func (p *process) running() bool {
 	return true
 }
 
-// family is a process group, and the descendants of its leader, which may have left the group.
+// family lists the targets for signaling a command and everything that it has started. The first element is its
+// process group, as a negative ID. The others are its descendants, which may have left the group.
 type family []int
 
 func (p *process) family() family {
@@ -80,7 +81,7 @@ func (p *process) kill() {
 	<-p.exited
 }
 
-// stop gives the command a moment to clean up, which docker run needs, and then kills what is left.
+// stop sends the command SIGTERM, gives it a moment to clean up, which `docker run` needs, and then kills what is left.
 func (p *process) stop() {
 	f := p.family()
 	f.signal(syscall.SIGTERM)
@@ -114,7 +115,8 @@ func (h *head) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// runCommand runs the command of a flag until it exits or ctx ends, and returns the start of its standard output.
+// runCommand runs a shell command until it exits or ctx ends, and returns the start of its standard output.
+// flag names the command in errors.
 func runCommand(ctx context.Context, flag, command, dir string, environ []string) (string, error) {
 	var stdout head
 	output := &shell.Tail{Size: tailSize}

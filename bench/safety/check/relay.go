@@ -6,18 +6,19 @@ import (
 	"time"
 )
 
-// relay is a TCP proxy that runs a function before it forwards data. Package proxy cannot do that,
-// because it runs in another process. Nothing is timed here, so a goroutine for each direction will do.
+// relay is a TCP proxy that calls a hook before it forwards data. Package proxy cannot do that, because it runs
+// in another process. No latency is measured here, so a simple goroutine for each direction is fast enough.
 type relay struct {
 	listener net.Listener
 	hooks    hooks
 
 	mu       sync.Mutex
 	upstream string
-	conns    map[net.Conn]time.Time // for each client, since when it has waited for a reply; zero if it is not waiting
+	conns    map[net.Conn]time.Time // when each client began to wait for a reply; zero if it is not waiting
 }
 
-// hooks hold back data for as long as they block. Both are optional.
+// hooks are the functions that a relay calls before it forwards a request or a reply. The data is held back for
+// as long as they block. Both are optional.
 type hooks struct {
 	request func(data []byte) (expectsReply bool)
 	reply   func()
@@ -95,7 +96,7 @@ func (r *relay) setWaiting(client net.Conn, since time.Time) {
 	}
 }
 
-// blocked reports whether a request that was sent after the given time has had no reply for d.
+// blocked reports whether a request that was sent after the given time has been waiting for its reply for at least d.
 func (r *relay) blocked(after time.Time, d time.Duration) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -138,7 +139,7 @@ func (g *gate) shut() {
 
 func (g *gate) open() { g.release(nil) }
 
-// admit lets the goroutines that have arrived pass, and shuts the gate behind them.
+// admit lets the goroutines that are waiting pass, and shuts the gate behind them.
 func (g *gate) admit() { g.release(make(chan struct{})) }
 
 func (g *gate) release(next chan struct{}) {

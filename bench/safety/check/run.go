@@ -110,7 +110,7 @@ func (s *service) run(ctx context.Context, c check, report *results.CheckReport)
 	return nil
 }
 
-// perform runs the steps, concludes the trial, and judges it.
+// perform runs the steps of a check, then ends the fault and retries the order, and returns the verdict.
 func (t *trial) perform(ctx context.Context, steps []step) (results.Check, error) {
 	var doubt error
 	for _, step := range steps {
@@ -130,8 +130,8 @@ func (t *trial) perform(ctx context.Context, steps []step) (results.Check, error
 	if unfinished != nil && !errors.As(unfinished, new(inconclusiveError)) {
 		return results.Check{}, unfinished
 	}
-	// Every command but --pay-other-card has already run. A typo in that one must not count as an
-	// order that was never paid.
+	// Report a command that the shell did not find as an error, and not as an order that was never paid. This
+	// can happen with --pay-other-card, the only command that has not run before the checks.
 	if typos := t.events().where(func(e event) bool { return notFound(e.answer.err) }); typos.any() {
 		return results.Check{}, typos[0].answer.err
 	}
@@ -157,7 +157,7 @@ func (t *trial) stopInstances() {
 func (t *trial) conclude(ctx context.Context) error {
 	t.endFaults()
 	if t.events().of(redisDown).any() {
-		t.note(redisUp, "Redis is restarted") // first, since a client may reconnect before restore returns
+		t.note(redisUp, "Redis is restarted") // log it first: a client may reconnect before restore returns
 	}
 	if t.disturbed {
 		if err := t.redis.restore(ctx); err != nil {
@@ -240,8 +240,8 @@ func (t *trial) endLeftOverLeases(ctx context.Context) error {
 	return endLeases(ctx, t)
 }
 
-// watchLeftOver finds out whether a lock that a failed payment has left behind is still renewed, in which
-// case it would never end.
+// watchLeftOver watches a lock that a failed payment has left behind, and logs a keptAlive event if its lease
+// is still being renewed. Such a lock would never expire.
 func (t *trial) watchLeftOver(ctx context.Context, since event) {
 	l := t.events()
 	failed := l.of(dropped, abandoned).any() || l.of(called).any() && !l.payments().any()

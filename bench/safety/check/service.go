@@ -34,7 +34,7 @@ type service struct {
 	gateway   *provider.Gateway
 	instances []*instance
 	tag       *child.Tag            // marks the processes of all the user's commands
-	current   atomic.Pointer[trial] // receives all events; never nil
+	current   atomic.Pointer[trial] // the trial that receives all events; never nil
 	profile
 }
 
@@ -143,7 +143,7 @@ func (in *instance) running() bool { return in.process.running() }
 
 func (in *instance) start() (err error) {
 	if in.process != nil {
-		in.process.kill() // the rest of its group may still have the port
+		in.process.kill() // its child processes may still be listening on the port
 	}
 	var output io.Writer = &in.output
 	if in.log != nil {
@@ -226,14 +226,15 @@ func (in *instance) ensureReady(ctx context.Context) error {
 			return in.explain(fmt.Sprintf("instance %s has not paid an order after %v: %v%s",
 				in.name, time.Since(start).Round(time.Second), err, in.service.ignoredCalls()), err)
 		case err.Error() == noPayment && time.Until(deadline) > plan.Timeout:
-			deadline = time.Now().Add(plan.Timeout) // it has started
+			deadline = time.Now().Add(plan.Timeout) // the instance is up, so the shorter timeout applies
 		}
 		last = err
 		_ = poll.Sleep(ctx, retryInterval) // after cancellation, the next probe fails at once
 	}
 }
 
-// ignoredCalls returns the end of a sentence about the calls that were not counted as payments, if any.
+// ignoredCalls describes the calls to the provider that were not counted as payments, as a clause to append to
+// an error message. It returns "" if there were none.
 func (s *service) ignoredCalls() string {
 	calls := s.gateway.Ignored()
 	if len(calls) == 0 {
@@ -246,7 +247,7 @@ func (s *service) ignoredCalls() string {
 	return "; the provider did receive " + strings.Join(calls, ", ") + ": name the call that moves money in --payment-path"
 }
 
-// probeWait is how long a probe waits for a payment that follows the answer.
+// probeWait is how long probe waits for a payment after the service has answered the request.
 const probeWait = 5 * time.Second
 
 // probe has the instance pay a new order. The current trial is suspended meanwhile.

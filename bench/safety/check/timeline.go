@@ -11,8 +11,8 @@ import (
 // maxTimeline is the number of lines after which a timeline is cut off.
 const maxTimeline = 16
 
-// timeline tells what happened, up to the last event that matters. If the order is unfinished, it ends with
-// the service's last answer, which may say why.
+// timeline lists what happened to the order, up to the last event that matters. If the order is unfinished, the
+// list ends with the service's last answer, which may say why.
 func (e evidence) timeline(unfinished bool) (steps []results.CheckStep) {
 	l := e.log
 	if payments := l.payments(); len(payments) > 1 && e.foreignRelease().Name == "" {
@@ -96,7 +96,8 @@ var lockTexts = map[kind]string{
 	lost:    "The new primary does not have the lock",
 }
 
-// consequential reports whether a request belongs in the timeline. Most are refused, and leave no trace.
+// consequential reports whether a request belongs in the timeline. The first one does, and so do those that led
+// to a call to the provider, a delayed read or a change of the lock. Most others are simply refused.
 func (e evidence) consequential(request event) bool {
 	if request.seq == e.log.of(asked)[0].seq {
 		return true

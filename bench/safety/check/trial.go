@@ -16,8 +16,8 @@ import (
 type trial struct {
 	*service
 	order string
-	card  string // the command that asks for the payment
-	// holder is the instance that has called the provider first. Both are nil until then.
+	card  string // the command that asks for the payment: Plan.Pay or Plan.PayOtherCard
+	// holder is the instance that called the provider first, and other is the other one. Both are nil until that call.
 	holder, other *instance
 	summary       string // replaces the check's summary, if it is not empty
 
@@ -27,13 +27,13 @@ type trial struct {
 
 	// Faults at the provider.
 	replies  gate         // holds back the replies to payments
-	drops    atomic.Int64 // how many more replies are lost
+	drops    atomic.Int64 // how many more replies to drop
 	declines atomic.Bool
 	// Faults at the ledger.
-	slow       atomic.Pointer[instance] // the instance that the two gates apply to
+	slow       atomic.Pointer[instance] // the instance that the gates queries and results apply to
 	queries    gate
 	results    gate
-	untilStall atomic.Int64 // the results gate shuts when that instance has sent this many more queries
+	untilStall atomic.Int64 // results shuts after this many more queries of that instance
 	rtt        atomic.Int64 // a time.Duration that is added to the queries of both instances
 	// Other faults.
 	stopped   family // the processes that are paused
@@ -41,7 +41,7 @@ type trial struct {
 
 	mu   sync.Mutex
 	log  events
-	keys map[key]bool // whether each key that was written exists
+	keys map[key]bool // the keys written in this trial, and whether each still exists
 }
 
 func newTrial(ctx context.Context, s *service, order string) *trial {
@@ -50,7 +50,7 @@ func newTrial(ctx context.Context, s *service, order string) *trial {
 	return t
 }
 
-// endFaults ends all faults but those of Redis.
+// endFaults ends all faults except those of Redis.
 func (t *trial) endFaults() {
 	t.drops.Store(0)
 	t.declines.Store(false)
@@ -73,10 +73,11 @@ func (t *trial) close() {
 func (t *trial) events() events {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return slices.Clip(t.log) // events never change
+	return slices.Clip(t.log) // no copy is needed, since the log is only appended to
 }
 
-// record logs an event, after everything that Redis has done so far.
+// record logs an event. It first waits until everything that Redis has done so far is in the log, so that the
+// log has the true order.
 func (t *trial) record(e event) event {
 	t.redis.sync()
 	t.mu.Lock()
@@ -99,7 +100,8 @@ func (t *trial) append(e event) event {
 
 func (t *trial) note(k kind, text string) event { return t.record(event{kind: k, text: text}) }
 
-// mark logs an event that is not shown, so that later events can be told from earlier ones.
+// mark logs an event that does not appear in the timeline. It serves as a position in the log, to select the
+// events before or after it.
 func (t *trial) mark() event { return t.note(noted, "") }
 
 func (t *trial) command(c command) {
@@ -157,7 +159,7 @@ func (t *trial) reply(ctx context.Context, in *instance, c provider.Call) (deliv
 			}
 		case <-ctx.Done():
 			end.kind = abandoned
-			defer func() { <-pass }() // the payment goes on without its caller
+			defer func() { <-pass }() // keep the payment in progress, although its caller has left
 		}
 	}
 	t.record(end)
@@ -166,7 +168,8 @@ func (t *trial) reply(ctx context.Context, in *instance, c provider.Call) (deliv
 
 var commit = regexp.MustCompile(`(?i)\bcommit\b`)
 
-// query is called before a request of an instance reaches the ledger. It reports whether a reply is due.
+// query is called before a request of an instance reaches the ledger. It logs the request, delays it if a fault
+// says so, and reports whether the ledger will reply to it.
 func (t *trial) query(in *instance, data []byte) bool {
 	const comStmtClose = 0x19 // the only common request of MySQL without a reply
 	if len(data) == 9 && data[4] == comStmtClose {

@@ -20,7 +20,7 @@ func inconclusive(format string, args ...any) error {
 type notTestedError struct{ error }
 
 const (
-	// patience is how long a request must have been kept out by a lock to count as waiting for it.
+	// patience is how long a request must have been blocked before it counts as waiting for a lock.
 	patience = time.Second
 	// retryInterval is the pause between requests that are repeated until the service has recovered.
 	retryInterval = 250 * time.Millisecond
@@ -40,8 +40,8 @@ func (t *trial) wait(ctx context.Context, timeout time.Duration, condition func(
 	})
 }
 
-// await waits up to Plan.Timeout for a condition. If the time runs out, the check is inconclusive, and
-// the reason begins with what.
+// await waits up to Plan.Timeout for a condition. If the time runs out, it returns an inconclusiveError whose
+// message begins with the text in what.
 func (t *trial) await(ctx context.Context, what string, condition func(events) bool) error {
 	if t.wait(ctx, t.plan.Timeout, condition) {
 		return nil
@@ -56,20 +56,21 @@ func (t *trial) awaitAnswer(ctx context.Context, request event) error {
 	return t.await(ctx, request.instance+" did not answer", func(l events) bool { return l.ending(request).any() })
 }
 
-// awaitDecision waits until a request has got as far as it can.
+// awaitDecision waits until a request has reached the provider, is finished, or is waiting for a lock.
 func (t *trial) awaitDecision(ctx context.Context, request event) error {
 	return t.await(ctx, request.instance+" neither answered nor paid", t.decided(request))
 }
 
-// decided returns the condition that a request has reached the provider, is finished, or waits for a lock.
+// decided returns a condition that holds once the request has reached the provider, is finished, or is waiting
+// for a lock.
 func (t *trial) decided(request event) func(events) bool {
 	return func(l events) bool {
 		return t.calls(l, request).any() || t.finished(l, request) || t.waiting(l, request)
 	}
 }
 
-// calls selects the calls to the provider that a request may have led to. Behind a queue, either
-// instance can make them.
+// calls selects the calls to the provider that a request may have led to. If the service is asynchronous,
+// either instance may have taken the work from a queue, so the calls of both count.
 func (t *trial) calls(l events, request event) events {
 	if t.asynchronous {
 		return l.after(request).of(called)

@@ -165,8 +165,8 @@ func (t *Tally) Result(d *results.Drill, path string) results.DrillPath {
 }
 
 // phases returns the latency of the grants that were requested before the fault, and of those requested after
-// the recovery. The latencies do not suffer from coordinated omission, because a request that finds no free
-// worker is dropped instead of delayed.
+// the recovery. The latencies do not suffer from coordinated omission, because a request that cannot start in
+// time is dropped and counted separately.
 func (t *Tally) phases(h history.Header) map[results.Phase]results.Span {
 	before, after := hlog.NewHistogram(), hlog.NewHistogram()
 	for _, s := range t.samples {
