@@ -1,10 +1,12 @@
 package results
 
-// Anomaly is wrong data or a lost lock that a run or a sweep found in its audit after a period of load.
+// Anomaly describes wrong data or lost locks that a run or a sweep found when it checked its results after a
+// period of load.
 type Anomaly struct {
 	Kind  AnomalyKind `json:"kind"`
 	Count int64       `json:"count"`
-	// Paths names the paths that can have caused it. Interleaved paths share their orders.
+	// Paths names the paths that may have caused the anomaly. There can be several, because paths that take turns
+	// in a round use the same orders.
 	Paths []string `json:"paths"`
 	Cause string   `json:"cause,omitempty"` // "" if it is unknown
 }

@@ -32,7 +32,7 @@ func (c *Capacity) Count() (n int) {
 	return n
 }
 
-// Search holds the settings of the search for the limits.
+// Search holds the settings of a sweep's search for the highest rate at which each path meets the SLOs.
 type Search struct {
 	SLOs     []SLO   `json:"slos"`
 	FromPerS float64 `json:"from_per_s"` // the first rate
@@ -96,7 +96,8 @@ const (
 	StepFailed StepOutcome = "failed"
 )
 
-// Step is a Point evaluated against one SLO: by its long runs, or else by its best probe.
+// Step is the result of checking a Point against one SLO. It is based on the point's long runs or, if there are
+// none, on its best probe.
 type Step struct {
 	RatePerS float64 `json:"rate_per_s"`
 	Probes   int     `json:"probes"`

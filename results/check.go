@@ -19,12 +19,13 @@ type ServiceLock struct {
 	Renewed *bool  `json:"renewed,omitempty"` // nil unless a renewal or a whole lease was observed
 }
 
-// Check is the result of one check, which has one order.
+// Check is the result of one check. Each check tries to pay a single order.
 type Check struct {
 	Name    string       `json:"name"`
 	Summary string       `json:"summary"` // describes the fault
 	Verdict CheckVerdict `json:"verdict"`
-	// Reason is the harm of a failed check, or why a check is inconclusive or was not tested.
+	// Reason describes the harm that was done if the check failed. Otherwise it says why the check is inconclusive
+	// or was not tested.
 	Reason string `json:"reason,omitempty"`
 	// Accepted reports whether the user has accepted that this check does not pass.
 	Accepted   bool        `json:"accepted,omitempty"`

@@ -10,8 +10,8 @@ type Conditions struct {
 	RatePerS float64 `json:"rate_per_s"` // offered, by all drivers together
 	Effect   Effect  `json:"effect"`
 	Network
-	// LedgerSync marks a second measurement of a network, with a ledger that syncs each commit. That
-	// measurement has its own rate, and reports only the job.
+	// LedgerSync is set if the paths were measured a second time on the same network, with a ledger that syncs
+	// each commit to disk. That measurement has its own rate, and reports only the latency of the whole job.
 	LedgerSync bool `json:"ledger_sync,omitempty"`
 }
 
@@ -27,8 +27,8 @@ func (c Conditions) suffix() string {
 	}
 }
 
-// Comparison is a set of paths that were measured in the same rounds, under the
-// same conditions. Costs and rankings exist only within a Comparison.
+// Comparison is a set of paths that were measured in the same rounds, under the same conditions. Costs and
+// rankings are computed only between the paths of one Comparison.
 type Comparison struct {
 	Conditions
 	Paths []*Path // including the control
@@ -50,8 +50,8 @@ func Comparisons(paths []Path) []Comparison {
 	return all
 }
 
-// Baseline returns the path that the others are compared with: the first that is not a
-// control. It is nil if there is none.
+// Baseline returns the path that the others are compared with, which is the first that is not a control (see
+// Path.Control). It returns nil if there is none.
 func (c Comparison) Baseline() *Path {
 	for _, p := range c.Paths {
 		if !p.Control {
@@ -85,8 +85,8 @@ func (c Comparison) Rounds() int {
 // histogram of its runs. Times are in nanoseconds.
 type Latency struct {
 	ValueNS int64 `json:"value_ns"`
-	// LowNS is the same percentile with driver stalls taken out of the operations that
-	// they overlapped. Without such stalls it equals ValueNS.
+	// LowNS is the same percentile after subtracting from each operation the time for which the driver itself was
+	// stalled. Without such stalls it equals ValueNS.
 	LowNS int64 `json:"low_ns"`
 	// TypicalNS is the median of the rounds' own percentiles, or 0 if a round has too
 	// few samples. It ignores stalls that hit fewer than half of the rounds.
@@ -121,8 +121,8 @@ func (l Latency) Bound() Bound {
 // MinRounds is the number of rounds that a 95 % confidence interval needs.
 const MinRounds = 6
 
-// Cost is how much a path's percentile exceeds that of the baseline in a typical
-// round: the interquartile mean of the paired differences, in nanoseconds.
+// Cost is how much a path's percentile exceeds that of the baseline in a typical round, in nanoseconds. The
+// difference is taken in each round, and DiffNS is the interquartile mean of those differences.
 type Cost struct {
 	Rounds int   `json:"rounds"`
 	DiffNS int64 `json:"diff_ns"`

@@ -1,13 +1,14 @@
 package results
 
-// The spans of a run with hot keys. They cover every job of the window, from its start.
+// The spans of a run with hot keys, which are keys that many jobs compete for. They include every job that arrived
+// in the measured window, and count from the start of the job.
 const (
 	// SpanKeyWait lasts until a job has its hot key to itself: until the lock or the row lock is
 	// granted, or an optimistic job begins the attempt that succeeds. A job that gave up counts as
 	// a timeout.
 	SpanKeyWait SpanName = "key_wait"
-	// SpanIdealWait is that wait in a FIFO queue with instant hand-over, which is replayed from the
-	// recorded arrivals and service times.
+	// SpanIdealWait is how long the job would have waited in a FIFO queue that hands the key over without delay.
+	// It is simulated from the recorded arrival times and the times for which the jobs held the key.
 	SpanIdealWait SpanName = "ideal_wait"
 	// SpanHandOver lasts from a release to the next grant, if a job was waiting.
 	SpanHandOver SpanName = "hand_over"
@@ -47,8 +48,8 @@ func (c *Contention) Add(o Contention) {
 
 // HotKey is what a path did on the hot keys, over all its rounds. A number is 0 if it is unknown.
 type HotKey struct {
-	// LimitPerS is how many jobs one key could serve if waiters slowed nobody down and a hand-over
-	// took no time.
+	// LimitPerS is how many jobs per second one key could serve if waiting jobs did not slow down the holder, and
+	// the key passed to the next job without delay.
 	LimitPerS float64 `json:"limit_per_s"`
 	// Utilization is a key's arrival rate divided by LimitPerS. Above 1 the key is overloaded.
 	Utilization float64 `json:"utilization_ratio"`

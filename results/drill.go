@@ -19,8 +19,9 @@ type Drill struct {
 	Environment Environment `json:"environment"`
 	Plan        DrillPlan   `json:"plan"`
 
-	// TriggerNS is when the baseline ended and the trigger ran, or the drill announced
-	// that it was ready. It is -1 if the drill did not get that far.
+	// TriggerNS is when the initial period of undisturbed traffic ended. At that time the drill ran the trigger,
+	// which is the user's command that causes the failover, or announced that it was ready for a failover. It is
+	// -1 if the drill did not get that far.
 	TriggerNS int64 `json:"trigger_ns"`
 	// RecoveredNS is the start of the final healthy period; 0 if there was none.
 	RecoveredNS int64 `json:"recovered_ns"`
@@ -80,15 +81,15 @@ type DrillPath struct {
 	Path     string `json:"path"` // label, with options
 	Requests int64  `json:"requests"`
 	Granted  int64  `json:"granted"`
-	// AtRisk counts the locks that a replaced primary held when it was last seen, and any
-	// other lock that was lost.
+	// AtRisk counts the locks that were held on a primary when it was last seen before being replaced. It also
+	// counts any other lock that was lost.
 	AtRisk int64 `json:"at_risk"`
 	// Unverified counts the locks that are neither known to be intact nor known to be lost.
 	Unverified int64 `json:"unverified"`
-	// Unseen means that Redis did not have a lock that the path held during the baseline: the
-	// client uses other keys, or another server.
+	// Unseen means that a lock which the path held before the trigger could not be found in Redis. The client must
+	// be using other keys or another server.
 	Unseen bool `json:"unseen,omitempty"`
-	// Events has no entry for an event that was not checked.
+	// Events counts the occurrences of each event. It has no entry for an event that was not checked.
 	Events map[Event]int64 `json:"events"`
 	// OrphansExpired means that orphaned locks may have expired before they were counted.
 	OrphansExpired bool             `json:"orphans_expired,omitempty"`

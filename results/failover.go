@@ -16,7 +16,8 @@ type Failover struct {
 	Environment Environment  `json:"environment"`
 	Plan        FailoverPlan `json:"plan"`
 	Scenarios   []Scenario   `json:"scenarios"`
-	// Coverage has every fault class for every path of the plan, by path label.
+	// Coverage says which scenarios test each path of the plan against each fault class. Its first key is the
+	// path's label.
 	Coverage map[string]map[FaultClass]Coverage `json:"coverage,omitempty"`
 }
 
@@ -32,7 +33,7 @@ type FailoverPlan struct {
 	Endpoint bool `json:"endpoint,omitempty"`
 	// NotRun lists the paths and scenarios that the servers could not run, each with the reason.
 	NotRun []string `json:"not_run,omitempty"`
-	// Service is set if the trials ran the traffic of a service, on its network.
+	// Service is set if the trials simulated the traffic and the network of a user's service.
 	Service *Service `json:"service,omitempty"`
 }
 
@@ -40,7 +41,7 @@ type FailoverPlan struct {
 // Aggregates exclude inconclusive trials.
 type Scenario struct {
 	Scenario string `json:"scenario"`
-	// what differs from the plain scenario, such as min-replicas
+	// Variant names what differs from the plain scenario, such as min-replicas.
 	Variant      string            `json:"variant,omitempty"`
 	Class        FaultClass        `json:"class,omitempty"` // "" if it is outside the safety matrix
 	Summary      string            `json:"summary"`         // one-line description
@@ -87,9 +88,10 @@ const (
 	FirstWrite Timing = "first_write" // from the fault until the servers accept a write again
 	Outage     Timing = "outage"      // longest time without a grant
 
-	// Only the planned failover of a review measures these two.
-	OldPrimary Timing = "old_primary" // locks that the old primary granted after the promotion, in seconds of traffic
-	Split      Timing = "split"       // immediate duplicates that paid again, in seconds of such duplicates
+	// The next two timings are measured only in the planned failover of a review. Each is a count divided by a
+	// rate, which gives the number of seconds of traffic that were affected.
+	OldPrimary Timing = "old_primary" // locks that the old primary granted after the promotion
+	Split      Timing = "split"       // duplicate requests, sent without delay, that led to a second payment
 )
 
 // Timings lists the timings in the order of the tables.

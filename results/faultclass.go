@@ -1,10 +1,12 @@
 package results
 
-// FaultClass is one cause of anomalies, and a column of the safety matrix.
+// FaultClass is a kind of fault that can cause anomalies. It is a column of the safety matrix, the table that
+// shows what each fault does to each path.
 type FaultClass string
 
-// The fault classes, in the order of the tables. In a quorum, the primary is the leader or any one
-// node. A new class needs a declaration here, and a scenario in bench/safety/failover that names it.
+// The fault classes, in the order of the tables. For a lock service that uses a quorum, "primary" means the
+// leader, or any one node if there is no leader. A new class needs a declaration here, and a scenario in
+// bench/safety/failover that names it.
 var (
 	// The primary dies, and loses what it had not replicated.
 	ClassCrash = declareFault("primary_crash", fault{
@@ -74,7 +76,7 @@ const (
 	TargetLedger
 )
 
-// fault is all that is declared about a class. The methods of FaultClass describe the fields.
+// fault holds the properties of a fault class. The methods of FaultClass describe the fields.
 type fault struct {
 	target                FaultTarget
 	title, noun, sentence string
@@ -85,7 +87,7 @@ var FaultClasses []FaultClass
 
 var faults = map[FaultClass]fault{}
 
-// declareFault is called only while the package is initialized.
+// declareFault registers a fault class and returns it. It is called only while the package is initialized.
 func declareFault(class FaultClass, f fault) FaultClass {
 	FaultClasses = append(FaultClasses, class)
 	faults[class] = f
@@ -98,7 +100,8 @@ func (c FaultClass) Title() string { return faults[c].title }
 // Noun names the fault within a sentence, such as "a planned failover".
 func (c FaultClass) Noun() string { return faults[c].noun }
 
-// Sentence says what happens to a service that locks on Redis. It has no full stop.
+// Sentence describes the fault in a sentence, in terms of a service that keeps its locks in Redis. The sentence
+// has no full stop.
 func (c FaultClass) Sentence() string { return faults[c].sentence }
 
 // Target is the part of the system that the fault hits.
@@ -115,7 +118,8 @@ func (c FaultClass) HitsLockService() bool {
 // The class is tested if Scenarios is not empty and each of them has a conclusive
 // trial. So the zero value means "not tested".
 type Coverage struct {
-	// Scenarios are the core scenarios of the class, as Scenario.ID returns them.
+	// Scenarios lists the core scenarios of the class, which are those that must be run for the class to count as
+	// tested. They are named as by Scenario.ID.
 	Scenarios []string `json:"scenarios,omitempty"`
 	// NotApplicable is why such a fault cannot happen to the path; "" if it can.
 	NotApplicable string `json:"not_applicable,omitempty"`

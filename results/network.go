@@ -16,7 +16,7 @@ type Network struct {
 	ClientRTTNS  int64 `json:"client_rtt_ns"`  // between the client and the lock service
 }
 
-// Hop is one RTT of a Network, named like the flag that sets it.
+// Hop is a link of a Network to which an RTT can be added. Its value is the name of the flag that sets that RTT.
 type Hop string
 
 // The hops of a Network.

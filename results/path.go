@@ -12,15 +12,16 @@ type Path struct {
 	Path    string            `json:"path"`
 	Options map[string]string `json:"options"`
 	Conditions
-	// Control marks null and ping. They take no lock and have no cost.
+	// Control is set for the paths null and ping. They take no lock and only show how long the driver and the
+	// network take by themselves, so no Cost is computed for them.
 	Control bool `json:"control"`
 	Kind    Kind `json:"kind"`
-	// NeedsHeadroom is set if a queue at the ledger would only be an artifact of running all servers
-	// on one machine. It is not set in a sweep, with hot keys or on the user's servers, where a queue
-	// is part of the result.
+	// NeedsHeadroom is set if the result is valid only as long as jobs do not queue at the ledger, because such a
+	// queue would be an artifact of running all servers on one machine. It is not set in a sweep, with hot keys or
+	// on the user's servers, where a queue is part of the result.
 	NeedsHeadroom bool `json:"needs_headroom,omitempty"`
-	// JobOnly is set if the rate was lowered for the job, and another entry has the acquire at the
-	// planned rate.
+	// JobOnly is set if the whole job had to be measured at a lower rate than planned. Another Path in the record
+	// then has the latency of the acquire at the planned rate.
 	JobOnly bool `json:"job_only,omitempty"`
 	// Durability is nil for the controls.
 	Durability *Durability `json:"durability,omitempty"`
@@ -76,17 +77,18 @@ func (d *Durability) String() string {
 	return fmt.Sprintf("disk of %d, memory of %d/%d", d.Disk, d.Memory, d.Nodes)
 }
 
-// The record does not say everything about a path, so this package knows some paths
-// by name. A test in bench compares this with the catalog of paths.
+// A record does not store every property of a path, so this package recognizes some paths by their names. A test
+// in bench checks these names against the catalog of paths.
 
-// NullPath is the name of the control that does nothing, and so has no latency to compare a delay with.
+// NullPath is the name of the control path that does nothing. Its latency is close to zero, so checks that compare
+// a delay with a path's latency skip it.
 const NullPath = "null"
 
 // lockless are the paths that take no lock. They rely on the ledger alone.
 var lockless = map[string]bool{"optimistic": true, "row-lock": true}
 
-// IsClient reports whether the path locks with a library in another process, so that
-// its latencies include IPC overhead. The path must be summarized.
+// IsClient reports whether the path locks with a library in another process, so that its latencies include IPC
+// overhead. It requires that p.Summary has been computed.
 func (p Path) IsClient() bool { return len(p.Summary[SpanClientCall]) > 0 }
 
 // Measures reports whether a span means anything for the path: acquire needs a lock,

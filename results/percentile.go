@@ -32,11 +32,10 @@ func (p Percentile) Title() string {
 	return strings.ToUpper(strings.ReplaceAll(string(p), "_", "."))
 }
 
-// MinSamples returns how many samples the percentile needs for an upper bound at 95
-// %, two-sided. It is the smallest n for which the probability that all samples lie
-// below the true percentile q, qⁿ, is at most 2.5 %. That is 6 for P50, 36 for P90,
-// 368 for P99 and 3,688 for P99.9. With fewer samples, even the largest one may be
-// below the true percentile.
+// MinSamples returns how many samples are needed for the 95 % confidence interval of the percentile to have an
+// upper end. For the quantile q, the probability that all n samples lie below the true percentile is qⁿ, and
+// MinSamples returns the smallest n for which that is at most 2.5 %. That is 6 for P50, 36 for P90, 368 for P99
+// and 3,688 for P99.9.
 func MinSamples(p Percentile) int64 {
 	if !p.Valid() {
 		return math.MaxInt64

@@ -38,8 +38,9 @@ type Record struct {
 	Paths       []Path      `json:"paths"`
 }
 
-// Driver records whether the driver busy-polled or slept. It picks the mode with the
-// smaller error against a server with a known delay.
+// Driver records whether the driver, which is the process that generates the load, busy-polled or slept while
+// waiting. The driver tries both against a server with a known delay, and picks the mode that measures that delay
+// more accurately.
 type Driver struct {
 	Spins bool `json:"spins"` // busy-polls instead of sleeping
 }
@@ -69,8 +70,9 @@ type Plan struct {
 	TTLNS         int64    `json:"ttl_ns"`
 	HoldNS        int64    `json:"hold_ns"`
 	CallsProvider bool     `json:"calls_provider,omitempty"` // every job makes an HTTP call that takes HoldNS
-	// Keys is the number of hot keys, and HotShare the share of the jobs that go to them. If
-	// Utilizations is set, each of them determines a rate, and RatePerS is 0.
+	// Keys is the number of hot keys, and HotShare the share of the jobs that go to them. If Utilizations is set,
+	// RatePerS is 0, and the paths are instead measured at the rates that give the keys these utilizations (see
+	// HotKey.Utilization).
 	Keys             int       `json:"keys"`
 	HotShare         float64   `json:"hot_share_ratio,omitempty"`
 	Utilizations     []float64 `json:"utilizations_ratio,omitempty"`
@@ -85,9 +87,9 @@ type Plan struct {
 	Replicas    *int   `json:"replicas"` // nil if the server does not report them
 	Sentinels   int    `json:"sentinels"`
 	Durability  string `json:"durability"` // relaxed or strict; "": the servers' own defaults
-	// In a sharded run, this record is shard Shard of Shards, or 0 once merged, and RatePerS
-	// is the total rate. All drivers start their first warm-up at StartAt, and each later one
-	// GapNS after the previous window.
+	// In a sharded run, several drivers share the load, and RatePerS is their total rate. Shards is the number of
+	// drivers. Shard is the number of the driver that wrote this record, or 0 in a merged record. All drivers
+	// start their first warm-up at StartAt, and each later one GapNS after the previous measured window has ended.
 	Shard   int       `json:"shard,omitempty"` // from 1
 	Shards  int       `json:"shards,omitempty"`
 	StartAt time.Time `json:"start_at,omitzero"`

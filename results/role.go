@@ -15,7 +15,7 @@ const (
 	RoleLedger   Role = "ledger"
 )
 
-// RoleOf parses a node name, which records store as ROLE or ROLE-N.
+// RoleOf returns the role of a node from its name, which records store as ROLE or ROLE-N.
 func RoleOf(node string) Role {
 	role, _, _ := strings.Cut(node, "-")
 	return Role(role)

@@ -16,11 +16,10 @@ const (
 	Invalid   Verdict = "invalid"   // the driver or a proxy was at fault
 )
 
-// Run is one path's part of a round. It consists of all the path's slices, and uses new keys and new
-// connections.
+// Run holds the measurements of one path in one round. The paths of a round take turns in short time slices, and a
+// Run covers all the slices of its path. Each run uses new keys and new connections.
 //
-//	Offered   = Completed + Expired
-//	Completed = Granted + Held + Unreplicated + the sum of Errors
+// Offered is Completed + Expired. Completed is Granted + Held + Unreplicated + the sum of Errors.
 type Run struct {
 	Round       int       `json:"round"`       // from 0
 	Interleaved int       `json:"interleaved"` // paths sharing the schedule; 1 if solo
@@ -57,8 +56,8 @@ type Run struct {
 	ReplicaRTT *MeasuredRTT `json:"replica_rtt,omitempty"`
 	ClientRTT  *MeasuredRTT `json:"client_rtt,omitempty"`
 	ProxyFault string       `json:"proxy_fault,omitempty"`
-	// CPUNS is the mean CPU time of an operation, by server. It is nil for interleaved runs,
-	// and Work is zero.
+	// CPUNS is the mean CPU time that an operation took on each server. If several paths were interleaved, CPUNS
+	// is nil and Work is zero.
 	CPUNS      map[string]float64 `json:"cpu_ns_per_op,omitempty"`
 	Work       Work               `json:"work_per_op,omitzero"`
 	Contention *Contention        `json:"contention,omitempty"` // only with hot keys
@@ -69,7 +68,8 @@ type Run struct {
 // is unknown.
 type Work struct {
 	RedisRoundTrips *float64 `json:"redis_round_trips"` // counted by the client
-	// LockRequests is counted instead for other locks: by the client, or for a library by the primaries.
+	// LockRequests takes the place of RedisRoundTrips for other kinds of locks. The client counts the requests,
+	// except with a lock library, for which the Redis primaries count them.
 	LockRequests      *float64 `json:"lock_requests,omitempty"`
 	ReplicaRoundTrips *float64 `json:"replica_round_trips"` // calls of WAIT or WAITAOF, counted by the primaries
 	LedgerRoundTrips  *float64 `json:"ledger_round_trips"`  // counted by the client
@@ -110,8 +110,8 @@ func (s SpanName) InAcquire() bool {
 	return !slices.Contains([]SpanName{SpanEffect, SpanRelease, SpanJob, SpanJobIntended, SpanFailed}, s)
 }
 
-// Intended returns the span that measures a metric from the intended start time, with
-// nothing excluded. Other spans have none, and return themselves.
+// Intended returns the counterpart of SpanAcquire or SpanJob that counts from the intended start time and excludes
+// no samples. For any other span it returns s.
 func (s SpanName) Intended() SpanName {
 	switch s {
 	case SpanAcquire:
@@ -125,7 +125,7 @@ func (s SpanName) Intended() SpanName {
 // Metrics lists the latencies that the summary compares.
 var Metrics = []SpanName{SpanAcquire, SpanJob}
 
-// PooledSpans are the spans that Path.Summary has.
+// PooledSpans lists the spans whose samples are merged over all runs of a path to give Path.Summary.
 var PooledSpans = []SpanName{
 	SpanAcquire, SpanJob, SpanAcquireIntended, SpanJobIntended, SpanWait,
 	SpanClientCall, SpanClientIPC, SpanClientPlain, SpanKeyWait, SpanIdealWait, SpanColdJob,
@@ -181,8 +181,8 @@ type Median struct {
 	LowerBound bool `json:"lower_bound,omitempty"`
 }
 
-// DriverStats is the driver's self-measurement during one run. Queued,
-// Excluded and Overflow are per path; the rest covers the whole schedule.
+// DriverStats holds what the driver measured about itself during one run. Queued, Excluded and Overflow count only
+// this path's operations. The other fields cover all paths that were interleaved with it.
 type DriverStats struct {
 	Workers          int     `json:"workers"`             // maximum number of operations in flight
 	Queued           int64   `json:"queued"`              // operations that waited because all workers were busy
@@ -235,8 +235,8 @@ func (r Run) FailedIn(span SpanName) (failed, timedOut int64) {
 	return r.Failed(), r.TimedOut
 }
 
-// Usable returns the runs whose samples count: those that are not invalid, without aborted
-// runs that were repeated.
+// Usable returns the runs whose samples count. It leaves out invalid runs, and runs that were aborted and then
+// repeated.
 func (p Path) Usable() (runs []Run) {
 	for i, run := range p.Runs {
 		repeated := run.Aborted != "" && i < len(p.Runs)-1
@@ -247,6 +247,5 @@ func (p Path) Usable() (runs []Run) {
 	return runs
 }
 
-// Censored counts the operations that were too slow to have a latency: they
-// never started, or they timed out.
+// Censored counts the operations whose latency is unknown because they never started or timed out.
 func (r Run) Censored() int64 { return r.Expired + r.TimedOut }

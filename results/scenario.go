@@ -21,7 +21,8 @@ func (s Scenario) ID() string {
 // Label returns the ID in the form used in sentences: "partition, min-replicas".
 func (s Scenario) Label() string { return strings.Replace(s.ID(), ":", ", ", 1) }
 
-// HistoryDir is the directory of the histories, inside the directory of the record.
+// HistoryDir is the subdirectory of a record's directory that holds the histories. A history is the log of the
+// operations in one trial.
 const HistoryDir = "histories"
 
 // HistoryName returns the file of one trial's history, relative to the directory of

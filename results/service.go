@@ -6,7 +6,8 @@ import "time"
 type Service struct {
 	Path         string `json:"path"`                    // its lock and guard today
 	ClientConfig string `json:"client_config,omitempty"` // base name of the lock library's file
-	// ClientConfigSHA256 is the hash of that file, which must not change before a resume.
+	// ClientConfigSHA256 is the hash of that file. An interrupted review can be resumed only if the file is
+	// unchanged.
 	ClientConfigSHA256 string `json:"client_config_sha256,omitempty"`
 	// ClientConfigNotes are sentences about its settings that were translated, replaced or ignored.
 	ClientConfigNotes []string `json:"client_config_notes,omitempty"`
@@ -45,7 +46,8 @@ type Service struct {
 	Defaults []string `json:"defaults"`
 }
 
-// Harms returns the events that must not happen. The first is the one that a review counts.
+// Harms returns the events that must not happen to the service. A review estimates how often the first of them
+// happens.
 func (s Service) Harms() []Event {
 	if s.DatabaseOnly {
 		return []Event{RecordedTwice}

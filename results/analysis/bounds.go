@@ -9,12 +9,12 @@ import (
 // bounds is the range that contains a percentile of one run.
 type bounds struct {
 	low, high  float64
-	lowerBound bool // censored: the true value may be higher
+	lowerBound bool // the true value may be higher than high
 }
 
 func (w bounds) middle() float64 { return (w.low + w.high) / 2 }
 
-// limit returns the highest value that the percentile can have.
+// limit returns the highest value that the percentile can have, which is +Inf if only a lower bound is known.
 func (w bounds) limit() float64 {
 	if w.lowerBound {
 		return math.Inf(1)
@@ -22,8 +22,8 @@ func (w bounds) limit() float64 {
 	return w.high
 }
 
-// valueOf returns the bounds of a run's percentile, which differ after a driver stall.
-// ok is false if there are too few samples.
+// valueOf returns the bounds of a run's percentile. The upper bound is the measured value, and the lower bound is
+// the value without driver stalls. ok is false if there are too few samples.
 func valueOf(r results.Run, name results.SpanName, p results.Percentile) (value bounds, ok bool) {
 	span := r.Spans[name]
 	high, ok := span.At(p)

@@ -62,9 +62,9 @@ func Crashes(f *results.Failover) []*results.Scenario {
 	})
 }
 
-// NeedsOperator reports whether a scenario's outage would not have ended by itself, but only when an
-// operator restores a server or raises the fencing counter. A counter does catch up by itself, but
-// only by one token for each grant.
+// NeedsOperator reports whether a scenario's outage would have lasted until an operator restored a server or
+// raised the fencing counter. A counter that is behind the ledger does catch up by itself, but too slowly, because
+// it advances by only one token for each grant.
 func NeedsOperator(s *results.Scenario) bool {
 	return s.Times[results.Outage].LowerBound && slices.ContainsFunc(s.Conclusive(), func(t results.Trial) bool {
 		return unpaid(t, results.BlockedByNoReplica)+unpaid(t, results.BlockedByStaleToken) > 0

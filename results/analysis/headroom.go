@@ -9,17 +9,18 @@ import (
 	"lockcost/results/units"
 )
 
-// A machine can sustain a rate and still be too close to its limit. Jobs then queue at the ledger
-// for a CPU or for the disk, and a remedy that needs a little more of either seems to cost
-// milliseconds. This file has the one rule that detects it.
+// A machine can sustain a rate and still be too close to its limit. Jobs then queue at the ledger for a CPU or for
+// the disk, and a remedy that needs a little more of either seems to cost milliseconds. The functions in this file
+// detect that.
 //
-// The rule looks at the waiting itself, because a CPU's utilization misses the disk, the driver and
-// other guests of a hypervisor. A path's fastest job did not have to queue, so its time at the ledger,
-// without the injected RTTs, is the service time. What the median job takes beyond that is queueing. A
-// stall does not move a median, so it is no queue, and stays in the P99.
+// They look at how long jobs wait, because CPU utilization does not reveal waiting for the disk, the driver or
+// other guests of a hypervisor. A path's fastest job is assumed not to have queued, so its time at the ledger,
+// without the injected RTTs, is the service time. Whatever the median job takes beyond that is queueing. A short
+// stall does not move the median, so it is not mistaken for a queue and still shows in the P99.
 
-// The number of service times that the median job may spend in a queue. The limit is lower before the
-// rounds, so that a rate that passes then still passes if the machine becomes a little slower.
+// The longest time that the median job may spend in a queue, as a multiple of the service time. The limit is lower
+// for the solo run than for the rounds that follow it, so that a rate that passed the solo run still passes if the
+// machine becomes a little slower.
 const (
 	maxSoloWait  = 1
 	maxRoundWait = 2
@@ -35,8 +36,8 @@ func NearLimit(p results.Path) bool {
 	return p.Solo != nil && (p.Solo.Verdict == results.Invalid || queueing(p, *p.Solo) > maxSoloWait*ServiceTime(p))
 }
 
-// Saturated reports whether the path did not sustain the rate alone. An overload that
-// makes operations time out can also swamp the driver, and so invalidate the run.
+// Saturated reports whether the path failed to sustain the rate in its solo run. That includes an invalid solo run
+// in which operations timed out or never started, because such an overload can also swamp the driver.
 func Saturated(p results.Path) bool {
 	return p.Solo != nil && (p.Solo.Verdict == results.Saturated || p.Solo.Verdict == results.Invalid &&
 		p.Solo.Censored() > 0)

@@ -8,7 +8,8 @@ import (
 	"lockcost/results/units"
 )
 
-// hotKeyOf returns the result of a path with a Summary, or nil if no job had a hot key.
+// hotKeyOf computes a path's results on the hot keys, or returns nil if no job had a hot key. It requires that
+// p.Summary has been computed.
 func hotKeyOf(p results.Path) *results.HotKey {
 	var c results.Contention
 	var requests, handOvers, handOverNS float64
@@ -31,8 +32,8 @@ func hotKeyOf(p results.Path) *results.HotKey {
 		}
 		return n / float64(total)
 	}
-	// If retries overload a server, every job holds the key for longer. That is a limit of the server,
-	// not of the key.
+	// If retries overload a server, every job holds the key for longer. That is a limit of the server and not of
+	// the key, so use the holding time of the solo run if it is shorter.
 	serviceNS := per(float64(c.ServiceNS), c.Granted)
 	if p.Solo != nil {
 		if alone := p.Solo.Spans[results.SpanJob].MeanNS - p.Solo.Spans[results.SpanAcquire].MeanNS; alone > 0 {
@@ -51,7 +52,8 @@ func hotKeyOf(p results.Path) *results.HotKey {
 		Requests: per(requests, c.Granted), Payments: per(float64(c.Payments), c.Granted),
 	}
 	if p.Solo != nil && !p.Lockless() {
-		// A waiter that is woken needs about two acquires: the notification, and a new attempt.
+		// If a waiter is notified of the release, the hand-over takes about as long as two acquires, one for the
+		// notification and one for the new attempt. A much slower hand-over means that the waiters were asleep.
 		const slowHandOver = 5
 		h.Sleeps = h.HandOverNS > slowHandOver*p.Solo.Spans[results.SpanAcquire].MeanNS &&
 			h.Wait[results.P90].ValueNS > 2*h.Ideal[results.P90].ValueNS

@@ -98,8 +98,8 @@ func step(p results.Point, slo results.SLO, serverCPUs int) results.Step {
 		}
 		if reason := violation(run, slo); reason != "" {
 			failed++
-			// An overloaded driver starves the servers, which can hide a CPU limit that
-			// another run has shown.
+			// Keep a CPU bottleneck that an earlier run has shown. In this run an overloaded driver may have sent
+			// the servers too little load to show it.
 			if s.Bottleneck != results.BottleneckLockCPU && s.Bottleneck != results.BottleneckLedgerCPU {
 				s.Reason = reason
 				s.Bottleneck = bottleneck(run, p.RatePerS, serverCPUs)
@@ -121,9 +121,9 @@ func step(p results.Point, slo results.SLO, serverCPUs int) results.Step {
 	return s
 }
 
-// maxSLOExcludedRatio is the share of its operations that a passing run may exclude because of driver
-// stalls. A driver at its limit excludes the slowest periods, which would make the latency look better
-// than it is.
+// maxSLOExcludedRatio is the largest share of a run's operations that may be excluded because of driver stalls if
+// the run is to pass. When the driver is at its limit, the excluded operations are those of the slowest periods,
+// so the latency would look better than it is.
 const maxSLOExcludedRatio = 0.1
 
 // sloValue returns the percentile that an SLO limits. If samples were excluded after driver stalls, it

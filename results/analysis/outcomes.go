@@ -35,7 +35,8 @@ func CountOutcomes(paths ...*results.Path) Outcomes {
 	return o
 }
 
-// counted returns the runs whose outcomes count: the usable and the invalid ones.
+// counted returns the runs whose outcomes count, which are the usable ones and the invalid ones that were not
+// interrupted.
 func counted(p results.Path) []results.Run {
 	runs := p.Usable()
 	for _, run := range p.Runs {
@@ -83,7 +84,7 @@ func Problem(p results.Path, metric results.SpanName) string {
 	invalid := FirstReason(p.Runs, metric, results.Invalid)
 	unaudited := slices.IndexFunc(usable, func(r results.Run) bool { return r.AuditFailure != "" })
 	needed := results.P99
-	if p.LedgerSync { // the summary has only its P50, and a slow disk allows few jobs
+	if p.LedgerSync { // only the P50 is reported, and a slow disk may allow too few jobs for a P99
 		needed = results.P50
 	}
 	switch {
@@ -107,9 +108,9 @@ func Problem(p results.Path, metric results.SpanName) string {
 	return ""
 }
 
-// overload describes how a metric failed or saturated, or returns "". A stall does not count as an
-// overload, because its timeouts are in the percentiles, and a cost ignores the slowest quarter of the
-// rounds.
+// overload returns a message if too many operations failed or the system did not keep up, and "" otherwise. A
+// stall in a few rounds does not count as an overload, because its timeouts show in the percentiles, and a cost
+// ignores the slowest quarter of the rounds.
 func overload(p results.Path, metric results.SpanName) string {
 	usable := p.Usable()
 	saturated := slices.DeleteFunc(slices.Clone(usable), func(r results.Run) bool { return !fellBehind(r, metric) })
@@ -165,8 +166,8 @@ func Problems(paths []results.Path) string {
 	return first
 }
 
-// spanOf returns the span that stands for a metric: the job instead of the acquire if the path takes
-// no lock, and the wait for a hot key if there is one.
+// spanOf returns the span to use in place of the given one for this path. SpanAcquire is replaced by SpanKeyWait
+// if the path had hot keys, or else by SpanJob if it takes no lock. Other spans are returned unchanged.
 func spanOf(p results.Path, span results.SpanName) results.SpanName {
 	switch {
 	case span != results.SpanAcquire:

@@ -110,7 +110,8 @@ func (q *queues) count(t Turn, window time.Duration) {
 	}
 }
 
-// observe finds the hand-overs of one key, and the waiters that were overtaken.
+// observe takes the jobs of one key. It records how long each hand-over from one job to the next took, and counts
+// the jobs that waited and those that were overtaken by a later job.
 func (q *queues) observe(turns []Turn) {
 	slices.SortFunc(turns, func(a, b Turn) int { return cmp.Compare(a.Waited, b.Waited) })
 	firstArrival := make([]time.Duration, len(turns)) // the earliest arrival among turns[i:]
@@ -137,8 +138,8 @@ func (q *queues) observe(turns []Turn) {
 	}
 }
 
-// replay serves the jobs of one key in the order of their arrival, each for as long as it held the
-// key. A job that never held it takes the mean time.
+// replay simulates a FIFO queue for one key, and records the waits in q.ideal. It serves the jobs in the order of
+// their arrival, each for as long as it really held the key. A job that never held the key is given the mean time.
 func (q *queues) replay(turns []Turn) {
 	slices.SortFunc(turns, func(a, b Turn) int { return cmp.Compare(a.Arrived, b.Arrived) })
 	mean := time.Duration(q.counts.ServiceNS / max(q.counts.Granted, 1))

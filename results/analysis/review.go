@@ -23,8 +23,8 @@ type Review struct {
 	Service     results.Service     `json:"service"`
 
 	Today Design `json:"today"`
-	// Changed is today's lock with the safeguards that it lacks. It is nil if today's design passes every
-	// fault, or if the provider has no idempotency keys, without which none does.
+	// Changed is today's lock plus the safeguards that it lacks. It is nil if today's design passes every fault.
+	// It is also nil if the provider has no idempotency keys, because no design can pass then.
 	Changed *Design `json:"changed,omitempty"`
 	// Unlocked has those safeguards, and no lock. It is nil if the provider has no idempotency keys.
 	Unlocked *Design `json:"unlocked,omitempty"`
@@ -35,7 +35,7 @@ type Review struct {
 
 	// Remedies begins with a plain lock, to which the costs of the others are relative.
 	Remedies     []Remedy `json:"remedies"`
-	CostRatePerS float64  `json:"cost_rate_per_s"` // at which they were measured
+	CostRatePerS float64  `json:"cost_rate_per_s"` // rate at which Remedies were measured
 
 	HotKey    *results.HotKey   `json:"hot_key,omitempty"` // today, if the service has hot keys
 	Incident  *Incident         `json:"incident,omitempty"`
@@ -92,7 +92,7 @@ type Design struct {
 	Guard       string `json:"guard"`
 	ProviderKey bool   `json:"provider_key"`
 	Locks       bool   `json:"locks"`
-	Renews      bool   `json:"renews"`   // its lease
+	Renews      bool   `json:"renews"`   // whether the client renews its lease
 	LeaseNS     int64  `json:"lease_ns"` // as its client sets it; 0 if its locks never expire
 
 	Safety Safety `json:"safety"`
@@ -103,7 +103,7 @@ type Design struct {
 type Remedy struct {
 	Path string       `json:"path"`
 	Work results.Work `json:"work_per_job"`
-	// Cost is what it adds to a job without a payment.
+	// Cost is the latency that the remedy adds to a job that does not call the payment provider.
 	Cost    map[results.Percentile]results.Cost `json:"cost,omitempty"`
 	Problem string                              `json:"problem,omitempty"` // why Cost is inconclusive
 	Safety  Safety                              `json:"safety"`            // only a few faults are tested

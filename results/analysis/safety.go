@@ -16,8 +16,8 @@ type SafetyCell struct {
 	// NoReplica means that the path granted nothing afterwards, and would not until an operator
 	// restores a replica.
 	NoReplica bool `json:"no_replica,omitempty"`
-	// Tested means that every core scenario of the class has a conclusive trial.
-	// Otherwise a harm may have been missed.
+	// Tested means that every core scenario of the class (see results.Coverage) has a conclusive trial. Otherwise
+	// a harm may have been missed.
 	Tested        bool   `json:"tested"`
 	NotApplicable string `json:"not_applicable,omitempty"` // why the fault cannot affect the path
 	// Inconclusive means that a core scenario was run, but has no conclusive trial.
@@ -75,10 +75,10 @@ func worstUnattributed(scenarios []*results.Scenario) *UnattributedHarm {
 	return nil
 }
 
-// Safety is one row of the safety matrix.
+// Safety is one row of the safety matrix, and holds the results of one path in every fault class.
 //
-// It has no share of failed trials: the scenarios are scripted, so such a share
-// would describe the catalog of scenarios rather than the path.
+// It does not give the share of the trials that failed. The scenarios are scripted, so that share would say more
+// about the choice of scenarios than about the path.
 type Safety struct {
 	Path   string                            `json:"path"` // with its options
 	Cells  map[results.FaultClass]SafetyCell `json:"classes"`

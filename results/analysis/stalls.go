@@ -12,8 +12,8 @@ const (
 	// stallFactor is how many times a path's normal P99 an operation must take to count
 	// as stalled.
 	stallFactor = 2
-	// maxNormalTail caps the normal P99 at a multiple of P50, for runs in which every
-	// round has a stall.
+	// maxNormalTail limits what counts as the normal P99 to this multiple of the P50. The limit matters if every
+	// round has a stall, so that no round shows the normal P99.
 	maxNormalTail = 10
 	// longStall is the length from which a stall is reported even if it does not affect the P99.
 	longStall = 100 * time.Millisecond
@@ -22,7 +22,7 @@ const (
 // Stalls describes the server stalls in one metric.
 type Stalls struct {
 	LongestNS int64 // the longest stall, minus the driver stalls that overlapped it
-	// Worst is the path whose P99 the stalls raised most. It is nil if they doubled none.
+	// Worst is the path whose P99 the stalls raised most. It is nil if they did not double the P99 of any path.
 	Worst *results.Path
 }
 

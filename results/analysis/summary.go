@@ -91,8 +91,8 @@ func costs(p, base *results.Path) map[results.SpanName]map[results.Percentile]re
 	return all
 }
 
-// cost pairs the complete runs by round. ok is false if there is no pair, or if the cost
-// depends on a side that is only a lower bound.
+// cost computes how much a percentile of runs exceeds that of base, by comparing the complete runs of the same
+// round. ok is false if no round has both, or if the result depends on a value that is only a lower bound.
 func cost(runs, base []results.Run, span results.SpanName, at results.Percentile) (c results.Cost, ok bool) {
 	baseline := map[int]bounds{}
 	for _, run := range base {

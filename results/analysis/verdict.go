@@ -112,9 +112,10 @@ func (c *classifier) checkRate() {
 		c.invalidIf(missing > maxUnstartedRatio*target*seconds, "%s, with workers idle", achieved)
 		return
 	}
-	// A slow lock server delays acquires and releases alike; a slow ledger delays neither.
+	// A slow lock server delays acquires and releases alike, so many of the operations in flight are still
+	// acquiring. With a slow ledger, hardly any are.
 	slowLock := 4*stats.AcquiringAtEnd >= stats.InFlightAtEnd
-	if c.run.Contention != nil { // the queue of a hot key varies by far more: see keyOverload
+	if c.run.Contention != nil { // a hot key's queue varies too much for this check; see keyOverload
 		return
 	}
 	c.saturatedIf(slowLock || !c.span.InAcquire(),
@@ -122,8 +123,8 @@ func (c *classifier) checkRate() {
 		achieved, stats.InFlightAtStart, stats.InFlightAtEnd)
 }
 
-// targetRate is the rate of the schedule, per second. For random arrivals and for
-// slices it follows from the number of operations that were offered.
+// targetRate returns the rate that the run should have achieved, per second. With random arrivals or interleaved
+// paths, it is computed from the number of operations that were offered.
 func targetRate(r results.Run, plan results.Plan) float64 {
 	if (plan.Arrivals == "poisson" || r.Interleaved > 1) && plan.DurationNS > 0 {
 		return float64(r.Offered) / (float64(plan.DurationNS) / 1e9)
@@ -172,7 +173,7 @@ func (c *classifier) checkRedisCPU() {
 
 // checkPools checks whether the connection pool with the longest wait was too small.
 func (c *classifier) checkPools() {
-	const at = results.P50 // every long stall of a server exhausts the pool
+	const at = results.P50 // not the P99, because any long stall of a server exhausts the pool
 	name := c.latencySpan()
 	stats := c.run.Driver
 	pool, size := "lock client", stats.PoolSize
@@ -200,7 +201,8 @@ func (c *classifier) checkPools() {
 		units.Duration(wait), at.Title(), name, units.Duration(latency), pool, size, stats.Workers, advice)
 }
 
-// failures returns a reason for each way in which too many operations failed fast.
+// failures returns a reason if too many operations failed with an error other than a timeout, and another if too
+// many locks were not replicated.
 func (c *classifier) failures() (reasons []string) {
 	r := c.run
 	tolerance := MaxErrorRatio * float64(r.Offered)

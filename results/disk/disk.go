@@ -1,4 +1,4 @@
-// Package disk provides atomic file writes and actionable file system errors.
+// Package disk writes files atomically, and adds advice for the user to file system errors.
 package disk
 
 import (

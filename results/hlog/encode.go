@@ -8,9 +8,9 @@ import (
 	"math/bits"
 )
 
-// encoder writes HdrHistogram's compressed V2 encoding. The library's Encode sets up a new
-// compressor for each histogram, which takes 0.5 ms and 800 KB: on the driver's CPU, once a second
-// for each span of each path, that would move the P99.
+// encoder writes HdrHistogram's compressed V2 encoding, and reuses its compressor. The library's Encode sets up a
+// new compressor for each histogram, which takes 0.5 ms and 800 KB. The driver encodes a histogram every second
+// for each span of each path, so that overhead would raise the measured P99.
 type encoder struct{ zlib *zlib.Writer }
 
 // encode returns the samples as base64.

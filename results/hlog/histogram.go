@@ -18,7 +18,7 @@ const (
 	histogramDigits    = 3
 )
 
-// Samples holds the samples of an interval. It needs a few kilobytes, while a Histogram needs 270, but
+// Samples holds the samples of an interval. It needs only a few kilobytes, while a Histogram needs 270 KB, but
 // adding a sample takes longer.
 type Samples struct {
 	packed *hdrhistogram.PackedHistogram

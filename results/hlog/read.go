@@ -32,7 +32,8 @@ func Read(p results.Path, dir string) ([]Interval, error) {
 	return log.intervals, nil
 }
 
-// reader parses the lines of a path's log that match one set of conditions.
+// reader parses those lines of a path's log that were measured under one set of conditions (see
+// results.Conditions).
 type reader struct {
 	conditions string // in the form that tags use
 	pooled     bool   // keep one interval for each run and span, so that a long run fits in memory

@@ -11,10 +11,10 @@ import (
 	"lockcost/results/store"
 )
 
-// Merge sums the shards' counts and histograms and saves the result in dst, as if one
-// driver had generated the load.
+// Merge sums the shards' counts and histograms and saves the result in dst, as if one driver had generated the
+// load.
 //
-// After an error, Merge removes the logs that it wrote.
+// If it fails, Merge removes the logs that it wrote.
 func (s Shards) Merge(dst *store.Dir[results.Record]) (_ *results.Record, err error) {
 	first := s[0].Record
 	defer func() {

@@ -9,8 +9,8 @@ import (
 	"lockcost/results/hlog"
 )
 
-// mergeRuns adds up one run of all drivers, without a verdict. log has the run's
-// part of their interval logs.
+// mergeRuns adds up the runs that the drivers made of one path in one round. It does not set the verdict. log
+// holds the merged intervals of those runs.
 func mergeRuns(runs []results.Run, log []hlog.Interval) (results.Run, error) {
 	sum := results.Run{
 		Round: runs[0].Round, Interleaved: 1, StartedAt: runs[0].StartedAt,
@@ -78,7 +78,8 @@ func mergeSpan(runs []results.Run, name results.SpanName, pooled, adjusted *hlog
 	return sum
 }
 
-// mergeDriverStats adds another driver's counters and keeps the worse of each gauge.
+// mergeDriverStats adds the counters of o to in. For the longest stall and the CPU utilization it keeps the higher
+// value.
 func mergeDriverStats(in *results.DriverStats, o results.DriverStats) {
 	in.Workers += o.Workers
 	in.Queued += o.Queued

@@ -29,8 +29,8 @@ func clockSkew(runs []results.Run) *results.Clock {
 		earliest.UncertaintyNS}
 }
 
-// maxSkewRatio limits the clock skew as a part of the window. Skew makes some drivers start
-// and stop before others.
+// maxSkewRatio is the largest allowed clock skew, as a fraction of the measured window. Skew makes some drivers
+// start and stop before others.
 const maxSkewRatio = 0.01
 
 // classify sets the verdicts of a merged run, which are never better than any shard's.

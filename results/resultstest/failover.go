@@ -10,9 +10,9 @@ import (
 // Events is how often each event happened in a trial.
 type Events = map[results.Event]int64
 
-// Failover returns a record in which a path went through every fault class. Each
-// class has one core scenario, named after it, with one trial. The events happened
-// to a slow holder, and nothing happened elsewhere.
+// Failover returns a record in which a path was tested against every fault class. Each class has one core
+// scenario, named after it, with one trial. The trial of ClassSlowHolder has the given events, and the others have
+// none.
 func Failover(path string, events Events) *results.Failover {
 	coverage := map[results.FaultClass]results.Coverage{}
 	f := &results.Failover{Coverage: map[string]map[results.FaultClass]results.Coverage{path: coverage}}

@@ -32,8 +32,9 @@ func Golden(t testing.TB, name, got string) {
 	}
 }
 
-// Table checks that a Markdown file has these consecutive rows of a table. With -update it writes them
-// over the rows from the one with the same first cell to the end of that table.
+// Table checks that the Markdown file at path contains rows, which are consecutive rows of a table. With -update
+// it first rewrites the file. It finds the row that has the same first cell as the first of rows, and replaces the
+// table from there to its end.
 func Table(t testing.TB, path, rows string) {
 	t.Helper()
 	content, err := os.ReadFile(path)

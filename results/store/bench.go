@@ -12,8 +12,8 @@ import (
 	"lockcost/results/analysis"
 )
 
-// benchPackage is the package of the Go benchmarks with the same names. With it,
-// benchstat can compare a run of lockcost with one of go test.
+// benchPackage is the package whose Go benchmarks have the same names as those that writeBench writes. Naming it
+// in the output lets benchstat compare a run of lockcost with one of go test.
 const benchPackage = "lockcost/bench"
 
 // queued is the verdict that replaces "valid" for jobs that queued because this machine was too busy.
@@ -44,7 +44,7 @@ func writeBench(w io.Writer, r *results.Record) error {
 	config("goarch", r.Environment.Arch)
 	config("pkg", benchPackage)
 	config("cpu", r.Environment.CPU)
-	// Conditions that change what an operation does, by the names of their flags.
+	// Write the settings that change what an operation does, each under the name of its flag.
 	if r.Plan.Keys > 0 {
 		config("keys", fmt.Sprint(r.Plan.Keys))
 		config("hot-share", fmt.Sprintf("%.10g%%", 100*r.Plan.HotShare))
