@@ -18,10 +18,11 @@ type Budget struct {
 	RTT         time.Duration // round-trip time to the server
 }
 
-// NewBudget returns a budget of a third of the free connections, which leaves room even if one
-// PostgreSQL is both the lock service and the ledger. If allowed is not 0, the budget is that number
-// instead, but it still leaves a fifth free, and room for the connections that lockcost opens outside
-// its pools.
+// NewBudget returns the budget for a server with the connection limit l. By default that is a third of the free
+// connections, which leaves room even if one PostgreSQL is both the lock service and the ledger.
+//
+// If allowed (the value of --max-connections) is not 0, the budget is that number instead. It is lowered if
+// necessary to leave a fifth of the free connections unused, plus those that lockcost opens outside its pools.
 func NewBudget(server string, l database.Limit, allowed int) Budget {
 	const unpooled = 4
 	free := l.Max - l.Used
@@ -37,7 +38,7 @@ func NewBudget(server string, l database.Limit, allowed int) Budget {
 		Reason: reason + ", or use --max-connections to take more than a third of the free connections"}
 }
 
-// Merge returns the budget for pools of equal size to both servers.
+// Merge returns a budget that suits both b's server and o's. It has the lower connection limit and the longer RTT.
 func (b Budget) Merge(o Budget) Budget {
 	o.RTT = max(b.RTT, o.RTT)
 	if b.Connections > 0 && b.Connections <= cmp.Or(o.Connections, b.Connections) {
@@ -49,8 +50,8 @@ func (b Budget) Merge(o Budget) Budget {
 // ErrBudget means that a load needs more connections than its Budget has.
 var ErrBudget = errors.New("too few connections")
 
-// Size returns the size of each of several equal pools: want, or what the budget allows. If
-// that is less than need, it returns an ErrBudget.
+// Size divides the budget among the given number of pools and returns the size of each, which is at most want. If
+// the budget does not allow need connections per pool (or want, if that is less), the error wraps ErrBudget.
 func (b Budget) Size(pools, need, want int) (int, error) {
 	if b.Connections == 0 {
 		return want, nil

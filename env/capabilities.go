@@ -55,7 +55,7 @@ func (u Unavailable) Adapt(c *redis.Client) *redis.Client {
 	return c
 }
 
-// reasonFor returns "" if err is not a refusal.
+// reasonFor returns the way in which the endpoint refused a command with err, or "" if err is not a refusal.
 func reasonFor(err error) Reason {
 	_, isReply := errors.AsType[redis.Error](err)
 	switch {

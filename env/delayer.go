@@ -8,15 +8,14 @@ import (
 // Delayer adds network latency by routing connections through proxies. It is not safe for
 // concurrent use.
 type Delayer interface {
-	// Set adds the given RTTs between replicas and their primary, and between clients and all
-	// lock servers. Traffic within an etcd or ZooKeeper ensemble is not delayed. An RTT of 0
-	// adds no delay.
+	// Set adds one RTT between the replicas and their primary, and another between the clients and all lock
+	// servers. Traffic within an etcd or ZooKeeper ensemble is not delayed. An RTT of 0 adds no delay.
 	//
-	// Calibration takes a second or two. Set returns when all replicas are online again. If an
-	// RTT is too short, the error states the limit. After an error the RTTs are undefined
-	// until the next Set.
+	// Set takes a second or two to calibrate the proxies, and returns when all replicas are online again. If an
+	// RTT is shorter than a proxy's own overhead, the error states the minimum. After an error the RTTs are
+	// undefined until the next Set.
 	//
-	// Clients must then reconnect, using NATMap.
+	// After Set, clients must reconnect, using the addresses in NATMap.
 	Set(ctx context.Context, replica, client time.Duration) error
 	// NATMap maps the real and announced addresses of servers to the addresses that clients must
 	// dial, as in Redis.NATMap. It is nil if no mapping is needed.
@@ -29,8 +28,8 @@ type Delayer interface {
 	StopWatch(ctx context.Context) (replica, client RTT, err error)
 }
 
-// RTT is the measured round-trip time that a proxy adds. Proxied and direct probes run
-// side by side.
+// RTT is the measured round-trip time that a proxy adds. It is found by sending probes both through the proxy and
+// directly to the server, during the same period.
 type RTT struct {
 	Requested time.Duration // as passed to Set; 0 if the proxy is unused
 	// P50, P90 and P99 are percentiles of the proxied probes minus the direct median. They

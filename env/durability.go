@@ -90,6 +90,6 @@ func SyncLedger(ctx context.Context, s *Stack, sync bool) error {
 	return ExecLedger(ctx, s.Ledger, statement)
 }
 
-// groupCommitThreads enlarges the thread pool of a MariaDB on one CPU, which otherwise runs one
-// statement at a time. Each commit would then wait for the fsyncs of all commits before it.
+// groupCommitThreads is the size of MariaDB's thread pool while it syncs commits. On one CPU, MariaDB otherwise
+// runs one statement at a time, so each commit would wait for the fsyncs of all commits before it.
 const groupCommitThreads = 32

@@ -12,7 +12,8 @@ import (
 // adminSQL holds an engine's administrative statements.
 type adminSQL struct {
 	product string
-	// settings lists the version, and what affects a commit's cost and durability.
+	// settings is a query for the server's version and for the settings that affect a commit's cost and
+	// durability.
 	settings     string
 	sync, noSync string // turn the fsync on commit on and off, for new connections
 }

@@ -13,7 +13,7 @@ type LedgerReplica struct {
 	DSN, Primary string
 }
 
-// replicationSQL holds the statements that MySQL has renamed.
+// replicationSQL holds the replication statements that differ between MariaDB and MySQL.
 type replicationSQL struct{ position, follow, wait string }
 
 var (

@@ -5,14 +5,14 @@ import (
 	"time"
 )
 
-// Network injects network faults through proxies. There is a route from each replica to
-// its primary, from the Sentinels to the primary, to each etcd member from its peers, and
-// from each of the Clients to every lock server and Sentinel.
+// Network injects network faults through proxies, each of which carries one Route. There is a route from each
+// replica to its primary, from the Sentinels to the primary, to each etcd member from its peers, and from each of
+// the Clients to every lock server and Sentinel.
 //
-// In a cluster and in ZooKeeper every node has two routes to every other node: see Route.Bus.
+// In a Redis Cluster and in ZooKeeper every node has two routes to every other node: see Route.Bus.
 //
-// A route keeps its upstream after a failover. A replica that Sentinel points to a new
-// primary connects to it directly.
+// A route still leads to the same server after a failover. A replica that Sentinel points to a new primary
+// connects to it directly, without a proxy.
 type Network interface {
 	// Set changes the state of a route immediately, for open and new connections. Data that is
 	// no longer held is delivered, or discarded if the route is cut.
@@ -37,11 +37,11 @@ type Route struct {
 	Bus  bool   // the cluster bus or ZooKeeper's election port, instead of the replication port
 }
 
-// Peers as From stands for all other members of To's ensemble. The route does not affect
-// connections that To itself has opened.
+// Peers, as the value of Route.From, stands for all other members of the ensemble of Route.To. Such a route does
+// not affect connections that Route.To itself has opened.
 const Peers = "peers"
 
-// Sentinels as From means all Sentinels together.
+// Sentinels, as the value of Route.From, stands for all Sentinels together.
 const Sentinels = "sentinels"
 
 // Clients names the clients that have their own proxies.
@@ -52,16 +52,14 @@ var Clients = [2]string{"first", "second"}
 type RouteState struct {
 	// Delay is added in each direction. A change also applies to data in flight.
 	Delay time.Duration
-	// HoldRequests and HoldReplies blackhole the upstream and the downstream direction. Data
-	// is buffered, with backpressure, and delivered in order when the hold ends, as after a
-	// TCP retransmission. It is discarded if both sides have closed by then.
+	// HoldRequests stops the data that goes to the server, and HoldReplies the data that comes from it. The data
+	// is buffered, with backpressure, and delivered in order when the hold ends, as after a TCP retransmission. It
+	// is discarded if both sides have closed by then.
 	//
-	// New connections are accepted, but with HoldRequests the upstream is dialed only when the
-	// hold ends.
+	// New connections are accepted, but with HoldRequests the server is dialed only when the hold ends.
 	HoldRequests, HoldReplies bool
-	// HoldFrom holds back a connection's requests as HoldRequests does, but only
-	// from the first chunk that contains this text, such as "COMMIT". Text that
-	// is split over two chunks is not found.
+	// HoldFrom holds back a connection's requests as HoldRequests does, but starts only when the proxy reads data
+	// that contains this text, such as "COMMIT". Text that is split over two reads is not found.
 	HoldFrom string
 	// Cut resets (RST) all open and new connections and discards data in flight. It overrides
 	// the other fields.

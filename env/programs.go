@@ -38,7 +38,8 @@ func FindProgram(program, pkg string, dirs ...string) (string, error) {
 	return "", &MissingError{Program: program, Package: pkg}
 }
 
-// CacheDir is where make deps and make test-deps keep what they built.
+// CacheDir returns the user's cache directory, under which make deps and make test-deps keep what they built. It
+// reports false if the directory is unknown.
 func CacheDir() (string, bool) {
 	if dir := os.Getenv("XDG_CACHE_HOME"); dir != "" {
 		return dir, true

@@ -52,8 +52,8 @@ type Redis struct {
 type TLSOptions struct {
 	CA        string // PEM file that replaces the system roots, also for the ledger
 	Cert, Key string // PEM files of our client certificate, which the ledger does not get
-	// ServerName replaces the dialed host in SNI and in the verification. It and SkipVerify
-	// apply only to Redis servers and Sentinels.
+	// ServerName replaces the dialed host in SNI and in the verification of the certificate. ServerName and
+	// SkipVerify apply only to Redis servers and Sentinels.
 	ServerName string
 	SkipVerify bool
 }
@@ -116,7 +116,8 @@ func (r Redis) DialAddr(addr string) string {
 // Supports reports whether the servers run an optional command.
 func (r Redis) Supports(c Command) bool { return r.Unavailable[c] == "" }
 
-// Client returns a client with Options that also works behind a proxy without HELLO.
+// Client returns a client for the server at addr, configured by r.Options. It also works behind a proxy that does
+// not support HELLO.
 func (r Redis) Client(addr string) *redis.Client {
 	return r.Unavailable.Adapt(redis.NewClient(r.Options(addr)))
 }
@@ -195,7 +196,7 @@ func (r Redis) Addrs() []string {
 	return addrs
 }
 
-// clockSamples is the number of TIME commands. The one with the lowest RTT is used.
+// clockSamples is the number of TIME commands that ClockOffset sends. It uses the one with the lowest RTT.
 const clockSamples = 20
 
 // ClockOffset returns how far the local clock is ahead of the primary's. The uncertainty

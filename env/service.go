@@ -27,11 +27,12 @@ type Service struct {
 	// and with TLS: http, https. "" if the service has no such addresses.
 	Scheme, TLSScheme string
 
-	// PeerPorts is the number of ports for traffic between members. PeerProxy allows a proxy
-	// in front of the first.
+	// PeerPorts is the number of ports on which a member listens for the other members. PeerProxy means that a
+	// proxy can be put in front of the first of these ports.
 	PeerPorts int
 	PeerProxy bool
-	// PeerRoutes allows two proxies, one for each port, from every member to every other.
+	// PeerRoutes means that each member can reach every other through its own pair of proxies, one for each of the
+	// two peer ports.
 	PeerRoutes bool
 
 	// Program finds the installed program. It is started with Arguments and the
@@ -39,9 +40,9 @@ type Service struct {
 	// installed.
 	Program   func() (string, error)
 	Arguments []string
-	// Script, if set, is run by sh with the configuration's path and the server's number as
-	// arguments and its contents in ConfigVariable. It must exec the server, or print the name
-	// of a missing program and exit with status 96.
+	// Script, if set, is a shell script that starts the server. Its arguments are the path of the configuration
+	// file and the server's number, and the text of the configuration is in ConfigVariable. It must exec the
+	// server, or print the name of a missing program and exit with status 96.
 	Script string
 	// Unprivileged servers refuse to run as root.
 	Unprivileged bool
@@ -56,7 +57,7 @@ type Service struct {
 	// get a short reply.
 	Handshake, Ping []byte
 
-	// User logs in with the ensemble's secret as password; "" if no login is
+	// User is the name with which clients log in, using Ensemble.Secret as the password. It is "" if no login is
 	// needed.
 	User string
 
@@ -78,8 +79,8 @@ type Service struct {
 	Inspect func(ctx context.Context, at Access, addr string) (version string, settings map[string]string, err error)
 }
 
-// Variable names the environment variable with the addresses of its servers,
-// or, with a suffix such as _IMAGE, another setting.
+// Variable returns the name of one of the service's environment variables. With an empty suffix, that is the
+// variable with the addresses of its servers. A suffix such as _IMAGE selects another setting.
 func (s *Service) Variable(suffix string) string {
 	return "LOCKCOST_" + strings.ToUpper(s.Name) + suffix
 }

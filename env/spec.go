@@ -28,16 +28,16 @@ type Spec struct {
 	// only once a second, because on some machines a sync stops every CPU for
 	// milliseconds.
 	RelaxedLedger bool
-	// MinSession is the shortest session that the lock services must allow.
-	// Their ticks and timeouts follow from it. 0 keeps their
-	// defaults: etcd raises shorter sessions to 2 s, ZooKeeper to 4 s.
+	// MinSession is the shortest session timeout that the lock services must allow. Their tick intervals and
+	// timeouts are derived from it. 0 keeps their defaults, with which etcd raises shorter sessions to 2 s, and
+	// ZooKeeper to 4 s.
 	MinSession time.Duration
 	// DownAfter is how long a primary must be silent before a Sentinel
 	// considers it down, or the cluster-node-timeout. 0 means 5 s.
 	DownAfter time.Duration
-	// FailoverTimeout is Sentinel's failover-timeout. When it expires, Sentinel also
-	// reconfigures replicas to bypass their proxies (+fix-slave-config), so 0 means 24 h with
-	// Delays or Network, and 60 s otherwise.
+	// FailoverTimeout is Sentinel's failover-timeout. 0 means 60 s, or 24 h if Delays or Network is set. The long
+	// default is needed because, once this time has passed, Sentinel reconfigures replicas to bypass their proxies
+	// (+fix-slave-config).
 	FailoverTimeout time.Duration
 	// Delays enables Stack.Delayer.
 	Delays bool
@@ -83,8 +83,8 @@ const (
 	MaxRedlockNodes = 9
 )
 
-// Check returns an error if no stack can satisfy s. The commands check the topology, the
-// durability, and the numbers of replicas and Sentinels in terms of their flags.
+// Check returns an error if no stack can satisfy s. It does not check the topology, the durability, or the numbers
+// of replicas and Sentinels. The commands do that, so that their errors can name the flags.
 func (s Spec) Check() error {
 	if s.RedlockNodes < 0 || s.RedlockNodes > MaxRedlockNodes {
 		return fmt.Errorf("cannot start %d Redlock nodes: at most %d", s.RedlockNodes, MaxRedlockNodes)

@@ -49,7 +49,8 @@ func (r Redis) Variables() map[string]string {
 	}
 }
 
-// absolute returns the name of a file for a program that may run in another directory.
+// absolute returns the absolute path of file, because the program that gets it may run in another directory. It
+// returns "" for "".
 func absolute(file string) string {
 	if abs, err := filepath.Abs(file); err == nil && file != "" {
 		return abs

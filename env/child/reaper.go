@@ -8,8 +8,8 @@ import (
 	"syscall"
 )
 
-// reaper emulates the parent-death signal. It is a shell that kills the child on EOF from
-// a pipe, whose write end the kernel closes even if this process crashes.
+// reaper emulates the parent-death signal. It is a shell that reads from a pipe and kills the child at EOF. This
+// process holds the pipe's write end, which the kernel closes even after a crash.
 type reaper struct {
 	cmd  *exec.Cmd
 	pipe io.WriteCloser
@@ -28,7 +28,7 @@ func startReaper(pid int, group bool) (*reaper, error) {
 	return r, nil
 }
 
-// startReaperScript starts a reaper that kills with a script, which gets target as $1.
+// startReaperScript starts a reaper that runs script, with target as $1, when its pipe is closed.
 func startReaperScript(script, target string) (*reaper, error) {
 	cmd := exec.Command("/bin/sh", "-c", "read -r nothing; "+script, "sh", target)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}

@@ -5,15 +5,15 @@ import (
 	"fmt"
 )
 
-// Tag is an environment variable that marks processes and everything they start. With it, even a
-// daemon can be found, which has left both its process group and its parent. Tags work only with
-// Linux's /proc.
+// Tag is an environment variable that marks processes and everything they start. It makes it possible to find even
+// a daemon, which has left both its process group and its parent. Tags work only with Linux's /proc.
 type Tag struct {
 	Variable string // NAME=value, for exec.Cmd.Env
 	reaper   *reaper
 }
 
-// killTagged looks more than once, because a process may fork before it is killed.
+// killTagged is a script that kills the processes whose environment contains $1. It looks more than once, because
+// a process may fork before it is killed.
 const killTagged = `for round in 1 2 3; do
 	kill -9 $(grep -lsF "$1" /proc/[0-9]*/environ | cut -d/ -f3) || break
 done`

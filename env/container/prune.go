@@ -21,9 +21,9 @@ import (
 // each other's directories, so each prunes only the stacks whose directory it finds.
 const labelDir = "lockcost.dir"
 
-// stateDir returns the parent of the stack directories for the engine at the given
-// address. It is per engine, because prune can only remove containers of the engine in
-// use, and it survives a reboot, as stopped containers do.
+// stateDir returns the directory that holds the stack directories for the Docker engine at the given address. Each
+// engine has its own, because prune can remove only the containers of the engine in use. It is in the user's cache
+// directory so that it survives a reboot, as stopped containers do.
 func stateDir(engine string) (string, error) {
 	cache, err := os.UserCacheDir()
 	if err != nil {

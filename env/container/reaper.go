@@ -21,11 +21,10 @@ const (
 // reaperOnce is needed because testcontainers reads its settings only once per process.
 var reaperOnce sync.Once
 
-// configureReaper must run before anything else uses testcontainers. It silences
-// testcontainers, and enables its reaper if the reaper's image is available.
-// The reaper is a container that removes ours soon after this process has died.
-// Without its image testcontainers would start nothing, so it is disabled, and
-// the next start prunes instead.
+// configureReaper must run before anything else uses testcontainers. It silences testcontainers, and enables its
+// reaper if the reaper's image is available. The reaper is a container that removes our containers soon after this
+// process has died. If the image is unavailable, testcontainers would refuse to start any container. The reaper is
+// then disabled, and the next start removes leftover containers instead (see prune).
 func configureReaper(ctx context.Context, cli *client.Client) {
 	reaperOnce.Do(func() {
 		log.SetDefault(nopLogger)

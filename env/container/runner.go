@@ -158,9 +158,8 @@ func (u *runner) signals() func(syscall.Signal) error {
 		switch cli := u.host.cli; {
 		case s == syscall.SIGKILL:
 			_, err = cli.ContainerKill(ctx, u.id, client.ContainerKillOptions{Signal: "SIGKILL"})
-			// A paused server ends only when it is resumed, and not every
-			// engine does that. The server does no more work, because the kill
-			// signal arrives first.
+			// A paused container exits only when it is resumed, and not every engine resumes it on a kill. The
+			// server does no more work, because the kill signal arrives first.
 			_, _ = cli.ContainerUnpause(ctx, u.id, client.ContainerUnpauseOptions{})
 		case s == syscall.SIGTERM:
 			_, err = cli.ContainerKill(ctx, u.id, client.ContainerKillOptions{Signal: "SIGTERM"})
@@ -194,7 +193,8 @@ func (u *runner) Log() string {
 	return log.String()
 }
 
-// asNobody chowns a directory to nobody and drops privileges.
+// asNobody is a script that creates the directory $0, gives it to the user nobody, and runs its arguments as that
+// user.
 const asNobody = `mkdir -p "$0" && chown nobody "$0" && exec setpriv --reuid=nobody --regid=nogroup --clear-groups "$@"`
 
 // Prepare implements assembly.Host. The paths are inside the container.
@@ -203,7 +203,7 @@ func (h *host) Prepare(inst *env.Instance, kind env.Kind, service *env.Service) 
 		volume: volume(kind, service)}
 	inst.Dir = u.volume + "/" + u.name
 	inst.File = inst.Dir + "/server.conf"
-	if service != nil && service.Script == "" { // no script runs there that could write the file
+	if service != nil && service.Script == "" { // without a script, the file must be copied into the container
 		// The file is outside the volume, because not every engine copies files into a volume before
 		// the start.
 		inst.File = "/etc/lockcost/" + u.name + ".conf"

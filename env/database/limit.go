@@ -12,7 +12,8 @@ type Limit struct {
 	Max, Used int
 }
 
-// PostgresLimitQuery selects the fields of the Limit that leaves the fewest connections.
+// PostgresLimitQuery returns one row with the fields of a Limit. Of the limits of the server, the role and the
+// database, it picks the one that leaves the fewest free connections.
 const PostgresLimitQuery = `SELECT * FROM (
 	SELECT 'max_connections', current_setting('max_connections')::int, sum(numbackends)::int FROM pg_stat_database
 	UNION SELECT 'a CONNECTION LIMIT for the role of', rolconnlimit,

@@ -7,14 +7,14 @@ import (
 	"testing"
 )
 
-// Retry runs a test that compares measured times, and gives it up to three attempts, because a stall
-// of the machine can spoil any one of them.
+// Retry runs a test that compares measured times, and gives it up to three attempts, because a stall of the
+// machine can spoil any one of them.
 //
-// A retry is only for a comparison of two times, such as a latency and the delay that was injected.
-// The test reports those to Times. It reports everything else to t, and so fails at the first attempt:
-// errors, exact counts, verdicts and outputs. If one of these depends on timing, make it deterministic,
-// for example with a longer timeout. Where lockcost derives it from the times of a real run, report
-// it to Times only if the same run shows that the machine stalled.
+// Only a failed comparison of two times, such as a latency and the delay that was injected, should cause a retry.
+// The test reports those failures to Times. It reports wrong errors, counts, verdicts and outputs to t, so that
+// they fail the first attempt. If one of these depends on timing, make it deterministic, for example with a longer
+// timeout. If it is something that lockcost computes from the times of a real run, report it to Times only if that
+// run also shows that the machine stalled.
 //
 // The test must run alone, so it must not be parallel. See .ci/timing-tests.
 func Retry(t *testing.T, test func(*testing.T, *Times)) {

@@ -37,8 +37,7 @@ type endpoint struct {
 	tls, plain         bool // from the URL; both false for host:port
 }
 
-// parse never quotes s in its errors, because a malformed address may have a password
-// anywhere.
+// parse parses the address s. Its errors never quote s, because a malformed address may have a password anywhere.
 func (f addressFormat) parse(s string) (e endpoint, err error) {
 	want := errors.New("want host:port")
 	if f.scheme != "" {

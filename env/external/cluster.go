@@ -30,8 +30,8 @@ func discoverCluster(ctx context.Context, r env.Redis) ([]env.Shard, error) {
 	return nil, fmt.Errorf("cannot use the Redis Cluster at %s: %w; see redis-cli --cluster check", r.Primary, err)
 }
 
-// addCluster checks that every slot has a primary with the required number of replicas, and
-// adds the nodes. Locks never go to a replica, so an unreachable one is only a warning.
+// addCluster checks that every slot has a primary with the required number of replicas, and adds the nodes to s.
+// An unreachable replica causes only a warning, because lock commands are never sent to replicas.
 func addCluster(ctx context.Context, s *env.Stack, shards []env.Shard, required int) (err error) {
 	r := s.Redis
 	var primaries, replicas, reachable []string
@@ -69,6 +69,6 @@ func addCluster(ctx context.Context, s *env.Stack, shards []env.Shard, required 
 	s.Redis = r.WithShards(shards)
 	addNodes(s, "primary", env.Node{Kind: env.KindRedis}, primaries, primaries)
 	addNodes(s, "replica", env.Node{Kind: env.KindRedis}, replicas, reachable)
-	s.Redis.Unavailable, err = probe(ctx, s.Redis) // the seed may have been a replica, which rejects WAIT
+	s.Redis.Unavailable, err = probe(ctx, s.Redis) // the first probe may have hit a replica, which rejects WAIT
 	return err
 }

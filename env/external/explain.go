@@ -70,9 +70,9 @@ func checkDial(ctx context.Context, server string, o *redis.Options) error {
 	return nil
 }
 
-// closeReason returns the message of a server that closes a connection before we
-// send anything, as in protected mode. If there is none, it returns err. It
-// connects again, because a client that writes first loses the message.
+// closeReason returns the error message that a server sends just before it closes a new connection, as Redis does
+// in protected mode. If there is none, it returns err. It reads the message on a fresh connection without sending
+// anything, because a client that writes first loses the message.
 func closeReason(ctx context.Context, o *redis.Options, err error) error {
 	if !env.IsDisconnect(err) || o.TLSConfig != nil {
 		return err

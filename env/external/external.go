@@ -45,7 +45,7 @@ type Provider struct {
 	TLS env.TLSOptions
 	// PasswordFile has the password of all Redis servers, but not that of the Sentinels.
 	PasswordFile string
-	// NATMap remaps addresses announced by Sentinels or a cluster that are unreachable from here. Each
+	// NATMap replaces addresses that Sentinels or a cluster announce but that are unreachable from here. Each
 	// entry is ANNOUNCED=DIAL, both host:port.
 	NATMap []string
 	// MaxConnections limits the pooled connections to each server; 0 for a third of the free ones.

@@ -35,8 +35,8 @@ func checkQuorum(s *env.Stack, addrs []string, check func(addr string) error) (u
 	return up, nil
 }
 
-// addNodes adds a node like n for each server that is up. Its number is its
-// position among all given addresses.
+// addNodes adds a copy of n to s for each address in up. The node is named name-N, where N is the position of its
+// address in all, counted from 1.
 func addNodes(s *env.Stack, name string, n env.Node, all, up []string) {
 	for i, a := range all {
 		if slices.Contains(up, a) {

@@ -67,9 +67,9 @@ func serverInfo(ctx context.Context, r env.Redis, server, addr string) (map[stri
 	return info, nil
 }
 
-// addRedlockNodes checks that each server is a primary and that no server is given twice, so
-// that one crash costs only one vote. s.RedlockNodes keeps unreachable ones, which count
-// toward the quorum size.
+// addRedlockNodes adds the Redlock nodes to s. It checks that each is a primary and that no server is given twice,
+// so that one crash costs only one vote. Unreachable servers stay in s.RedlockNodes, because they count toward the
+// size of the quorum.
 func addRedlockNodes(ctx context.Context, s *env.Stack) error {
 	seen := map[string]string{} // addresses, by run id
 	if s.Redis.Primary != "" && len(s.RedlockNodes) > 0 {

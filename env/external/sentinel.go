@@ -12,8 +12,8 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// currentPrimary returns the address to dial for the primary that the first Sentinel to answer
-// announces. r.Primary may be out of date after a failover, but must not be another Redis.
+// currentPrimary asks the Sentinels in turn for the primary, and returns the address to dial for the first answer.
+// r.Primary may differ from it after a failover, but it is an error if r.Primary is an unrelated Redis.
 func currentPrimary(ctx context.Context, r env.Redis) (_ string, failed error) {
 	for _, addr := range r.Sentinels {
 		m, err := sentinelMaster(ctx, r, addr)
@@ -39,9 +39,9 @@ func currentPrimary(ctx context.Context, r env.Redis) (_ string, failed error) {
 	return r.Primary, failed
 }
 
-// checkSentinel checks that a Sentinel monitors the primary with that INFO and considers it
-// up. It compares the process's run id, because the Sentinel may reach the primary at another
-// address than we do.
+// checkSentinel checks that the Sentinel at addr monitors our primary and considers it up. primary is that
+// server's reply to INFO. The servers are compared by their run id, because the Sentinel may reach the primary at
+// another address than we do.
 func checkSentinel(ctx context.Context, r env.Redis, addr string, primary map[string]string) error {
 	m, err := sentinelMaster(ctx, r, addr)
 	if err != nil {
@@ -81,8 +81,8 @@ func sentinelMaster(ctx context.Context, r env.Redis, addr string) (map[string]s
 	return nil, explain(ctx, server, o, err)
 }
 
-// checkSentinelACL names an ACL rule that the Sentinel user lacks. Without it the lock
-// client would still work, but would notice a failover late.
+// checkSentinelACL checks that the Sentinel user may run the commands that the lock client needs. The error names
+// the missing ACL rule. Without that rule the client would still work, but would notice a failover late.
 func checkSentinelACL(ctx context.Context, r env.Redis, addr string) error {
 	c := redis.NewClient(r.SentinelOptions(addr))
 	defer c.Close()

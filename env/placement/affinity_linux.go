@@ -89,10 +89,9 @@ func execPinned(cpus []int, envVar string) error {
 	if err := ConfigureThread(cpus, Normal); err != nil {
 		return err
 	}
-	// Kernel threads, mainly the file system's, run on every CPU and can delay the driver by 3
-	// to 7 ms. Current reports a failure to raise the priority. Real-time priority would be
-	// worse: a polling driver would be throttled for 50 ms of every second
-	// (sched_rt_runtime_us).
+	// Raise the priority, because kernel threads, mainly the file system's, run on every CPU and can delay the
+	// driver by 3 to 7 ms. The error is ignored here, since Current reports it. Real-time priority would be worse,
+	// because a polling driver would be throttled for 50 ms of every second (sched_rt_runtime_us).
 	_ = raisePriority()
 	// os.Args[0] may be relative to another directory, and os.Executable may have been deleted
 	// by go run or a rebuild.

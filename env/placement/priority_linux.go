@@ -17,8 +17,8 @@ const (
 	proxyPriority  = 2
 )
 
-// Nice values that rank a server above unrelated programs or below the prioritized
-// servers.
+// The nice values for the servers that Prioritize does not put first. raisedNice ranks them above unrelated
+// programs, and loweredNice ranks them below the prioritized servers.
 const (
 	raisedNice  = -10
 	loweredNice = 10
@@ -29,10 +29,10 @@ const (
 // Linux before 6.12 ignores it.
 const shortSlice = 100 * time.Microsecond
 
-// Prioritize schedules the processes in first ahead of those in others, using the
-// strongest permitted mode, to approximate a dedicated machine. Use it only for servers
-// that run for microseconds at a time, because they starve everything else meanwhile.
-// Their children do not inherit the priority.
+// Prioritize schedules the processes in first ahead of those in others, so that they behave almost as on a
+// dedicated machine. It uses the strongest mode that is permitted, and returns it. Put only servers that run for
+// microseconds at a time in first, because nothing else gets the CPU while they run. Their children do not inherit
+// the priority.
 func Prioritize(first, others []int) PriorityMode {
 	switch {
 	case len(first) == 0:

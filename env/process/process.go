@@ -81,8 +81,9 @@ func diskTempDir() string {
 // minFreeBytes is roughly what a stack needs for data and logs.
 const minFreeBytes = 256 << 20
 
-// withDiskHint annotates a startup error if dir may be its cause, because the servers' own
-// messages are obscure. Under root, some of them run as nobody.
+// withDiskHint adds advice to a startup error if dir may have caused it by being full or inaccessible, because the
+// servers' own messages are obscure. dir must be accessible to every user, since some servers run as nobody when
+// lockcost runs as root.
 func withDiskHint(startErr error, dir string) error {
 	usage, err := disk.Usage(dir)
 	if err != nil || usage.Free < minFreeBytes || errors.Is(startErr, fs.ErrPermission) {

@@ -79,7 +79,8 @@ func (ctl *controller) converge(ctx context.Context, c *Calibration) (minimum ti
 		if c.deviation() <= calibrationTolerance {
 			break
 		}
-		// A negative delay may be noise, so repeat the current one.
+		// A correction to a delay of zero or less may be due to noise, so in that case measure the current delay
+		// again.
 		if next := oneWay + (c.RTT-seen)/2; next > 0 {
 			oneWay = next
 		}
@@ -92,8 +93,8 @@ func (ctl *controller) tooShort(rtt, minimum time.Duration) error {
 		rtt, minimum.Round(time.Microsecond), ctl.targets.direct)
 }
 
-// measure returns the median proxied RTT minus the median direct RTT. rtt is the expected
-// result, which sizes the sample.
+// measure returns the median RTT through the proxy minus the median direct RTT. rtt is the expected result, from
+// which the numbers of connections and probes are chosen.
 func (ctl *controller) measure(ctx context.Context, rtt time.Duration) (time.Duration, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel() // closes the connections

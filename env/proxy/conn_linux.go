@@ -75,8 +75,8 @@ const (
 	maxRedials     = 20
 )
 
-// refused closes the client's connection because the server cannot be reached.
-// To the client it looks as if the server had closed it.
+// refused handles a failure to connect to the server. It dials again later if Options.Redial asks for that.
+// Otherwise it closes the client's connection, which looks to the client as if the server had closed it.
 func (c *conn) refused() {
 	server := &c.endpoints[1]
 	server.close()

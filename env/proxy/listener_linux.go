@@ -56,7 +56,7 @@ func (l *listener) owner(client unix.Sockaddr) *listener {
 	return l
 }
 
-// SetState is Process.SetState.
+// SetState implements Process.SetState in the proxy process.
 func (r *relay) SetState(target int, s State) error {
 	if s.Delay < 0 {
 		return fmt.Errorf("negative delay %v", s.Delay)
@@ -64,7 +64,7 @@ func (r *relay) SetState(target int, s State) error {
 	return r.change(target, func(l *listener) error { return l.set(s) })
 }
 
-// Redirect is Process.Redirect.
+// Redirect implements Process.Redirect in the proxy process.
 func (r *relay) Redirect(target int, addr string) error {
 	upstream, err := parseTarget(addr)
 	if err != nil {

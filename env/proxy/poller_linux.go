@@ -11,15 +11,16 @@ import (
 // poller waits for events on file descriptors, or until a timeout.
 type poller struct {
 	fd      int
-	timer   int // a timerfd if epoll_wait has only milliseconds, otherwise none
+	timer   int // a timerfd if epoll_pwait2 is unavailable, otherwise none
 	timeout kernelTimespec
 	events  [64]unix.EpollEvent
 }
 
 const none = -1
 
-// maxRawWait limits a wait in a raw system call. Raw calls keep sysmon from waking every
-// 20 µs, but they delay stop-the-world, so they must be short.
+// maxRawWait limits a wait in a raw system call, which the Go scheduler is not told about. Raw calls keep the
+// runtime's monitor thread (sysmon) from waking every 20 µs. But they delay the runtime's stop-the-world pauses,
+// so they must be short.
 const maxRawWait = 5 * time.Millisecond
 
 // kernelTimespec is struct __kernel_timespec, which is the same on all

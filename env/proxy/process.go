@@ -75,7 +75,7 @@ func (p *Process) change(ctx context.Context, c command) error {
 	return p.Call(ctx, c, nil)
 }
 
-// maxCachedDeviation keeps a noisy calibration out of the cache.
+// maxCachedDeviation is how far a calibration may miss the requested RTT and still be cached.
 const maxCachedDeviation = 50 * time.Microsecond
 
 // Calibrate sets the delay of all targets so that the proxy adds rtt to the median round
@@ -100,8 +100,8 @@ func (p *Process) StartWatch(ctx context.Context) error {
 	return p.Call(ctx, command{Op: opWatch}, nil)
 }
 
-// StopWatch returns what was measured since StartWatch. It leaves Requested and Overhead
-// 0: they are in the Calibration.
+// StopWatch returns what was measured since StartWatch. It leaves the field Requested 0, because the caller has
+// that value in its Calibration.
 func (p *Process) StopWatch(ctx context.Context) (rtt env.RTT, err error) {
 	err = p.Call(ctx, command{Op: opStop}, &rtt)
 	return rtt, err

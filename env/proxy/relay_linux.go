@@ -18,8 +18,8 @@ import (
 
 var errClosed = errors.New("proxy is closed")
 
-// relay is the proxy's event loop. It is single-threaded to minimize the CPU that it takes
-// from the servers: two wake-ups, a read and a write per chunk.
+// relay is the proxy's event loop. It is single-threaded to minimize the CPU time that it takes from the servers.
+// Forwarding a chunk costs only two wake-ups, a read and a write.
 type relay struct {
 	addrs []string     // what the clients of each target dial
 	delay atomic.Int64 // one way, in nanoseconds
@@ -104,7 +104,7 @@ func parseTarget(addr string) (netip.AddrPort, error) {
 	return target, nil
 }
 
-// SetDelay is Process.SetDelay.
+// SetDelay implements Process.SetDelay in the proxy process.
 func (r *relay) SetDelay(oneWay time.Duration) { r.delay.Store(int64(max(oneWay))) }
 
 // Close closes all sockets, discards in-flight data and returns the loop's error, if any.

@@ -11,10 +11,10 @@ import (
 const (
 	// readBytes is the size of the largest chunk.
 	readBytes = 32 << 10
-	// queueBytes limits the in-flight data of a stream, allowing 800 MB/s at 10 ms.
-	// Backpressure then lasts until the queue is half empty.
+	// queueBytes limits the data that a stream has queued. It allows 800 MB/s at a delay of 10 ms. Once the limit
+	// is reached, the stream stops reading until the queue is half empty.
 	queueBytes = 8 << 20
-	// chunkBytes is the accounting overhead per chunk.
+	// chunkBytes is how much each chunk counts toward queueBytes in addition to its data.
 	chunkBytes = 32
 )
 

@@ -87,8 +87,8 @@ func (p *Process) Call(ctx context.Context, request, reply any) error {
 	return nil
 }
 
-// exchange is roundTrip with cancellation, which kills the worker because requests and
-// replies would be out of sync.
+// exchange is like roundTrip, but can be canceled. Cancellation kills the worker, because requests and replies
+// would be out of sync afterwards.
 func (p *Process) exchange(ctx context.Context, value, reply any) error {
 	p.callMu.Lock()
 	defer p.callMu.Unlock()

@@ -33,7 +33,7 @@ type Timer interface {
 	Close() error
 }
 
-// NeverEarly wraps t to absorb early wake-ups.
+// NeverEarly returns a Timer that waits again whenever t wakes up too early according to c.
 func NeverEarly(t Timer, c *Clock) Timer { return neverEarly{t, c} }
 
 type neverEarly struct {

@@ -57,7 +57,8 @@ type Meter struct {
 	redis  map[string]*redis.Client // by node
 	ledger *env.Ledger              // nil unless lockcost started it: other clients' commits would count too
 
-	// The number of PostgreSQL's commits from the first reading up to the transaction ID nextXID.
+	// For PostgreSQL, commits is the number of commits since the first reading, and nextXID is the first
+	// transaction ID that has not been counted yet.
 	commits float64
 	nextXID sql.NullInt64
 }
@@ -121,7 +122,8 @@ func readRedis(ctx context.Context, client *redis.Client, owned bool, set func(K
 			return n
 		}
 		set(Waits, calls("wait")+calls("waitaof"))
-		// Redis's command counts cannot be used here, because they include the commands inside scripts.
+		// Count the requests by Redis's reads from its sockets. Its command counts would include the commands
+		// inside scripts.
 		reads, err := strconv.ParseFloat(info["total_reads_processed"], 64)
 		if err == nil && owned && info["role"] == "master" {
 			set(Requests, reads-calls("replconf")-calls("ping")-calls("info"))

@@ -65,7 +65,8 @@ var (
 	}
 )
 
-// markers identify the kind of record in a directory.
+// markers lists file patterns that show that a directory already holds a record, each with the name of that kind
+// of record.
 var markers = []struct{ pattern, noun string }{
 	{Runs.file, Runs.noun}, {Sweeps.file, Sweeps.noun}, {Failovers.file, Failovers.noun},
 	{Reviews.file, Reviews.noun}, {Drills.file, Drills.noun},
@@ -124,8 +125,8 @@ func (k Kind[R]) open(dir string) (*Dir[R], error) {
 	return &Dir[R]{kind: k, dir: dir, lock: lock}, nil
 }
 
-// Resume opens the directory of an interrupted record and restores its Arguments. The
-// record is nil if nothing was measured yet. With extend, it may also be a finished one.
+// Resume opens the directory of an interrupted record and restores its Arguments. The returned record is nil if
+// nothing was measured yet. Resume fails for a finished record unless extend is set.
 func (k Kind[R]) Resume(dir string, extend bool) (*Dir[R], *R, error) {
 	info, err := os.Stat(filepath.Join(dir, k.file))
 	if err != nil {

@@ -105,7 +105,8 @@ func PlusMinus(ns, margin int64) string {
 	}
 }
 
-// Lease formats a duration that somebody has configured, and that is therefore round: 10 ms, 2.5 s, 10 min, 24 h.
+// Lease formats a configured duration, such as a TTL. Such values are round, so it uses at most one decimal: 10
+// ms, 2.5 s, 10 min, 24 h.
 func Lease(ns int64) string {
 	value, unit := float64(ns)/1e6, "ms"
 	switch seconds := float64(ns) / 1e9; {

@@ -11,11 +11,10 @@ import (
 	"lockcost/env/proxy"
 )
 
-// delayer implements env.Delayer. Unlike the network's, its proxies are in the path only
-// while they add an RTT, so that a measurement on loopback does not pay their overhead.
+// delayer implements env.Delayer. Unlike the proxies of the type network, its proxies carry traffic only while
+// they add an RTT, so that a measurement on loopback does not pay their overhead.
 //
-// It stops working after a failover, because the replication proxies point to the original
-// primary.
+// It stops working after a failover, because the replication proxies point to the original primary.
 type delayer struct {
 	deployment
 	replication, clients delayedLink
@@ -43,7 +42,8 @@ func (b *builder) delayer() *delayer {
 	return d
 }
 
-// set calibrates the proxies to rtt. An rtt of 0, or an error, takes them out of the path.
+// set calibrates the proxies to add rtt. If rtt is 0 or there is an error, the link is marked as unused, and
+// traffic should bypass its proxies.
 func (h *delayedLink) set(ctx context.Context, rtt time.Duration) error {
 	h.Calibration = proxy.Calibration{}
 	if rtt == 0 {
@@ -165,7 +165,8 @@ func (d *delayer) Check(ctx context.Context) error {
 	if err := checkAll(d.replicas, func(srv *server) error { return d.checkReplica(ctx, srv) }); err != nil {
 		return err
 	}
-	// Check this last: a bypassed proxy can cause this error too.
+	// Check the number of replicas last. A bypassed proxy can make this check fail too, and the check above
+	// explains that better.
 	return checkAll(d.primaries, func(srv *server) error { return srv.checkReplicasOnline(ctx, d.replicasPerPrimary()) })
 }
 

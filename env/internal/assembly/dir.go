@@ -16,7 +16,7 @@ import (
 const (
 	dirPrefix = "lockcost-stack-"
 	lockFile  = "lock"
-	// newSuffix hides a directory from Prune until it is locked.
+	// newSuffix ends the name of a new directory until it is locked, so that Prune skips it.
 	newSuffix = ".new"
 )
 

@@ -18,12 +18,12 @@ func unsyncedLedger(spec env.Spec) bool {
 	return spec.Durability == env.Relaxed || spec.RelaxedLedger && spec.Durability != env.Strict
 }
 
-// ledgerOptions makes a MariaDB that has a single CPU run one statement at a time.
+// ledgerOptions returns the options that make a MariaDB on a single CPU run one statement at a time.
 //
 // InnoDB opens a read view by spinning until every writer has published its transaction ID
-// (trx_sys_t::snapshot_ids). If a writer is preempted just then, a thread per connection
-// spins on the very CPU that the writer needs, and all jobs stall for 100 to 400 ms. A
-// ledger that syncs keeps its threads, because group commit needs concurrent statements.
+// (trx_sys_t::snapshot_ids). Suppose that a writer is preempted just before it does so. With one thread per
+// connection, the other threads then spin on the only CPU, which the writer needs, and all jobs stall for 100 to
+// 400 ms. A ledger that syncs its commits gets no such options, because group commit needs concurrent statements.
 func ledgerOptions(spec env.Spec) []string {
 	if len(spec.Pin) != 1 || !unsyncedLedger(spec) {
 		return nil
@@ -31,6 +31,6 @@ func ledgerOptions(spec env.Spec) []string {
 	return []string{"--loose-thread-pool-size=1"} // MySQL Community has no thread pool, and ignores it
 }
 
-// bufferedLog turns off O_DIRECT for MariaDB's redo log, with which a commit would wait for
-// the disk even without a sync. MySQL and older versions do not have the variable.
+// bufferedLog turns off O_DIRECT for MariaDB's redo log. With O_DIRECT, a commit would wait for the disk even
+// without a sync. MySQL and older versions of MariaDB do not have the variable.
 const bufferedLog = "SET GLOBAL innodb_log_file_buffering=ON"

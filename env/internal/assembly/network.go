@@ -10,11 +10,11 @@ import (
 	"lockcost/env/proxy"
 )
 
-// network implements env.Network with one proxy per route. The proxies start before the
-// servers, whose configuration contains their addresses.
+// network implements env.Network with one proxy per route. The proxies start before the servers, whose
+// configuration contains their addresses.
 //
-// Each replica has its own proxy to the primary. The Sentinels share one and announce its
-// address as that of the original primary. They reach replicas directly. For a cluster see
+// Each replica has its own proxy to the primary. The Sentinels share one proxy to the original primary, and
+// announce that proxy's address as the primary's. They reach replicas directly. For a cluster see
 // addClusterRoutes.
 type network struct {
 	*router
@@ -105,9 +105,9 @@ func (n *network) Check(ctx context.Context) error {
 	})
 }
 
-// addClusterRoutes adds routes between all pairs of nodes. A node can announce only one
-// address, that of its route from env.Peers, so the proxy tells the dialing nodes apart
-// by their source IP.
+// addClusterRoutes adds routes between all pairs of nodes. A node can announce only one address, so all other
+// nodes dial the same proxy, that of the route from env.Peers. The proxy tells them apart by their source IP
+// address (see proxy.Options.Sources).
 func (n *network) addClusterRoutes() {
 	nodes := n.builder.dataNodes()
 	add := func(to *server, bus bool, upstream string) {

@@ -11,8 +11,7 @@ import (
 	"lockcost/env/proxy"
 )
 
-// router is one proxy process with a listener for each route. Both the network and the
-// delayer are made of routers.
+// router is one proxy process with a listener for each route. The types network and delayer are both built on it.
 type router struct {
 	*proxy.Process // nil before the first start
 
@@ -29,7 +28,7 @@ func (s *stack) newRouter(name string, cpus []int) *router {
 	}
 }
 
-// add adds a route to a server. RTTs are measured to the first one.
+// add adds a route to a server. The proxy measures its RTT to the server of the first route that is added.
 func (r *router) add(from string, to *server) {
 	if len(r.routes) == 0 {
 		r.options.Probe = proxy.Probe{Request: []byte("PING\r\n")} // Redis replies even before AUTH

@@ -25,9 +25,8 @@ listen redis
   default-server check inter 100ms rise 1 fall 3 on-marked-down shutdown-sessions
 `
 
-// HAProxy starts an HAProxy that routes to whichever backend is the primary, and returns its
-// address. About 300 ms after a primary is demoted, it closes the connections to it. The test
-// becomes a long test.
+// HAProxy starts an HAProxy that routes to whichever backend is the primary, and returns its address. About 300 ms
+// after a primary is demoted, HAProxy closes the connections to it. The test is marked as long (see envtest.Long).
 func HAProxy(t testing.TB, backends ...string) (addr string) {
 	t.Helper()
 	config := haproxyConfig
@@ -53,8 +52,8 @@ func HAProxy(t testing.TB, backends ...string) (addr string) {
 	return addr
 }
 
-// Twemproxy starts a twemproxy that shards keys over the backends, and returns its address.
-// The test becomes a long test.
+// Twemproxy starts a twemproxy that shards keys over the backends, and returns its address. The test is marked as
+// long (see envtest.Long).
 func Twemproxy(t testing.TB, backends ...string) (addr string) {
 	t.Helper()
 	config := "locks:\n  listen: 127.0.0.1:" + Port + "\n  redis: true\n  servers:\n"

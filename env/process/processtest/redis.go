@@ -15,8 +15,7 @@ import (
 	"lockcost/env/internal/assembly"
 )
 
-// In the settings of Redis and Sentinel, each of these is replaced by a free
-// port.
+// Placeholders for use in the settings of Redis and Sentinel. Each is replaced by a free port.
 const (
 	Port      = "{port}" // the port that the server listens on
 	OtherPort = "{other port}"

@@ -92,7 +92,7 @@ const (
 	reply                    // from the server to the client
 )
 
-// cut is an armed fault.
+// cut is a pending request to drop a chunk of data and close its connection. See CutReply.
 type cut struct {
 	direction direction
 	remaining int // chunks until the fault; the last one is lost
