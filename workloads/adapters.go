@@ -11,8 +11,8 @@ import (
 	"lockcost/workloads/clients"
 )
 
-// Clients keeps the adapter processes of lock libraries running across sessions, because a JVM is slow
-// to warm up.
+// Clients keeps the adapters of lock libraries running across sessions, because a JVM is slow to warm up. An
+// adapter is the process through which lockcost calls a library (see package clients).
 type Clients struct {
 	mu      sync.Mutex
 	running map[string]*clients.Adapter
@@ -22,7 +22,8 @@ type Clients struct {
 // ScratchKey returns a new key for an unmeasured operation. Namespace.Close removes it.
 func (c *Clients) ScratchKey(prefix string) string { return scratchKey(prefix, c.scratch.Add(1)-1) }
 
-// scratchKey includes the process ID, because several drivers may share a prefix.
+// scratchKey returns the i-th key for unmeasured operations. It includes the process ID, because several drivers
+// may share a prefix.
 func scratchKey(prefix string, i int64) string {
 	return fmt.Sprintf("%stmp:%d:%d", prefix, os.Getpid(), i)
 }

@@ -23,9 +23,9 @@ type Behavior struct {
 	ChecksOwner *bool // whether its release leaves another holder's lock alone
 }
 
-// Observe returns the paths with the Behavior of their lock clients, which takes a few seconds
-// for each client that has not been observed yet. It uses only scratch keys under s.Prefix.
-// A client whose release deletes another holder's lock is refused with lock.ErrUnsafeRelease.
+// Observe tries out the lock client of each path, and returns a copy of paths in which their Behavior is set. That
+// takes a few seconds for each client that has not been observed yet. It uses only scratch keys under s.Prefix. If
+// a client's release deletes another holder's lock, the error wraps lock.ErrUnsafeRelease.
 func Observe(ctx context.Context, stack *env.Stack, s Settings, paths []Path) ([]Path, error) {
 	paths = slices.Clone(paths)
 	for i := range paths {
@@ -53,8 +53,8 @@ func Observe(ctx context.Context, stack *env.Stack, s Settings, paths []Path) ([
 func (p *Path) setBehavior(b *Behavior) {
 	p.behavior = b
 	p.waitsForReplicas = b.Waits != nil && *b.Waits
-	// If it is unknown whether the client renews its lease, assume that it does. It is then tested
-	// with failing renewals, instead of passing that scenario untested.
+	// If it is unknown whether the client renews its lease, assume that it does. The scenario in which renewals
+	// fail is then run for this client instead of being skipped.
 	p.renews = b.Renews == nil || *b.Renews
 	if p.waitsForReplicas && p.Kind == KindSingleNode {
 		p.Kind = KindReplicated
@@ -77,8 +77,8 @@ func (p Path) Lease(ttl time.Duration) time.Duration {
 	return ttl
 }
 
-// observe runs two instances of the client: one as it is configured, and one with a lease that is
-// short enough to watch to its end.
+// observe finds out the Behavior of the path's client. It runs two instances of the client. One is configured as
+// usual, and the other has a lease that is short enough to wait for its end.
 func (p Path) observe(ctx context.Context, stack *env.Stack, s Settings) (_ *Behavior, err error) {
 	s.Workers, s.Ledger, s.AcquireTimeout = 1, false, 0
 	var session Session
@@ -117,8 +117,8 @@ func (p Path) observe(ctx context.Context, stack *env.Stack, s Settings) (_ *Beh
 	case b.Lease != nil && *b.Lease == 0:
 		b.Renews = new(false)
 	case s.WatchLease && p.client.Language == "" && b.Renews != nil && !*b.Renews:
-		// Only a custom client needs this second check. The libraries in the catalog derive their
-		// renewal interval from the lease.
+		// The client did not renew the short lease, so watch its real lease too. A custom client may renew at a
+		// fixed interval, whereas the libraries in the catalog derive their interval from the lease.
 		b.Renews = cmp.Or(probe.renews(ctx, session.adapter), b.Renews)
 	}
 	return b, context.Cause(ctx)

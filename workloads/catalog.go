@@ -36,7 +36,7 @@ func Catalog() []Path {
 	)
 }
 
-// pair gives a name to a lock with a guard.
+// pair combines the lock of p with a guard, and returns the result as a path with its own name.
 func pair(name string, p Path, guard string, options ...option) Path {
 	p.lock, p.Name, p.options = p.Name, name, options
 	p.Summary = cmp.Or(p.lock, "no lock")

@@ -41,7 +41,7 @@ type Leftover struct {
 	State        State         `json:"state"`
 	HeartbeatAge time.Duration `json:"heartbeat_age_ns,omitempty"`
 	Keys         int           `json:"redis_keys"`
-	// Stores names the other servers that it wrote to: "ledger" or a lock service.
+	// Stores names the servers other than Redis that the measurement wrote to: "ledger" or a lock service.
 	Stores  []string `json:"stores,omitempty"`
 	Removed bool     `json:"removed"`
 }
@@ -88,7 +88,8 @@ func Clean(ctx context.Context, stack *env.Stack, ids []string, dryRun bool) ([]
 	return found, errors.Join(errs...)
 }
 
-// inspect reads the namespace's marker.
+// inspect reads the namespace's marker key to find out whether its measurement is still running, and which other
+// servers it wrote to.
 func (n *Namespace) inspect(ctx context.Context, client *redis.Client) (Leftover, error) {
 	l := Leftover{ID: n.ID, State: StateUnknown}
 	ttl, err := client.Do(ctx, n.marker(), "pttl", n.marker()).Int64()
@@ -105,9 +106,10 @@ func (n *Namespace) inspect(ctx context.Context, client *redis.Client) (Leftover
 	return l, err
 }
 
-// purge deletes the namespace from all servers of the stack, which must include the required stores.
-// The marker goes last, so that a failed attempt can be repeated. If it cannot find the namespace's
-// tables, it keeps the marker unless forced, because the marker is the only record that they exist.
+// purge deletes the namespace from all servers of the stack. It fails unless the stack has every store that is
+// named in required. The marker key is deleted last, so that a failed attempt can be repeated. If the namespace's
+// tables are not found, purge fails and keeps the marker, which is the only record that they exist. With force it
+// ignores missing tables.
 func (n *Namespace) purge(ctx context.Context, required, keys []string, force bool) error {
 	var missing []string
 	for _, store := range required {

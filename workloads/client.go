@@ -47,8 +47,8 @@ func (p Path) StoredKey(prefix, key string) string {
 
 const redissonTokenPrefix = "redisson_lock_token:"
 
-// tokenKey returns the key without a TTL in which the path's library counts a lock's
-// fencing tokens, or "" if there is none. It shares the lock's hash slot.
+// tokenKey returns the Redis key in which the path's library counts the fencing tokens of the named lock, or "" if
+// there is none. That key has no TTL, and is in the same hash slot as the lock.
 func (p Path) tokenKey(name string) string {
 	switch {
 	case p.Name != "redisson" || p.value("lock") != "fenced":
@@ -169,7 +169,8 @@ func (p Path) checkScriptCache(r env.Redis) error {
 		"set useScriptCache: false in the file of --client-config", env.CmdScript, r.Unavailable[env.CmdScript])
 }
 
-// checkShards takes a lock on every shard, which fails unless the client is cluster-aware.
+// checkShards takes a lock on every shard, which fails unless the client is cluster-aware. It does nothing if r is
+// not a cluster.
 func checkShards(ctx context.Context, a *clients.Adapter, r env.Redis, s Settings) error {
 	ctx, cancel := context.WithTimeout(ctx, warmUpTimeout)
 	defer cancel()
@@ -186,8 +187,8 @@ func checkShards(ctx context.Context, a *clients.Adapter, r env.Redis, s Setting
 	return nil
 }
 
-// checkExclusion fails if the client grants a lock that it holds. Any other failure is left
-// to the first job.
+// checkExclusion requests the same lock twice, and fails if the client grants both requests. It ignores other
+// errors, which the first job will report.
 func (p Path) checkExclusion(ctx context.Context, a *clients.Adapter, s Settings) error {
 	ctx, cancel := context.WithTimeout(ctx, warmUpTimeout)
 	defer cancel()

@@ -28,7 +28,8 @@ const (
 	ledgerStore       = "ledger"
 )
 
-// Namespace is the keys, znodes and tables that one measurement owns on a stack.
+// Namespace is the set of Redis keys, ZooKeeper nodes and tables that one measurement owns on a stack. Their names
+// contain its ID.
 type Namespace struct {
 	ID      string         // eight hex digits
 	Tables  *ledger.Tables // nil until CreateTables
@@ -61,8 +62,8 @@ func (n *Namespace) uses(service *lock.Service) bool {
 	return slices.ContainsFunc(n.paths, func(p Path) bool { return slices.Contains(p.Services(), service) })
 }
 
-// CreateTables creates the ledger's tables, after the marker by which Clean finds them. If
-// shared, it accepts those that another driver has created. Call Close even if it fails.
+// CreateTables creates the ledger's tables. It first registers the namespace, so that Clean can find the tables
+// later. If shared is set, it accepts tables that another driver has created. Call Close even if it fails.
 func (n *Namespace) CreateTables(ctx context.Context, shared bool) (err error) {
 	if err := n.register(ctx, []string{ledgerStore}); err != nil {
 		return err
@@ -75,8 +76,9 @@ func (n *Namespace) CreateTables(ctx context.Context, shared bool) (err error) {
 	return err
 }
 
-// LedgerFailover describes what has happened to the user's ledger since the last call, or returns
-// nil. It must precede an audit, and waits for the ledger even if ctx is canceled.
+// LedgerFailover describes any failover or refused writes of the user's ledger since the last call, or returns
+// nil. Call it before auditing the tables (see ledger.Tables.Failover). It waits for the ledger even if ctx is
+// canceled.
 func (n *Namespace) LedgerFailover(ctx context.Context) (incidents []string) {
 	if n.Tables == nil || n.stack.Owned {
 		return nil
@@ -110,7 +112,8 @@ func (n *Namespace) register(ctx context.Context, stores []string) error {
 			stores = append(stores, service.Name)
 		}
 	}
-	// Do not write a marker that could not be removed later, or only from one of several primaries.
+	// Check the server before writing the marker. If we lacked the permission to delete keys, or if the address
+	// led to several primaries, the marker could not be removed reliably.
 	const connections = 8
 	config := cleanupConfig(n.stack)
 	config.PoolSize, _ = n.stack.Budgets[env.KindRedis].Size(1, 1, connections)
@@ -148,10 +151,9 @@ func (n *Namespace) register(ctx context.Context, stores []string) error {
 	return nil
 }
 
-// Close stops the adapters and deletes everything in the namespace. It does not scan Redis,
-// so locks must yield the name of every lock that may still be held, and with a lock library
-// every name that was ever used. Nothing is deleted from
-// servers that lockcost started, because they are discarded.
+// Close stops the adapters and deletes everything in the namespace. It does not scan Redis, so the iterator locks
+// must yield the name of every lock that may still be held. With a lock library it must yield every name that was
+// ever used. Nothing is deleted from servers that lockcost started, because they are discarded.
 func (n *Namespace) Close(ctx context.Context, locks iter.Seq[string]) error {
 	closeErr := n.Clients.Close() // first, because adapters write in the background
 	if n.stack.Owned {

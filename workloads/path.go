@@ -54,7 +54,8 @@ func (p *Path) setGuard(name string) {
 	}
 }
 
-// checkTokens refuses a guard without the tokens that it needs, and tokens that no guard reads.
+// checkTokens returns an error if the guard needs fencing tokens and the path has none, or if a source of tokens
+// was chosen although no guard reads them.
 func (p Path) checkTokens() error {
 	// A custom client may issue tokens too.
 	issues := p.tokens || p.tokenKey("") != "" || p.client != nil && p.client.Language == ""
@@ -169,7 +170,8 @@ func (p Path) NeedsLedger() bool {
 	return p.Guarded() && p.service == nil || p.value("token") == "ledger"
 }
 
-// countsInRedis reports whether the path's lock increments a fencing counter of lockcost's.
+// countsInRedis reports whether the path's lock takes its fencing tokens from a counter that lockcost keeps in
+// Redis.
 func (p Path) countsInRedis() bool {
 	return p.tokens && p.service == Redis && p.guard.NeedsToken && p.value("token") == "lock"
 }

@@ -11,7 +11,7 @@ import (
 	"lockcost/env"
 )
 
-// With larger pools than these, the overhead of the connections would dominate.
+// The maximum pool sizes. With larger pools, the overhead of the connections would dominate the measurement.
 const (
 	maxRedisPool   = 256
 	maxRedlockPool = 128 // to each server
@@ -21,25 +21,27 @@ const (
 // DefaultLedgerPool is the size of a pool to the ledger if no Demand asks for another.
 const DefaultLedgerPool = 128
 
-// libraryPool is what a lock library may open to one Redis: Redisson's connectionPoolSize.
+// libraryPool is the number of connections that a lock library is assumed to open to one Redis. It is the default
+// of Redisson's connectionPoolSize.
 const libraryPool = 64
 
-// Demand is what a load asks of each pool to one kind of server, in connections.
+// Demand is the number of connections that a load requires in each pool to one kind of server.
 type Demand struct {
 	Need    int // with fewer, the pool and not the server would limit the load
-	Want    int // enough for a stall as well; 0 for the default
-	Clients int // how many have such pools at the same time; 0 means 1
-	// Paths are those that each client runs. They matter only for Redis, where some have pools of their own.
+	Want    int // enough to ride out a stall of the server too; 0 for the default
+	Clients int // how many clients have such pools at the same time; 0 means 1
+	// Paths lists the paths that each client runs. It matters only for Redis, where some paths have pools of their
+	// own.
 	Paths []Path `json:"-"`
 }
 
-// PoolSize returns the number of connections in the path's pool to one kind of server. The zero Path
-// stands for the pool that several paths share.
+// PoolSize returns the number of connections in the path's pool to one kind of server. The zero Path stands for
+// the pool that several paths share.
 //
-// A pool has the size that its Demand wants, but no more than there are workers, than the maximum
-// for that kind of server, or than its share of the server's budget. If that share is less than the
-// Demand needs, the error is an env.ErrBudget. Pools whose size lockcost does not choose, which are
-// those of lock libraries and of paths with the option pool=, are taken from the budget first.
+// The size is the Want of that server's Demand, limited by the number of workers, by the maximum for that kind of
+// server, and by the pool's share of the server's env.Budget. If that share is less than the Demand's Need, the
+// error wraps env.ErrBudget. Lock libraries and paths with the option pool= have pools of a fixed size, which are
+// subtracted from the budget before it is shared.
 func (p Path) PoolSize(stack *env.Stack, s Settings, server env.Kind) (int, error) {
 	demand := s.Demands[server]
 	var most int
@@ -82,8 +84,8 @@ func (s Settings) CheckDemands(stack *env.Stack) error {
 	return errors.Join(errs...)
 }
 
-// countPools returns how many connections the paths have to one Redis in pools of a fixed size,
-// and how many other pools they have there.
+// countPools counts the paths' connections to one Redis server. fixed is the total size of the pools that have a
+// fixed size, and pools is the number of other pools.
 func countPools(paths []Path) (fixed, pools int) {
 	redlocks := 0
 	for i, p := range paths {

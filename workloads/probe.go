@@ -14,7 +14,8 @@ import (
 const (
 	probeLocks   = 5
 	probeTimeout = 5 * time.Second // limits one acquire or release
-	// probeLease leaves a client that renews in time enough slack for a busy machine.
+	// probeLease is the short lease with which a client is tested for renewals. It is long enough for a client to
+	// renew in time on a busy machine.
 	probeLease = 2 * time.Second
 	// maxWatchedLease is the longest lease whose end the probe waits for, if a client does not accept
 	// probeLease.
@@ -36,7 +37,7 @@ func (p probe) acquire(ctx context.Context, client lock.Locker) (lock.Lease, err
 	return client.TryLock(ctx, p.name, 0)
 }
 
-// release ignores what the client reports, since only the key counts.
+// release releases the lock. It ignores the client's error, because the probe looks only at the key in Redis.
 func (p probe) release(ctx context.Context, held lock.Lease) {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
@@ -48,8 +49,9 @@ func (p probe) remove(ctx context.Context) bool {
 	return p.redis.Do(ctx, p.key, "del", p.key).Err() == nil
 }
 
-// lease returns the lease of the client's locks, or 0 if they never expire. Its error is that of
-// the last acquire: the first ones may fail while a new replica is slow to acknowledge.
+// lease takes the lock several times and returns the duration of the client's lease, or 0 if its locks never
+// expire. It returns only the error of the last acquire, because earlier ones may fail while a new replica is slow
+// to acknowledge.
 func (p probe) lease(ctx context.Context, client lock.Locker) (lease *time.Duration, err error) {
 	fastest := probeTimeout // the fastest acquire bounds the lease most tightly
 	for range probeLocks {
@@ -160,9 +162,10 @@ func (p probe) renews(ctx context.Context, client lock.Locker) *bool {
 	return &found
 }
 
-// checksOwner takes a lock away from the client, lets another holder have it, and reports whether
-// it survives the client's release. That holder is another thread of the client if possible,
-// because threads may share their owner ID by mistake. Otherwise it is the other process.
+// checksOwner reports whether the client's release leaves another holder's lock alone. It deletes the client's
+// lock from Redis, lets a second holder take it, and looks whether the key survives the client's release. If
+// possible, the second holder is another thread of client, because threads may share an owner ID by mistake.
+// Otherwise it is other, which runs in another process.
 func (p probe) checksOwner(ctx context.Context, client, other lock.Locker) *bool {
 	first, err := p.acquire(ctx, client)
 	if err != nil {
@@ -179,7 +182,7 @@ func (p probe) checksOwner(ctx context.Context, client, other lock.Locker) *bool
 		return nil
 	}
 	defer p.release(ctx, second)
-	// An expiry must not look like a deletion.
+	// Extend the second holder's lock, so that its expiry cannot be mistaken for a deletion.
 	extended, _ := p.redis.Do(ctx, p.key, "pexpire", p.key, (2 * probeTimeout).Milliseconds()).Bool()
 	p.release(ctx, first)
 	sleep(ctx, probeMargin)
@@ -190,7 +193,7 @@ func (p probe) checksOwner(ctx context.Context, client, other lock.Locker) *bool
 	return &found
 }
 
-// sleep reports whether d has passed before ctx ended.
+// sleep waits for d, and returns false if ctx ends first.
 func sleep(ctx context.Context, d time.Duration) bool {
 	select {
 	case <-time.After(d):

@@ -44,8 +44,9 @@ func (p Path) Services() []*lock.Service {
 	return all
 }
 
-// NeedsProxy reports whether only a proxy can add an RTT to the path's lock, because
-// Settings.RedisRTT does not reach all its connections.
+// NeedsProxy reports whether a proxy is needed to add an RTT to the path's lock. That is the case for lock
+// libraries and for services other than Redis, because Settings.RedisRTT applies only to lockcost's own Redis
+// clients.
 func (p Path) NeedsProxy() bool {
 	return p.client != nil ||
 		slices.ContainsFunc(p.Services(), func(s *lock.Service) bool { return s != Redis && s != RedlockNodes })

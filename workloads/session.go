@@ -110,7 +110,8 @@ func (p Path) open(ctx context.Context, stack *env.Stack, s Settings, session *S
 	return nil
 }
 
-// LibraryOnRedis reports whether the lock is a library on Redis, whose requests only the servers see.
+// LibraryOnRedis reports whether the lock is taken by a library on Redis. Only the servers can count the requests
+// of such a lock.
 func (s *Session) LibraryOnRedis() bool { return s.adapter != nil && s.redis != nil }
 
 // Optimistic reports whether the path has no lock, and relies on the ledger to reject the later of two jobs.
@@ -122,9 +123,9 @@ func (s *Session) WaitsInLedger() bool { return s.lockless == "row-lock" }
 // HasProvider reports whether the session can Pay.
 func (s *Session) HasProvider() bool { return s.provider != nil }
 
-// Pay pays an order at the provider of Settings.Provider, which takes latency to answer. An
-// idempotency key is derived from the order: a random one would have to be stored, and could
-// be lost with the ledger's last commits. This relies on order IDs that are never reused.
+// Pay pays an order at the provider of Settings.Provider, which takes latency to answer. If the path sends an
+// idempotency key, the key is derived from the order's ID, so IDs must never be reused. A random key would have to
+// be stored, and could be lost with the ledger's last commits.
 func (s *Session) Pay(ctx context.Context, order int64, latency time.Duration) error {
 	r := provider.Request{Order: order, Latency: latency}
 	if s.providerKey {
@@ -242,7 +243,7 @@ func (s *Session) PoolWaits() (lock, ledger time.Duration) {
 // RoundTrips counts the round trips that a session has made.
 type RoundTrips struct {
 	Redis  *int64 // nil if the lock also uses connections that are not counted
-	Lock   *int64 // set instead for such a lock, over all its servers; nil for a lock library
+	Lock   *int64 // set if Redis is nil, as the sum over all lock servers; nil for a lock library
 	Ledger *int64 // nil without a ledger; includes those of sessions that share the pool
 }
 

@@ -36,7 +36,7 @@ type Settings struct {
 	LedgerRTT time.Duration // added to each round trip, unless DB is set
 	Provider  string        // host:port of the payment provider; "" if the caller does not use Session.Pay
 	ClaimTTL  time.Duration // TTL of a claim, for guard=claim; 0 for the lock's TTL
-	// Demands size the pools to each kind of server: see Path.PoolSize.
+	// Demands determines the size of the pools to each kind of server: see Path.PoolSize.
 	Demands map[env.Kind]Demand
 	// WatchLease lets Observe wait for the real lease of a custom client to end, if the client does
 	// not renew a short one. Such a client may renew at a fixed interval. Waiting takes up to 30 s.
@@ -44,8 +44,8 @@ type Settings struct {
 	// Nodes is how many servers to start for each service, by name; 0 means the
 	// service's default.
 	Nodes map[string]int
-	// Clients keeps lock clients running between sessions and measures them; nil
-	// starts one for each session.
+	// Clients, if set, keeps the adapters of lock libraries running between sessions, and enables the measurements
+	// for clients.Trace. If it is nil, each session starts its own adapter.
 	Clients *Clients `json:"-"`
 	// DB is a pool to the ledger that several sessions share; nil opens one for each.
 	DB *ledger.DB `json:"-"`

@@ -35,7 +35,8 @@ type Client struct {
 	Config string
 	// Configurable reports whether the adapter supports Config.
 	Configurable bool
-	// Modal reports whether the library locks differently with Sentinels than with one address.
+	// Modal reports whether the library locks differently when it connects through Sentinels than when it is given
+	// a single address.
 	Modal bool
 	// Cluster reports whether the adapter supports Redis Cluster.
 	Cluster bool
@@ -145,12 +146,13 @@ func (c Client) command(shortLived bool) []string {
 	return slices.Insert(slices.Clone(c.Command), 1,
 		// The optimizing compiler and the flight recorder would take CPU time from the servers of other trials.
 		"-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Dio.netty.jfr.enabled=false",
-		// If another version of Java has made the archive, the JVM would say so on stdout, in the protocol.
+		// Use the archive of preloaded classes, and turn off the JVM's log. If the archive is from another version
+		// of Java, the JVM would otherwise write a warning to stdout, which carries the protocol.
 		"-XX:SharedArchiveFile=classes.jsa", "-Xlog:disable")
 }
 
-// sources is used to detect an outdated installation.
-//
+// sources holds the adapters' source files. InstallDir compares them with the installed ones to detect an outdated
+// installation.
 //go:embed java python node go
 var sources embed.FS
 

@@ -33,7 +33,8 @@ func (b blocking) TryLock(ctx context.Context, key string, _ time.Duration) (loc
 	return b.adapter.acquire(ctx, key, strconv.FormatInt(max(timeout.Milliseconds(), 0), 10))
 }
 
-// acquire sends an acquire request. The optional wait is its last argument.
+// acquire sends an acquire request to the adapter and waits for the reply. wait, if given, is how many
+// milliseconds the library may wait for a held lock.
 func (a *Adapter) acquire(ctx context.Context, key string, wait ...string) (lock.Lease, error) {
 	l := &lease{adapter: a, worker: a.acquireWorker(), key: key}
 	l.alive, l.cancel = context.WithCancelCause(context.Background())
@@ -55,7 +56,8 @@ func (a *Adapter) acquire(ctx context.Context, key string, wait ...string) (lock
 	}
 }
 
-// releaseLateGrant finishes an acquisition whose caller has given up.
+// releaseLateGrant waits for the reply to an acquire whose caller has given up, and releases the lock if it was
+// granted.
 func (l *lease) releaseLateGrant(granted <-chan reply) {
 	select {
 	case r := <-granted:

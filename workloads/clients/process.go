@@ -24,7 +24,8 @@ const (
 	// defaultHangTimeout is how long a heartbeat may go unanswered. It exceeds even a long GC
 	// pause.
 	defaultHangTimeout = 10 * time.Second
-	// startTimeoutFactor scales the hang timeout at startup, when many JVMs may start at once.
+	// startTimeoutFactor times the hang timeout is how long an adapter may take to start. That is longer because
+	// many JVMs may start at once.
 	startTimeoutFactor = 6
 	exitTimeout        = 5 * time.Second
 )
@@ -42,7 +43,7 @@ type Options struct {
 	// plain write.
 	SampleKey   func() string
 	HangTimeout time.Duration // 0 means ten seconds
-	// ShortLived favors a fast start over the speed of a library that has warmed up.
+	// ShortLived makes a JVM start faster, at the price of running slower once it has warmed up.
 	ShortLived bool
 }
 

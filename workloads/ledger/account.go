@@ -5,12 +5,12 @@ import (
 	"fmt"
 )
 
-// OnAccount returns g for jobs that pay their order from an account, whose ID is positive. Such a job
-// reads the amount that the account has spent, and writes it back, increased by one, with its charge.
-// Two jobs that overlap therefore lose an update, unless the guard stops one.
+// OnAccount returns a copy of g for jobs that pay their order from the given account, whose ID must be positive.
+// Such a job reads the amount that the account has spent, and writes it back, increased by one, together with its
+// charge. Two jobs that overlap therefore lose an update, unless the guard stops one.
 //
-// Token, Version and RowLock protect the account's row instead of the order's. The other guards
-// concern only the order.
+// Token, Version and RowLock protect the account's row instead of the order's. The other guards concern only the
+// order.
 func OnAccount(g Guard, account int64) Guard {
 	switch g := g.(type) {
 	case guard:
@@ -31,8 +31,8 @@ func (t *Tables) SeedAccounts(ctx context.Context, first int64, n int) error {
 	return t.insertAll(ctx, "INSERT INTO %s", t.tables.accounts, first, n)
 }
 
-// LostUpdates returns how many charges of n accounts, beginning with first, were overwritten by a
-// job that had read the account before them.
+// LostUpdates returns how many updates were lost on the n accounts that begin with first. An update is lost if it
+// is overwritten by a job that had read the account before it.
 func (t *Tables) LostUpdates(ctx context.Context, first int64, n int) (lost int64, err error) {
 	query := fmt.Sprintf("SELECT COALESCE(SUM(charges - spent), 0) FROM %s WHERE id >= %d AND id < %d",
 		t.tables.accounts, first, first+int64(n))

@@ -33,7 +33,7 @@ type update struct {
 	errNoMatch error
 }
 
-// require adds a condition to the WHERE clause, and the error if it does not hold.
+// require adds a condition to the WHERE clause, and sets the error to return if no row matches.
 func (u *update) require(errNoMatch error, condition string, args ...any) {
 	*u = update{u.query + " AND " + condition, append(u.args, args...), errNoMatch}
 }
@@ -133,8 +133,9 @@ func (d *DB) insertMarker(ctx context.Context, conn *sql.Conn, order int64) erro
 	return err
 }
 
-// recoverCommit returns nil if err is an unacknowledged COMMIT that took effect, and err if
-// the order was not charged.
+// recoverCommit takes the error of a transaction. If that is an unacknowledged COMMIT, it looks up the outcome,
+// and returns nil if the order was charged, or an ErrUnresolved if it cannot tell. In all other cases it returns
+// err.
 func (d *DB) recoverCommit(ctx context.Context, c charge, err error) error {
 	lost, ok := errors.AsType[*commitError](err)
 	if !ok {
@@ -177,9 +178,9 @@ func (d *DB) resolve(ctx context.Context, c charge) (charged bool, err error) {
 	}
 }
 
-// chargeExists reports whether the charge was committed. It first locks the order's row,
-// which the transaction in doubt holds until it ends, so the result is final. The order
-// matters: under REPEATABLE READ, the first plain read fixes the snapshot.
+// chargeExists reports whether the charge was committed. It first locks the order's row, and so waits until the
+// unacknowledged transaction has ended, which makes the result final. The lock must come before the read, because
+// under REPEATABLE READ the first plain read fixes the snapshot.
 func (d *DB) chargeExists(ctx context.Context, conn *sql.Conn, c charge) (bool, error) {
 	if _, err := conn.ExecContext(ctx, "START TRANSACTION"); err != nil {
 		return false, err

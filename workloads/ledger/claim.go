@@ -38,8 +38,8 @@ func (g claimGuard) Read(ctx context.Context, order int64, _ uint64) (Order, err
 	return o, nil
 }
 
-// claim claims an unpaid order. If it cannot, a second round trip finds out why: after a
-// lost reply, the pending claim may be our own.
+// claim claims an unpaid order. If the UPDATE matches no row, a second query finds out why. The order may be paid,
+// or claimed by another job, or claimed by an earlier attempt of ours whose reply was lost.
 func (g claimGuard) claim(ctx context.Context, c *sql.Conn, o *Order) error {
 	d := g.db
 	result, err := c.ExecContext(ctx, fmt.Sprintf(

@@ -180,7 +180,8 @@ const (
 	maxDeadlocks  = 5
 )
 
-// retry repeats f after a deadlock or a lost connection, unless a commit is in doubt.
+// retry repeats f after a deadlock or a lost connection, unless the outcome of a commit is unknown
+// (ErrUnresolved).
 func retry(ctx context.Context, f func() error) error {
 	for reconnects, deadlocks := 0, 0; ; {
 		switch err := f(); {

@@ -38,8 +38,8 @@ var dialects = map[database.Engine]dialect{
 		insertIgnore: "INSERT IGNORE INTO %s",
 		nowMicros:    "TIMESTAMPDIFF(MICROSECOND, '1970-01-01', UTC_TIMESTAMP(6))",
 		serverName:   "CONCAT(@@hostname, ':', @@port, ' (server_id ', @@server_id, ')')",
-		// MySQL has no UPDATE … RETURNING, but its reply carries the argument of LAST_INSERT_ID.
-		// It carries 0 if no row matched, and also if the table has a trigger.
+		// MySQL has no UPDATE … RETURNING, but its reply carries the argument of LAST_INSERT_ID. The reply has 0
+		// if no row matched, and also if the table has a trigger, so we pass the column's value plus one.
 		updateAndRead: func(ctx context.Context, c *sql.Conn, table, column, set, where string) (int64, error) {
 			result, err := c.ExecContext(ctx,
 				"UPDATE "+table+" SET "+set+", "+column+" = LAST_INSERT_ID("+column+" + 1) - 1 WHERE "+where)

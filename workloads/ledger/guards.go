@@ -92,9 +92,9 @@ func (g guard) selectRow(ctx context.Context, c *sql.Conn, o *Order, locking str
 	return orderError(row.Scan(&o.Paid, &o.version))
 }
 
-// raiseFence raises the fence to token and reads the row, in one round trip. If the reply is not
-// conclusive, a second round trip finds out who has raised the fence: after a lost reply, it may have
-// been our own first attempt.
+// raiseFence raises the row's fence to token and reads the row, in one round trip. If the UPDATE returns no value,
+// a second query finds out who has raised the fence. It may have been an earlier attempt of ours whose reply was
+// lost.
 func (g guard) raiseFence(ctx context.Context, c *sql.Conn, o *Order, token uint64) error {
 	d := g.db
 	table, column, id := d.tables.orders, "paid", o.ID

@@ -71,9 +71,9 @@ type Order struct {
 
 // Guard reads and charges orders. It is safe for concurrent use.
 type Guard interface {
-	// Read returns the order. A guard with a fence raises it to token. It
-	// returns ErrStale unless token is greater than the fence. Other guards
-	// ignore token. A transaction that it leaves open ends with Charge, or with ctx.
+	// Read returns the order. A guard that checks fencing tokens raises the order's fence to token, or returns
+	// ErrStale unless token is greater than the fence (see DB.Token). Other guards ignore token. If Read leaves a
+	// transaction open, that ends with Charge, or when ctx is done.
 	Read(ctx context.Context, order int64, token uint64) (Order, error)
 	// Charge records the charge of o in one transaction. If the reply to COMMIT is lost, it reads the outcome
 	// back, which may briefly outlast ctx. Any error other than ErrUnresolved means that the

@@ -64,8 +64,8 @@ func (g txGuard) open(ctx context.Context, o *Order) error {
 	return nil
 }
 
-// begin reads o and takes the guard's lock in a new transaction. Marker begins none for a
-// paid order.
+// begin reads o and takes the guard's lock in a new transaction. The Marker guard begins no transaction if the
+// order is already paid.
 func (g txGuard) begin(ctx context.Context, conn *sql.Conn, o *Order) (began bool, err error) {
 	if g.marker {
 		if err := g.selectRow(ctx, conn, o, ""); err != nil || o.Paid {

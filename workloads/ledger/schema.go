@@ -77,7 +77,8 @@ func (n tableNames) create() []string {
 		`CREATE TABLE ` + n.tokens + ` (
 			id BIGINT UNSIGNED NOT NULL AUTO_INCREMENT PRIMARY KEY
 		) ENGINE=InnoDB`,
-		// Jobs read and write spent. The ledger increments charges itself, for the audit.
+		// Jobs read spent and write it back, so they can lose updates. The column charges is incremented in SQL
+		// and cannot lose any, so the audit compares the two.
 		`CREATE TABLE ` + n.accounts + ` (
 			id BIGINT NOT NULL PRIMARY KEY,
 			spent BIGINT NOT NULL DEFAULT 0,

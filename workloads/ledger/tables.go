@@ -75,7 +75,7 @@ func createTables(ctx context.Context, dsn, prefix string, shared bool) (*Tables
 }
 
 func (t *Tables) create(ctx context.Context) (err error) {
-	// In MySQL this fails without the DROP privilege, even for a nonexistent table.
+	// Check for the DROP privilege. In MySQL this statement fails without it, even for a nonexistent table.
 	if err := t.exec(ctx, "DROP TABLE IF EXISTS "+t.nonexistent()); err != nil {
 		return err
 	}
@@ -92,7 +92,8 @@ func (t *Tables) create(ctx context.Context) (err error) {
 		if t.shared {
 			statement = strings.Replace(statement, "CREATE TABLE", "CREATE TABLE IF NOT EXISTS", 1)
 		}
-		// A canceled CREATE TABLE may still take effect, and nobody would drop that table.
+		// Do not cancel the statement. A canceled CREATE TABLE may still take effect, and nobody would drop that
+		// table.
 		err := t.exec(context.WithoutCancel(ctx), t.dialect.ddl.Replace(statement))
 		// In PostgreSQL, IF NOT EXISTS can still lose a race with another driver.
 		lostRace := t.shared && (isDuplicateKey(err) || database.Classify(err) == database.TableExists)
@@ -114,8 +115,8 @@ var errStaleRead = errors.New("a committed write could not be read back, so a jo
 	"reads go to a replica that lags, or to another server. Connect to the primary, " +
 	"or turn off read/write splitting (pgpool: load_balance_mode = off)")
 
-// checkReadBack verifies that a write is visible at once on other connections, as the next holder
-// of a lock requires. It tries many, because a proxy may choose a server for each.
+// checkReadBack verifies that a write is visible at once on other connections, as the next holder of a lock
+// requires. It tries many connections, because a proxy may choose a different server for each.
 func (t *Tables) checkReadBack(ctx context.Context) error {
 	const connections = 20
 	readers, err := t.address.Open(database.Options{Timeout: ioTimeout})
@@ -138,8 +139,8 @@ func (t *Tables) checkReadBack(ctx context.Context) error {
 	return err
 }
 
-// findWriter returns the name of the server that takes the writes. It asks after a write in the
-// same transaction, which no proxy sends to a replica.
+// findWriter returns the name of the server that takes the writes. It asks for the name in a transaction that has
+// already written, because no proxy sends such a transaction to a replica.
 func (t *Tables) findWriter(ctx context.Context) (name string, err error) {
 	tx, err := t.pool.BeginTx(ctx, nil)
 	if err != nil {
@@ -157,8 +158,9 @@ func (t *Tables) findWriter(ctx context.Context) (name string, err error) {
 // ledger refused.
 func (t *Tables) Watch() Option { return func(d *DB) { d.writer = &t.writer } }
 
-// Failover reconnects, waits for a ledger that is failing over, and returns what has happened since
-// the last call. Call it before an audit: the old writer still has the charges that the new one lacks.
+// Failover reconnects, waits for a ledger that is failing over, and returns what has happened since the last call.
+// Call it before an audit. Otherwise the audit could read from the old writer, which still has the charges that
+// the new one has lost.
 func (t *Tables) Failover(ctx context.Context) Failover {
 	ctx, cancel := context.WithTimeout(ctx, failoverTimeout)
 	defer cancel()

@@ -34,7 +34,8 @@ func (w *writerWatch) refused() {
 	w.seen.RefusedAt, w.last = cmp.Or(w.seen.RefusedAt, now), now
 }
 
-// take returns the evidence since the last call, given the current writer, or "" if it is unknown.
+// take returns what was recorded since the last call, and resets the record. writer is the name of the current
+// writer, or "" if that is unknown.
 func (w *writerWatch) take(writer string) Failover {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -44,8 +45,8 @@ func (w *writerWatch) take(writer string) Failover {
 	return f
 }
 
-// dropIdle closes the idle connections of a pool. They stay with the old writer when its
-// address moves to a new one.
+// dropIdle closes the idle connections of a pool. After a failover they would stay connected to the old writer,
+// even though the ledger's address leads to the new one.
 func dropIdle(pool *sql.DB) {
 	pool.SetMaxIdleConns(0)
 	pool.SetMaxIdleConns(pool.Stats().MaxOpenConnections)

@@ -33,8 +33,8 @@ type Service struct {
 	// under prefix on it. Both are nil if the service has no failover scenarios.
 	Write   func(ctx context.Context, access env.Access, addr, prefix string) error
 	Observe func(access env.Access, addr, prefix string) (Observer, error)
-	// FailoverSession is the Spec.MinSession at which the servers detect an unresponsive
-	// leader within a few seconds, or 0 if the default does.
+	// FailoverSession is the value of env.Spec.MinSession for failover trials. It makes the servers detect an
+	// unresponsive leader within a few seconds. It is 0 if they do so by default.
 	FailoverSession time.Duration
 	// Weight is the CPU cost of starting one server, relative to a replicated Redis stack.
 	Weight float64
@@ -79,8 +79,8 @@ type Observer interface {
 	Close()
 }
 
-// Probe takes the lock key and releases it. It is no error if another client is probing at
-// the same time.
+// Probe takes the lock key and releases it. It returns nil if the lock is held, because another client may be
+// probing at the same time.
 func Probe(ctx context.Context, locker Locker, key string) error {
 	lease, err := locker.TryLock(ctx, key, time.Second)
 	if errors.Is(err, ErrHeld) {

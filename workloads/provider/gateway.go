@@ -18,8 +18,8 @@ import (
 	"time"
 )
 
-// stubTimeout limits the wait for the stub's answer to a payment. That wait continues after the client
-// has given up.
+// stubTimeout limits the wait for the stub's answer to a payment (see GatewayOptions.Stub). That wait continues
+// after the client has given up.
 const stubTimeout = 30 * time.Second
 
 // Outcome is what became of a payment call.
@@ -48,10 +48,9 @@ type Call struct {
 type Controller interface {
 	// Declines is asked once for each new payment, and reports whether the card is declined.
 	Declines() bool
-	// Reply is called for every payment call after its outcome is decided, and before the
-	// response is written. It may block. If the call is the first with its key, the key is in
-	// progress until Reply returns. The context ends when the client disconnects. False closes
-	// the connection without a response.
+	// Reply is called for every payment call after its outcome is decided, and before the response is written. It
+	// may block. If the call is the first with its key, the key is in progress until Reply returns. The context
+	// ends when the client disconnects. If Reply returns false, the connection is closed without a response.
 	Reply(ctx context.Context, c Call) (deliver bool)
 }
 
@@ -154,7 +153,7 @@ func (g *Gateway) isPayment(r *request) bool {
 	return r.writes() && r.matches(g.options.PaymentPath)
 }
 
-// pay answers a payment call. It aborts the handler if the Controller loses the reply.
+// pay answers a payment call. It aborts the handler if the Controller decides to drop the reply.
 func (g *Gateway) pay(r *request, c Controller) *response {
 	key := g.key(r)
 	answer := g.claim(key, r)
@@ -228,8 +227,8 @@ func (g *Gateway) key(r *request) string {
 	return cmp.Or(r.Header.Get(name), r.params.Get(dotted(name)))
 }
 
-// claim returns the answer to a repeated key. Otherwise it returns nil, and the key is in
-// progress until finish.
+// claim returns the answer for an idempotency key that has been used before. Otherwise it returns nil, and the key
+// counts as in progress until finish is called.
 func (g *Gateway) claim(key string, r *request) *response {
 	if key == "" {
 		return nil
@@ -270,7 +269,8 @@ func (g *Gateway) forward(ctx context.Context, r *request) (answer *response, er
 			p.Out.Close = true // on a reused connection, the transport may repeat a request that has a key
 		},
 		ErrorHandler: func(_ http.ResponseWriter, _ *http.Request, cause error) { err = cause },
-		// The proxy would abort the handler if the body broke off, and leave the key in progress.
+		// Read the whole body here. If it broke off later, the proxy would abort the handler and leave the key in
+		// progress.
 		ModifyResponse: func(from *http.Response) error {
 			defer from.Body.Close()
 			body, err := io.ReadAll(from.Body)

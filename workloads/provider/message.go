@@ -32,7 +32,7 @@ func readRequest(raw *http.Request) (*request, error) {
 	}
 	r := &request{Request: raw, body: body, params: url.Values{}}
 	r.addForm(raw.URL.RawQuery)
-	// The body decides, because hand-written clients often send the wrong Content-Type.
+	// Detect JSON from the body itself, because hand-written clients often send the wrong Content-Type.
 	var fields map[string]any
 	decoder := json.NewDecoder(bytes.NewReader(body))
 	decoder.UseNumber()

@@ -33,7 +33,8 @@ func isStripePayment(r *request) bool {
 	return r.writes() && (r.matches(chargesPath) || r.matches(confirmPath) || r.matches(intentsPath) && confirms)
 }
 
-// pay answers a new payment. A call to another provider's path is answered as a charge.
+// pay answers a new payment. A request that is not about a payment intent, such as one to another provider's path,
+// is answered with a Stripe charge.
 func (s *stripe) pay(r *request, c Controller) *response {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -67,7 +68,7 @@ func (s *stripe) post(r *request) *response {
 	return jsonResponse(http.StatusOK, s.target(r))
 }
 
-// get answers a call that reads. A search finds nothing, since Stripe's index lags behind.
+// get answers a call that reads. A search never finds anything, which imitates the lag of Stripe's search index.
 func (s *stripe) get(r *request) *response {
 	s.mu.Lock()
 	defer s.mu.Unlock()

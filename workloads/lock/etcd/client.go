@@ -119,8 +119,8 @@ func (c *Client) Close() error {
 	return nil
 }
 
-// Mint returns the revision of a quorum write to the counter, which persists until RemoveAll.
-// A lost reply leaves a gap in the sequence.
+// Mint writes to a counter key and returns the revision of that write as a fencing token. The key persists until
+// RemoveAll. A lost reply leaves a gap in the sequence.
 func (c *Client) Mint(ctx context.Context) (uint64, error) {
 	ctx, cancel := context.WithTimeout(ctx, session.DialTimeout)
 	defer cancel()

@@ -21,8 +21,8 @@ type entry struct {
 	readRevision int64  // revision of the last Predecessor read
 }
 
-// Entry chooses the keys for an attempt. It escapes the lock's key, so that no
-// lock's keys are below another's.
+// Entry chooses the etcd keys for an attempt. It escapes the lock's key, so that the prefix of one lock never
+// matches the etcd keys of another.
 func (s *lease) Entry(key string, number uint64) session.Entry {
 	id := strconv.FormatInt(int64(s.id), 16) + "-" + strconv.FormatUint(number, 36)
 	dir := s.prefix + url.PathEscape(key) + "/"
@@ -61,7 +61,7 @@ func (e *entry) Enqueue(ctx context.Context, ifEmpty bool) (first bool, err erro
 	return false, session.ErrEntryGone
 }
 
-// Predecessor takes one round trip.
+// Predecessor implements session.Entry. It takes one round trip.
 func (e *entry) Predecessor(ctx context.Context) (string, error) {
 	earlier := append(clientv3.WithLastCreate(), clientv3.WithMaxCreateRev(e.revision-1))
 	reply, err := e.etcd.Txn(ctx).Then(clientv3.OpGet(e.name), clientv3.OpGet(e.dir, earlier...)).Commit()
@@ -90,7 +90,7 @@ func (e *entry) Watch(ctx context.Context, name string) {
 	}
 }
 
-// Dequeue takes one round trip.
+// Dequeue implements session.Entry. It takes one round trip.
 func (e *entry) Dequeue(ctx context.Context) error {
 	reply, err := e.etcd.Txn(ctx).
 		If(clientv3.Compare(clientv3.CreateRevision(e.name), "=", e.revision)).
@@ -102,9 +102,9 @@ func (e *entry) Dequeue(ctx context.Context) error {
 	return err
 }
 
-// Undo deletes the key and writes a tombstone. Without it, a delayed request could create
-// the key again, for example in a member that was stopped and continues later. Nobody would
-// release that lock while the session lives. The tombstone disappears with the session.
+// Undo deletes the key and writes a tombstone. Without the tombstone, a delayed request could create the key
+// again, for example one that was waiting in a paused member. Nobody would release that lock while the session
+// lives. The tombstone disappears with the session.
 func (e *entry) Undo(ctx context.Context) error {
 	_, err := e.etcd.Txn(ctx).
 		Then(clientv3.OpDelete(e.name), clientv3.OpPut(e.tombstone, "", clientv3.WithLease(e.id))).

@@ -17,10 +17,10 @@ const minBackoff = 20 * time.Millisecond
 
 // lease is a session backed by an etcd lease, renewed three times per TTL.
 //
-// concurrency.Session detects expiry too late: it counts from the arrival of the last
-// reply, checks once a second, and waits DialTimeout + 1 s for the first reply (see
-// deadlineLoop in the library's lease.go). It also loses leases needlessly: it renews over
-// a single stream, and takes 13 s to notice that this member is paused.
+// The library's concurrency.Session is not used, because it detects expiry too late. It counts from the arrival of
+// the last reply, checks once a second, and waits DialTimeout + 1 s for the first reply (see deadlineLoop in the
+// library's lease.go). It also loses leases needlessly, because it renews over a single stream, and takes 13 s to
+// notice that the member at the other end is paused.
 type lease struct {
 	*session.Lifetime
 	etcd   *clientv3.Client
@@ -58,8 +58,8 @@ func (s *lease) keepAlive(ttl time.Duration) {
 	}
 }
 
-// revoke retries revoking an expired session's lease for one TTL. If only the local clock
-// expired the session, etcd may still hold its orphaned locks.
+// revoke revokes the lease of an expired session, and retries for up to one TTL. If the session has expired only
+// by the local clock, etcd may still have the lease and its locks.
 func (s *lease) revoke(ttl time.Duration) {
 	if errors.Is(context.Cause(s.Alive()), lock.ErrClosed) {
 		return // Close revokes the lease

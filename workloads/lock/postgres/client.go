@@ -233,7 +233,8 @@ func classify(err error) error {
 	return &lock.Error{Service: "postgres", Class: class, Err: err}
 }
 
-// Check asks for one key on every connection, and then takes a lock and releases it.
+// Check requests the same lock on every connection, and fails if more than one gets it, which means that the
+// address leads to several servers. It then takes and releases a lock in the normal way.
 func (c *Client) Check(ctx context.Context) error {
 	var grants atomic.Int64
 	key := "lockcost check " + rand.Text()

@@ -87,7 +87,8 @@ func setCredentials(c *pgx.ConnConfig, access env.Access, addr string) {
 	}
 }
 
-// connect opens a connection that prepares no statements, which would stay behind in a pooler.
+// connect opens a connection that uses no prepared statements, because a connection pooler would keep them after
+// we disconnect.
 func connect(ctx context.Context, access env.Access, addr string) (*pgx.Conn, error) {
 	config, err := pgx.ParseConfig(dsn(addr) + "&default_query_exec_mode=exec")
 	if err != nil {
@@ -107,7 +108,8 @@ func queryRow(ctx context.Context, access env.Access, addr, query string, dest .
 	return conn.QueryRow(ctx, query).Scan(dest...)
 }
 
-// ready identifies the server by its data directory, in case another one took the port.
+// ready checks that the server answers and is the one we started. It compares the data directory, in case another
+// server took the port.
 func ready(ctx context.Context, v env.Instance, c env.Ensemble) error {
 	dir := ""
 	access := env.Access{Username: user, Password: c.Secret}
@@ -120,7 +122,8 @@ func ready(ctx context.Context, v env.Instance, c env.Ensemble) error {
 	return nil
 }
 
-// memberStatus treats each restart as a new epoch, because no lock survives one.
+// memberStatus describes the server as a standalone leader. Each restart counts as a new epoch, because no lock
+// survives one.
 func memberStatus(ctx context.Context, access env.Access, addr string) (env.Member, error) {
 	var started int64
 	err := queryRow(ctx, access, addr, "SELECT (extract(epoch FROM pg_postmaster_start_time()) * 1000)::bigint", &started)

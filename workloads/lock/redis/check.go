@@ -44,8 +44,8 @@ func Check(ctx context.Context, client *Client, needs Requirements) error {
 	return nil
 }
 
-// checkExclusion asks for one key on every connection to n. Behind a load balancer they may
-// reach different servers.
+// checkExclusion requests the same lock on every connection to n, and fails if more than one gets it or if one
+// reaches a replica. That can happen behind a load balancer.
 func (c *Client) checkExclusion(ctx context.Context, n *node, key string) error {
 	var grants, readOnly atomic.Int64
 	err := c.eachConnection(ctx, n, func(attempt context.Context, conn *redis.Conn) (func(), error) {
@@ -115,9 +115,9 @@ func (n *node) lacks(needs Requirements, command string, reason env.Reason) erro
 	return lock.Unsupportedf("%s needs %s, which %s lacks (%s)", needs.Path, command, n.name, reason)
 }
 
-// checkUnsharded fails behind a sharding proxy. twemproxy routes a script by its first key, so
-// each backend would get its own fencing counter, and a lock's tokens would fall whenever the
-// lock moves to another backend.
+// checkUnsharded returns an error if n is a proxy that shards keys over several servers. twemproxy routes a script
+// by its first key, so each backend would get its own fencing counter, and a lock's tokens could decrease whenever
+// the lock moves to another backend.
 func (n *node) checkUnsharded(ctx context.Context, needs Requirements, key string) error {
 	const samples = 32
 	cmds := []redis.Cmder{probeSet(ctx, key)}
@@ -179,10 +179,10 @@ func probeSet(ctx context.Context, key string) redis.Cmder {
 	return redis.NewCmd(ctx, "set", key, "1", "px", probeTTL.Milliseconds())
 }
 
-// probes returns the other commands that the path's lockers send, directly or
-// in scripts. Some of them could create a key that never expires. These are
-// sent only if SET is allowed, and after a SET that gives the key its TTL. So
-// no key remains, whatever is refused and whenever the connection breaks.
+// probes returns the remaining commands that the path's lockers send, directly or in scripts. SETNX and INCR could
+// create a key that never expires. They are therefore included only if settable says that SET is allowed, and they
+// follow a SET that gives the key a TTL. So no key is left behind, even if a command is refused or the connection
+// breaks.
 func (n *node) probes(ctx context.Context, needs Requirements, key string, settable bool) []redis.Cmder {
 	var cmds []redis.Cmder
 	if settable {

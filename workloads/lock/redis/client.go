@@ -122,9 +122,8 @@ func (c *Client) forEachPrimary(ctx context.Context, f func(n *node, tag string)
 // maxRedirects ends the loop between nodes that disagree about a slot's owner.
 const maxRedirects = 5
 
-// do sends a command to the primary that owns key, following redirections. If wait is not
-// nil, it follows each attempt on the same connection. The error is the command's, or else
-// that of wait.
+// do sends a command to the primary that owns key, following redirections. If wait is not nil, it is sent after
+// each attempt, on the same connection. The error is the command's, or else that of wait.
 func (c *Client) do(ctx context.Context, key string, wait *waitCommand, args ...any) (*redis.Cmd, error) {
 	to := target{node: c.router.route(key)}
 	for redirects := 0; ; redirects++ {
@@ -168,8 +167,8 @@ func (c *Client) enter(ctx context.Context) error {
 
 func (c *Client) leave() { c.gate.Release() }
 
-// newOwner returns a value that is unique among all clients. The lock's key
-// contains it, and only its owner deletes the key.
+// newOwner returns a value that is unique among all clients. It is stored as the value of the lock's key, so that
+// a release can check who owns the lock.
 func (c *Client) newOwner() string {
 	buffer := make([]byte, 0, 40)
 	buffer = append(buffer, c.ownerPrefix...)

@@ -85,8 +85,8 @@ func (c *cluster) redirect(key string, from *node, err error) (target, bool) {
 		}
 		return target{}, false
 	}
-	// A dead primary cannot redirect us. Wait for the new slot map even if the command
-	// cannot be resent, so that its rollback goes to the successor.
+	// There was no reply, and a dead primary cannot redirect us. Wait for the new slot map even if the command
+	// cannot be resent, so that its rollback goes to the new primary.
 	if reloaded := c.reload(); reloaded != nil {
 		select {
 		case <-reloaded:

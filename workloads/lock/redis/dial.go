@@ -11,8 +11,8 @@ import (
 
 type dialer = func(ctx context.Context, network, addr string) (net.Conn, error)
 
-// dialDelayed adds an RTT to all connections but those to the Sentinels. go-redis asks them for
-// each new connection, one at a time, so their RTTs would add up while the pool is filled.
+// dialDelayed adds an RTT to all connections except those to the Sentinels. For each new connection go-redis asks
+// a Sentinel for the primary, one request at a time, so those RTTs would add up while the pool is filled.
 func dialDelayed(dial dialer, rtt time.Duration, sentinels []string) dialer {
 	return func(ctx context.Context, network, addr string) (net.Conn, error) {
 		conn, err := dial(ctx, network, addr)
@@ -88,8 +88,8 @@ type dialError struct {
 
 func (e *dialError) Error() string { return "cannot connect to " + e.addr + ": " + e.err.Error() }
 
-// Unwrap returns a slice so that the error survives: go-redis strips one layer from
-// handshake errors with errors.Unwrap, which ignores slices.
+// Unwrap returns a slice instead of a single error. go-redis calls errors.Unwrap on the error of a handshake,
+// which would strip off the dialError, but errors.Unwrap ignores a method that returns a slice.
 func (e *dialError) Unwrap() []error { return []error{e.err} }
 
 // failedConn stands for a connection that could not be made.

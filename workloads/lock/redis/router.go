@@ -14,7 +14,8 @@ type router interface {
 	// redirect is called when a command on key failed. If the command was not executed
 	// and belongs elsewhere, redirect returns where to resend it.
 	redirect(key string, from *node, err error) (to target, ok bool)
-	// tag returns the suffix that lets another key share a command with key.
+	// tag returns the suffix that puts another key into the same hash slot as key, so that one command can use
+	// both. It is "" without a cluster.
 	tag(key string) string
 	// tags returns every value of tag, grouped by primary.
 	tags() map[*node][]string
@@ -102,8 +103,8 @@ func (t target) roundTrip(ctx context.Context, p processor, cmd, next *redis.Cmd
 	return cmd.Err()
 }
 
-// Trace records how one operation spent its time in the lock. Like a pool.Trace
-// it is passed in a context, and is reset before each operation.
+// Trace records how long the parts of one acquire took. Like a pool.Trace it is passed in a context, and is reset
+// before each operation.
 type Trace struct {
 	// Wait is the time from sending WAIT to its reply. It is 0 if WAIT was not
 	// sent separately, as in a pipeline.

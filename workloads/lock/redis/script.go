@@ -7,8 +7,8 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// script is a Lua script with its digest. redis.Script does not fit a pipeline: there, Run
-// cannot fall back to EVAL, and Load overwrites the digest with the still empty reply.
+// script is a Lua script with its digest. It replaces redis.Script, which does not work in a pipeline. There its
+// Run cannot fall back to EVAL, and its Load overwrites the digest with a reply that is still empty.
 type script struct{ source, sha string }
 
 func newScript(source string) script { return script{source, redis.NewScript(source).Hash()} }

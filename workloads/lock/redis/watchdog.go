@@ -62,7 +62,7 @@ func NewWatchdog(client *Client, options WatchdogOptions) *Watchdog {
 	return w
 }
 
-// Close stops all renewals. Locks that are still held will expire, so their Alive ends.
+// Close stops all renewals. Locks that are still held will expire, so their Alive contexts are canceled.
 func (w *Watchdog) Close() error {
 	w.cancel(fmt.Errorf("%w: its watchdog was closed", lock.ErrLost))
 	return nil
@@ -73,7 +73,7 @@ func (w *Watchdog) TryLock(ctx context.Context, key string, ttl time.Duration) (
 	if w.alive.Err() != nil {
 		return nil, fmt.Errorf("locking %s: %w", key, lock.ErrClosed)
 	}
-	start := time.Now() // the server's TTL starts later
+	start := time.Now() // before the request, so that our expiry is not later than the server's
 	granted, err := w.locker.TryLock(ctx, key, ttl)
 	if err != nil {
 		return nil, err
@@ -82,7 +82,7 @@ func (w *Watchdog) TryLock(ctx context.Context, key string, ttl time.Duration) (
 	if w.notify {
 		l.alive, l.cancel = context.WithCancelCause(w.alive)
 	}
-	l.next = time.AfterFunc(math.MaxInt64, l.renew) // it must not fire before it is assigned
+	l.next = time.AfterFunc(math.MaxInt64, l.renew) // the timer must not fire before l.next is set
 	l.renewedAt(start)
 	return l, nil
 }
@@ -106,8 +106,8 @@ func (l *watchedLease) renewedAt(start time.Time) {
 	l.next.Reset(time.Until(start.Add(l.ttl / renewalsPerLease)))
 }
 
-// Alive ends with a cause that is ErrLost, or else after Unlock. It is nil
-// without Notify.
+// Alive returns a context that is canceled with cause ErrLost when the lock is lost, and otherwise by Unlock. It
+// returns nil unless WatchdogOptions.Notify is set.
 func (l *watchedLease) Alive() context.Context { return l.alive }
 
 // Unlock stops the renewals and releases the lock. A renewal in flight is harmless, because

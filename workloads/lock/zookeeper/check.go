@@ -12,8 +12,8 @@ import (
 	"lockcost/workloads/lock/internal/session"
 )
 
-// Mint returns the zxid of a quorum write to the counter, which persists until RemoveAll.
-// A lost reply leaves a gap in the sequence.
+// Mint writes to a counter node and returns the transaction ID (zxid) of that write as a fencing token. The node
+// persists until RemoveAll. A lost reply leaves a gap in the sequence.
 func (c *Client) Mint(ctx context.Context) (uint64, error) {
 	ctx, cancel := context.WithTimeout(ctx, session.DialTimeout)
 	defer cancel()

@@ -41,8 +41,8 @@ func (h *hostProvider) Init([]string) error { return nil }
 
 func (h *hostProvider) Len() int { return len(h.servers) }
 
-// Next returns the next server. If the second result is true, the library fails its unsent requests
-// and checks whether it was closed. That is the only place where it does so while it cannot connect.
+// Next returns the next server, and reports whether the session has expired. On true, the library fails its unsent
+// requests and checks whether it was closed. While it cannot connect, it makes that check nowhere else.
 func (h *hostProvider) Next() (string, bool) {
 	server := h.servers[h.next%len(h.servers)]
 	h.next++
@@ -88,8 +88,8 @@ func (h *hostProvider) dial(network, address string, timeout time.Duration) (net
 type handshakeConn struct {
 	net.Conn
 	session *connection
-	// These timeouts replace the library's, which are almost 7 times and 2/3 of the session timeout.
-	// The library pings every third of the session timeout.
+	// These timeouts replace the library's, which are almost 7 times the session timeout for the handshake and 2/3
+	// of it for a read. The library pings every third of the session timeout.
 	handshakeTimeout, readTimeout time.Duration
 
 	sentAt    time.Time // when the ConnectRequest was sent; set by Write

@@ -39,7 +39,7 @@ func (s *connection) Entry(key string, number uint64) session.Entry {
 	return &entry{connection: s, dir: s.root + "/" + name, prefix: "_c_" + guid + lockInfix}
 }
 
-// Token returns the znode's czxid.
+// Token returns the ID of the transaction that created the znode (its czxid).
 func (e *entry) Token() uint64 { return e.czxid }
 
 // maxCreateAttempts limits the retries when ZooKeeper deletes the empty parent container
@@ -109,10 +109,9 @@ func (e *entry) readCzxid(ctx context.Context) (uint64, error) {
 	})
 }
 
-// Watch waits until name is deleted, or until the watch fails. After a
-// reconnection the library sets the watch again. Like Curator, we read the
-// node, because a watch on its existence would remain if the node does not
-// exist.
+// Watch waits until name is deleted, or until the watch fails. After a reconnection the library sets the watch
+// again. Like Curator, we set the watch with GetW and not ExistsW, because ExistsW would leave a watch behind if
+// the node is already gone.
 func (e *entry) Watch(ctx context.Context, name string) {
 	events, err := await(ctx, e.connection, func() (<-chan zk.Event, error) {
 		_, _, events, err := e.conn.GetW(e.dir + "/" + name)
@@ -127,7 +126,7 @@ func (e *entry) Watch(ctx context.Context, name string) {
 	}
 }
 
-// Dequeue takes one round trip.
+// Dequeue implements session.Entry. It takes one round trip.
 func (e *entry) Dequeue(ctx context.Context) error {
 	err := e.delete(ctx, e.dir+"/"+e.node)
 	if errors.Is(err, zk.ErrNoNode) {
@@ -136,11 +135,10 @@ func (e *entry) Dequeue(ctx context.Context) error {
 	return err
 }
 
-// Undo deletes our node. If the reply to its creation was lost, Undo first
-// waits until the library reports the end of the request. After that it can no
-// longer be executed, because the servers refuse requests from a connection
-// that the session has left. So the node either exists, and we find it by its
-// GUID, or it never will.
+// Undo deletes our node. If the Create request is still outstanding, Undo first waits until the library reports
+// its result, which may be a lost connection. After that the request can no longer be executed, because the
+// servers refuse requests from a connection that the session has left. So either the node exists, and we find it
+// by its GUID, or it never will.
 func (e *entry) Undo(ctx context.Context) error {
 	if e.created != nil {
 		select {

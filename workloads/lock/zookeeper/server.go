@@ -107,8 +107,9 @@ func members(self env.Instance, c env.Ensemble) map[string]string {
 		}
 		_, election, _ := net.SplitHostPort(peers[1])
 		if proxied && v.Number > self.Number {
-			// A server with a higher number would close our connection and dial our real address,
-			// bypassing the proxy. If we cannot reach it, it dials us on its own, through its proxy.
+			// Give a closed election port for each server with a higher number. Such a server would close our
+			// connection and dial our real address, bypassing the proxy. If we cannot reach it, it dials us on its
+			// own, through its proxy.
 			election = closedPort
 		}
 		if len(c.Servers) > 1 {

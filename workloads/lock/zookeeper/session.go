@@ -36,7 +36,8 @@ type nopLogger struct{}
 
 func (nopLogger) Printf(string, ...any) {}
 
-// handleEvent must not block, because the library calls it synchronously.
+// handleEvent tracks the state of the connection and the session. It must not block, because the library calls it
+// synchronously.
 func (s *connection) handleEvent(event zk.Event) {
 	if event.Type != zk.EventSession {
 		return
@@ -93,18 +94,18 @@ func (s *connection) setDialError(err error) {
 	s.dialErr = err
 }
 
-// closeOnExpiry also ends the session on the servers, if they still have it.
+// closeOnExpiry closes the connection once the session has expired. That also ends the session on the servers, if
+// they still have it.
 func (s *connection) closeOnExpiry() {
 	<-s.Alive().Done()
 	s.conn.Close()
 	close(s.closed)
 }
 
-// keepAlive renews the local lifetime with quorum writes. Pings would not do: a
-// partitioned follower still answers them, and a deposed leader answers sync for a few
-// ticks. A write needs a quorum even if it fails, like this delete of a missing znode. A
-// small error remains: the leader may hear from a client half a tick late, and rounds the
-// timeout up to a whole tick.
+// keepAlive renews s.Lifetime each time a write reaches a quorum. A write needs a quorum even if it fails, so it
+// deletes a znode that does not exist. Pings would prove nothing, because a partitioned follower still answers
+// them, and a deposed leader even answers sync for a few ticks. The local expiry is still slightly inexact,
+// because the leader may hear from a client half a tick late, and rounds the timeout up to a whole tick.
 func (s *connection) keepAlive(interval time.Duration) {
 	ticker := time.NewTicker(interval)
 	defer ticker.Stop()

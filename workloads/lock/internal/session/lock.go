@@ -57,7 +57,8 @@ func (c *Client) Lock(ctx context.Context, key string, _ time.Duration) (lock.Le
 	return c.acquire(ctx, key, false)
 }
 
-// enqueue returns an entry that is first in its queue.
+// enqueue adds an entry to the lock's queue, and returns it once it is first and so holds the lock. If ifEmpty is
+// set, it returns ErrHeld instead of waiting for other entries.
 func (c *Client) enqueue(ctx context.Context, key string, ifEmpty bool) (Entry, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, context.Cause(ctx)
@@ -193,8 +194,9 @@ func (c *Client) startUndo(e Entry) <-chan struct{} {
 	return gone
 }
 
-// tryUndo reports whether the entry is gone. It keeps its slot during the backoff, which
-// limits the rate of requests to a failing service, and then lets other entries go first.
+// tryUndo makes one attempt to remove the entry, and reports whether it is gone. After a failure it sleeps for
+// backoff while it still holds its slot in c.undoing, which limits the rate of requests to a failing service. It
+// then frees the slot, so that other entries get a turn.
 func (c *Client) tryUndo(e Entry, backoff time.Duration) bool {
 	c.undoing <- struct{}{}
 	defer func() { <-c.undoing }()
