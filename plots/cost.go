@@ -79,8 +79,9 @@ func tailParts() []chart.Part {
 	return []chart.Part{{Name: "typical round", Fill: chart.LightGray}, {Name: "stalls", Fill: color.White}}
 }
 
-// tailBar returns a bar as long as the job's P99. It shows the part that only a few rounds contribute
-// separately, because a stall of the ledger hits whichever path happens to be running.
+// tailBar returns a bar as long as the job's P99. The amount by which that exceeds the P99 of a typical round is
+// drawn as a separate part, because it comes from stalls of the ledger, which hit whichever path happens to be
+// running.
 func tailBar(p *results.Path) chart.Cell {
 	cell := bar(p, results.SpanJob, results.P99, chart.LightGray)
 	p99 := p.Summary[results.SpanJob][results.P99]
@@ -103,8 +104,8 @@ func (s *runPlotter) stages() []chart.Part {
 	return parts
 }
 
-// jobBar returns a bar as long as the job's P50. Medians do not add up, so the medians of the stages
-// only set the proportions.
+// jobBar returns a bar as long as the job's P50, divided into the job's stages. The medians of the stages do not
+// add up to that of the job, so they only set the proportions.
 func (s *runPlotter) jobBar(p *results.Path) chart.Cell {
 	cell := bar(p, results.SpanJob, results.P50, nil)
 	if cell.Parts == nil {

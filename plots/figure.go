@@ -15,7 +15,7 @@ type figure struct {
 	chart.Page
 }
 
-// pages gives names to the pages of one figure: percentiles, percentiles-2.
+// pages turns the pages of one figure into figures with file names, such as percentiles and percentiles-2.
 func pages(name string, all ...chart.Page) []figure {
 	figures := make([]figure, len(all))
 	for i, page := range all {

@@ -13,7 +13,7 @@ import (
 const kneeCaption = "Each dot is a rate that was tried. It is hollow if it missed the SLO (dotted line) or was " +
 	"not sustained. The limit lies between the vertical lines."
 
-// sweepFigures draws the percentile of each SLO by rate, with a panel for each limit.
+// sweepFigures plots the percentile of each SLO against the rate, with a panel for each results.Limit.
 func sweepFigures(r *results.Capacity) []figure {
 	machine := r.Environment.Topology
 	if cpus := r.Environment.CPUs; cpus > 0 {

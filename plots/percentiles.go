@@ -64,8 +64,8 @@ func (s *runPlotter) distribution(title string, metric results.SpanName) chart.P
 		chart.Panels{Panels: panels})
 }
 
-// curveOf reads quantiles from a distribution, up to the highest one that has
-// enough samples. The steps are equally long on an axis of nines.
+// curveOf returns the points of a distribution's curve, up to the highest quantile that has enough samples. The
+// points are evenly spaced on the axis of chart.Percentiles.
 func curveOf(h *hlog.Histogram) (curve []chart.Point) {
 	const perNine = 60
 	end := highestQuantile(h.Count())
@@ -76,8 +76,7 @@ func curveOf(h *hlog.Histogram) (curve []chart.Point) {
 	return append(curve, chart.Point{X: end, Y: float64(h.Quantile(end))})
 }
 
-// highestQuantile returns the highest quantile for which n samples give an upper
-// bound at 95 %, two-sided. The probability that all n samples are below the true
-// quantile q is qⁿ, which must be at most 2.5 %. This is the rule of
-// results.MinSamples, but for any quantile.
+// highestQuantile returns the highest quantile whose 95 % confidence interval has an upper end with n samples. The
+// probability that all n samples are below the true quantile q is qⁿ, which must be at most 2.5 %. This is the
+// rule of results.MinSamples, but for any quantile.
 func highestQuantile(n int64) float64 { return math.Pow(results.TailProbability, 1/float64(n)) }

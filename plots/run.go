@@ -41,7 +41,8 @@ func (s *runPlotter) page(title, caption string, body chart.Body) chart.Page {
 // hasJob reports whether the run measured the whole job, not only the lock.
 func (s *runPlotter) hasJob() bool { return s.record.Plan.Effect == results.EffectCharge }
 
-// warning marks a metric of a path that cannot be trusted. The summary has the reason.
+// warning returns the label for a metric of a path that cannot be trusted, or "" if it can. The text summary gives
+// the reason.
 func warning(p results.Path, metric results.SpanName) string {
 	if p.Control || analysis.Problem(p, metric) == "" {
 		return ""

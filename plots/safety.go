@@ -10,7 +10,7 @@ import (
 	"lockcost/results/analysis"
 )
 
-// Black text is readable on these colors, and they differ in grayscale too.
+// The background colors of the safety matrix. Black text is readable on them, and they differ in grayscale too.
 var (
 	chargedFill  = color.RGBA{R: 0xdc, G: 0x73, B: 0x26, A: 0xff}
 	noGrantsFill = color.RGBA{R: 0xc9, G: 0xc3, B: 0xe6, A: 0xff}

@@ -29,8 +29,8 @@ func timelines(r *results.Failover) (all []chart.Page) {
 	return numbered(all)
 }
 
-// withTimelines picks one scenario with a timeline per path. It prefers plain crash-steady, then any
-// timed scenario.
+// withTimelines picks for each path one scenario that has a timeline. It prefers crash-steady without a variant,
+// and then any timed scenario.
 func withTimelines(r *results.Failover) (chosen []results.Scenario) {
 	rank := func(s results.Scenario) int {
 		switch {

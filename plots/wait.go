@@ -12,8 +12,7 @@ import (
 	"lockcost/results/analysis"
 )
 
-// wait draws the P99 of the wait for a hot key by the key's utilization, with a panel for each
-// network.
+// wait plots the P99 of the wait for a hot key against the key's utilization, with a panel for each network.
 func (s *runPlotter) wait() chart.Page {
 	var networks []results.Conditions
 	for _, c := range s.comparisons {

@@ -53,7 +53,7 @@ func (r review) shortLease(payments float64) string {
 	return finding + " Only our other safeguards protect them."
 }
 
-// assumed marks a value if it is the default of its flag.
+// assumed returns value, marked with a † if the user has left the flag at its default.
 func (r review) assumed(value, flag string) string {
 	if slices.Contains(r.Service.Defaults, flag) {
 		return value + "†"
@@ -164,7 +164,8 @@ func (r review) worst() string {
 	return "The worst single events are " + text.List(parts, "and") + "."
 }
 
-// yearly sums up the causes whose frequency is known.
+// yearly returns a sentence about the expected harm in a year, summed over the causes whose frequency is known. It
+// returns "" if the user has given no frequency, or if there is no harm.
 func (r review) yearly() string {
 	var twice, unrecorded float64
 	var top analysis.Risk
@@ -228,13 +229,13 @@ func (r review) whatToChange() string {
 	return result + "."
 }
 
-// lockIsOptional reports whether the safeguards are enough without the lock. They never are if orders
-// lock accounts.
+// lockIsOptional reports whether the safeguards are enough without the lock. They never are if some orders lock an
+// account, because they protect only the order.
 func (r review) lockIsOptional() bool {
 	return r.Unlocked != nil && r.Passes(r.Unlocked) && r.Service.Keys == 0
 }
 
-// lastRequest returns when the last retry of an order stops trying to get the lock.
+// lastRequest returns how long after an order's first request its last retry stops trying to get the lock.
 func (r review) lastRequest() time.Duration {
 	s := r.Service
 	return time.Duration(int64(s.Retries)*s.RetryDelayNS + s.AcquireTimeoutNS)

@@ -44,12 +44,13 @@ func (r review) harm(risk analysis.Risk) string {
 	return r.counts(risk.Twice.Sum(), risk.Unrecorded.Sum(), "")
 }
 
-// orders is like harm for a known risk, but names the unit, as a sentence must.
+// orders is like harm for a known risk, but adds the word "orders" to each number, for use in a sentence.
 func (r review) orders(risk analysis.Risk) string {
 	return r.counts(risk.Twice.Sum(), risk.Unrecorded.Sum(), " orders")
 }
 
-// counts formats both numbers, each followed by unit. It omits unrecorded if that is at most 5 % of twice.
+// counts formats the numbers of orders that are charged twice and that are not recorded, each followed by unit. It
+// omits the second number if that is at most 5 % of the first.
 func (r review) counts(twice, unrecorded float64, unit string) string {
 	var parts []string
 	if twice > 0 {
@@ -64,7 +65,7 @@ func (r review) counts(twice, unrecorded float64, unit string) string {
 	return strings.Join(parts, " and ")
 }
 
-// formulas shows how each count comes about.
+// formulas returns the section that shows how the number of harmed orders is computed for each cause.
 func (r review) formulas() text.Section {
 	s := text.Section{
 		Title: "Where these numbers come from",
@@ -106,7 +107,7 @@ func sum(terms analysis.Terms, harm string) string {
 	return strings.Join(parts, " + ") + " = " + amount(terms.Sum()) + " " + harm
 }
 
-// reason explains the window of a cause.
+// reason explains how a cause harms orders, and what determines the time window in its formula.
 func (r review) reason(risk analysis.Risk) string {
 	t := r.Times
 	switch risk.Cause {
@@ -151,7 +152,7 @@ func (r review) outages() string {
 	return fmt.Sprintf("After a crash, no lock was granted for %s, %s. %s", rounded(t.CrashOutageNS), effect, planned)
 }
 
-// remainder compares the harm of the designs.
+// remainder returns the section that compares how much harm remains with each design.
 func (r review) remainder() text.Section {
 	if r.Unlocked == nil {
 		return text.Section{}

@@ -13,7 +13,8 @@ type barChart struct {
 	Bars  []bar
 }
 
-// bar is one cause. Its lengths are in percent of the longest bar of its chart.
+// bar is the bar of one cause. Twice and Unrecorded are the lengths of its two parts, in percent of the longest
+// bar of its chart.
 type bar struct {
 	Name, Label       string
 	Twice, Unrecorded float64

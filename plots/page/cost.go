@@ -12,7 +12,8 @@ import (
 	"lockcost/results/units"
 )
 
-// remedies names the paths of analysis.Review.Remedies, without their idempotency key.
+// remedies maps the paths of analysis.Review.Remedies to their names on the page. The map's keys omit the option
+// provider-key.
 var remedies = map[string]string{
 	"setnx-wait":        "WAIT for a replica",
 	"fencing":           "A fencing token",
@@ -85,13 +86,14 @@ func (r review) extraWork(remedy analysis.Remedy) (commands, commits float64) {
 		}
 		return perOrder * r.Service.RatePerS
 	}
-	// WAIT shares its round trip with SET, and is counted as one to the replica.
+	// WAIT is sent together with SET, so RedisRoundTrips does not count it. ReplicaRoundTrips does.
 	commands = extra(func(w results.Work) *float64 { return w.RedisRoundTrips }) +
 		extra(func(w results.Work) *float64 { return w.ReplicaRoundTrips })
 	return commands, extra(func(w results.Work) *float64 { return w.Commits })
 }
 
-// connections applies Little's law to the added time.
+// connections formats how many more connections a remedy keeps busy. By Little's law, that is the rate of orders
+// times the added time.
 func (r review) connections(remedy analysis.Remedy) string {
 	cost := remedy.Cost[results.P50]
 	switch {

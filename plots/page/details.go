@@ -54,7 +54,8 @@ func (r review) change() text.Section {
 
 const noHarm = "no harm"
 
-// cell describes a cell of the safety matrix for the service's kind of effect.
+// cell returns the text for a cell of the safety matrix. For a service that only writes to the database, it leaves
+// out harms at the payment provider.
 func (r review) cell(c analysis.SafetyCell) string {
 	if r.Service.DatabaseOnly {
 		c.Harms = slices.DeleteFunc(slices.Clone(c.Harms), func(e results.Event) bool { return e == results.ChargedTwice })

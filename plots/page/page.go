@@ -35,7 +35,7 @@ type section struct {
 	Style string
 }
 
-// details returns what follows the first screen.
+// details returns the sections that follow those of firstScreen.
 func (r review) details() []section {
 	all := []section{
 		{Section: r.formulas(), Style: "formulas"},
@@ -51,7 +51,8 @@ func (r review) details() []section {
 	return slices.DeleteFunc(append(all, section{Section: r.method()}), func(s section) bool { return s.Empty() })
 }
 
-// firstScreen returns the service, the four answers, and the chart as a table.
+// firstScreen returns the sections at the top of the page. They describe the service, answer the four questions,
+// and give the charts as a table.
 func (r review) firstScreen() []text.Section {
 	all := []text.Section{{Title: title, Lead: slices.Concat(r.alarms(), r.service())}}
 	for _, a := range r.answers() {

@@ -110,7 +110,8 @@ type rowGroup struct {
 	rows    [][]string
 }
 
-// pathTable aligns the rows of a header with those of the groups.
+// pathTable formats a table with aligned columns. It begins with the header rows in rows, and continues with each
+// group below its heading.
 func pathTable(rows [][]string, groups []rowGroup) []string {
 	above := map[int][]string{} // lines to insert, by row
 	for _, g := range groups {

@@ -66,7 +66,8 @@ func lowerRates(f *results.Failover) (notes []string) {
 	return notes
 }
 
-// outsideMatrix has a line for each scenario that changes the topology or a setting.
+// outsideMatrix returns a section with a line for each scenario that is in no fault class, because it changes the
+// topology or a setting.
 func outsideMatrix(f *results.Failover) Section {
 	section := Section{Title: "Outside the matrix"}
 	for _, label := range scenarioLabels(f) {
@@ -123,7 +124,7 @@ func scenarioLabels(f *results.Failover) (labels []string) {
 	return labels
 }
 
-// scenarios has a section for each scenario.
+// scenarios returns an introduction, followed by a section for each scenario.
 func scenarios(f *results.Failover, labels []string) []Section {
 	sections := []Section{{Lead: []string{
 		"Counts are sums over all trials, and 1/3 means that an event happened in one of three trials. Events that are " +

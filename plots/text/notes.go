@@ -21,7 +21,8 @@ func Notes(r *results.Record) []string {
 	return nonEmpty(append(notes, extraWork(r), JoinNonEmpty(" ", ranking(r), syncHint(r)), legend(r)))
 }
 
-// ranking names the remedies that no other one beats in any comparison.
+// ranking returns a sentence that names the remedies that are among the cheapest in every comparison, or "" if the
+// results allow no ranking.
 func ranking(r *results.Record) string {
 	if r.Plan.Effect != results.EffectCharge {
 		return "There was no ledger, so no guard ran and the paths are not ranked."
@@ -51,8 +52,8 @@ func ranking(r *results.Record) string {
 	return "Cheapest remedy at P50: " + List(cheapest, "or") + limitOf(cheapest) + "."
 }
 
-// limitOf returns a caveat for the cheapest remedy, so that a reader does not mistake it for a
-// sufficient one.
+// limitOf returns a caveat if idempotent is among the cheapest remedies, so that a reader does not think that it
+// prevents a second payment.
 func limitOf(cheapest []string) string {
 	const limit = "stops a second record but not a second payment"
 	switch {
@@ -72,7 +73,8 @@ func syncHint(r *results.Record) string {
 	return "Use --ledger-sync to measure with fsync too."
 }
 
-// extraWork lists each path's extra work, which is the same on every network.
+// extraWork returns a sentence that lists the round trips and commits that each path adds to the baseline. They
+// are the same on every network.
 func extraWork(r *results.Record) string {
 	for _, t := range results.Tables(r.Paths) {
 		c := t.Job
@@ -120,7 +122,7 @@ func ExtraWork(p, base results.Path) string {
 	return strings.Join(parts, ", ")
 }
 
-// ledgerCommits reports whether the ledger synced its commits, or "" without a ledger.
+// ledgerCommits returns how the ledger made its commits, such as "synced" or "not synced", or "" without a ledger.
 func ledgerCommits(paths []results.Path) string {
 	for _, p := range paths {
 		if p.Durability != nil && p.Durability.Ledger != "" {

@@ -41,7 +41,7 @@ func runHeader(r *results.Record) Section {
 	return Section{Lead: lead}
 }
 
-// contention explains why operations wait for each other's locks.
+// contention describes the settings that make operations wait for each other's locks, as a suffix for a headline.
 func contention(plan results.Plan) string {
 	text := ""
 	add := func(set bool, format string, value any) {
@@ -68,7 +68,7 @@ func Durability(plan results.Plan, paths []results.Path) string {
 	return strings.Join(parts, ", ")
 }
 
-// latencies has a row for each path and percentile.
+// latencies returns a table of one span, with a row for each path and percentile.
 func latencies(c results.Comparison, title string, span results.SpanName) Section {
 	rows := [][]string{{"path", "", "all rounds", "typical round", "from intended start", "difference"}}
 	for _, p := range c.Paths {

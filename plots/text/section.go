@@ -1,5 +1,4 @@
-// Package text formats records as terminal summaries, detailed tables, Markdown, CSV and
-// Go benchmark output.
+// Package text formats records as terminal summaries, detailed tables, Markdown and JUnit XML.
 package text
 
 import (
@@ -124,7 +123,7 @@ func markdown(text string) string {
 	return mark + markdownEscaper.Replace(text) + mark
 }
 
-// absent replaces a number that has too few samples.
+// absent stands in a table for a number that is unknown, for example because there are too few samples.
 const absent = "–"
 
 // Columns aligns rows of cells in columns, indented by two spaces. If a row is

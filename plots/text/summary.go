@@ -92,8 +92,8 @@ type column struct {
 	synced bool
 }
 
-// summaryColumns returns the columns of the summary. It omits the difference in job P99, which depends
-// on rare stalls. With synced commits, their column replaces the difference in acquire P99. Both
+// summaryColumns returns the columns of the summary. It omits the difference in job P99, which depends on rare
+// stalls. If synced commits were measured, a column for them replaces the difference in acquire P99. Both omitted
 // differences are in the details and in summary.csv.
 func summaryColumns(r *results.Record) []column {
 	acquire, job := results.SpanAcquire, results.SpanJob
@@ -109,7 +109,7 @@ func summaryColumns(r *results.Record) []column {
 	return append(columns, column{span: acquire, at: results.P99, cost: true}, jobCost)
 }
 
-// path returns the entry that has the column's value for the named path, or nil.
+// path returns the results.Path in t from which this column takes its value for the named path, or nil.
 func (c column) path(t results.Table, name string) *results.Path {
 	switch {
 	case c.synced:
@@ -171,8 +171,8 @@ func summaryTable(r *results.Record) []string {
 	return pathTable(header, groups)
 }
 
-// clientTable splits the acquire of lock clients into its parts. It returns nil if
-// there are none.
+// clientTable returns a table that splits the acquire latency of each lock library into its parts. It returns nil
+// if no path uses a library.
 func clientTable(r *results.Record) []string {
 	rows := [][]string{{"lock client, P50", "lock call", "plain SET", "IPC (included above; twice in a job)"}}
 	for _, p := range r.Paths {

@@ -115,8 +115,8 @@ func lowerRateNote(r *results.Record) string {
 	return ""
 }
 
-// utilizationNote warns if the lock servers were busy enough for acquires to queue for their CPUs.
-// A queue of jobs shows at the ledger: see analysis.Queued.
+// utilizationNote warns if the lock servers were busy enough for acquires to queue for their CPUs. Jobs that queue
+// at the ledger are reported by analysis.Queued instead.
 func utilizationNote(r *results.Record, paths []*results.Path) string {
 	const busy = 0.7
 	cpus, highest := float64(len(r.Environment.Placement.ServerCPUs)), 0.0

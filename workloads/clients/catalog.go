@@ -153,6 +153,7 @@ func (c Client) command(shortLived bool) []string {
 
 // sources holds the adapters' source files. InstallDir compares them with the installed ones to detect an outdated
 // installation.
+//
 //go:embed java python node go
 var sources embed.FS
 

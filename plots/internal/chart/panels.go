@@ -55,7 +55,7 @@ func (p Panel) labeledLines() (named []Line) {
 	return named
 }
 
-// gap returns the height of a name with its detail.
+// gap returns the vertical space that the label of a line needs. That is more if any line has a Detail.
 func (p Panel) gap() vg.Length {
 	if slices.ContainsFunc(p.labeledLines(), func(l Line) bool { return l.Detail != "" }) {
 		return nameGap + 10
@@ -148,8 +148,8 @@ func (p Panel) draw(c draw.Canvas, area vg.Rectangle) {
 	p.drawLabels(c, area, x, y)
 }
 
-// Plot implements plot.Plotter. Gonum's own plotters report their data range, which would
-// change the axes.
+// Plot implements plot.Plotter. The panel draws its lines itself, because Gonum's own plotters report their data
+// range, which would change the axes.
 func (p Panel) Plot(c draw.Canvas, chart *plot.Plot) {
 	if x, _ := chart.Transforms(&c); p.ShadeTo > 0 {
 		fill(c, shadeGray, box(max(x(0), c.Min.X), c.Min.Y, min(x(p.ShadeTo), c.Max.X), c.Max.Y))

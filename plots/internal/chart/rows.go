@@ -54,7 +54,7 @@ const (
 	rowFont      vg.Length = 9
 )
 
-// headerHeight has room for the titles of the columns, and for a legend below them.
+// headerHeight returns the height of the column titles, and of the legend below them if there is one.
 func (r Rows) headerHeight() vg.Length {
 	if slices.ContainsFunc(r.Columns, func(c Column) bool { return c.Legend != nil }) {
 		return 33

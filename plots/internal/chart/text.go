@@ -127,9 +127,9 @@ func spread(want []vg.Length, gap, lo, hi vg.Length) []vg.Length {
 	}
 	slices.SortStableFunc(order, func(a, b int) int { return int(1e3 * (want[a] - want[b])) })
 
-	// Neighbors that are too close form a group, which is centered on the mean of their desired
-	// positions. With the gaps subtracted, this is isotonic regression, computed by its max-min
-	// formula.
+	// Neighbors that are too close form a group, which is centered on the mean of their desired positions. After
+	// subtracting i*gap from the i-th position, the problem is one of isotonic regression, which the loop solves
+	// with the max-min formula.
 	placed := make([]vg.Length, len(want))
 	shift := lo
 	for from, i := range order {

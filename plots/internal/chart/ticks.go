@@ -40,8 +40,8 @@ func Number(v float64) string {
 // A ticker returns the ticks from lo to hi, in order of importance. About maxLabels have a label.
 type ticker func(lo, hi float64, maxLabels int) []plot.Tick
 
-// linearTicks marks multiples of 1, 2 or 5 times a power of ten. We do not use
-// Gonum's own ticks, because there are at most four, even on a long axis.
+// linearTicks marks multiples of 1, 2 or 5 times a power of ten. We do not use Gonum's own ticker, because it
+// makes at most four ticks, even on a long axis.
 func linearTicks(label func(float64) string) ticker {
 	return func(lo, hi float64, maxLabels int) (ticks []plot.Tick) {
 		minStep := (hi - lo) / float64(max(maxLabels, 3))
