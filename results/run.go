@@ -19,7 +19,8 @@ const (
 // Run holds the measurements of one path in one round. The paths of a round take turns in short time slices, and a
 // Run covers all the slices of its path. Each run uses new keys and new connections.
 //
-// Offered is Completed + Expired. Completed is Granted + Held + Unreplicated + the sum of Errors.
+//	Offered   = Completed + Expired
+//	Completed = Granted + Held + Unreplicated + the sum of Errors
 type Run struct {
 	Round       int       `json:"round"`       // from 0
 	Interleaved int       `json:"interleaved"` // paths sharing the schedule; 1 if solo
