@@ -1,6 +1,6 @@
 package results
 
-// FaultClass is a kind of fault that can cause anomalies. It is a column of the safety matrix, the table that
+// FaultClass is a kind of fault that can cause anomalies. It is a row of the safety matrix, the table that
 // shows what each fault does to each path.
 type FaultClass string
 

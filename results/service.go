@@ -72,6 +72,9 @@ type Traffic struct {
 	// RetryDelayNS, up to Retries times.
 	Retries      int   `json:"retries"`
 	RetryDelayNS int64 `json:"retry_delay_ns"`
+	// InProcessRetries means instead that an instance repeats its own request RetryDelayNS after that has
+	// failed. Such retries never overlap their request, and end when the instance dies.
+	InProcessRetries bool `json:"in_process_retries,omitempty"`
 }
 
 // LongestHold returns how long the slowest payments take.

@@ -57,7 +57,7 @@ func TestObserve_Libraries(t *testing.T) {
 			if diff := cmp.Diff(want, path.Behavior()); diff != "" {
 				t.Errorf("Behavior() (-want +got):\n%s", diff)
 			}
-			if waits, renews := path.Replicated(), path.Renews(); waits != c.waits || renews != c.renews {
+			if waits, renews := path.WaitsForReplicas(), path.Renews(); waits != c.waits || renews != c.renews {
 				t.Errorf("got Replicated() %v and Renews() %v, want %v and %v", waits, renews, c.waits, c.renews)
 			}
 		})
@@ -104,7 +104,7 @@ func TestObserve_OthersSendWait(t *testing.T) {
 	slow := `echo - ready; while read id request; do case $request in ` +
 		`acquire*) sleep 0.002; echo $id granted;; release*) echo $id released;; *) echo $id done;; esac; done`
 	path := mustObserve(t, stack, clientPath(clients.Custom("elsewhere", slow)))
-	if b := path.Behavior(); path.Replicated() || b.Lease != nil || b.Renews != nil || b.ChecksOwner != nil {
+	if b := path.Behavior(); path.WaitsForReplicas() || b.Lease != nil || b.Renews != nil || b.ChecksOwner != nil {
 		t.Errorf("got %+v, want no WAIT, and nothing known about locks that are not in Redis", b)
 	}
 }

@@ -179,10 +179,6 @@ func (p Path) countsInRedis() bool {
 // Synced reports whether the path needs Redis to run with appendfsync always.
 func (p Path) Synced() bool { return p.needsFsync }
 
-// Replicated reports whether the path waits for replicas, so that its cost depends on the
-// replica RTT.
-func (p Path) Replicated() bool { return p.waitsForReplicas }
-
 // lockerDeps holds what a path needs to build its locker. Only the connections that the
 // path uses are set.
 type lockerDeps struct {
@@ -191,5 +187,6 @@ type lockerDeps struct {
 	connections
 }
 
-// WaitsForReplicas reports whether an acquire waits for replicas or their disks.
+// WaitsForReplicas reports whether an acquire waits for replicas or their disks, so that its cost
+// depends on the replica RTT.
 func (p Path) WaitsForReplicas() bool { return p.waitsForReplicas }

@@ -128,7 +128,7 @@ func (p Plan) checkNetworks() error {
 			}
 		}
 	}
-	waits := slices.ContainsFunc(p.Paths, workloads.Path.Replicated)
+	waits := slices.ContainsFunc(p.Paths, workloads.Path.WaitsForReplicas)
 	mayWait := waits || slices.ContainsFunc(p.Paths, workloads.Path.Unobserved)
 	for i, n := range networks {
 		replica, ledger := n.RTT(results.ReplicaRTT), n.RTT(results.LedgerRTT)

@@ -40,7 +40,7 @@ func lockDurability(path workloads.Path, byRole map[results.Role][]results.Serve
 	if service == workloads.Redis {
 		nodes = slices.Concat(byRole[results.RolePrimary], byRole[results.RoleReplica])
 		d.Memory = 1
-		if path.Replicated() {
+		if path.WaitsForReplicas() {
 			d.Memory += s.WaitReplicas
 		}
 		// A lock is stored in only one shard, so count the nodes of one. There are at least d.Memory, even if

@@ -18,7 +18,7 @@ import (
 
 // errorReplies maps the replies with which Redis rejects a client to advice.
 var errorReplies = []struct{ contains, advice string }{
-	{"NOAUTH", "requires a password: use redis://user:password@host:port or --redis-password-file"},
+	{"NOAUTH", "requires a password: use redis://[user]:password@host:port or --redis-password-file"},
 	{"WRONGPASS", "rejects the user or password"},
 	{"invalid password", "rejects the password"},
 	{"without any password configured", "has no password: remove it from the address"},

@@ -25,6 +25,10 @@ func (r review) alarms() (all []string) {
 		all = append(all, fmt.Sprintf("Even without a fault, %s of the orders on a busy account fail to get its lock.",
 			units.Percent(h.GaveUpRatio)))
 	}
+	if r.Service.Keys > 0 {
+		all = append(all, "This page counts only the harm to orders. A lost lock on an account also lets two different "+
+			"orders change its balance at once, which only a lock on its row or a single UPDATE prevents.")
+	}
 	if r.Today.Safety.Cells[results.ClassCrash].NoReplica {
 		all = append(all, "After a crash of Redis, no order gets a lock until an operator restores a replica.")
 	}
@@ -78,6 +82,9 @@ func (r review) service() []string {
 	}
 	if r.Today.Renews {
 		lease += ", which is renewed"
+		if strings.HasPrefix(s.Path, "redisson") && !strings.Contains(s.Path, "lease=") {
+			lease += " (we pass no leaseTime†)"
+		}
 	}
 	has := r.assumed("no other safeguard", "guard")
 	if all := additions(r.Today, analysis.Design{}); all != nil {
@@ -91,8 +98,8 @@ func (r review) service() []string {
 		lock, lease, has, r.traffic(), r.assumed(wait, "acquire-timeout"))
 	return []string{
 		strings.Join(append([]string{stated}, text.Clients(r.Environment)...), " "),
-		"† marks a default that we have not confirmed. This page describes a model of our service, run on real " +
-			"servers. It does not cover bugs in our own code; lockcost check tests for those.",
+		"† marks a default that we have not confirmed. This page tests a model of our service; " +
+			"lockcost check tests our code.",
 	}
 }
 
@@ -108,7 +115,11 @@ func (r review) traffic() string {
 	}
 	retries := "none is retried"
 	if s.Retries > 0 {
-		retries = fmt.Sprintf("an unfinished order is retried every %s, up to %s",
+		format := r.assumed("a queue or caller", "in-process-retries") + " retries an unfinished order every %s, up to %s"
+		if s.InProcessRetries {
+			format = "an instance retries a failed order by itself after %s, up to %s"
+		}
+		retries = fmt.Sprintf(format,
 			r.assumed(setting(s.RetryDelayNS), "retry-delay"), r.assumed(units.Count(s.Retries, "time"), "retries"))
 	}
 	return fmt.Sprintf("We handle %s orders a second, and each spends %s %s. %s are requested twice, %s apart, and %s.",
@@ -144,7 +155,11 @@ func (r review) canLose() string {
 }
 
 func (r review) worst() string {
-	if short := risk(&r.Today, analysis.CauseShortLease); short.Orders() > 0 {
+	short, lost := risk(&r.Today, analysis.CauseShortLease), risk(&r.Today, analysis.CauseLostReply)
+	switch {
+	case short.Orders() > 0 && lost.PerYear > 0 && lost.Orders() > short.Orders():
+		return "Lost replies of the provider do the most harm: every day, they leave " + r.orders(lost) + "."
+	case short.Orders() > 0:
 		return "Payments that outlast the lock do the most harm: every day, they leave " + r.orders(short) + "."
 	}
 	var parts []string
@@ -169,11 +184,14 @@ func (r review) worst() string {
 func (r review) yearly() string {
 	var twice, unrecorded float64
 	var top analysis.Risk
-	given, partial := false, false
+	given, partial, counted := false, false, 0
 	for _, risk := range r.Today.Risks {
 		if risk.PerYear == 0 || risk.Unknown {
 			partial = partial || risk.Orders() > 0 || risk.Unknown
 			continue
+		}
+		if risk.Orders() > 0 {
+			counted++
 		}
 		given = given || risk.Cause != analysis.CauseShortLease
 		twice, unrecorded = twice+risk.PerYear*risk.Twice.Sum(), unrecorded+risk.PerYear*risk.Unrecorded.Sum()
@@ -185,7 +203,11 @@ func (r review) yearly() string {
 		return ""
 	}
 	sentence := "Given how often we expect each event, a year leaves " + r.counts(twice, unrecorded, " orders")
-	if 3*top.PerYear*top.Orders() > 2*(twice+unrecorded) {
+	switch {
+	case counted == 1 && partial:
+		return fmt.Sprintf("We have a yearly estimate only for %s, which leave %s.",
+			causes[top.Cause].plural, r.counts(twice, unrecorded, " orders"))
+	case 3*top.PerYear*top.Orders() > 2*(twice+unrecorded):
 		sentence += ", mostly from " + causes[top.Cause].plural
 	}
 	if partial {
@@ -215,6 +237,9 @@ func (r review) whatToChange() string {
 		return "This review supports no change: the one that it tested did not prove safe in every fault."
 	}
 	change := "No safeguard is missing"
+	if r.Service.Keys > 0 {
+		change = "No safeguard for orders is missing"
+	}
 	if best == r.Changed {
 		change = "Add " + r.changeTo(best)
 	}
@@ -246,7 +271,7 @@ func (r review) outlastLock() string {
 	best := r.safest()
 	last, lease := r.lastRequest(), time.Duration(best.LeaseNS)
 	left, orders := risk(best, analysis.CauseKill).Unrecorded.Sum(), "paid orders unrecorded"
-	if r.Service.DatabaseOnly && (last < lease || lease == 0) {
+	if r.Service.DatabaseOnly && (last <= lease || lease == 0 || r.Service.InProcessRetries) {
 		left, orders = analysis.InFlight(r.Service), "orders unfinished"
 	}
 	if left == 0 || !r.Passes(best) {
@@ -257,22 +282,31 @@ func (r review) outlastLock() string {
 	switch {
 	case r.Service.Retries == 0:
 		return "Also retry unfinished orders. Today we do not, " + consequence
+	case r.Service.InProcessRetries:
+		return "Also retry from a durable queue, for longer than the TTL. Our retries die with their instance, " +
+			consequence
 	case lease == 0:
 		return "Also give the lock a TTL. Today the lock of a dead instance stays forever, " + consequence
-	case last < lease && !best.Renews:
+	case last <= lease && !best.Renews:
 		advice = "Also retry for longer than the TTL of " + setting(best.LeaseNS)
 	}
-	if last < lease && r.lockIsOptional() && best.Guard != "claim" {
+	if last <= lease && r.lockIsOptional() && best.Guard != "claim" {
 		advice += ", or drop the lock"
 	}
 	return fmt.Sprintf("%s. Our retries end after %s, %s", advice, setting(int64(last)), consequence)
 }
 
+// whatItCosts begins with the second call to the provider, which takes far longer than all that was measured.
 func (r review) whatItCosts() string {
-	path, intent := "conditional", ""
-	if r.Changed != nil && r.Changed.ProviderKey && !r.Today.ProviderKey {
-		intent = " The recommended code calls the provider twice: to create a payment intent, and to confirm it."
+	if r.Changed == nil || !r.Changed.ProviderKey || r.Today.ProviderKey {
+		return r.costOfSafeguards("It")
 	}
+	return "Creating the payment intent is a second call to the provider. " + r.costOfSafeguards("The rest")
+}
+
+// costOfSafeguards returns what was measured, as a sentence that begins with the subject.
+func (r review) costOfSafeguards(subject string) string {
+	path := "conditional"
 	switch {
 	case r.Service.NoProviderKeys && r.Today.Guard == "claim":
 		return "Nothing, since we already commit a claim."
@@ -281,22 +315,22 @@ func (r review) whatItCosts() string {
 	case r.Changed == nil:
 		return "There is no change to measure."
 	case r.Changed.Guard == r.Today.Guard:
-		return "An idempotency key is only a header: it takes no extra command, commit or connection." + intent
+		return "An idempotency key is only a header: it takes no extra command, commit or connection."
 	}
 	remedy := r.Remedies[slices.IndexFunc(r.Remedies, func(remedy analysis.Remedy) bool {
 		return strings.HasPrefix(remedy.Path, path)
 	})]
-	work := "It takes no extra Redis command or commit"
+	work := subject + " takes no extra Redis command or commit"
 	if commands, commits := r.extraWork(remedy); commands != 0 || commits != 0 {
-		work = fmt.Sprintf("It takes %s extra Redis commands and %s extra commits a second",
-			amount(commands), amount(commits))
+		work = fmt.Sprintf("%s takes %s extra Redis commands and %s extra commits a second",
+			subject, amount(commands), amount(commits))
 	}
 	if !r.conclusive(remedy) {
-		return work + "; its latency is inconclusive." + intent
+		return work + "; its latency is inconclusive."
 	}
 	if p50, p99 := remedy.Cost[results.P50], remedy.Cost[results.P99]; !p50.Resolved() && !p99.Resolved() {
-		return fmt.Sprintf("%s, and no measurable time (%s at P50).%s", work, r.difference(remedy, results.P50), intent)
+		return fmt.Sprintf("%s, and no measurable time (%s at P50).", work, r.difference(remedy, results.P50))
 	}
-	return fmt.Sprintf("%s, and adds %s to an order at P50 and %s at P99.%s",
-		work, r.difference(remedy, results.P50), r.difference(remedy, results.P99), intent)
+	return fmt.Sprintf("%s, and adds %s to an order at P50 and %s at P99.",
+		work, r.difference(remedy, results.P50), r.difference(remedy, results.P99))
 }

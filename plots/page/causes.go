@@ -18,7 +18,7 @@ var causes = map[analysis.Cause]struct{ row, noun, plural string }{
 	},
 	analysis.CausePlannedFailover: {"Redis has a planned failover", "a planned failover of Redis", "planned failovers"},
 	analysis.CauseCrash:           {"Redis crashes", "a crash of Redis", "crashes of Redis"},
-	analysis.CauseShortLease:      {"Payments outlast the TTL", "", "payments that outlast the TTL"},
+	analysis.CauseShortLease:      {"", "", "payments that outlast the TTL"},
 	analysis.CauseLostReply:       {"", "", "lost replies"},
 }
 
@@ -28,6 +28,12 @@ func (r review) causeName(cause analysis.Cause) string {
 	case cause == analysis.CauseCrash:
 		return fmt.Sprintf("%s with its replica %s behind", causes[cause].row,
 			r.assumed(setting(s.ReplicationLagNS), "replication-lag"))
+	case cause == analysis.CauseShortLease:
+		flag := "hold"
+		if s.SlowRatio > 0 {
+			flag = "slow-hold"
+		}
+		return "Payments of up to " + r.assumed(setting(int64(s.LongestHold())), flag) + " outlast the TTL"
 	case cause == analysis.CauseLostReply && s.LostRepliesPerMillion == 0:
 		return "If one provider reply in a million is lost"
 	case cause == analysis.CauseLostReply:
@@ -169,6 +175,10 @@ func (r review) remainder() text.Section {
 			row = append(row, cell)
 		}
 		s.Rows = append(s.Rows, row)
+	}
+	if !r.Service.DatabaseOnly {
+		s.Lead = []string{"These numbers assume that instances restart at once, and that a lost reply fails the call at " +
+			"once. If the call waits for a timeout instead, the lock stays held, and our retries must outlast that too."}
 	}
 	if !r.lockIsOptional() {
 		s.Notes = []string{"Keep the lock: without it, the safeguards did not prove safe in every fault."}

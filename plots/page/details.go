@@ -109,7 +109,7 @@ func (r review) outcome(d *analysis.Design, class results.FaultClass) string {
 	case slices.Contains(r.Untestable, class):
 		return "cannot be tested with " + r.Environment.Ledger()
 	case r.Service.DatabaseOnly && class == results.ClassHolderDies && cell == noHarm && d.Locks &&
-		int64(r.lastRequest()) < d.LeaseNS:
+		int64(r.lastRequest()) <= d.LeaseNS:
 		return "unfinished, since our retries end before the TTL"
 	case interrupted.Unrecorded.Sum() == 0 || interrupted.Twice.Sum() > 0:
 		return cell

@@ -80,6 +80,13 @@ func TestSave_OtherOutcomes(t *testing.T) {
 		"mostly from lost replies, not counting": func(r *analysis.Review) { r.Service.LostRepliesPerMillion = 0.5 },
 		"in place of a fencing token":            func(r *analysis.Review) { r.Today.Guard = "token" },
 		"but not the balance of an account":      func(r *analysis.Review) { r.Service.Keys = 5 },
+		"counts only the harm to orders":         func(r *analysis.Review) { r.Service.Keys = 5 },
+		"Our retries die with their instance":    func(r *analysis.Review) { r.Service.InProcessRetries = true },
+		"estimate only for planned failovers":    func(r *analysis.Review) { r.Service.KillsPerYear = 0 },
+		"Lost replies of the provider do the most harm": func(r *analysis.Review) {
+			shortLease(r, 4)
+			r.Service.LostRepliesPerMillion = 2000
+		},
 		"or commit; its latency is inconclusive": func(r *analysis.Review) {
 			for i := range r.Remedies {
 				r.Remedies[i].Cost = nil

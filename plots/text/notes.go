@@ -25,7 +25,7 @@ func Notes(r *results.Record) []string {
 // results allow no ranking.
 func ranking(r *results.Record) string {
 	if r.Plan.Effect != results.EffectCharge {
-		return "There was no ledger, so no guard ran and the paths are not ranked."
+		return "There was no ledger, so only the locks were measured and the paths are not ranked."
 	}
 	var cheapest []string
 	ranked := 0

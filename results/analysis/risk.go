@@ -125,7 +125,14 @@ func orderKinds(t results.Service) (kinds []orderKind) {
 	for n := range t.Retries {
 		retries = append(retries, time.Duration(int64(n+1)*t.RetryDelayNS))
 	}
-	duplicated := append([]time.Duration{time.Duration(t.DuplicateGapNS)}, retries...)
+	gap := time.Duration(t.DuplicateGapNS)
+	duplicated := append([]time.Duration{gap}, retries...)
+	if t.InProcessRetries { // during a payment, only a duplicate that was refused is retried
+		retries = nil
+		for i := range duplicated[1:] {
+			duplicated[i+1] += gap
+		}
+	}
 	for _, k := range []orderKind{
 		{rate: t.RatePerS * (1 - t.SlowRatio), payment: time.Duration(t.HoldNS + ledger)},
 		{rate: t.RatePerS * t.SlowRatio, payment: time.Duration(t.SlowHoldNS + ledger)},
@@ -179,6 +186,10 @@ func RisksOf(s results.Service, d Design, times FailoverTimes) []Risk {
 func (m model) kill() Risk {
 	r := Risk{Cause: CauseKill, PerYear: m.KillsPerYear}
 	for _, k := range orderKinds(m.Service) {
+		if m.InProcessRetries { // they die with the instances
+			r.Unrecorded.add(k.rate, k.payment)
+			continue
+		}
 		expiry := m.lease
 		if third := m.lease / 3; m.design.Renews && m.lease != forever && third > 0 {
 			expiry += k.payment.Truncate(third) // it counts from the last renewal
@@ -192,9 +203,17 @@ func (m model) kill() Risk {
 func (m model) reset() Risk {
 	r := Risk{Cause: CauseReset, PerYear: m.ResetsPerYear}
 	for _, k := range orderKinds(m.Service) {
-		m.interrupt(&r, k, m.claim())
+		m.interrupt(&r, m.afterFailure(k, 0), m.claim())
 	}
 	return r
+}
+
+// afterFailure adds the in-process retries of a request that fails at the given time of its payment.
+func (m model) afterFailure(k orderKind, at time.Duration) orderKind {
+	if m.InProcessRetries && m.Retries > 0 {
+		k.repeats = append(slices.Clip(k.repeats), at+time.Duration(int64(m.Retries)*m.RetryDelayNS))
+	}
+	return k
 }
 
 // claim returns how long the ledger keeps other requests out after a payment has failed.
@@ -210,8 +229,10 @@ func (m model) claim() time.Duration {
 func (m model) interrupt(r *Risk, k orderKind, blocked time.Duration) {
 	last, retried := k.lastAttempt(m.wait, forever)
 	switch {
-	case !retried || last < blocked:
+	case !retried || blocked > 0 && last <= blocked: // the lease began after the first request
 		r.Unrecorded.add(k.rate, k.payment)
+	case !m.design.ProviderKey && m.InProcessRetries && m.Retries > 0:
+		r.Twice.add(k.rate, k.payment)
 	case !m.design.ProviderKey: // a payment that is interrupted after its last retry gets none
 		r.Twice.add(k.rate, min(k.payment, last))
 		r.Unrecorded.add(k.rate, k.payment-last)
@@ -227,7 +248,7 @@ func (m model) lostReply() Risk {
 		r.PerYear, share = 365, m.LostRepliesPerMillion/1e6
 	}
 	for _, k := range orderKinds(m.Service) {
-		switch last, retried := k.lastAttempt(m.wait, forever); {
+		switch last, retried := m.afterFailure(k, k.payment).lastAttempt(m.wait, forever); {
 		case !retried || last < max(k.payment, m.claim()):
 			r.Unrecorded.add(k.rate*share, Day)
 		case !m.design.ProviderKey:

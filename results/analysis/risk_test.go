@@ -48,6 +48,7 @@ func TestRisksOf(t *testing.T) {
 			in.LeaseNS, in.SlowHoldNS, in.Retries, in.AcquireTimeoutNS = 10*second, 13*second, retries, wait
 		}
 	}
+	inProcess := func(in *riskInputs) { in.InProcessRetries, in.Retries, in.RetryDelayNS = true, 2, second }
 	harmless := func(class results.FaultClass) change {
 		return func(in *riskInputs) { in.Safety.Cells[class] = SafetyCell{Tested: true} }
 	}
@@ -58,7 +59,8 @@ func TestRisksOf(t *testing.T) {
 	}{
 		"the retries end before the TTL":   {CauseKill, same, 0, 49.96},
 		"a key does not help then":         {CauseKill, func(in *riskInputs) { in.ProviderKey = true }, 0, 49.96},
-		"the retries outlast the TTL":      {CauseKill, func(in *riskInputs) { in.Retries = 10 }, 49.96, 0},
+		"the retries outlast the TTL":      {CauseKill, func(in *riskInputs) { in.Retries = 11 }, 49.96, 0},
+		"the last retry comes at the TTL":  {CauseKill, func(in *riskInputs) { in.Retries = 10 }, 0, 49.96},
 		"a waiting retry outlasts the TTL": {CauseKill, func(in *riskInputs) { in.AcquireTimeoutNS = 25 * second }, 49.96, 0},
 		"a renewed lease ends later": {CauseKill, func(in *riskInputs) {
 			in.Renews, in.LeaseNS, in.Retries, in.ProviderKey = true, 10*second, 4, true
@@ -87,6 +89,13 @@ func TestRisksOf(t *testing.T) {
 		"a retry after the lease":     {CauseShortLease, shortLease(4, 0), 86400, 0},
 		"a retry waits for the lease": {CauseShortLease, shortLease(3, 2*second), 86400, 0},
 		"one reply in a million":      {CauseLostReply, same, 86.31, 0.09},
+
+		"in-process retries die in a kill": {CauseKill, func(in *riskInputs) {
+			in.InProcessRetries, in.Retries, in.ProviderKey = true, 99, true
+		}, 0, 49.96},
+		"in-process retries follow a reset":        {CauseReset, inProcess, 49.96, 0},
+		"in-process retries follow a lost reply":   {CauseLostReply, inProcess, 86.4, 0},
+		"in-process retries do not use lost locks": {CauseCrash, inProcess, 0, 0},
 	} {
 		in := defaultInputs()
 		c.change(&in)

@@ -74,8 +74,8 @@ func (f *failoverFlags) flags(c *cobra.Command) {
 	})
 	group(c, groupLock, func(set *pflag.FlagSet) {
 		set.DurationVar(&p.Hold, "hold", p.Hold,
-			"time for which each job of crash-steady holds its lock; by default it outlasts the failover "+
-				"(--down-after + 2.1s), as in the other scenarios")
+			"time for which each job holds its lock; by default it outlasts the failover (--down-after + 2.1s), "+
+				"and a shorter time applies only to crash-steady")
 		set.DurationVar(&p.TTL, "ttl", p.TTL, "lock TTL, except in scenarios that test expiry")
 		set.DurationVar(&p.WaitTimeout, "wait-timeout", p.WaitTimeout,
 			"WAIT timeout in whole milliseconds; WAITAOF gets at least 2s in scenarios without load")
@@ -142,7 +142,7 @@ func (f *failoverFlags) checkUnusedFlags(c *cobra.Command) error {
 		{"replicas", redis, "paths on a replicated Redis"},
 		{"sentinels", redis, "paths on a replicated Redis"},
 		{"replica-rtt", redis && p.HasSteadyCrash(), "crash-steady"},
-		{"wait-timeout", slices.ContainsFunc(p.Paths, workloads.Path.Replicated), "built-in paths that wait for replicas"},
+		{"wait-timeout", slices.ContainsFunc(p.Paths, workloads.Path.WaitsForReplicas), "built-in paths that wait for replicas"},
 	} {
 		if c.Flags().Changed(flag.name) && !flag.applies {
 			return fmt.Errorf("--%s has no effect: it applies only to %s", flag.name, flag.to)
@@ -201,7 +201,7 @@ func (f *failoverFlags) run(c *cobra.Command, _ []string) error {
 			if r.Inconclusive() == 0 {
 				return ""
 			}
-			return fmt.Sprintf("in %d of %d rows every trial was inconclusive: see the table and failover.json",
+			return fmt.Sprintf("in %d of %d rows every trial was inconclusive: see the reasons above and failover.json",
 				r.Inconclusive(), len(r.Scenarios))
 		},
 	})

@@ -36,9 +36,12 @@ var briefFlags = map[string][]string{
 		"lock", "client-config", "guard", "effect", "rate", "hold", "slow-payments", "slow-hold", "duplicates",
 		"retries", "retry-delay", "ttl", "ledger", "topology", "kills-per-year", "planned-failovers-per-year",
 	},
-	"check": {"config", "start", "create", "pay", "pay-other-card", "charges", "ledger", "topology", "accept", "junit"},
+	"check": {
+		"config", "setup", "start", "create", "pay", "pay-other-card", "charges", "ledger", "topology", "only", "accept",
+	},
 	"run": {
 		"paths", "client-config", "rate", "hold", "client-rtt", "replica-rtt", "ledger-rtt", "redis", "ledger", "slo", "out",
+		"rounds",
 	},
 	"sweep":    {"paths", "client-config", "slo", "start-rate", "max-rate", "hold", "redis", "ledger", "out"},
 	"failover": {"paths", "client-config", "scenario", "quick", "trials", "rate", "replicas", "topology", "out"},

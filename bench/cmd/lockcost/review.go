@@ -91,6 +91,8 @@ func (f *reviewFlags) flags(c *cobra.Command) {
 	group(c, groupLock, func(set *pflag.FlagSet) {
 		set.BoolVar(&f.providerKey, "provider-key", false, "the service already sends the provider an idempotency key")
 		set.BoolVar(&p.NoProviderKeys, "no-provider-keys", false, "the provider does not support idempotency keys")
+		set.BoolVar(&p.InProcessRetries, "in-process-retries", false,
+			"an instance retries by itself after a failure, as with Spring Retry; otherwise a queue or a caller does")
 		duration(set, &p.TTLNS, "ttl", "lock TTL")
 		duration(set, &p.AcquireTimeoutNS, "acquire-timeout",
 			fmt.Sprintf("how long to wait for a held lock (default %v with a lock library, else one attempt)", libraryWait))

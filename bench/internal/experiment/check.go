@@ -45,7 +45,7 @@ func CheckWait(paths []workloads.Path, s workloads.LockSettings, timeoutFlag str
 		ErrorIf(s.WaitTimeout < time.Millisecond || s.WaitTimeout%time.Millisecond != 0,
 			"--wait-timeout %v: must be whole milliseconds, at least 1ms: WAIT takes no fractions, and 0 would wait forever",
 			s.WaitTimeout),
-		ErrorIf(s.WaitTimeout >= s.OpTimeout && slices.ContainsFunc(paths, workloads.Path.Replicated),
+		ErrorIf(s.WaitTimeout >= s.OpTimeout && slices.ContainsFunc(paths, workloads.Path.WaitsForReplicas),
 			"--wait-timeout %v: must be below %s %v", s.WaitTimeout, timeoutFlag, s.OpTimeout),
 	)
 }

@@ -101,8 +101,9 @@ var (
 	noKey = guard("no-key",
 		"The provider got no idempotency key. Send one that is derived from the order.")
 	keysDiffer = guard("keys-differ",
-		"The payments had different idempotency keys. Derive the key from the order, not from the card or the time, "+
-			"and change it only after a decline. If you pass no key, Stripe's libraries generate a new one for each call.")
+		"The payments had different idempotency keys; if you pass none, Stripe's libraries generate one for each call. "+
+			"Create one payment intent for each order, with a key that is derived from the order, and confirm it in a "+
+			"separate call. Without intents, add an attempt number to that key, and raise it only after a decline.")
 	intentsDiffer = guard("intents-differ",
 		"Each request created a payment intent of its own. Create it with an idempotency key that is derived from "+
 			"the order.")

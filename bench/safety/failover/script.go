@@ -157,7 +157,7 @@ func (t *trial) retryUnpaid(ctx context.Context) error {
 		}
 		e.RetryLimit += retryPeriod
 		r, ok := t.topology.(*topology.Replicated)
-		e.NoReplica = ok && (t.cell.path.Replicated() || t.cell.scenario.Needs.MinReplicas) && r.Alone(ctx)
+		e.NoReplica = ok && (t.cell.path.WaitsForReplicas() || t.cell.scenario.Needs.MinReplicas) && r.Alone(ctx)
 		if err := t.collect(ctx); err != nil || e.RetryLimit >= t.retryLimit(check.Liveness(e).Unpaid) {
 			return err
 		}

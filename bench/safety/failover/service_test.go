@@ -71,6 +71,10 @@ func testServiceFormulas(t *testing.T, attempt *envtest.Times) {
 	keyed := service(30_000, 1000, 1, 500)
 	keyed.Path = "conditional:provider-key=yes"
 
+	// Retries that counted from the first request would all come during this payment.
+	inProcess := service(30_000, 2000, 2, 500)
+	inProcess.InProcessRetries = true
+
 	// These three hit only the first of the two clients. To the servers, a client that is cut off from
 	// both the provider and Redis is as good as dead.
 	crash, planned := ServiceScenarios()[0], ServiceScenarios()[1]
@@ -106,6 +110,7 @@ func testServiceFormulas(t *testing.T, attempt *envtest.Times) {
 		"planned failover, retries":     {analysis.CausePlannedFailover, planned, service(30_000, 2500, 1, 2000), 1},
 		"crash":                         {analysis.CauseCrash, crash, lagging, 1},
 		"reset":                         {analysis.CauseReset, reset, service(30_000, 1000, 1, 1500), 0.5},
+		"reset, in-process retries":     {analysis.CauseReset, reset, inProcess, 0.5},
 		"reset, with a key":             {analysis.CauseReset, reset, keyed, 0.5},
 		"kill, retries end before TTL":  {analysis.CauseKill, kill, service(30_000, 1000, 1, 2000), 0.5},
 		"kill, retries outlast the TTL": {analysis.CauseKill, kill, service(3000, 1000, 2, 2000), 0.5},

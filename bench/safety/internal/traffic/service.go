@@ -62,21 +62,28 @@ func (t *Traffic) serve(ctx context.Context, s *Service, n int64) {
 	defer requests.Wait()
 	request := func(attempt int64, delay time.Duration) {
 		requests.Go(func() {
-			if poll.Sleep(ctx, delay) != nil {
-				return
-			}
-			jobCtx, cancel := context.WithTimeout(ctx, t.config.Options.Timeout+latency+ledgerTimeout)
-			defer cancel()
-			op := t.Clients[(n+attempt)%2].Do(jobCtx, t.config.FirstOrder+n, latency)
-			t.recorder.Add(op)
-			if paid(op) || op.Charge != nil && op.Charge.Result == history.Duplicate {
-				succeed()
+			for tries := 0; poll.Sleep(ctx, delay) == nil; tries++ {
+				jobCtx, cancel := context.WithTimeout(ctx, t.config.Options.Timeout+latency+ledgerTimeout)
+				op := t.Clients[(n+attempt)%2].Do(jobCtx, t.config.FirstOrder+n, latency)
+				cancel()
+				t.recorder.Add(op)
+				if paid(op) || op.Charge != nil && op.Charge.Result == history.Duplicate {
+					succeed()
+					return
+				}
+				if !s.InProcessRetries || tries == s.Retries {
+					return
+				}
+				delay = time.Duration(s.RetryDelayNS)
 			}
 		})
 	}
 	request(0, 0)
 	if s.Duplicated(n) {
 		request(1, time.Duration(s.DuplicateGapNS))
+	}
+	if s.InProcessRetries {
+		return
 	}
 	for retry := range int64(s.Retries) {
 		if poll.Sleep(unfinished, time.Duration(s.RetryDelayNS)) != nil {
