@@ -37,11 +37,11 @@ type Route struct {
 	Bus  bool   // the cluster bus or ZooKeeper's election port, instead of the replication port
 }
 
-// Peers, as the value of Route.From, stands for all other members of the ensemble of Route.To. Such a route does
-// not affect connections that Route.To itself has opened.
+// Peers is a value of Route.From that stands for all other members of the ensemble of Route.To. Such a route
+// does not affect connections that Route.To itself has opened.
 const Peers = "peers"
 
-// Sentinels, as the value of Route.From, stands for all Sentinels together.
+// Sentinels is a value of Route.From that stands for all Sentinels together.
 const Sentinels = "sentinels"
 
 // Clients names the clients that have their own proxies.

@@ -192,7 +192,7 @@ func (p Plan) run(paths []workloads.Path, rate float64) cost.Plan {
 	c.Paths, c.Rate, c.OneRate, c.Seed, c.LockSettings = paths, rate, true, p.Seed, p.lockSettings()
 	c.RelaxedLedger = true // do not sync commits: this machine's disk says nothing about the user's
 	c.ClientRTTs = []time.Duration{time.Duration(p.ClientRTTNS)}
-	if slices.ContainsFunc(paths, workloads.Path.WaitsForReplicas) { // only paths that wait for replicas depend on this RTT
+	if slices.ContainsFunc(paths, workloads.Path.WaitsForReplicas) { // the other paths do not depend on this RTT
 		c.ReplicaRTTs = []time.Duration{time.Duration(p.ReplicaRTTNS)}
 	}
 	c.LedgerRTTs = []time.Duration{time.Duration(p.LedgerRTTNS)}

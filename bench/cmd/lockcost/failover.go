@@ -142,7 +142,10 @@ func (f *failoverFlags) checkUnusedFlags(c *cobra.Command) error {
 		{"replicas", redis, "paths on a replicated Redis"},
 		{"sentinels", redis, "paths on a replicated Redis"},
 		{"replica-rtt", redis && p.HasSteadyCrash(), "crash-steady"},
-		{"wait-timeout", slices.ContainsFunc(p.Paths, workloads.Path.WaitsForReplicas), "built-in paths that wait for replicas"},
+		{
+			"wait-timeout", slices.ContainsFunc(p.Paths, workloads.Path.WaitsForReplicas),
+			"built-in paths that wait for replicas",
+		},
 	} {
 		if c.Flags().Changed(flag.name) && !flag.applies {
 			return fmt.Errorf("--%s has no effect: it applies only to %s", flag.name, flag.to)
