@@ -231,7 +231,11 @@ func (p Plan) matrix(paths []workloads.Path) failover.Plan {
 	if p.Replicas > 1 {
 		f.DownAfter = failover.StableDownAfter
 	}
-	f.Parallel = min(12*placement.Current().CPUs(), 64) // allows three trials with a lock library per CPU at once
+	perCPU := 8
+	if p.library() {
+		perCPU = 12 // a trial of a lock library counts as four, and waits for its JVMs much of the time
+	}
+	f.Parallel = min(perCPU*placement.Current().CPUs(), 64)
 	f.Scenarios = slices.DeleteFunc(failover.Core(f.Topology, paths), func(s failover.Scenario) bool {
 		return s.Needs.Replicas > p.Replicas
 	})
