@@ -156,11 +156,14 @@ func TestRun_AdvisesOnALimitThatCannotBeRead(t *testing.T) {
 	s := processtest.Start(t, env.Spec{Ledger: true, Durability: env.Relaxed})
 	ledger := must(database.Parse(s.Ledger))(t)
 	for _, args := range [][]string{
-		{"--redis", tcpProxy(t, 20, s.Redis.Primary)},
-		{"--redis", processtest.Redis(t, "maxclients 20", `rename-command INFO ""`, `rename-command CONFIG ""`)},
-		{"--redis", s.Redis.Primary, "--ledger", ledger.WithAddr(tcpProxy(t, 20, ledger.Addr))},
+		{"--rate", "500", "--redis", tcpProxy(t, 20, s.Redis.Primary)},
+		{"--rate", "500", "--redis", processtest.Redis(t, "maxclients 20",
+			`rename-command INFO ""`, `rename-command CONFIG ""`)},
+		// The ledger's pool is large at any rate. But the connections that the load needs grow with the rate and
+		// the measured RTT, so a higher rate could exceed the advised limit on a busy machine.
+		{"--rate", "100", "--redis", s.Redis.Primary, "--ledger", ledger.WithAddr(tcpProxy(t, 20, ledger.Addr))},
 	} {
-		args = append(args, "--paths", "setnx", "--rate", "500")
+		args = append(args, "--paths", "setnx")
 		advice := refused(t, exitFailed, `served only \d+ of \d+ connections.*try (--max-connections \d+)`, args...)
 		measured(t, append(args, strings.Fields(advice[1])...)...)
 	}
