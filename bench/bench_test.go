@@ -134,6 +134,10 @@ func measure(b *testing.B, plan cost.Plan) *results.Record {
 	if anomalies := text.Anomalies(record.Anomalies); anomalies != "" {
 		b.Fatal(anomalies)
 	}
+	// b.Log would print nothing for a benchmark that has sub-benchmarks.
+	if notes := text.JoinNonEmpty(" ", text.Repeated(record), text.Disturbed(record)); notes != "" {
+		fmt.Fprintln(os.Stderr, notes)
+	}
 	return record
 }
 
@@ -161,6 +165,9 @@ func report(b *testing.B, record *results.Record, name string, metric results.Sp
 	}
 	outcomes := analysis.CountOutcomes(path)
 	b.ReportMetric(outcomes.Ratio(outcomes.Granted), "granted/op")
+	if path.Disturbed() {
+		b.ReportMetric(1, "DISTURBED")
+	}
 	if problem := analysis.Problem(*path, metric); problem != "" && int64(b.N) >= results.MinSamples(results.P99) {
 		b.ReportMetric(1, "INCONCLUSIVE")
 		b.Log(problem)

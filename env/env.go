@@ -6,6 +6,7 @@ package env
 import (
 	"context"
 	"net"
+	"os"
 	"slices"
 )
 
@@ -109,15 +110,21 @@ func (s *Stack) SharesDriverCPUs() bool {
 	return len(s.Pinned) == 0 && slices.ContainsFunc(s.Nodes, func(n Node) bool { return isLocal(n.Addr) })
 }
 
-// isLocal reports whether an address belongs to this machine.
+// isLocal reports whether an address belongs to this machine, or to one of its containers.
 func isLocal(addr string) bool {
 	host, _, _ := net.SplitHostPort(addr)
 	ips, _ := net.LookupIP(host)
-	local, _ := net.InterfaceAddrs()
-	return slices.ContainsFunc(ips, func(ip net.IP) bool {
-		return ip.IsLoopback() || slices.ContainsFunc(local, func(a net.Addr) bool {
+	interfaces, _ := net.Interfaces()
+	for _, i := range interfaces {
+		_, err := os.Stat("/sys/class/net/" + i.Name + "/bridge")
+		bridge := err == nil // such as docker0
+		addrs, _ := i.Addrs()
+		for _, a := range addrs {
 			n, ok := a.(*net.IPNet)
-			return ok && n.IP.Equal(ip)
-		})
-	})
+			if ok && (slices.ContainsFunc(ips, n.IP.Equal) || bridge && slices.ContainsFunc(ips, n.Contains)) {
+				return true
+			}
+		}
+	}
+	return slices.ContainsFunc(ips, net.IP.IsLoopback)
 }

@@ -1,6 +1,7 @@
 package plots
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -29,8 +30,8 @@ func runFigures(r *results.Record) []figure {
 func (s *runPlotter) page(title, caption string, body chart.Body) chart.Page {
 	banner := text.JoinNonEmpty(". ", text.Anomalies(s.record.Anomalies), interrupted(s.record.Interrupted))
 	page := chart.Page{Title: title, Warning: banner, Caption: []string{text.Headline(s.record)}, Body: body}
-	if excluded := text.Excluded(s.record); excluded != "" {
-		page.Notes = []string{excluded}
+	if note := cmp.Or(text.Disturbed(s.record), text.Excluded(s.record)); note != "" {
+		page.Notes = []string{note}
 	}
 	if caption != "" {
 		page.Caption = append(page.Caption, caption)

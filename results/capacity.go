@@ -27,7 +27,7 @@ type Capacity struct {
 // Count returns the number of runs.
 func (c *Capacity) Count() (n int) {
 	for _, p := range c.Points {
-		n += len(p.Probes) + len(p.Runs)
+		n += len(p.Probes) + len(p.Runs) + len(p.Discarded)
 	}
 	return n
 }
@@ -42,7 +42,8 @@ type Search struct {
 	Repeat   int     `json:"repeat"`  // number of such runs at each end of a range
 }
 
-// Point is one path at one rate. Its Runs are the long runs that confirm the rate.
+// Point is one path at one rate. Its Runs are the long runs that confirm the rate. Discarded has both long runs and
+// probes.
 type Point struct {
 	Path
 	Probes []Run `json:"probes"` // short runs, which only steer the search
@@ -78,6 +79,7 @@ type Bottleneck string
 // The bottlenecks.
 const (
 	BottleneckDriver    Bottleneck = "driver" // the servers' own limit is unknown
+	BottleneckNoise     Bottleneck = "noise"  // the machine was disturbed, so the servers' own limit is unknown
 	BottleneckLockCPU   Bottleneck = "lock server CPU"
 	BottleneckLedgerCPU Bottleneck = "ledger CPU"
 	BottleneckLedger    Bottleneck = "ledger" // jobs queue there, but its CPU is not known to be saturated

@@ -66,7 +66,15 @@ func (c Comparison) Subjects() []*Path {
 	return slices.DeleteFunc(slices.Clone(c.Paths), func(p *Path) bool { return p.Control })
 }
 
-// Rounds returns how many rounds every path has completed.
+// Superseded reports whether a later comparison replaces all results of this one (see Path.JobQueued).
+func (c Comparison) Superseded() bool {
+	return c.Paths[0].JobQueued && !slices.ContainsFunc(c.Paths, func(p *Path) bool { return p.Measures(SpanAcquire) })
+}
+
+// Discarded returns how many rounds were discarded because the machine was disturbed.
+func (c Comparison) Discarded() int { return len(c.Paths[0].Discarded) }
+
+// Rounds returns how many rounds every path has completed, without the discarded ones.
 func (c Comparison) Rounds() int {
 	rounds := math.MaxInt
 	for _, p := range c.Paths {
@@ -91,7 +99,9 @@ type Latency struct {
 	// TypicalNS is the median of the rounds' own percentiles, or 0 if a round has too
 	// few samples. It ignores stalls that hit fewer than half of the rounds.
 	TypicalNS int64 `json:"typical_round_ns,omitempty"`
-	Samples   int64 `json:"samples"`
+	// WithDiscardedNS is the percentile if the discarded rounds count too, or 0 if there are none.
+	WithDiscardedNS int64 `json:"with_discarded_ns,omitempty"`
+	Samples         int64 `json:"samples"`
 	// LowerBound is set if the true value is higher, because operations timed out or a
 	// backlog kept growing.
 	LowerBound bool `json:"lower_bound,omitempty"`

@@ -23,17 +23,23 @@ type Path struct {
 	// JobOnly is set if the whole job had to be measured at a lower rate than planned. Another Path in the record
 	// then has the latency of the acquire at the planned rate.
 	JobOnly bool `json:"job_only,omitempty"`
+	// JobQueued is set if jobs queued at the ledger during the rounds, so that their latency is not reported. A
+	// later Path in the record has the job at a lower rate.
+	JobQueued bool `json:"job_queued,omitempty"`
 	// Durability is nil for the controls.
 	Durability *Durability `json:"durability,omitempty"`
 	// Solo is a run of the path alone, before the rounds. It checks that the path sustains the
 	// rate and measures its resource usage, and counts in no percentile. It is nil for
 	// controls, sweep searches and sharded runs.
 	Solo *Run  `json:"solo,omitempty"`
-	Runs []Run `json:"runs"` // one for each round
+	Runs []Run `json:"runs"` // one for each round that counts
+	// Discarded has the runs of the rounds that do not count, because the machine was disturbed.
+	Discarded []Run `json:"discarded,omitempty"`
 	// Summary holds the percentiles of all operations, for each of PooledSpans.
 	Summary map[SpanName]map[Percentile]Latency `json:"summary"`
 	// Cost holds the differences from the baseline, for acquire and job. A difference is missing if
-	// either side is only a lower bound, or if jobs queued because the machine was too busy.
+	// either side is only a lower bound, or if jobs queued because the machine was too busy. If it was disturbed
+	// (see Path.Disturbed), only the difference at P50 remains.
 	Cost   map[SpanName]map[Percentile]Cost `json:"cost,omitempty"`
 	HotKey *HotKey                          `json:"hot_key,omitempty"` // nil unless a job had a hot key
 }
@@ -98,7 +104,7 @@ func (p Path) Measures(span SpanName) bool {
 	case SpanAcquire, SpanAcquireIntended:
 		return !p.Lockless() && !p.LedgerSync && !p.JobOnly
 	case SpanJob, SpanJobIntended, SpanEffect:
-		return p.Effect == EffectCharge
+		return p.Effect == EffectCharge && !p.JobQueued
 	}
 	return true
 }

@@ -49,9 +49,9 @@ type Run struct {
 	AchievedPerS         float64           `json:"achieved_per_s"` // completions within the window
 	Spans                map[SpanName]Span `json:"spans"`
 	Driver               DriverStats       `json:"driver_stats"`
-	// StealRatio is the share of the driver's machine's CPU time, 0 to 1, that a hypervisor
-	// gave to other guests during the schedule. It is 0 if the OS does not report it.
-	StealRatio float64 `json:"steal_ratio,omitempty"`
+	Noise
+	// Disturbance is set if the round was discarded, or if it counts although the machine was disturbed.
+	Disturbance Disturbance `json:"disturbance,omitempty"`
 	// The measured RTTs, if a proxy was used. ProxyFault says that some
 	// traffic bypassed its proxy, which makes the run invalid.
 	ReplicaRTT *MeasuredRTT `json:"replica_rtt,omitempty"`

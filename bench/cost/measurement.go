@@ -62,9 +62,12 @@ func (m *measurement) run(ctx context.Context) ([]results.Run, error) {
 	}
 
 	stopSeeding := m.data.SeedInBackground(ctx)
-	steal := monitor.WatchSteal()
+	endNoise := monitor.WatchNoise(m.stack, m.schedule.LedgerSync)
 	recordings, err := load.Interleave(ctx, plan, jobs)
-	stolen := steal()
+	var noise results.Noise
+	if len(recordings) > 0 {
+		noise = endNoise(recordings[0].Paused)
+	}
 	stopSeeding()
 
 	cleanup, cancel := context.WithTimeout(context.WithoutCancel(ctx), dataset.CleanupTimeout)
@@ -87,7 +90,7 @@ func (m *measurement) run(ctx context.Context) ([]results.Run, error) {
 	if hot := m.data.Hot; hot != nil {
 		hot.Record(&runs[0], recordings[0])
 	}
-	m.annotate(runs, failovers, stolen)
+	m.annotate(runs, failovers, noise)
 	m.audit(ctx, runs)
 	return runs, err
 }
@@ -160,13 +163,13 @@ func (p Plan) causeOfLoss(path workloads.Path) string {
 	return ""
 }
 
-// annotate adds the failovers, the stolen CPU time and each session's pool statistics to the runs. It also
+// annotate adds the failovers, the noise and each session's pool statistics to the runs. It also
 // warns of lost sessions.
-func (m *measurement) annotate(runs []results.Run, failovers []string, steal float64) {
+func (m *measurement) annotate(runs []results.Run, failovers []string, noise results.Noise) {
 	for i, session := range m.sessions.paths {
 		run := &runs[i]
 		run.Failovers = failovers
-		run.StealRatio = steal
+		run.Noise = noise
 		lockWait, ledgerWait := session.PoolWaits()
 		run.Driver.PoolSize, run.Driver.PoolWaitNS = session.PoolSize, int64(lockWait)
 		run.Driver.LedgerPoolSize, run.Driver.LedgerPoolWaitNS = session.LedgerPoolSize, int64(ledgerWait)

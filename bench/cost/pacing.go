@@ -9,6 +9,7 @@ import (
 
 	"lockcost/bench/cost/internal/delayserver"
 	"lockcost/bench/cost/internal/job"
+	"lockcost/bench/cost/internal/monitor"
 	"lockcost/bench/load"
 	"lockcost/env/placement"
 	"lockcost/results"
@@ -25,18 +26,33 @@ const (
 	pacingWarmup   = 50 * time.Millisecond
 	pacingRate     = 1000 // maximum, per second
 	pacingTrials   = 3    // for each of the two modes, since an unrelated stall can spoil a trial
+	pacingAttempts = 3    // while the machine is disturbed
 )
 
 // choosePacing decides whether the driver spins (busy-polls) or sleeps between arrivals. Spinning is more
 // accurate if the machine has a CPU to spare, and worse by milliseconds otherwise. In each mode, the driver
 // runs real jobs and times a server that replies after a known delay. It spins unless that gives a clearly
 // larger error.
-func choosePacing(ctx context.Context, s servers) (results.Driver, error) {
+func choosePacing(ctx context.Context, s servers) (driver results.Driver, err error) {
 	conditions := s.plan.Conditions(results.Network{})
 	plan := s.plan.load(Schedule{Conditions: conditions})
 	if s.plan.hasClients() || s.stack.SharesDriverCPUs() || !load.Spins(plan) {
 		return results.Driver{}, nil
 	}
+	// Spinning suffers more than sleeping from a passing disturbance, which must not decide for the whole run.
+	for range pacingAttempts {
+		endNoise := monitor.WatchNoise(s.stack, false)
+		driver, err = comparePacing(ctx, s, conditions, plan)
+		if err != nil || driver.Spins || analysis.Disturbance(results.Run{Noise: endNoise(0)}) == "" {
+			break
+		}
+	}
+	return driver, err
+}
+
+// comparePacing runs the trials of choosePacing once.
+func comparePacing(ctx context.Context, s servers, conditions results.Conditions,
+	plan load.Plan) (results.Driver, error) {
 	reference, err := delayserver.Start(ctx, placement.Current().Pin(), referenceDelay)
 	if err != nil || reference == nil {
 		return results.Driver{Spins: true}, err

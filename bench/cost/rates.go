@@ -19,6 +19,8 @@ const (
 	// soloAttempts is how many times trySolo may measure a path at one rate. A single stall can make an attempt
 	// fail.
 	soloAttempts = 3
+	// maxDisturbedSolos is how many attempts of all paths together are not counted because the machine was disturbed.
+	maxDisturbedSolos = 20
 	// maxHalvings limits how far the job's rate is lowered.
 	maxHalvings = 6
 )
@@ -153,13 +155,21 @@ func trySolo(ctx context.Context, t *Testbed, c results.Conditions, last bool) (
 		}
 		entry.NeedsHeadroom = t.stack.Owned && t.plan.Keys == 0 && c.Effect == results.EffectCharge
 		s := Schedule{Paths: []workloads.Path{t.Path(*entry)}, Conditions: c, Duration: length}
-		for range soloAttempts {
+		for attempts := 1; ; attempts++ {
 			runs, err := t.Measure(ctx, s, func(experiment.Interval) {})
 			if err = cmp.Or(err, ctx.Err()); err != nil {
 				return nil, false, err
 			}
 			entry.Solo = &runs[0]
+			entry.Solo.Disturbance = analysis.Disturbance(runs[0])
 			if entry.Solo.Verdict == results.Valid && !rateTooHigh(*entry) {
+				break
+			}
+			if entry.Solo.Disturbance != "" && t.disturbedSolos < maxDisturbedSolos {
+				t.disturbedSolos++
+				attempts--
+			}
+			if attempts == soloAttempts {
 				break
 			}
 		}
@@ -187,4 +197,32 @@ func rateTooHigh(p results.Path) bool {
 		return p.RatePerS/2 >= minSyncedRate && p.RatePerS*analysis.ServiceTime(p).Seconds() > maxDiskUtilization
 	}
 	return p.RatePerS/2 >= LowRate && analysis.NearLimit(p)
+}
+
+// jobsQueue reports whether the job of a comparison has to be measured again at a lower rate, because this machine
+// has become too slow for the rate that chooseRate found.
+func (p Plan) jobsQueue(c results.Comparison) bool {
+	lowest := float64(LowRate)
+	if c.LedgerSync {
+		lowest = minSyncedRate
+	}
+	if p.JobRate > 0 || c.RatePerS/2 < lowest || c.Paths[0].JobQueued {
+		return false
+	}
+	return slices.ContainsFunc(c.Subjects(), func(entry *results.Path) bool { return analysis.Queued(*entry) != "" })
+}
+
+// lowerJobRate returns the paths with new entries after those of c, which measure its job at half the rate. The
+// entries of c still measure the acquire.
+func lowerJobRate(paths []results.Path, c results.Comparison) []results.Path {
+	var lowered []results.Path
+	for _, p := range c.Paths {
+		entry := *p
+		entry.RatePerS /= 2
+		entry.JobOnly, entry.Runs, entry.Discarded = !c.LedgerSync, []results.Run{}, nil
+		lowered = append(lowered, entry)
+		p.JobQueued = true
+	}
+	first := slices.IndexFunc(paths, func(p results.Path) bool { return p.Conditions == c.Conditions })
+	return slices.Insert(paths, first+len(c.Paths), lowered...)
 }

@@ -68,13 +68,12 @@ func TestRun_BusyMachine(t *testing.T) {
 	envtest.Retry(t, testRunBusyMachine)
 }
 
+// Wherever the queue first shows, the job is measured at a lower rate. This one stays at every rate, so the job
+// never gets a cost.
 func testRunBusyMachine(t *testing.T, times *envtest.Times) {
 	for name, beforeRounds := range map[string]bool{"before the rounds": true, "during the rounds": false} {
 		t.Run(name, func(t *testing.T) {
-			plan := runPlan(t, "setnx", "setnx-wait")
-			plan.Rate, plan.Rounds, plan.Duration, plan.Ledger = 400, 2, 250*time.Millisecond, true
-			plan.LedgerRTTs = []time.Duration{time.Millisecond} // so that most jobs meet a pause
-			stack := processtest.Start(t, plan.Spec())
+			plan, stack := queuePlan(t)
 			var busy atomic.Bool
 			busy.Store(beforeRounds)
 			crowdOut(t, stack, &busy)
@@ -91,8 +90,8 @@ func testRunBusyMachine(t *testing.T, times *envtest.Times) {
 				t.Errorf("acquire at %v/s, want 400/s", table.Acquire.RatePerS)
 			}
 			// Both the lower rate and the queue compare the median job's time with the fastest job's.
-			if table.Lowered() != beforeRounds {
-				times.Errorf("%s: job at %v/s, want a lower rate = %v", name, table.Job.RatePerS, beforeRounds)
+			if !table.Lowered() || table.Acquire.Baseline().JobQueued == beforeRounds {
+				times.Errorf("%s: job at %v/s, want a lower rate from then on", name, table.Job.RatePerS)
 			}
 			acquire, job := table.Acquire.Find("setnx-wait"), table.Job.Find("setnx-wait")
 			if acquire.Cost[results.SpanAcquire] == nil {
@@ -106,4 +105,37 @@ func testRunBusyMachine(t *testing.T, times *envtest.Times) {
 			}
 		})
 	}
+}
+
+func queuePlan(t *testing.T) (Plan, *env.Stack) {
+	plan := runPlan(t, "setnx", "setnx-wait")
+	plan.Rate, plan.Rounds, plan.Duration, plan.Ledger = 400, 2, 250*time.Millisecond, true
+	plan.LedgerRTTs = []time.Duration{time.Millisecond} // so that most jobs meet a pause
+	return plan, processtest.Start(t, plan.Spec())
+}
+
+// The ledger is slow only in the rounds at the planned rate.
+func TestRun_QueueInRoundsLowersTheRate(t *testing.T) {
+	envtest.Long(t)
+	envtest.Retry(t, func(t *testing.T, times *envtest.Times) {
+		plan, stack := queuePlan(t)
+		var busy atomic.Bool
+		crowdOut(t, stack, &busy)
+		record, err := Run(t.Context(), plan, stack, newRunDir(t), nil, func(p experiment.Progress) {
+			busy.Store(p.Unit == "rounds" && p.Done < plan.Rounds)
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		table := results.Tables(record.Paths)[0]
+		acquire, job := table.Acquire.Find("setnx-wait"), table.Job.Find("setnx-wait")
+		if !acquire.JobQueued || job.Cost[results.SpanJob][results.P50].Rounds == 0 {
+			times.Errorf("job at %v/s costs %v, want a queue at first and a cost afterwards", job.RatePerS, job.Cost)
+			return
+		}
+		if acquire.RatePerS != 400 || acquire.Cost[results.SpanJob] != nil || job.RatePerS != 200 ||
+			job.Measures(results.SpanAcquire) {
+			t.Errorf("got %v and %v, want only the acquire at 400/s and only the job at 200/s", acquire.Cost, job.Cost)
+		}
+	})
 }

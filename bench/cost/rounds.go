@@ -8,12 +8,17 @@ import (
 	"strings"
 	"time"
 
+	"lockcost/bench/cost/internal/monitor"
 	"lockcost/bench/internal/experiment"
 	"lockcost/results"
 	"lockcost/results/analysis"
 	"lockcost/workloads"
 	"lockcost/workloads/lock"
 )
+
+// RepeatEnv is the name of an environment variable. If its value is "off", no round is repeated, and every round
+// counts however much the machine was disturbed.
+const RepeatEnv = monitor.RepeatEnv
 
 // duration returns the measured time of each path in a round under the conditions.
 func (p Plan) duration(c results.Conditions) time.Duration {
@@ -37,59 +42,98 @@ func (p Plan) isolated(path workloads.Path, entry results.Path) bool {
 		p.slice(entry.Conditions) > p.duration(entry.Conditions)
 }
 
-// Rounds measures paths on a testbed, round by round. Paths with the same conditions form a comparison (see
-// results.Comparison), and are measured in the same rounds.
-type Rounds struct {
-	Testbed *Testbed
-	LogDir  string       // "" for no interval logs
-	Save    func() error // called whenever runs have been added to the paths
-	Watch   func(experiment.Progress)
+// rounds measures the paths of a record on a testbed, round by round. Paths with the same conditions form a
+// comparison (see results.Comparison), and are measured in the same rounds.
+type rounds struct {
+	testbed *Testbed
+	record  *results.Record // its paths must come from Testbed.Entries
+	logDir  string
+	save    func() error // called whenever the record has changed
+	watch   func(experiment.Progress)
+
+	start    time.Time
+	measured int // rounds since start
 }
 
-// Measure appends runs to the paths, which must come from Testbed.Entries, until each comparison among them has
-// the planned number of rounds. When ctx ends it returns without an error.
-func (r Rounds) Measure(ctx context.Context, paths []results.Path) error {
-	comparisons := results.Comparisons(paths)
-	plan := r.Testbed.plan
-	start, measured := time.Now(), 0
-	progress := func() experiment.Progress {
-		p := experiment.Progress{Step: "measuring", Unit: "rounds"}
-		for _, c := range comparisons {
-			each := plan.Warmup + time.Duration(len(c.Paths))*plan.duration(c.Conditions)
-			if measured > 0 {
-				each = time.Since(start) / time.Duration(measured)
-			}
-			p.Done += c.Rounds()
-			p.Total += c.Rounds() + plan.remaining(c)
-			p.Remaining += each * time.Duration(plan.remaining(c))
-		}
-		return p
-	}
-	for _, c := range comparisons {
-		for plan.remaining(c) > 0 && ctx.Err() == nil {
-			r.Watch(progress())
-			if err := r.round(ctx, c, progress()); err != nil && ctx.Err() == nil {
+// measure adds runs to the record until no comparison needs another round. When ctx ends it returns without an error.
+func (r *rounds) measure(ctx context.Context) error {
+	r.start = time.Now()
+	for i := 0; i < len(results.Comparisons(r.record.Paths)) && ctx.Err() == nil; {
+		c := results.Comparisons(r.record.Paths)[i]
+		switch {
+		case r.testbed.plan.jobsQueue(c) && (r.remaining()[i] == 0 || onlyQueue(c)):
+			r.record.Paths = lowerJobRate(r.record.Paths, c)
+		case r.remaining()[i] > 0:
+			progress := r.progress()
+			r.watch(progress)
+			if err := r.round(ctx, c, progress); err != nil && ctx.Err() == nil {
 				abort(c, err)
 				return err
 			}
-			measured++
+			r.measured++
+		default:
+			i++
 		}
 	}
-	r.Watch(progress())
+	r.watch(r.progress())
 	return nil
 }
 
-// remaining returns how many more rounds the comparison needs. A round is repeated only if it was interrupted,
-// and not because of its verdict.
-func (p Plan) remaining(c results.Comparison) int { return max(0, p.Rounds-c.Rounds()) }
+// onlyQueue reports whether further rounds of a comparison whose jobs queue would show nothing but that queue.
+func onlyQueue(c results.Comparison) bool {
+	const enoughRounds = 4 // one slow round of four is not yet a queue
+	return c.Rounds() >= enoughRounds && !c.Paths[0].Disturbed() &&
+		!slices.ContainsFunc(c.Paths, func(p *results.Path) bool { return p.Measures(results.SpanAcquire) })
+}
+
+// remaining returns how many more rounds each comparison needs, as far as is known.
+//
+// Each planned comparison adds its number of rounds to a budget, from which repeated rounds and those at a lowered
+// rate are paid. A run therefore takes about twice as long at most. A round is never repeated because of its verdict.
+func (r *rounds) remaining() (counts []int) {
+	plan := r.testbed.plan
+	budget, lowered := 0, false
+	for _, c := range results.Comparisons(r.record.Paths) {
+		if !lowered {
+			budget += 2 * plan.Rounds
+		}
+		lowered = c.Paths[0].JobQueued
+		measured := c.Rounds() + c.Discarded()
+		n := max(0, plan.Rounds-measured)
+		if plan.Shard.Count == 0 { // several drivers do not communicate, so they cannot agree on repeating a round
+			n = max(n, min(analysis.SelectRounds(c, plan.Rounds), budget-measured))
+		}
+		if c.Superseded() {
+			n = 0
+		}
+		budget -= measured + n
+		counts = append(counts, n)
+	}
+	return counts
+}
+
+func (r *rounds) progress() experiment.Progress {
+	plan, remaining := r.testbed.plan, r.remaining()
+	p := experiment.Progress{Step: "measuring", Unit: "rounds"}
+	for i, c := range results.Comparisons(r.record.Paths) {
+		each := plan.Warmup + time.Duration(len(c.Paths))*plan.duration(c.Conditions)
+		if r.measured > 0 {
+			each = time.Since(r.start) / time.Duration(r.measured)
+		}
+		p.Done += c.Rounds() + c.Discarded()
+		p.Total += c.Rounds() + c.Discarded() + remaining[i]
+		p.Remaining += each * time.Duration(remaining[i])
+	}
+	return p
+}
 
 // round measures one round of a comparison. Each isolated path gets a schedule of its own, and all other paths
 // share one. The schedules run in random order.
-func (r Rounds) round(ctx context.Context, c results.Comparison, progress experiment.Progress) error {
-	t, number := r.Testbed, 0
+func (r *rounds) round(ctx context.Context, c results.Comparison, progress experiment.Progress) error {
+	t, number := r.testbed, 0
 	groups := make([][]*results.Path, 1)
 	for _, entry := range c.Paths {
-		for _, run := range entry.Runs {
+		for _, run := range entry.AllRuns() {
 			number = max(number, run.Round+1)
 		}
 		if t.plan.isolated(t.Path(*entry), *entry) {
@@ -108,16 +152,19 @@ func (r Rounds) round(ctx context.Context, c results.Comparison, progress experi
 		if len(group) == 0 {
 			continue
 		}
-		s := Schedule{Conditions: c.Conditions, Duration: t.plan.duration(c.Conditions), Round: number, LogDir: r.LogDir}
+		s := Schedule{Conditions: c.Conditions, Duration: t.plan.duration(c.Conditions), Round: number, LogDir: r.logDir}
 		s.Hot = t.plan.Keys > 0
 		for _, entry := range group {
 			s.Paths = append(s.Paths, t.Path(*entry))
 		}
-		runs, err := t.Measure(ctx, s, func(in experiment.Interval) { r.Watch(progress.WithInterval(in)) })
+		runs, err := t.Measure(ctx, s, func(in experiment.Interval) { r.watch(progress.WithInterval(in)) })
 		for i, run := range runs {
 			group[i].Runs = append(group[i].Runs, run)
 		}
-		if err = errors.Join(err, r.Save()); err != nil || ctx.Err() != nil {
+		if t.plan.Shard.Count == 0 {
+			analysis.SelectRounds(c, t.plan.Rounds)
+		}
+		if err = errors.Join(err, r.save()); err != nil || ctx.Err() != nil {
 			return err
 		}
 	}

@@ -64,7 +64,7 @@ func Run(
 		at := plan.Shard.StartAt.Format(time.TimeOnly)
 		watch(experiment.Progress{Step: "waiting for the other drivers, to begin at " + at})
 	}
-	err = Rounds{Testbed: t, LogDir: dir.Name(), Save: save, Watch: watch}.Measure(ctx, record.Paths)
+	err = (&rounds{testbed: t, record: record, logDir: dir.Name(), save: save, watch: watch}).measure(ctx)
 	record.Interrupted = err != nil || ctx.Err() != nil
 	return record, errors.Join(err, save())
 }

@@ -214,11 +214,11 @@ func testRunExtraRoundTrips(t *testing.T, times *envtest.Times) {
 		path, work string
 		rtts       float64
 	}{
-		{"setnx-wait", "+1 replica round trip", 1},
-		{"setnx-wait:round-trips=2", "+1 Redis round trip, +1 replica round trip", 1}, // Redis is on loopback
-		{"fencing", "+1 commit", 0},
-		{"idempotent", "none", 0},
-		{"idempotent:key=marker", "+1 ledger round trip", 1},
+		{"setnx-wait", "adds 1 replica round trip", 1},
+		{"setnx-wait:round-trips=2", "adds 1 Redis round trip and 1 replica round trip", 1}, // Redis is on loopback
+		{"fencing", "adds 1 commit", 0},
+		{"idempotent", "", 0},
+		{"idempotent:key=marker", "adds 1 ledger round trip", 1},
 	}
 	plan := runPlan(t, "setnx")
 	for _, c := range cases {

@@ -29,12 +29,13 @@ type Testbed struct {
 	Paths       []workloads.Path // the control and the plan's paths, except those that the servers cannot run
 
 	servers
-	skipped       []string // the paths that cannot run, each with the reason
-	replicas      *int     // number of Redis replicas; nil if unknown
-	meter         *usage.Meter
-	primary       *monitor.Primary
-	anomalies     []results.Anomaly
-	shardSchedule *shardSchedule // nil for a single driver
+	skipped        []string // the paths that cannot run, each with the reason
+	replicas       *int     // number of Redis replicas; nil if unknown
+	meter          *usage.Meter
+	primary        *monitor.Primary
+	anomalies      []results.Anomaly
+	shardSchedule  *shardSchedule // nil for a single driver
+	disturbedSolos int            // see maxDisturbedSolos
 }
 
 // NewTestbed prepares the stack for the plan. It calls watch before steps that take long.

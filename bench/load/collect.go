@@ -190,6 +190,7 @@ func (c *collector) finish() (all []*Recording) {
 	for _, recorder := range c.recorders {
 		r := recorder.finish(c.stats)
 		r.Interrupted = d.stopped.Load()
+		r.Paused = d.stalls.totalPause()
 		r.Slots = d.schedule.taken()
 		r.Window = c.end() - d.plan.Warmup
 		r.InWindow = c.inWindow + c.stats.InFlightAtStart

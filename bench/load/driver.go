@@ -56,11 +56,14 @@ func newDriver(ctx context.Context, plan Plan, jobs []Job) *driver {
 	if !plan.Start.IsZero() {
 		clock = clock.Shift(plan.Start.Sub(clock.Base))
 	}
-	return &driver{
+	d := &driver{
 		plan: plan, jobs: jobs, ctx: context.WithoutCancel(ctx), clock: clock, schedule: newSchedule(plan),
 		backlog: newBacklog(plan),
-		stalls:  &stallTracker{clock: clock, retention: plan.Timeout + plan.Hold + drainMargin},
 	}
+	d.stalls = &stallTracker{
+		clock: clock, retention: plan.Timeout + plan.Hold + drainMargin, inFlight: &d.inFlight, minPause: minSleepingPause,
+	}
+	return d
 }
 
 // startPacing starts the mechanism that wakes workers and detects driver stalls: a busy
@@ -79,7 +82,7 @@ func (d *driver) startPacing() (stop func(), err error) {
 		return nil, err
 	}
 	d.plan.NewTimer = d.poller.newTimer
-	d.poller.stalls = d.stalls
+	d.poller.stalls, d.stalls.minPause = d.stalls, minPause
 	procs := runtime.GOMAXPROCS(1)
 	d.poller.start()
 	return func() {

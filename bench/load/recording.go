@@ -47,6 +47,8 @@ type Recording struct {
 	Window      time.Duration
 	WindowStart time.Time // start of the measured window
 	Interrupted bool      // cut short, by its context or by an error
+	// Paused is how long the driver was stalled by something other than its own work, during the whole schedule.
+	Paused time.Duration
 	// Spans has a histogram of the observed durations for each span. Operations that were delayed by a driver
 	// stall are counted in Stats.Excluded, and left out of the spans for the acquire, the job and the stages.
 	Spans map[results.SpanName]*hlog.Histogram

@@ -4,6 +4,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"lockcost/env/timer"
@@ -20,6 +21,18 @@ const (
 	minDriverStall = time.Millisecond
 )
 
+// A pause is the part of a stall that the driver's own work does not explain. When a server resumes after a stall,
+// all its replies arrive at once and keep the driver busy, which must not be taken for a disturbance of the machine.
+const (
+	// workPerOperation is a generous limit for the time that the driver needs for each operation in flight.
+	workPerOperation = 250 * time.Microsecond
+	// minPause is longer than a step of the collector, and shorter than the time slice of another process.
+	minPause = 2 * time.Millisecond
+	// minSleepingPause replaces minPause if the driver sleeps. Servers and lock libraries may then share its CPUs,
+	// and take them for a few time slices.
+	minSleepingPause = 10 * time.Millisecond
+)
+
 // driverStall is an interval in which the driver did not run.
 type driverStall struct{ from, to time.Duration }
 
@@ -28,12 +41,16 @@ type driverStall struct{ from, to time.Duration }
 type stallTracker struct {
 	retention time.Duration
 	clock     *timer.Clock
+	inFlight  *atomic.Int64 // see driver.inFlight
+	minPause  time.Duration
 
 	mu       sync.Mutex
 	observed time.Duration // stalls are known up to this time
 	recent   []driverStall
 	count    int64         // since the window began
 	longest  time.Duration // since the window began
+	paused   time.Duration // the sum of the pauses since the run began
+	pending  int64         // inFlight at the time observed
 }
 
 // observe records a stall if the time between from and to, in which the driver was due to run, exceeds
@@ -41,11 +58,16 @@ type stallTracker struct {
 func (p *stallTracker) observe(from, to time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.observed = to
+	inFlight := p.inFlight.Load()
+	work := time.Duration(max(p.pending, inFlight)) * workPerOperation
+	p.observed, p.pending = to, inFlight
 	if late := to - from; late > minDriverStall {
 		p.recent = append(p.recent, driverStall{from, to})
 		p.count++
 		p.longest = max(p.longest, late)
+		if late-work >= p.minPause {
+			p.paused += late - work
+		}
 	}
 }
 
@@ -74,6 +96,13 @@ func (p *stallTracker) record(in *results.DriverStats) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	in.Stalls, in.StallMaxNS = p.count, int64(p.longest)
+}
+
+// totalPause returns the sum of the pauses since the run began.
+func (p *stallTracker) totalPause() time.Duration {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.paused
 }
 
 // watch detects stalls with a ticker, for a driver that sleeps.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"os"
 	"os/exec"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -63,4 +64,28 @@ func driveSlowServer(t *testing.T) *Recording {
 		o.End(0)
 		return nil
 	})
+}
+
+func TestStallTracker_Pauses(t *testing.T) {
+	const ms = time.Millisecond
+	for name, c := range map[string]struct {
+		stall          time.Duration
+		atStart, atEnd int64 // operations in flight
+		want           time.Duration
+	}{
+		"the driver was stopped":           {100 * ms, 4, 4, 99 * ms},
+		"it was preempted":                 {4 * ms, 0, 0, 4 * ms},
+		"it read the replies of a backlog": {30 * ms, 450, 0, 0},
+		"it started overdue operations":    {10 * ms, 0, 100, 0},
+		"it recorded samples":              {3 * ms / 2, 0, 0, 0},
+	} {
+		p := &stallTracker{inFlight: new(atomic.Int64), minPause: minPause}
+		p.inFlight.Store(c.atStart)
+		p.observe(0, 0)
+		p.inFlight.Store(c.atEnd)
+		p.observe(0, c.stall)
+		if got := p.totalPause(); got != c.want {
+			t.Errorf("%s: paused for %v, want %v", name, got, c.want)
+		}
+	}
 }

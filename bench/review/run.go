@@ -200,7 +200,7 @@ func (r *review) measureCost(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	comparison := results.Comparisons(run.Paths)[0]
+	comparison := results.Tables(run.Paths)[0].Job
 	for i, path := range comparison.Subjects() {
 		r.record.Remedies[i].SetCost(*path)
 	}

@@ -331,6 +331,9 @@ func (r review) costOfSafeguards(subject string) string {
 	if p50, p99 := remedy.Cost[results.P50], remedy.Cost[results.P99]; !p50.Resolved() && !p99.Resolved() {
 		return fmt.Sprintf("%s, and no measurable time (%s at P50).", work, r.difference(remedy, results.P50))
 	}
+	if remedy.Disturbed {
+		return fmt.Sprintf("%s, and adds %s to an order at P50.", work, r.difference(remedy, results.P50))
+	}
 	return fmt.Sprintf("%s, and adds %s to an order at P50 and %s at P99.",
 		work, r.difference(remedy, results.P50), r.difference(remedy, results.P99))
 }

@@ -44,6 +44,10 @@ func (r review) cost() text.Section {
 			"The number of extra busy connections is our order rate times the added latency at P50.",
 		},
 	}
+	if r.Remedies[0].Disturbed {
+		section.Notes = append(section.Notes,
+			"The measuring machine stayed disturbed, so the P99 would be the machine's and not the remedy's.")
+	}
 	for _, remedy := range r.Remedies[1:] {
 		path, keyed := strings.CutSuffix(remedy.Path, ":provider-key=yes")
 		name := remedies[path]

@@ -33,6 +33,9 @@ func (r review) hotKeys() text.Section {
 			[]string{"Wait for the lock, P99", latency(h.Wait[results.P99])},
 			[]string{"The same in an ideal first-in, first-out queue", latency(h.Ideal[results.P99])})
 	}
+	if h.Disturbed && s.AcquireTimeoutNS > 0 {
+		section.Notes = append(section.Notes, "The measuring machine stayed disturbed, so the P99 may be the machine's.")
+	}
 	if h.Sleeps {
 		section.Lead = append(section.Lead,
 			"The latency comes from the polling interval, not from Redis: the lock is free while its waiters sleep.")

@@ -100,8 +100,12 @@ func Heading(plan results.Plan, t results.Table) string {
 	if !t.Lowered() {
 		return Conditions(plan, t.Job.Conditions)
 	}
-	return fmt.Sprintf("%s acquires/s without a job, %s jobs/s, %s",
-		units.Rate(t.Acquire.RatePerS), units.Rate(t.Job.RatePerS), Network(plan, t.Job.Network))
+	acquires := " acquires/s"
+	if t.Acquire.Effect != results.EffectCharge {
+		acquires += " without a job"
+	}
+	return fmt.Sprintf("%s, %s jobs/s, %s",
+		units.Rate(t.Acquire.RatePerS)+acquires, units.Rate(t.Job.RatePerS), Network(plan, t.Job.Network))
 }
 
 // rowGroup is a part of a table below a heading. Each row begins with the name of a path.

@@ -4,15 +4,14 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strings"
 
 	"lockcost/results"
 	"lockcost/results/analysis"
 	"lockcost/results/units"
 )
 
-// Notes returns the sentences below the summary table, warnings first. They take at most five lines if
-// nothing disturbed the run.
+// Notes returns the sentences below the summary table, warnings first. They say only what may
+// change the reader's decision, and leave the rest to WriteDetails.
 func Notes(r *results.Record) []string {
 	notes := append(Warnings(r), Clients(r.Environment)...)
 	if r.Plan.Keys > 0 {
@@ -30,7 +29,7 @@ func ranking(r *results.Record) string {
 	var cheapest []string
 	ranked := 0
 	for _, c := range results.Comparisons(r.Paths) {
-		if c.Effect != results.EffectCharge {
+		if !c.Paths[0].Measures(results.SpanJob) {
 			continue
 		}
 		here := names(analysis.CheapestRemedies(c))
@@ -49,7 +48,7 @@ func ranking(r *results.Record) string {
 	case len(cheapest) == 0:
 		return "Which remedy is the cheapest depends on the network."
 	}
-	return "Cheapest remedy at P50: " + List(cheapest, "or") + limitOf(cheapest) + "."
+	return "The cheapest remedy at P50 is " + List(cheapest, "or") + limitOf(cheapest) + "."
 }
 
 // limitOf returns a caveat if idempotent is among the cheapest remedies, so that a reader does not think that it
@@ -74,41 +73,41 @@ func syncHint(r *results.Record) string {
 }
 
 // extraWork returns a sentence that lists the round trips and commits that each path adds to the baseline. They
-// are the same on every network.
+// are the same on every network, and unlike the latencies they carry over to any other system.
 func extraWork(r *results.Record) string {
-	for _, t := range results.Tables(r.Paths) {
-		c := t.Job
-		if c.Baseline() == nil {
-			continue
-		}
-		var parts []string
-		for _, p := range c.Subjects() {
-			if extra := ExtraWork(*p, *c.Baseline()); extra != "" && p != c.Baseline() {
-				parts = append(parts, p.Name()+" "+extra)
-			}
-		}
-		if parts != nil && r.Plan.Env == "external" {
-			return "Extra round trips (commits are not counted on your ledger): " + strings.Join(parts, "; ") + "."
-		} else if parts != nil {
-			return "Extra round trips and commits: " + strings.Join(parts, "; ") + "."
+	tables := results.Tables(r.Paths)
+	if len(tables) == 0 {
+		return ""
+	}
+	c := tables[0].Job
+	var clauses []string
+	for _, p := range c.Subjects() {
+		if extra := ExtraWork(*p, *c.Baseline()); extra != "" {
+			clauses = append(clauses, p.Name()+" "+extra)
 		}
 	}
-	return ""
+	if clauses == nil {
+		return ""
+	}
+	sentence := "In each job, " + List(clauses, "and") + "."
+	if r.Plan.Env == "external" && c.Effect == results.EffectCharge {
+		sentence += " Commits are not counted on your ledger."
+	}
+	return sentence
 }
 
-// ExtraWork lists the round trips and commits by which a job of p differs from one of base,
-// such as "+1 ledger round trip, +1 commit". Without a difference it returns "none", or "" if
-// something was not counted.
+// ExtraWork describes the round trips and commits by which a job of p differs from one of base, such as "adds 1
+// ledger round trip and 1 commit". It returns "" if no difference was counted.
 func ExtraWork(p, base results.Path) string {
-	var parts []string
-	counted := true
+	var more, fewer []string
 	add := func(noun string, n, baseline *float64) {
 		if n == nil || baseline == nil {
-			counted = false
-		} else if extra := int(math.Round(*n - *baseline)); extra > 0 {
-			parts = append(parts, "+"+units.Count(extra, noun))
+			return
+		}
+		if extra := int(math.Round(*n - *baseline)); extra > 0 {
+			more = append(more, units.Count(extra, noun))
 		} else if extra < 0 {
-			parts = append(parts, "-"+units.Count(-extra, noun))
+			fewer = append(fewer, units.Count(-extra, noun))
 		}
 	}
 	a, b := analysis.WorkOf(p), analysis.WorkOf(base)
@@ -116,10 +115,13 @@ func ExtraWork(p, base results.Path) string {
 	add("replica round trip", a.ReplicaRoundTrips, b.ReplicaRoundTrips)
 	add("ledger round trip", a.LedgerRoundTrips, b.LedgerRoundTrips)
 	add("commit", a.Commits, b.Commits)
-	if parts == nil && counted {
-		return "none"
+	clause := func(verb string, things []string) string {
+		if things == nil {
+			return ""
+		}
+		return verb + " " + List(things, "and")
 	}
-	return strings.Join(parts, ", ")
+	return JoinNonEmpty(" but ", clause("adds", more), clause("saves", fewer))
 }
 
 // ledgerCommits returns how the ledger made its commits, such as "synced" or "not synced", or "" without a ledger.

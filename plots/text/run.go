@@ -19,7 +19,7 @@ func WriteDetails(w io.Writer, r *results.Record) error {
 		sections = append(sections,
 			Section{Lead: []string{"== " + Conditions(r.Plan, c.Conditions)}},
 			latencies(c, "Acquire latency", results.SpanAcquire), latencies(c, "WAIT alone", results.SpanWait),
-			latencies(c, "Job latency", results.SpanJob), outcomes(c))
+			latencies(c, "Job latency", results.SpanJob), outcomes(c), disturbedRounds(c))
 	}
 	return Write(w, append(sections, work(r), Section{Title: "Not run", Notes: r.Plan.NotRun},
 		Section{Title: "Notes", Notes: notes(r)}))
@@ -71,6 +71,9 @@ func Durability(plan results.Plan, paths []results.Path) string {
 // latencies returns a table of one span, with a row for each path and percentile.
 func latencies(c results.Comparison, title string, span results.SpanName) Section {
 	rows := [][]string{{"path", "", "all rounds", "typical round", "from intended start", "difference"}}
+	if c.Discarded() > 0 {
+		rows[0] = slices.Replace(rows[0], 2, 3, "kept rounds", "with discarded")
+	}
 	for _, p := range c.Paths {
 		name := p.Name()
 		for _, at := range []results.Percentile{results.P50, results.P99, results.P999} {
@@ -88,7 +91,11 @@ func latencies(c results.Comparison, title string, span results.SpanName) Sectio
 			if span.Intended() != span {
 				intended = Latency(p.Summary[span.Intended()][at])
 			}
-			rows = append(rows, []string{name, at.Title(), pooled, typical, intended, Cost(p.Cost[span][at])})
+			row := []string{name, at.Title(), pooled, typical, intended, Cost(p.Cost[span][at])}
+			if c.Discarded() > 0 {
+				row = slices.Insert(row, 3, units.Duration(l.WithDiscardedNS))
+			}
+			rows = append(rows, row)
 			name = ""
 		}
 	}
@@ -132,10 +139,16 @@ func work(r *results.Record) Section {
 func notes(r *results.Record) (notes []string) {
 	for _, p := range r.Paths {
 		notes = append(notes, findings(p)...)
-		if o := analysis.CountOutcomes(&p); o.Errors > 0 {
+		o := analysis.CountOutcomes(&p)
+		if o.Errors > 0 {
 			notes = append(notes, fmt.Sprintf("Errors of %s: %s.", p.Label(), o.Kinds()))
 		}
+		if p.JobQueued && analysis.Queued(p) != "" {
+			notes = append(notes, fmt.Sprintf("The job of %s at %s/s is not shown, because %s.",
+				p.Label(), units.Rate(p.RatePerS), analysis.Queued(p)))
+		}
 	}
+	notes = nonEmpty(append(notes, lowerRateNote(r)))
 	notes = append(notes, "“From intended start” measures from the time at which a job was due, as wrk2 does. It "+
 		"includes the load generator's lag and stalls, and excludes no samples.")
 	return append(append(notes, singleHostNote(r.Plan.Env)...), r.Environment.Notes...)
@@ -156,7 +169,7 @@ func findings(p results.Path) (notes []string) {
 	byKind := map[string][]string{}
 	for _, run := range p.Runs {
 		found := slices.Concat(run.Failovers, run.Warnings)
-		if len(run.Reasons) > 0 && !run.Interrupted {
+		if len(run.Reasons) > 0 && !run.Interrupted && run.Disturbance == "" {
 			found = append(found, string(run.Verdict)+": "+run.Reasons[0])
 		}
 		for _, finding := range found {

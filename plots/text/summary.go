@@ -54,7 +54,9 @@ func Headline(r *results.Record) string {
 	}
 	rounds := r.Plan.Rounds
 	for _, c := range results.Comparisons(r.Paths) {
-		rounds = min(rounds, c.Rounds())
+		if !c.Superseded() {
+			rounds = min(rounds, c.Rounds())
+		}
 	}
 	planned := units.Count(r.Plan.Rounds, "round")
 	if rounds < r.Plan.Rounds {

@@ -32,12 +32,45 @@ func eachPath(r *results.Record, edit func(*results.Path)) {
 	}
 }
 
+// disturb adds n rounds to a record of fourPaths, in which another process made every path slow and some of its jobs
+// time out. It keeps only as many of the original rounds as fit into twice the planned number.
+func disturb(r *results.Record, n int) {
+	eachPath(r, func(p *results.Path) {
+		p.Runs = p.Runs[:min(len(p.Runs), 2*r.Plan.Rounds-n)]
+		for i := range n {
+			run := resultstest.Run(len(p.Runs), slices.Repeat([]int64{3e6 + int64(i)*1e5}, 500)...)
+			run.Noise = results.Noise{WindowNS: 2e9, CPUs: 2, OtherProcessesRatio: 0.3}
+			run.Errors, run.TimedOut = map[string]int64{"ledger-pool-timeout": 40}, 40
+			p.Runs = append(p.Runs, run)
+		}
+	})
+	analysis.SelectRounds(results.Comparisons(r.Paths)[0], r.Plan.Rounds)
+}
+
+func TestDetails_DiscardedRounds(t *testing.T) {
+	r := fourPaths()
+	r.Paths = r.Paths[:2]
+	disturb(r, 2)
+	var details strings.Builder
+	if err := errors.Join(analysis.Summarize(r.Paths), WriteDetails(&details, r)); err != nil {
+		t.Fatal(err)
+	}
+	resultstest.Golden(t, "repeated-details.txt", details.String())
+}
+
 func TestSummary_Golden(t *testing.T) {
 	for name, edit := range map[string]func(*results.Record){
 		"unresolved": func(r *results.Record) {
 			r.Paths[0].Durability = &results.Durability{Ledger: "not synced"}
 		},
-		"steal": func(r *results.Record) { r.Paths[0].Runs[3].StealRatio = 0.48 },
+		"repeated":   func(r *results.Record) { disturb(r, 2) },
+		"never-calm": func(r *results.Record) { disturb(r, 9) },
+		"job-queued": func(r *results.Record) {
+			jobs := fourPaths()
+			eachPath(r, func(p *results.Path) { p.JobQueued = true })
+			eachPath(jobs, func(p *results.Path) { p.RatePerS, p.JobOnly = 500, true })
+			r.Paths = append(r.Paths, jobs.Paths...)
+		},
 		"wrong-data": func(r *results.Record) {
 			r.Paths[0].Runs[0].Errors = map[string]int64{"lost": 300}
 			r.Anomalies = []results.Anomaly{
@@ -70,7 +103,7 @@ func TestSummary_Golden(t *testing.T) {
 				run.Spans[results.SpanClientCall] = run.Spans[results.SpanAcquire]
 			}
 		},
-		"disturbed": func(r *results.Record) {
+		"stalled": func(r *results.Record) {
 			remote := fourPaths()
 			eachPath(remote, func(p *results.Path) {
 				p.Network = results.Network{ReplicaRTTNS: 1e6, LedgerRTTNS: 1e6}

@@ -40,16 +40,16 @@ func WriteSweep(w io.Writer, c *results.Capacity) error {
 	if slices.ContainsFunc(c.Limits, func(l results.Limit) bool { return l.Bottleneck == results.BottleneckDriver }) {
 		notes = append(notes, "Where the driver (the load generator) is the bottleneck, the servers' own limit is unknown.")
 	}
-	notes = nonEmpty(append(notes, unavailableNote(c.Environment)))
+	notes = nonEmpty(append(notes, repeatedRuns(c), unavailableNote(c.Environment)))
 	notes = append(append(notes, singleHostNote(c.Plan.Env)...), c.Environment.Notes...)
 	return Write(w, append(sections, Section{Title: "Not run", Notes: c.Plan.NotRun},
 		Section{Title: "Notes", Notes: notes}))
 }
 
-// Limit formats the range of a limit, such as "1,600 to 2,000/s". If the driver was the
-// bottleneck, the range has no upper end.
+// Limit formats the range of a limit, such as "1,600 to 2,000/s". If the driver or the machine's
+// noise was the bottleneck, the range has no upper end.
 func Limit(l results.Limit) string {
-	open := l.HighPerS == nil || l.Bottleneck == results.BottleneckDriver
+	open := l.HighPerS == nil || l.Bottleneck == results.BottleneckDriver || l.Bottleneck == results.BottleneckNoise
 	var text string
 	switch {
 	case l.LowPerS == nil && open:

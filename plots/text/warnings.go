@@ -18,14 +18,16 @@ func Warnings(r *results.Record) []string {
 	for _, c := range results.Comparisons(r.Paths) {
 		paths = append(paths, c.Subjects()...)
 	}
-	var stalls, excluded string
-	if r.Plan.Keys == 0 { // a long wait for a hot key is not a stall, and no sample is excluded
-		stalls, excluded = stallNote(r), excludedNote(r)
+	var stalls, lowerRate string
+	if r.Plan.Keys == 0 { // a long wait for a hot key is not a stall
+		stalls = stallNote(r)
+	}
+	if r.Plan.Env == "external" { // otherwise the lower rate says nothing about the user's servers
+		lowerRate = lowerRateNote(r)
 	}
 	return nonEmpty([]string{
-		errorNote(paths), problemNote(r), abortedNote(r), failoverNote(r), lowerRateNote(r),
-		utilizationNote(r, paths), rttNote(paths),
-		JoinNonEmpty(" ", stalls, stealNote(paths)), excluded,
+		errorNote(paths), problemNote(r), abortedNote(r), failoverNote(r), lowerRate,
+		utilizationNote(r, paths), rttNote(paths), stalls, cmp.Or(Disturbed(r), Excluded(r)), Repeated(r),
 		notRunNote(r.Plan), unavailableNote(r.Environment),
 	})
 }
@@ -148,71 +150,47 @@ func rttNote(paths []*results.Path) string {
 	return ""
 }
 
-// stallNote reports the stalls of the acquire. It reports those of the job too, unless they are just
-// the same stalls.
+// stallNote reports the stalls of the acquire. It reports those of the job too, unless they are just the same
+// stalls. It blames a server only for a stall that this machine's noise cannot explain.
 func stallNote(r *results.Record) string {
-	var notes []string
+	var stalls []string
+	var example string
 	var reportedNS int64
 	for _, span := range results.Metrics {
 		s := analysis.FindStalls(r.Paths, span)
-		if !s.Significant() || s.LongestNS < 2*reportedNS {
+		if s.Significant() && s.LongestNS > 2*reportedNS {
+			reportedNS = s.LongestNS
+			stalls = append(stalls, fmt.Sprintf("during the %s, for up to %s", span, units.Duration(s.LongestNS)))
+		}
+		if s.Worst == nil || example != "" || Disturbed(r) != "" {
 			continue
 		}
-		reportedNS = s.LongestNS
-		note := fmt.Sprintf("A server stalled during the %s, for up to %s.", span, units.Duration(s.LongestNS))
-		if s.Worst != nil {
-			p99 := s.Worst.Summary[span][results.P99]
-			if notes == nil && p99.TypicalNS > 0 && 2*p99.TypicalNS < p99.ValueNS {
-				note += fmt.Sprintf(" One stall can dominate a P99: %s has %s, but %s in a typical round.",
-					s.Worst.Name(), Latency(p99), units.Duration(p99.TypicalNS))
-			}
+		if p99 := s.Worst.Summary[span][results.P99]; p99.TypicalNS > 0 && 2*p99.TypicalNS < p99.ValueNS {
+			example = fmt.Sprintf("The %s P99 of %s is %s, but only %s in a typical round.",
+				span, s.Worst.Name(), Latency(p99), units.Duration(p99.TypicalNS))
 		}
-		notes = append(notes, note)
 	}
-	return strings.Join(notes, " ")
+	if stalls == nil {
+		return example
+	}
+	return JoinNonEmpty(" ", "A server stalled "+strings.Join(stalls, ", and ")+".", example)
 }
 
-// notableRatio is the share of samples, or of the time, that can decide a P99.
+// notableRatio is the share of samples that can decide a P99.
 const notableRatio = 0.01
 
-// stealNote warns if other guests of the hypervisor took enough CPU time to cause stalls.
-func stealNote(paths []*results.Path) string {
-	var sum, runs float64
-	for _, p := range paths {
-		for _, run := range p.Usable() {
-			sum += run.StealRatio
-			runs++
-		}
-	}
-	if sum <= notableRatio*runs {
-		return ""
-	}
-	return fmt.Sprintf("The hypervisor took %s of the CPU time (steal).", units.Percent(sum/runs))
-}
-
-// Excluded says how many samples are missing from the percentiles because of driver stalls,
-// or returns "" if none is.
+// Excluded says how many samples are missing from the percentiles because of driver stalls. It returns "" if they
+// are too few to decide a P99.
 func Excluded(r *results.Record) string {
-	share := excludedRatio(r)
-	if share == 0 {
-		return ""
-	}
-	return "Percentiles exclude up to " + units.Percent(share) + " of a path's samples because the load generator stalled."
-}
-
-func excludedNote(r *results.Record) string {
-	if excludedRatio(r) > notableRatio {
-		return Excluded(r) + " Use --details to see the percentiles with these samples."
-	}
-	return Excluded(r)
-}
-
-func excludedRatio(r *results.Record) (highest float64) {
+	highest := 0.0
 	for _, p := range r.Paths {
 		o := analysis.CountOutcomes(&p)
 		highest = max(highest, o.Ratio(o.Excluded))
 	}
-	return highest
+	if highest <= notableRatio || r.Plan.Keys > 0 { // no sample of a hot key is excluded
+		return ""
+	}
+	return "The percentiles exclude up to " + units.Percent(highest) + " of the samples, because the load generator stalled."
 }
 
 func notRunNote(plan results.Plan) string {

@@ -50,6 +50,7 @@ func hotKeyOf(p results.Path) *results.HotKey {
 		HandOverNS:  round(per(handOverNS, int64(handOvers))),
 		GaveUpRatio: per(float64(c.GaveUp), c.Jobs), OvertakenRatio: per(float64(c.Overtaken), c.Waiters),
 		Requests: per(requests, c.Granted), Payments: per(float64(c.Payments), c.Granted),
+		Disturbed: p.Disturbed(),
 	}
 	if p.Solo != nil && !p.Lockless() {
 		// If a waiter is notified of the release, the hand-over takes about as long as two acquires, one for the

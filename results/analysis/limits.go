@@ -110,6 +110,11 @@ func step(p results.Point, slo results.SLO, serverCPUs int) results.Step {
 			}
 		}
 	}
+	if failed > 0 && !slices.ContainsFunc(runs, func(r results.Run) bool {
+		return violation(r, slo) != "" && (r.Disturbance == "" || unexplained(r))
+	}) {
+		s.Reason, s.Bottleneck = "this machine was disturbed", results.BottleneckNoise
+	}
 	switch failed {
 	case len(runs):
 		s.Outcome = results.StepFailed
@@ -199,6 +204,9 @@ func SweepProblems(c *results.Capacity) (problems []string) {
 		switch {
 		case !l.Confirmed:
 			problems = append(problems, name+": the range is not confirmed")
+		case l.Bottleneck == results.BottleneckNoise:
+			problems = append(problems, fmt.Sprintf("%s: %s/s failed only while this machine was disturbed",
+				name, units.Rate(*l.HighPerS)))
 		case l.LowPerS == nil:
 			problems = append(problems, fmt.Sprintf("%s: no rate met %s: %s", name, l.SLO.Title(), l.Steps[0].Reason))
 		}

@@ -17,8 +17,8 @@ type Outcomes struct {
 	// Excluded counts the operations that are in no percentile, because they followed a driver stall
 	// or their run is invalid.
 	Excluded int64
-	// Errors is the sum of ByKind, which includes the kinds "unreplicated" and
-	// "expired".
+	// Errors is the sum of ByKind, which includes the kinds "unreplicated" and "expired". It leaves out the
+	// operations that timed out while the machine was disturbed, because no server is to blame for those.
 	Errors int64
 	ByKind map[string]int64
 }
@@ -56,11 +56,16 @@ func (o *Outcomes) add(run results.Run) {
 	o.Offered += run.Offered
 	o.Granted += run.Granted
 	o.Held += run.Held
-	o.Errors += run.Failed() + run.Unreplicated + run.Expired
-	o.ByKind["unreplicated"] += run.Unreplicated
-	o.ByKind["expired"] += run.Expired
+	count := func(kind string, n int64, delayed bool) {
+		if !delayed || run.Disturbance == "" {
+			o.Errors += n
+			o.ByKind[kind] += n
+		}
+	}
+	count("unreplicated", run.Unreplicated, true)
+	count("expired", run.Expired, true)
 	for kind, n := range run.Errors {
-		o.ByKind[kind] += n
+		count(kind, n, causedByDelay(run, kind))
 	}
 }
 
@@ -90,6 +95,8 @@ func Problem(p results.Path, metric results.SpanName) string {
 	switch {
 	case len(p.Runs) == 0:
 		return "not measured"
+	case overload(p, metric) != "" && overloadedByNoise(p, metric):
+		return "this machine was too disturbed to sustain the rate"
 	case overload(p, metric) != "":
 		return overload(p, metric)
 	case unaudited >= 0 && metric == results.SpanJob:
@@ -129,6 +136,16 @@ func overload(p results.Path, metric results.SpanName) string {
 		return "saturated in the solo run: " + FirstReason([]results.Run{*p.Solo}, metric, results.Saturated)
 	}
 	return ""
+}
+
+// overloadedByNoise reports whether only disturbances of the machine make a path look overloaded.
+func overloadedByNoise(p results.Path, metric results.SpanName) bool {
+	calm := undisturbed(p)
+	if p.Solo != nil && p.Solo.Disturbance != "" {
+		calm.Solo = nil
+	}
+	o := CountOutcomes(&p)
+	return (p.Disturbed() || calm.Solo != p.Solo) && o.Ratio(o.Errors) <= MaxErrorRatio && overload(calm, metric) == ""
 }
 
 // errorRatios returns the shares of a path's operations that did not reach the end of a

@@ -106,12 +106,15 @@ type Remedy struct {
 	// Cost is the latency that the remedy adds to a job that does not call the payment provider.
 	Cost    map[results.Percentile]results.Cost `json:"cost,omitempty"`
 	Problem string                              `json:"problem,omitempty"` // why Cost is inconclusive
-	Safety  Safety                              `json:"safety"`            // only a few faults are tested
+	// Disturbed is set if Cost has no P99, because the machine was disturbed (see results.Path.Disturbed).
+	Disturbed bool   `json:"disturbed,omitempty"`
+	Safety    Safety `json:"safety"` // only a few faults are tested
 }
 
 // SetCost copies the cost and the work of a summarized path.
 func (r *Remedy) SetCost(p results.Path) {
 	r.Work, r.Cost, r.Problem = WorkOf(p), p.Cost[results.SpanJob], Problem(p, results.SpanJob)
+	r.Disturbed = p.Disturbed()
 }
 
 // Incident is one order that a trial charged or recorded twice.

@@ -2,6 +2,7 @@ package analysis
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"lockcost/results"
@@ -33,6 +34,9 @@ func CheckSLO(r *results.Record, slo results.SLO) (checks []SLOCheck) {
 			continue
 		}
 		outcome, detail := checkPathSLO(p, slo)
+		if outcome == SLOMissed && missedByNoise(p, slo) {
+			outcome, detail = SLOUnknown, "it was missed only in rounds in which this machine was disturbed"
+		}
 		if p.RatePerS < r.Plan.RatePerS && outcome == SLOMet {
 			outcome = SLOUnknown
 			detail = fmt.Sprintf("it was measured at %s/s, not at %s/s",
@@ -47,6 +51,21 @@ func CheckSLO(r *results.Record, slo results.SLO) (checks []SLOCheck) {
 		return []SLOCheck{{SLOUnknown, "no path was measured"}}
 	}
 	return checks
+}
+
+// missedByNoise reports whether a path that misses an SLO does so only because the machine was disturbed.
+func missedByNoise(p results.Path, slo results.SLO) bool {
+	span := spanOf(p, slo.Span)
+	if overload(p, span) != "" {
+		return overloadedByNoise(p, span)
+	}
+	// Noise delays some operations, but not every one.
+	fastEnough := func(run results.Run) bool { return run.Spans[span].MinNS <= slo.LimitNS }
+	if !p.Disturbed() || !slices.ContainsFunc(p.Usable(), fastEnough) {
+		return false
+	}
+	outcome, _ := checkPathSLO(undisturbed(p), slo)
+	return outcome != SLOMissed
 }
 
 func checkPathSLO(p results.Path, slo results.SLO) (SLOOutcome, string) {

@@ -2,6 +2,7 @@ package analysis
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"lockcost/results"
@@ -19,9 +20,11 @@ const (
 	longStall = 100 * time.Millisecond
 )
 
-// Stalls describes the server stalls in one metric.
+// Stalls describes the stalls in one metric.
 type Stalls struct {
-	LongestNS int64 // the longest stall, minus the driver stalls that overlapped it
+	// LongestNS is the longest stall of a server, minus the driver stalls that overlapped it. It is 0 if the machine's
+	// noise can explain every delay.
+	LongestNS int64
 	// Worst is the path whose P99 the stalls raised most. It is nil if they did not double the P99 of any path.
 	Worst *results.Path
 }
@@ -29,20 +32,24 @@ type Stalls struct {
 // Significant reports whether a summary must mention the stalls.
 func (s Stalls) Significant() bool { return s.Worst != nil || s.LongestNS >= int64(longStall) }
 
-// FindStalls finds the stalls of summarized paths.
+// FindStalls finds the stalls of summarized paths. It ignores the rounds in which the machine was disturbed, and the
+// measurement with synced commits, whose P99 no summary shows.
 func FindStalls(paths []results.Path, span results.SpanName) (found Stalls) {
 	worst := float64(stallFactor)
-	for i, p := range paths {
-		p99, limit := p.Summary[span][results.P99], maxNormalTail*p.Summary[span][results.P50].ValueNS
-		normal := min(limit, cmp.Or(p99.TypicalNS, limit))
-		if !p.Measures(span) || normal == 0 {
+	for _, p := range paths {
+		p := undisturbed(p)
+		p99, median := p.Summary[span][results.P99], p.Summary[span][results.P50].ValueNS
+		normal := min(maxNormalTail*median, cmp.Or(p99.TypicalNS, maxNormalTail*median))
+		if !p.Measures(span) || p.LedgerSync || normal == 0 {
 			continue
 		}
-		if _, adjusted, err := hlog.MergeRuns(p.Usable(), span); err == nil && adjusted.Quantile(1) > stallFactor*normal {
+		runs := slices.DeleteFunc(p.Usable(), func(run results.Run) bool { return !stalled(run) })
+		_, adjusted, err := hlog.MergeRuns(runs, span)
+		if err == nil && adjusted.Quantile(1) > max(stallFactor*normal, median+int64(delaySlack)) {
 			found.LongestNS = max(found.LongestNS, adjusted.Quantile(1))
 		}
 		if factor := float64(p99.LowNS) / float64(normal); factor > worst && !p.Control {
-			worst, found.Worst = factor, &paths[i]
+			worst, found.Worst = factor, &p
 		}
 	}
 	return found

@@ -19,7 +19,7 @@ func Summarize(paths []results.Path) error {
 		base := c.Baseline()
 		for _, p := range c.Paths {
 			var err error
-			if p.Summary, err = pool(p.Usable()); err != nil {
+			if p.Summary, err = pool(*p); err != nil {
 				return fmt.Errorf("%s: %w", p.Label(), err)
 			}
 			p.Cost, p.HotKey = nil, hotKeyOf(*p)
@@ -33,12 +33,19 @@ func Summarize(paths []results.Path) error {
 
 // pool reads the percentiles from the merged histograms of the runs. A median of the
 // runs' percentiles would hide every stall that hits fewer than half of them.
-func pool(runs []results.Run) (map[results.SpanName]map[results.Percentile]results.Latency, error) {
+func pool(path results.Path) (map[results.SpanName]map[results.Percentile]results.Latency, error) {
+	runs := path.Usable()
 	summary := map[results.SpanName]map[results.Percentile]results.Latency{}
 	for _, span := range results.PooledSpans {
 		observed, adjusted, err := hlog.MergeRuns(runs, span)
 		if err != nil {
 			return nil, err
+		}
+		withDiscarded := hlog.NewHistogram()
+		if len(path.Discarded) > 0 {
+			if withDiscarded, _, err = hlog.MergeRuns(slices.Concat(runs, path.Discarded), span); err != nil {
+				return nil, err
+			}
 		}
 		latencies := map[results.Percentile]results.Latency{}
 		for _, p := range results.Percentiles {
@@ -46,8 +53,9 @@ func pool(runs []results.Run) (map[results.SpanName]map[results.Percentile]resul
 			if !ok {
 				continue
 			}
+			all, _ := withDiscarded.At(p)
 			latencies[p] = results.Latency{
-				ValueNS: ns, LowNS: min(ns, adjusted.Quantile(p.Quantile())),
+				ValueNS: ns, LowNS: min(ns, adjusted.Quantile(p.Quantile())), WithDiscardedNS: all,
 				Samples: observed.Count(), LowerBound: censored(runs, span, ns), TypicalNS: Typical(runs, span, p),
 			}
 		}
@@ -83,6 +91,9 @@ func costs(p, base *results.Path) map[results.SpanName]map[results.Percentile]re
 		}
 		all[span] = map[results.Percentile]results.Cost{}
 		for _, at := range results.Percentiles {
+			if at != results.P50 && p.Disturbed() { // the tail is the machine's
+				continue
+			}
 			if c, ok := cost(p.Usable(), base.Usable(), span, at); ok {
 				all[span][at] = c
 			}

@@ -178,7 +178,7 @@ func Unfinished(dir string, p results.Path) ([]results.Run, error) {
 	}
 	var runs []results.Run
 	for index := range log.counts {
-		if !slices.ContainsFunc(p.Runs, func(run results.Run) bool { return run.Round == index }) {
+		if !slices.ContainsFunc(p.AllRuns(), func(run results.Run) bool { return run.Round == index }) {
 			runs = append(runs, log.recoverRun(index))
 		}
 	}

@@ -44,6 +44,10 @@ func (s Shards) Merge(dst *store.Dir[results.Record]) (_ *results.Record, err er
 		}
 		merged.Paths = append(merged.Paths, path)
 	}
+	// The drivers cannot agree on repeating a round, but a disturbed one can still be left out.
+	for _, c := range results.Comparisons(merged.Paths) {
+		analysis.SelectRounds(c, merged.Plan.Rounds)
+	}
 	if err := analysis.Summarize(merged.Paths); err != nil {
 		return nil, err
 	}

@@ -32,7 +32,9 @@ func mergeRuns(runs []results.Run, log []hlog.Interval) (results.Run, error) {
 		sum.Held += run.Held
 		sum.Unreplicated += run.Unreplicated
 		sum.AchievedPerS += run.AchievedPerS
-		sum.StealRatio = max(sum.StealRatio, run.StealRatio)
+		if run.DriverPauseRatio >= sum.DriverPauseRatio { // with the user's servers, no other noise is known
+			sum.Noise = run.Noise
+		}
 		sum.AuditFailure = cmp.Or(sum.AuditFailure, run.AuditFailure)
 		for kind, n := range run.Errors {
 			sum.Errors[kind] += n

@@ -19,9 +19,12 @@ const benchPackage = "lockcost/bench"
 // queued is the verdict that replaces "valid" for jobs that queued because this machine was too busy.
 const queued results.Verdict = "queued"
 
+// disturbed is the verdict that replaces any other if the machine was disturbed in a round that had to count.
+const disturbed results.Verdict = "disturbed"
+
 // writeBench writes the record in the Go benchmark format
-// (https://go.dev/design/14313-benchmark-format). Each run of a path has up to two
-// lines:
+// (https://go.dev/design/14313-benchmark-format). Each run of a path that was not
+// discarded has up to two lines:
 //
 // BenchmarkAcquire has the acquire latency, if the path takes a lock.
 // BenchmarkCharge has the whole job, if orders were charged.
@@ -52,7 +55,8 @@ func writeBench(w io.Writer, r *results.Record) error {
 	if r.Plan.HoldNS > 0 {
 		config("hold", time.Duration(r.Plan.HoldNS).String())
 	}
-	for _, verdict := range []results.Verdict{results.Valid, queued, results.Saturated, results.Failing, results.Invalid} {
+	verdicts := []results.Verdict{results.Valid, disturbed, queued, results.Saturated, results.Failing, results.Invalid}
+	for _, verdict := range verdicts {
 		if lines := benchLines(r, verdict); len(lines) > 0 {
 			config("verdict", string(verdict))
 			fmt.Fprintln(out, strings.Join(lines, "\n"))
@@ -70,7 +74,9 @@ func benchLines(r *results.Record, verdict results.Verdict) []string {
 		for _, run := range p.Runs {
 			for _, span := range results.Metrics {
 				v, _ := run.VerdictOf(span)
-				if v == results.Valid && span == results.SpanJob && jobsQueued {
+				if run.Disturbance != "" {
+					v = disturbed
+				} else if v == results.Valid && span == results.SpanJob && jobsQueued {
 					v = queued
 				}
 				if v == verdict && run.Completed > 0 && p.Measures(span) {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
+	"lockcost/bench/cost"
 	"lockcost/bench/load"
 	"lockcost/env/envtest"
 	"lockcost/env/placement"
@@ -34,6 +35,7 @@ func (m isolated) Run() int {
 	for _, s := range readVariables(newRun().Flags()) {
 		_ = os.Unsetenv(annotation(s.flag, keyVariable))
 	}
+	_ = os.Setenv(cost.RepeatEnv, "off") // parallel tests disturb each other
 	return m.M.Run()
 }
 
@@ -64,6 +66,7 @@ func runScripts(t *testing.T, dir string) {
 			e.Setenv("TMPDIR", os.TempDir()) // the ledger's user cannot enter the work directory
 			e.Setenv(placement.PinEnv, "off")
 			e.Setenv(load.PollEnv, "off")
+			e.Setenv(cost.RepeatEnv, "off")
 			return nil
 		},
 	})

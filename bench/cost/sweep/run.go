@@ -139,22 +139,39 @@ func (s *sweep) search(ctx context.Context) error {
 	return nil
 }
 
-// measure makes one run and saves it, unless it is interrupted.
+// maxAttempts is how many times a run is measured if the machine is disturbed each time.
+const maxAttempts = 2
+
+// measure makes one run and saves it, unless it is interrupted. Each attempt is a round of its own, of which
+// analysis.SelectRounds keeps one.
 func (s *sweep) measure(ctx context.Context, entry results.Path, long bool, progress experiment.Progress) error {
 	progress.Step = fmt.Sprintf("%s, %s, %s/s", entry.Label(), entry.Effect.Title(), units.Rate(entry.RatePerS))
 	s.watch(progress)
-	runs, err := s.testbed.Measure(ctx, cost.Schedule{
-		Paths: []workloads.Path{s.testbed.Path(entry)}, Conditions: entry.Conditions,
-		Duration: s.plan.runDuration(entry.RatePerS, long), Round: s.record.Count(),
-	}, func(in experiment.Interval) { s.watch(progress.WithInterval(in)) })
-	if len(runs) == 0 || runs[0].Interrupted {
+	attempts := entry
+	var err error
+	for i := 0; i < maxAttempts && err == nil; i++ {
+		var runs []results.Run
+		runs, err = s.testbed.Measure(ctx, cost.Schedule{
+			Paths: []workloads.Path{s.testbed.Path(entry)}, Conditions: entry.Conditions,
+			Duration: s.plan.runDuration(entry.RatePerS, long), Round: s.record.Count() + i,
+		}, func(in experiment.Interval) { s.watch(progress.WithInterval(in)) })
+		if len(runs) == 0 || runs[0].Interrupted {
+			break
+		}
+		attempts.Runs = append(attempts.Runs, runs[0])
+		if analysis.SelectRounds(results.Comparison{Paths: []*results.Path{&attempts}}, 1) == 0 {
+			break
+		}
+	}
+	if len(attempts.Runs) == 0 {
 		return err
 	}
-	addRun(s.record, entry, runs[0], long)
+	// The first attempt is repeated only if it may be discarded, so exactly one remains.
+	addRun(s.record, entry, attempts.Runs[0], long, attempts.Discarded...)
 	return errors.Join(err, s.save())
 }
 
-func addRun(c *results.Capacity, entry results.Path, run results.Run, long bool) {
+func addRun(c *results.Capacity, entry results.Path, run results.Run, long bool, discarded ...results.Run) {
 	i := slices.IndexFunc(c.Points, func(p results.Point) bool {
 		return p.Conditions == entry.Conditions && p.Name() == entry.Name()
 	})
@@ -162,11 +179,13 @@ func addRun(c *results.Capacity, entry results.Path, run results.Run, long bool)
 		i = len(c.Points)
 		c.Points = append(c.Points, results.Point{Path: entry})
 	}
-	if point := &c.Points[i]; long {
+	point := &c.Points[i]
+	if long {
 		point.Runs = append(point.Runs, run)
 	} else {
 		point.Probes = append(point.Probes, run)
 	}
+	point.Discarded = append(point.Discarded, discarded...)
 }
 
 // progress estimates how far the sweep has come. It counts only the long runs, which take most of the time.

@@ -1,0 +1,60 @@
+package monitor
+
+import (
+	"os"
+	"slices"
+	"time"
+
+	"lockcost/env"
+	"lockcost/env/placement"
+	"lockcost/env/usage"
+	"lockcost/results"
+)
+
+// RepeatEnv is the name of an environment variable. If its value is "off", WatchNoise reports no noise.
+const RepeatEnv = "LOCKCOST_REPEAT"
+
+// WatchNoise starts watching what else this machine does. The returned function ends that, and takes the time for
+// which the driver was paused meanwhile. synced says whether the ledger syncs each commit.
+//
+// Whatever the servers may have caused themselves is left out, because a round with noise is discarded, and their
+// stalls would be discarded with it.
+func WatchNoise(stack *env.Stack, synced bool) (end func(driverPaused time.Duration) results.Noise) {
+	if os.Getenv(RepeatEnv) == "off" {
+		return func(time.Duration) results.Noise { return results.Noise{} }
+	}
+	start := time.Now()
+	driverOnly := func(paused time.Duration) results.Noise {
+		window := time.Since(start)
+		return results.Noise{WindowNS: int64(window), DriverPauseRatio: paused.Seconds() / window.Seconds()}
+	}
+	var servers []int
+	for _, n := range stack.Nodes {
+		servers = append(servers, n.PID)
+	}
+	// The user's servers may run on this machine, and so does the VM of Docker Desktop. Their work cannot be told
+	// from that of unrelated programs.
+	if !stack.Owned || slices.Contains(servers, 0) {
+		return driverOnly
+	}
+	place := placement.Current()
+	cpus := slices.Concat(place.Driver, place.Pin())
+	before := usage.ReadMachine(cpus, servers)
+	return func(paused time.Duration) results.Noise {
+		noise, after := driverOnly(paused), usage.ReadMachine(cpus, servers)
+		noise.CPUs = len(cpus)
+		capacity := float64(noise.WindowNS) * float64(max(len(cpus), 1))
+		noise.OtherProcessesRatio = float64(after.OtherCPUTime(before)) / capacity
+
+		// The hypervisor does a guest's disk I/O, so a snapshot or a synced commit can cause steal, and even stop the
+		// whole VM.
+		forked := func(n env.Node) bool { return n.Kind == env.KindRedis && after.Forked(n.PID, before) }
+		if synced || slices.ContainsFunc(stack.Nodes, forked) {
+			noise.DriverPauseRatio = 0
+			return noise
+		}
+		noise.StealRatio = float64(after.Steal(before)) / capacity
+		noise.OtherWritesBytes = after.OtherWrites(before)
+		return noise
+	}
+}

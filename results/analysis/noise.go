@@ -1,0 +1,236 @@
+package analysis
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"lockcost/results"
+)
+
+// A P99 is decided by the slowest hundredth of the operations, and so by whatever takes a hundredth of the time.
+// On a shared machine that is often somebody else's work. The functions in this file pick the rounds that count.
+//
+// Only a round's Noise can be the reason to discard it. Its latencies and errors can only be a reason to keep it,
+// because a server that stalls is exactly what a measurement must show.
+
+// The limits for the noise level, which is about the share of the CPU time that was lost. With two CPUs, a level of
+// 0.5 % can be a hundredth of the time of the servers' CPU. The rounds that count must be well below that on average,
+// because each delay also holds up the operations behind it.
+const (
+	maxRoundNoise = 0.005
+	maxMeanNoise  = 0.0015
+)
+
+// Each of these amounts of noise is as bad as a level of maxRoundNoise.
+const (
+	// maxDriverPause is higher than maxRoundNoise, because the driver corrects for most effects of its own stalls.
+	maxDriverPause = 0.02
+	maxOtherWrites = 16 << 20 // bytes per second
+)
+
+// A disturbance can explain a delay of up to delayFactor times its own length, plus delaySlack. The slack covers the
+// ordinary tail of a latency and the resolution of the kernel's counters.
+const (
+	delayFactor = 2
+	delaySlack  = 20 * time.Millisecond
+)
+
+// SelectRounds decides which complete rounds of a comparison count if planned rounds are wanted. It moves the runs
+// of the others to Discarded, for all paths alike, and sets the Disturbance of every run. It returns how many rounds
+// are still missing, or would have to be measured again to get the planned number without a disturbance.
+//
+// It can be called after every round, and may then take back a round that it discarded earlier.
+func SelectRounds(c results.Comparison, planned int) (missing int) {
+	byNumber := map[int][]results.Run{}
+	for _, p := range c.Paths {
+		for _, run := range p.AllRuns() {
+			if !run.Interrupted {
+				byNumber[run.Round] = append(byNumber[run.Round], run)
+			}
+		}
+	}
+	var rounds []roundNoise
+	for _, runs := range byNumber {
+		if len(runs) == len(c.Paths) {
+			rounds = append(rounds, noiseOf(runs))
+		}
+	}
+	kept, missing := pick(rounds, planned)
+
+	for _, p := range c.Paths {
+		runs := p.AllRuns()
+		p.Runs, p.Discarded = []results.Run{}, nil
+		for _, run := range runs {
+			i := slices.IndexFunc(rounds, func(r roundNoise) bool { return r.number == run.Round })
+			run.Disturbance = ""
+			switch {
+			case i >= 0 && !slices.Contains(kept, run.Round):
+				run.Disturbance = rounds[i].cause
+				p.Discarded = append(p.Discarded, run)
+				continue
+			case i >= 0 && rounds[i].level > maxRoundNoise:
+				run.Disturbance = rounds[i].cause
+			}
+			p.Runs = append(p.Runs, run)
+		}
+	}
+	return missing
+}
+
+// Disturbance returns what disturbed a run that is not part of a round, or "" if nothing did.
+func Disturbance(run results.Run) results.Disturbance {
+	if r := noiseOf([]results.Run{run}); r.level > maxRoundNoise {
+		return r.cause
+	}
+	return ""
+}
+
+// undisturbed returns a summarized copy of a summarized path, without the runs in which the machine was disturbed.
+func undisturbed(p results.Path) results.Path {
+	if p.Disturbed() {
+		p.Runs = slices.DeleteFunc(slices.Clone(p.Runs), func(r results.Run) bool { return r.Disturbance != "" })
+		p.Summary, _ = pool(p) // summarizing p has checked the histograms
+		p.HotKey = hotKeyOf(p)
+	}
+	return p
+}
+
+// roundNoise is what the selection knows about a round.
+type roundNoise struct {
+	number int
+	level  float64
+	cause  results.Disturbance // the largest part of level
+	keep   bool                // something happened that must not be discarded
+}
+
+// pick returns the numbers of the rounds that count, in ascending order, and how many more it wants.
+//
+// It prefers the quietest rounds. It uses disturbed ones only if it has too few others for a confidence interval, or
+// fewer than half of the planned number.
+func pick(rounds []roundNoise, planned int) (kept []int, missing int) {
+	rank := func(r roundNoise) float64 {
+		if r.keep {
+			return -1
+		}
+		return r.level
+	}
+	rounds = slices.SortedFunc(slices.Values(rounds), func(a, b roundNoise) int {
+		return cmp.Or(cmp.Compare(rank(a), rank(b)), a.number-b.number)
+	})
+	count := min(planned, len(rounds))
+	for count < len(rounds) && rounds[count].keep {
+		count++
+	}
+
+	// The mean of a few rounds says little, because the kernel counts steal in steps of 10 ms.
+	allowance := math.Inf(1)
+	if planned >= results.MinRounds {
+		allowance = maxMeanNoise * float64(planned)
+	}
+	undisturbed, quiet := 0, 0
+	for _, r := range rounds[:count] {
+		if rank(r) > maxRoundNoise {
+			break
+		}
+		undisturbed++
+		if allowance -= max(0, rank(r)); allowance >= 0 {
+			quiet++
+		}
+	}
+	if undisturbed >= max(results.MinRounds, (planned+1)/2) {
+		count = undisturbed
+	}
+	for _, r := range rounds[:count] {
+		kept = append(kept, r.number)
+	}
+	slices.Sort(kept)
+	return kept, max(0, planned-quiet)
+}
+
+// noiseOf judges the runs of one round. Paths that were measured one after the other each have their own noise.
+func noiseOf(runs []results.Run) roundNoise {
+	r := roundNoise{number: runs[0].Round}
+	levels := map[results.Disturbance]float64{}
+	for _, run := range runs {
+		if stalled(run) {
+			return roundNoise{number: r.number, keep: true}
+		}
+		r.keep = r.keep || unexplained(run)
+		for cause, level := range noiseLevels(run.Noise) {
+			levels[cause] += level / float64(len(runs))
+		}
+	}
+	for _, cause := range results.Disturbances {
+		r.level += levels[cause]
+		if levels[cause] > levels[r.cause] {
+			r.cause = cause
+		}
+	}
+	return r
+}
+
+// noiseLevels converts each kind of noise to a level that can be compared with maxRoundNoise.
+func noiseLevels(n results.Noise) map[results.Disturbance]float64 {
+	// A server waits for other processes only while they occupy all of its CPUs, of which it has at least all but one.
+	// The exponent is limited because a build, for example, occupies any number of CPUs at once.
+	allOccupied := math.Pow(n.OtherProcessesRatio, float64(min(max(n.CPUs-1, 1), 3)))
+	return map[results.Disturbance]float64{
+		results.OtherProcesses: allOccupied,
+		results.OtherWrites:    maxRoundNoise * writeRate(n) / maxOtherWrites,
+		results.Steal:          n.StealRatio,
+		results.DriverPause:    maxRoundNoise * n.DriverPauseRatio / maxDriverPause,
+	}
+}
+
+// writeRate returns the bytes per second that were written for other processes.
+func writeRate(n results.Noise) float64 {
+	return float64(n.OtherWritesBytes) / time.Duration(max(n.WindowNS, 1)).Seconds()
+}
+
+// lostTime returns the longest time for which the noise can have held up the driver or a server.
+func lostTime(n results.Noise) time.Duration {
+	share := (n.StealRatio+n.OtherProcessesRatio)*float64(n.CPUs) + n.DriverPauseRatio
+	if writeRate(n) > maxOtherWrites { // a sync may have to wait for all of those writes
+		share = 1
+	}
+	return time.Duration(min(share, 1) * float64(n.WindowNS))
+}
+
+// stalled reports whether an operation of a run was delayed for longer than the machine's noise can explain.
+func stalled(run results.Run) bool {
+	return longestDelay(run) > delayFactor*lostTime(run.Noise)+delaySlack
+}
+
+// longestDelay returns how much longer the slowest operation of a run took than the median one.
+func longestDelay(run results.Run) (longest time.Duration) {
+	for _, name := range results.Metrics {
+		span := run.Spans[name]
+		if median, ok := span.At(results.P50); ok {
+			longest = max(longest, time.Duration(span.MaxNS-median))
+		}
+	}
+	if run.Unreplicated > 0 { // WAIT has run into its timeout
+		longest = max(longest, time.Duration(run.Spans[results.SpanRefused].MaxNS))
+	}
+	return longest
+}
+
+// unexplained reports whether something went wrong in a run that no delay can have caused.
+func unexplained(run results.Run) bool {
+	for kind, n := range run.Errors {
+		if n > 0 && !causedByDelay(run, kind) {
+			return true
+		}
+	}
+	return len(run.Failovers) > 0 || run.AuditFailure != "" || run.ProxyFault != ""
+}
+
+// causedByDelay reports whether a run's errors of a kind only say that something took too long. A statement that
+// times out also closes its connection, and leaves the outcome of a commit unresolved.
+func causedByDelay(run results.Run, kind string) bool {
+	return strings.HasSuffix(kind, "timeout") ||
+		run.TimedOut > 0 && (kind == "ledger-connection" || kind == "ledger-unresolved")
+}

@@ -1,0 +1,210 @@
+package analysis
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"lockcost/results"
+	"lockcost/results/resultstest"
+)
+
+func TestPick(t *testing.T) {
+	// Each letter is a round.
+	kinds := map[rune]roundNoise{
+		'.': {},
+		'n': {level: 0.004}, // noisy, but not disturbed
+		'd': {level: 0.02},
+		'D': {level: 0.3},
+		'K': {level: 0.3, keep: true},
+	}
+	for _, c := range []struct {
+		name, rounds string
+		planned      int
+		want         string // x marks the rounds that count
+		missing      int
+	}{
+		{"nothing measured", "", 9, "", 9},
+		{"quiet", ".........", 9, "xxxxxxxxx", 0},
+		{"in progress", ".D.", 9, "xxx", 7},
+		{"disturbed", "..D......", 9, "xx-xxxxxx", 1},
+		{"repeated", "..D.......", 9, "xx-xxxxxxx", 0},
+		{"the repeat is disturbed too", "..D......d", 9, "xx-xxxxxx-", 1},
+		{"a little noise is no reason to repeat", "n..n..n..", 9, "xxxxxxxxx", 0},
+		{"it is if it adds up", "n.nn..n.n", 9, "xxxxxxxxx", 2},
+		{"quieter rounds then replace noisy ones", "n.nn..n.n..", 9, "xxxxxx-x-xx", 0},
+		{"steady noise", "nnnnnnnnnnnn", 6, "xxxxxx------", 4},
+		{"too few undisturbed rounds for an interval", "D.d.DdDDd.DD", 6, "-xxx-x--xx--", 3},
+		{"fewer than half of the rounds are undisturbed", "......dddddddd", 14, "xxxxxxxxxxxxxx", 8},
+		{"never calm", "DdDd", 2, "-x-x", 2},
+		{"a round that must be kept", "K.....", 6, "xxxxxx", 0},
+		{"more of those than planned", "KK.K", 2, "xx-x", 0},
+		{"a single noisy round", "n", 1, "x", 0},
+		{"a single disturbed round", "d", 1, "x", 1},
+		{"its repeat is worse", "dD", 1, "x-", 1},
+	} {
+		var rounds []roundNoise
+		for i, letter := range c.rounds {
+			r := kinds[letter]
+			r.number = i
+			rounds = append(rounds, r)
+		}
+		kept, missing := pick(rounds, c.planned)
+		got := []byte(strings.Repeat("-", len(rounds)))
+		for _, i := range kept {
+			got[i] = 'x'
+		}
+		if string(got) != c.want || missing != c.missing {
+			t.Errorf("%s: pick(%s, %d) = %s, %d missing; want %s, %d",
+				c.name, c.rounds, c.planned, got, missing, c.want, c.missing)
+		}
+	}
+}
+
+// noisyRun returns a run of two seconds on two CPUs, whose slowest operations took the given time and all others 100 µs.
+func noisyRun(round int, slowest time.Duration, noise results.Noise) results.Run {
+	samples := append(slices.Repeat([]int64{100e3}, 400), slices.Repeat([]int64{int64(slowest)}, 100)...)
+	run := resultstest.Run(round, samples...)
+	run.Noise = noise
+	run.WindowNS, run.CPUs = 2e9, max(noise.CPUs, 2)
+	return run
+}
+
+func TestNoiseOf(t *testing.T) {
+	const ms = time.Millisecond
+	busy := results.Noise{OtherProcessesRatio: 0.3}
+	for _, c := range []struct {
+		name    string
+		slowest time.Duration
+		noise   results.Noise
+		edit    func(*results.Run)
+		want    results.Disturbance
+		keep    bool
+	}{
+		{name: "slow operations are no evidence", slowest: 15 * ms},
+		{name: "nor is a stall", slowest: 450 * ms, keep: true},
+		{name: "a busy loop", slowest: 1000 * ms, noise: busy, want: results.OtherProcesses},
+		{name: "noise counts even if nothing was slow", noise: busy, want: results.OtherProcesses},
+		{name: "steal", slowest: 5 * ms, noise: results.Noise{StealRatio: 0.01}, want: results.Steal},
+		{name: "one tick of steal", noise: results.Noise{StealRatio: 0.0025}},
+		{name: "a short pause", noise: results.Noise{DriverPauseRatio: 0.01}},
+		{name: "a long pause", noise: results.Noise{DriverPauseRatio: 0.1}, want: results.DriverPause},
+		{name: "a large copy", slowest: 800 * ms, noise: results.Noise{OtherWritesBytes: 300e6}, want: results.OtherWrites},
+		{name: "a browser on a large machine", noise: results.Noise{CPUs: 16, OtherProcessesRatio: 0.05}},
+		{name: "a build on a large machine", noise: results.Noise{CPUs: 16, OtherProcessesRatio: 0.5},
+			want: results.OtherProcesses},
+		{name: "a stall that outlasts the noise", slowest: 450 * ms, noise: results.Noise{StealRatio: 0.02}, keep: true},
+		{name: "timeouts", noise: busy, want: results.OtherProcesses, edit: func(r *results.Run) {
+			r.Errors, r.TimedOut = map[string]int64{"ledger-pool-timeout": 9, "ledger-connection": 1}, 9
+		}},
+		{name: "a lost connection without a timeout", noise: busy, want: results.OtherProcesses, keep: true,
+			edit: func(r *results.Run) { r.Errors = map[string]int64{"ledger-connection": 1} }},
+		{name: "another error", noise: busy, want: results.OtherProcesses, keep: true,
+			edit: func(r *results.Run) { r.Errors = map[string]int64{"redis-oom": 1} }},
+		{name: "a failover", noise: busy, want: results.OtherProcesses, keep: true,
+			edit: func(r *results.Run) { r.Failovers = []string{"the primary changed"} }},
+		{name: "WAIT times out with little noise", noise: results.Noise{StealRatio: 0.006}, keep: true,
+			edit: func(r *results.Run) { r.Unreplicated, r.Spans[results.SpanRefused] = 5, resultstest.SpanOf(100e6) }},
+	} {
+		run := noisyRun(0, c.slowest, c.noise)
+		if c.edit != nil {
+			c.edit(&run)
+		}
+		if got, keep := Disturbance(run), noiseOf([]results.Run{run}).keep; got != c.want || keep != c.keep {
+			t.Errorf("%s: got the disturbance %q and keep = %v, want %q and %v", c.name, got, keep, c.want, c.keep)
+		}
+	}
+}
+
+// selected returns a summarized record of two paths with six planned rounds. Each letter is a round: "." is quiet, "D"
+// is disturbed and slow, and "S" has a stall of a server. The noise is seen only in the run of the second path.
+func selected(t *testing.T, rounds string) *results.Record {
+	t.Helper()
+	r := &results.Record{Paths: []results.Path{resultstest.Path("setnx"), resultstest.Path("fencing")}}
+	for i, letter := range rounds {
+		slowest := map[rune]time.Duration{'.': 200e3, 'D': 8e6, 'S': 450e6}[letter]
+		first, second := noisyRun(i, slowest, results.Noise{}), noisyRun(i, slowest, results.Noise{})
+		if letter == 'D' {
+			second.OtherProcessesRatio = 0.3
+			second.Errors, second.TimedOut = map[string]int64{"ledger-timeout": 50}, 50
+		}
+		r.Paths[0].Runs, r.Paths[1].Runs = append(r.Paths[0].Runs, first), append(r.Paths[1].Runs, second)
+		SelectRounds(results.Comparisons(r.Paths)[0], 6)
+	}
+	if err := Summarize(r.Paths); err != nil {
+		t.Fatal(err)
+	}
+	return r
+}
+
+func TestSelectRounds_Consequences(t *testing.T) {
+	slo := results.SLO{Span: results.SpanAcquire, Percentile: results.P99, LimitNS: 1e6}
+	for _, c := range []struct {
+		rounds             string
+		discarded          int
+		p99, withDiscarded time.Duration
+		disturbed, stalled bool
+		slo                SLOOutcome
+	}{
+		{rounds: "......", p99: 200e3},
+		{rounds: "DD......", discarded: 2, p99: 200e3, withDiscarded: 8e6},
+		{rounds: "D..S...", discarded: 1, p99: 450e6, withDiscarded: 450e6, stalled: true, slo: SLOMissed},
+		{rounds: "D.DDDDD.DDDD", discarded: 6, p99: 8e6, withDiscarded: 8e6, disturbed: true, slo: SLOUnknown},
+		{rounds: "DDDDDDDDDDDD", discarded: 6, p99: 8e6, withDiscarded: 8e6, disturbed: true, slo: SLOUnknown},
+		{rounds: "DDDDSDDDDDDD", discarded: 6, p99: 450e6, withDiscarded: 450e6, disturbed: true, stalled: true,
+			slo: SLOMissed},
+	} {
+		r := selected(t, c.rounds)
+		near := func(ns int64, want time.Duration) bool { return time.Duration(ns-int64(want)).Abs() <= want/100 }
+		for i, p := range r.Paths {
+			p99 := p.Summary[results.SpanAcquire][results.P99]
+			if len(p.Runs) != 6 || len(p.Discarded) != c.discarded || p.Disturbed() != c.disturbed ||
+				!near(p99.ValueNS, c.p99) || !near(p99.WithDiscardedNS, c.withDiscarded) {
+				t.Errorf("%s, %s: %d rounds and %d discarded, disturbed = %v, P99 %+v; want %+v",
+					c.rounds, p.Path, len(p.Runs), len(p.Discarded), p.Disturbed(), p99, c)
+			}
+			if got := CheckSLO(r, slo)[i]; got.Outcome != c.slo {
+				t.Errorf("%s: SLO %+v, want the outcome %v", c.rounds, got, c.slo)
+			}
+			if o := CountOutcomes(&p); o.Errors > 0 {
+				t.Errorf("%s, %s: the machine's timeouts count as errors: %s", c.rounds, p.Path, o.Kinds())
+			}
+		}
+		cost := r.Paths[1].Cost[results.SpanAcquire]
+		if cost[results.P50].Rounds != 6 || (cost[results.P99].Rounds == 0) != c.disturbed {
+			t.Errorf("%s: costs %v, want one at P50, and one at P99 unless the machine stayed disturbed", c.rounds, cost)
+		}
+		if got := FindStalls(r.Paths, results.SpanAcquire).Significant(); got != c.stalled {
+			t.Errorf("%s: a server stalled = %v, want %v", c.rounds, got, c.stalled)
+		}
+	}
+}
+
+func TestCheckSLO_NoiseDoesNotExcuseEveryOperation(t *testing.T) {
+	slo := results.SLO{Span: results.SpanAcquire, Percentile: results.P99, LimitNS: 50e3}
+	if got := CheckSLO(selected(t, "DDDDDDDDDDDD"), slo)[0]; got.Outcome != SLOMissed {
+		t.Errorf("got %+v, want a miss, because even the fastest operation was too slow", got)
+	}
+}
+
+func TestSelectRounds_LeavesInterruptedRounds(t *testing.T) {
+	r := selected(t, "......")
+	run := noisyRun(6, 0, results.Noise{OtherProcessesRatio: 0.3})
+	run.Interrupted = true
+	r.Paths[0].Runs = append(r.Paths[0].Runs, run)
+	if missing := SelectRounds(results.Comparisons(r.Paths)[0], 7); missing != 1 || len(r.Paths[0].Runs) != 7 {
+		t.Errorf("got %d missing and %d runs, want 1 and 7", missing, len(r.Paths[0].Runs))
+	}
+}
+
+func TestSweep_NoiseIsNoLimit(t *testing.T) {
+	c := resultstest.Sweep()
+	for i := range c.Points[1].Runs {
+		c.Points[1].Runs[i].Disturbance = results.OtherProcesses
+	}
+	SummarizeSweep(c)
+	if problems := SweepProblems(c); c.Limits[0].Bottleneck != results.BottleneckNoise || len(problems) != 1 {
+		t.Errorf("got the bottleneck %q and the problems %q, want the machine's noise", c.Limits[0].Bottleneck, problems)
+	}
+}
