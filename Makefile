@@ -15,8 +15,9 @@ SHELL := /bin/bash
 .SHELLFLAGS := -o pipefail -c
 
 .DEFAULT_GOAL := help
+.NOTPARALLEL: # tests and measurements need the machine to themselves
 .PHONY: help plots paths failover capacity review check bench reference build dist clients examples deps \
-	core-deps versions test-deps image driver-image test test-all fuzz lint clean
+	core-deps versions test-deps image driver-image test test-all test-servers test-race fuzz lint clean
 
 help:
 	@awk -F ':.*## ' '/^##@/ { print gap substr($$0, 5); gap = "\n" } /^[a-z-]+:.*## / { printf "  %-13s %s\n", $$1, $$2 }' Makefile
@@ -152,9 +153,13 @@ RACE = $(addprefix lockcost/,bench/cost bench/load bench/review bench/safety/dri
 
 DOCKER = $(shell docker version >/dev/null 2>&1 && echo yes)
 
-test-all: deps test-deps clients examples ## all tests: every server and library, containers, the race detector (25 min)
+test-all: test-servers test-race ## all tests: every server and library, containers, the race detector (25 min)
+
+test-servers: deps test-deps clients examples ## the part of test-all that runs without the race detector
 	$(if $(DOCKER),@$(MAKE) image,@echo "No Docker engine is running: containers are not tested.")
 	@.ci/test '$(filter-out $(RACE) $(if $(DOCKER),,lockcost/env/container%),$(shell go list ./...))'
+
+test-race: deps test-deps clients ## the part of test-all that runs under the race detector
 	@.ci/test '$(RACE)' -race
 
 FUZZTIME ?= 20s
