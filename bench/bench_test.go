@@ -28,6 +28,7 @@ import (
 	"lockcost/results"
 	"lockcost/results/analysis"
 	"lockcost/results/store"
+	"lockcost/results/units"
 	"lockcost/workloads"
 )
 
@@ -165,6 +166,9 @@ func report(b *testing.B, record *results.Record, name string, metric results.Sp
 	}
 	outcomes := analysis.CountOutcomes(path)
 	b.ReportMetric(outcomes.Ratio(outcomes.Granted), "granted/op")
+	if all := path.Summary[metric][results.P99].WithDiscardedNS; all > 0 {
+		b.Logf("With the discarded rounds, the P99 is %s.", units.Duration(all))
+	}
 	if path.Disturbed() {
 		b.ReportMetric(1, "DISTURBED")
 	}

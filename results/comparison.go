@@ -71,15 +71,18 @@ func (c Comparison) Superseded() bool {
 	return c.Paths[0].JobQueued && !slices.ContainsFunc(c.Paths, func(p *Path) bool { return p.Measures(SpanAcquire) })
 }
 
-// Discarded returns how many rounds were discarded because the machine was disturbed.
-func (c Comparison) Discarded() int { return len(c.Paths[0].Discarded) }
-
 // Rounds returns how many rounds every path has completed, without the discarded ones.
-func (c Comparison) Rounds() int {
+func (c Comparison) Rounds() int { return c.complete(func(p *Path) []Run { return p.Runs }) }
+
+// Discarded returns how many complete rounds were discarded because the machine was disturbed.
+func (c Comparison) Discarded() int { return c.complete(func(p *Path) []Run { return p.Discarded }) }
+
+// complete returns the lowest number of runs of any path that were not interrupted.
+func (c Comparison) complete(runsOf func(*Path) []Run) int {
 	rounds := math.MaxInt
 	for _, p := range c.Paths {
 		n := 0
-		for _, run := range p.Runs {
+		for _, run := range runsOf(p) {
 			if !run.Interrupted {
 				n++
 			}

@@ -32,17 +32,17 @@ const (
 // Disturbances lists the disturbances in the order in which reports name them.
 var Disturbances = []Disturbance{OtherProcesses, OtherWrites, Steal, DriverPause}
 
-// Clause describes the disturbance in words that can follow "because".
-func (d Disturbance) Clause() string {
+// Title returns the words for the disturbance, as they can follow "because of".
+func (d Disturbance) Title() string {
 	switch d {
 	case OtherProcesses:
-		return "other processes used the CPUs"
+		return "other processes"
 	case OtherWrites:
-		return "other processes wrote to the disk"
+		return "unrelated disk writes"
 	case Steal:
-		return "the hypervisor took CPU time (steal)"
+		return "CPU steal"
 	}
-	return "the load generator was paused"
+	return "pauses of the load generator"
 }
 
 // Disturbed reports whether the path's results include a round in which the machine was disturbed, because there

@@ -26,6 +26,7 @@ import (
 type measurement struct {
 	plan      Plan
 	schedule  Schedule
+	synced    bool // see Testbed.synced
 	stack     *env.Stack
 	meter     *usage.Meter
 	primary   *monitor.Primary
@@ -62,7 +63,7 @@ func (m *measurement) run(ctx context.Context) ([]results.Run, error) {
 	}
 
 	stopSeeding := m.data.SeedInBackground(ctx)
-	endNoise := monitor.WatchNoise(m.stack, m.schedule.LedgerSync)
+	endNoise := monitor.WatchNoise(m.stack, m.synced)
 	recordings, err := load.Interleave(ctx, plan, jobs)
 	var noise results.Noise
 	if len(recordings) > 0 {

@@ -20,7 +20,7 @@ const (
 	// fail.
 	soloAttempts = 3
 	// maxDisturbedSolos is how many attempts of all paths together are not counted because the machine was disturbed.
-	maxDisturbedSolos = 20
+	maxDisturbedSolos = 8
 	// maxHalvings limits how far the job's rate is lowered.
 	maxHalvings = 6
 )
@@ -207,6 +207,9 @@ func (p Plan) jobsQueue(c results.Comparison) bool {
 		lowest = minSyncedRate
 	}
 	if p.JobRate > 0 || c.RatePerS/2 < lowest || c.Paths[0].JobQueued {
+		return false
+	}
+	if c.Paths[0].JobOnly && c.Paths[0].Disturbed() { // a lower rate has not helped against the other work
 		return false
 	}
 	return slices.ContainsFunc(c.Subjects(), func(entry *results.Path) bool { return analysis.Queued(*entry) != "" })

@@ -88,8 +88,8 @@ func onlyQueue(c results.Comparison) bool {
 
 // remaining returns how many more rounds each comparison needs, as far as is known.
 //
-// Each planned comparison adds its number of rounds to a budget, from which repeated rounds and those at a lowered
-// rate are paid. A run therefore takes about twice as long at most. A round is never repeated because of its verdict.
+// Each planned comparison adds twice its number of rounds to a budget, from which all rounds are paid. Only the rounds
+// at a lowered rate may overdraw it, because the job would have no cost without them.
 func (r *rounds) remaining() (counts []int) {
 	plan := r.testbed.plan
 	budget, lowered := 0, false
@@ -98,18 +98,35 @@ func (r *rounds) remaining() (counts []int) {
 			budget += 2 * plan.Rounds
 		}
 		lowered = c.Paths[0].JobQueued
-		measured := c.Rounds() + c.Discarded()
-		n := max(0, plan.Rounds-measured)
-		if plan.Shard.Count == 0 { // several drivers do not communicate, so they cannot agree on repeating a round
-			n = max(n, min(analysis.SelectRounds(c, plan.Rounds), budget-measured))
-		}
-		if c.Superseded() {
-			n = 0
-		}
-		budget -= measured + n
+		budget -= c.Rounds() + c.Discarded()
+		n := plan.remaining(c, budget)
+		budget -= n
 		counts = append(counts, n)
 	}
 	return counts
+}
+
+// remaining returns how many more rounds the comparison needs, if budget rounds are left. A round is repeated only if
+// it was interrupted or the machine was disturbed, and never because of its verdict.
+func (p Plan) remaining(c results.Comparison, budget int) int {
+	planned := max(0, p.Rounds-c.Rounds()-c.Discarded())
+	switch {
+	case c.Superseded():
+		return 0
+	case p.Shard.Count > 0: // the drivers do not communicate, so they cannot agree on repeating a round
+		return planned
+	}
+	missing := analysis.SelectRounds(c, p.Rounds)
+	undisturbed := 0
+	for _, run := range c.Paths[0].Runs {
+		if run.Disturbance == "" && !run.Interrupted {
+			undisturbed++
+		}
+	}
+	if undisturbed+budget < analysis.EnoughRounds(p.Rounds) { // it is too late for the machine to calm down
+		return planned
+	}
+	return max(planned, min(missing, budget))
 }
 
 func (r *rounds) progress() experiment.Progress {
@@ -182,8 +199,9 @@ func shuffle[T any](random *rand.Rand, s []T) {
 func abort(c results.Comparison, err error) {
 	var latest []*results.Run
 	for _, p := range c.Paths {
-		if len(p.Runs) > 0 {
-			latest = append(latest, &p.Runs[len(p.Runs)-1])
+		all := p.AllRuns()
+		if last := len(p.Runs) - 1; last >= 0 && p.Runs[last].Round == all[len(all)-1].Round { // it was not discarded
+			latest = append(latest, &p.Runs[last])
 		}
 	}
 	reason, _, _ := strings.Cut(err.Error(), "\n")

@@ -225,6 +225,14 @@ func (t *Testbed) durability(path workloads.Path, c results.Conditions) *results
 	return d
 }
 
+// synced reports whether a server syncs to disk in every job of one of the schedule's paths.
+func (t *Testbed) synced(s Schedule) bool {
+	return slices.ContainsFunc(s.Paths, func(path workloads.Path) bool {
+		d := t.durability(path, s.Conditions)
+		return d != nil && (d.Disk > 0 || d.Ledger == string(env.CommitSynced))
+	})
+}
+
 // Path returns the path that belongs to an entry, which must come from Entries.
 func (t *Testbed) Path(entry results.Path) workloads.Path {
 	return t.Paths[slices.IndexFunc(t.Paths, func(p workloads.Path) bool { return p.Label() == entry.Name() })]
@@ -271,7 +279,7 @@ func (t *Testbed) Measure(ctx context.Context, s Schedule, watch func(experiment
 	}
 
 	m := measurement{
-		plan: t.plan, schedule: s, stack: t.stack, meter: t.meter, primary: t.primary,
+		plan: t.plan, schedule: s, synced: t.synced(s), stack: t.stack, meter: t.meter, primary: t.primary,
 		sessions: open, namespace: t.namespace, data: data, logs: logs, watch: watch,
 	}
 	runs, err := m.run(ctx)

@@ -3,13 +3,14 @@ package text
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"lockcost/results"
 	"lockcost/results/units"
 )
 
-// Repeated says how many rounds of a record were repeated or left out because the machine was disturbed, and why.
+// Repeated says how many rounds of a record were discarded and repeated because the machine was disturbed, and why.
 // It returns "" if none were.
 func Repeated(r *results.Record) string {
 	var discarded []results.Run
@@ -18,13 +19,39 @@ func Repeated(r *results.Record) string {
 		discarded = append(discarded, c.Paths[0].Discarded...)
 		repeated += max(0, c.Rounds()+c.Discarded()-r.Plan.Rounds)
 	}
-	switch {
-	case discarded == nil:
+	if discarded == nil {
 		return ""
-	case repeated == 0:
-		return fmt.Sprintf("%s left out because %s.", were(len(discarded), "round"), causes(discarded))
 	}
-	return fmt.Sprintf("%s repeated because %s.", were(repeated, "round"), causes(discarded))
+	what := were(len(discarded), "round") + " discarded"
+	if repeated >= len(discarded) {
+		what += " and repeated"
+	} else if repeated > 0 {
+		what += fmt.Sprintf(", and %d repeated,", repeated)
+	}
+	return fmt.Sprintf("%s because of %s.", what, causes(discarded))
+}
+
+// discardedNote is Repeated with a pointer to the details. A long delay of an acquire is rarely the machine's alone,
+// so it mentions one that was discarded.
+func discardedNote(r *results.Record) string {
+	const long = 100 * time.Millisecond
+	var longestNS int64
+	for _, p := range r.Paths {
+		for _, run := range p.Discarded {
+			acquire := run.Spans[results.SpanAcquire]
+			if median, ok := acquire.At(results.P50); ok && acquire.MaxNS-median >= int64(long) {
+				longestNS = max(longestNS, acquire.MaxNS)
+			}
+		}
+	}
+	switch note := Repeated(r); {
+	case note == "":
+		return ""
+	case longestNS > 0 && r.Plan.Keys == 0:
+		return fmt.Sprintf("%s A discarded acquire took %s; see --details.", note, units.Duration(longestNS))
+	default:
+		return strings.TrimSuffix(note, ".") + "; see --details."
+	}
 }
 
 // repeatedRuns is like Repeated, for the runs of a sweep.
@@ -36,7 +63,7 @@ func repeatedRuns(c *results.Capacity) string {
 	if discarded == nil {
 		return ""
 	}
-	return fmt.Sprintf("%s repeated because %s.", were(len(discarded), "run"), causes(discarded))
+	return fmt.Sprintf("%s discarded and repeated because of %s.", were(len(discarded), "run"), causes(discarded))
 }
 
 // were returns "1 round was" or "2 rounds were".
@@ -49,39 +76,45 @@ func were(n int, noun string) string {
 
 // causes lists what disturbed the runs.
 func causes(runs []results.Run) string {
-	var clauses []string
+	var titles []string
 	for _, d := range results.Disturbances {
 		if slices.ContainsFunc(runs, func(run results.Run) bool { return run.Disturbance == d }) {
-			clauses = append(clauses, d.Clause())
+			titles = append(titles, d.Title())
 		}
 	}
-	return List(clauses, "or")
+	return List(titles, "and")
 }
 
 // Disturbed warns that P99s of a record describe the machine, because too few of its rounds were undisturbed. It
 // returns "" if there were enough, or if only measurements without a P99 are affected.
 func Disturbed(r *results.Record) string {
-	var affected []string
+	var networks []string
+	subject := "each P99 of the job"
 	for _, c := range results.Comparisons(r.Paths) {
-		network := Network(r.Plan, c.Network)
-		if c.Paths[0].Disturbed() && !c.LedgerSync && !c.Superseded() && !slices.Contains(affected, network) {
-			affected = append(affected, network)
+		if !c.Paths[0].Disturbed() || c.LedgerSync || c.Superseded() {
+			continue
+		}
+		if network := Network(r.Plan, c.Network); !slices.Contains(networks, network) {
+			networks = append(networks, network)
+		}
+		if !c.Paths[0].JobOnly {
+			subject = "each P99"
 		}
 	}
+	where := ""
 	switch {
-	case affected == nil:
+	case networks == nil:
 		return ""
-	case len(affected) < len(r.Plan.Networks):
-		return "This machine stayed disturbed, so these P99s are the machine's and not the lock's: " +
-			JoinNonEmpty("; ", affected...) + "."
+	case len(networks) < len(r.Plan.Networks):
+		where = " (" + strings.Join(networks, "; ") + ")"
 	}
-	return "This machine stayed disturbed, so each P99 is the machine's and not the lock's."
+	return "This machine stayed disturbed, so " + subject + where + " describes the machine and not the lock."
 }
 
 // disturbedRounds lists the rounds of a comparison in which the machine was disturbed, with the evidence. If paths
 // were measured one after the other, it shows the highest value of any.
 func disturbedRounds(c results.Comparison) Section {
-	rows := [][]string{{"round", "counts", "other processes", "their writes", "steal", "driver paused", "timeouts"}}
+	rows := [][]string{{"round", "result", "other processes", "steal", "unrelated writes", "driver paused", "jobs timed out"}}
 	for _, first := range c.Paths[0].AllRuns() {
 		if first.Disturbance == "" {
 			continue
@@ -91,20 +124,24 @@ func disturbedRounds(c results.Comparison) Section {
 		var timeouts int64
 		for _, p := range c.Paths {
 			runs := p.AllRuns()
-			run := runs[slices.IndexFunc(runs, inRound)]
+			i := slices.IndexFunc(runs, inRound)
+			if i < 0 { // the round was interrupted
+				continue
+			}
+			run := runs[i]
 			processes, steal = max(processes, run.OtherProcessesRatio), max(steal, run.StealRatio)
 			paused = max(paused, run.DriverPauseRatio)
-			writes = max(writes, float64(run.OtherWritesBytes)/time.Duration(run.WindowNS).Seconds())
+			writes = max(writes, float64(run.OtherWritesBytes)/time.Duration(max(run.WindowNS, 1)).Seconds())
 			timeouts += run.Censored() + run.Unreplicated
 		}
-		counts := "no"
+		result := "discarded"
 		if slices.ContainsFunc(c.Paths[0].Runs, inRound) {
-			counts = "yes"
+			result = "kept"
 		}
 		rows = append(rows, []string{
-			fmt.Sprint(first.Round + 1), counts, units.Percent(processes), fmt.Sprintf("%.0f MB/s", writes/1e6),
-			units.Percent(steal), units.Percent(paused), units.Int(timeouts),
+			fmt.Sprint(first.Round + 1), result, units.Percent(processes), units.Percent(steal),
+			fmt.Sprintf("%.0f MiB/s", writes/(1<<20)), units.Percent(paused), units.Int(timeouts),
 		})
 	}
-	return Section{Title: "Rounds in which this machine was disturbed", Rows: rows}
+	return Section{Title: "Noisy rounds, with the share of all CPU time that other processes and steal took", Rows: rows}
 }

@@ -72,7 +72,7 @@ func Durability(plan results.Plan, paths []results.Path) string {
 func latencies(c results.Comparison, title string, span results.SpanName) Section {
 	rows := [][]string{{"path", "", "all rounds", "typical round", "from intended start", "difference"}}
 	if c.Discarded() > 0 {
-		rows[0] = slices.Replace(rows[0], 2, 3, "kept rounds", "with discarded")
+		rows[0] = slices.Replace(rows[0], 2, 3, "kept rounds", "all rounds")
 	}
 	for _, p := range c.Paths {
 		name := p.Name()
@@ -150,7 +150,7 @@ func notes(r *results.Record) (notes []string) {
 	}
 	notes = nonEmpty(append(notes, lowerRateNote(r)))
 	notes = append(notes, "“From intended start” measures from the time at which a job was due, as wrk2 does. It "+
-		"includes the load generator's lag and stalls, and excludes no samples.")
+		"includes the load generator's lag and stalls, and every sample of the rounds that count.")
 	return append(append(notes, singleHostNote(r.Plan.Env)...), r.Environment.Notes...)
 }
 

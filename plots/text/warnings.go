@@ -27,7 +27,7 @@ func Warnings(r *results.Record) []string {
 	}
 	return nonEmpty([]string{
 		errorNote(paths), problemNote(r), abortedNote(r), failoverNote(r), lowerRate,
-		utilizationNote(r, paths), rttNote(paths), stalls, cmp.Or(Disturbed(r), Excluded(r)), Repeated(r),
+		utilizationNote(r, paths), rttNote(paths), stalls, cmp.Or(Disturbed(r), Excluded(r)), discardedNote(r),
 		notRunNote(r.Plan), unavailableNote(r.Environment),
 	})
 }
@@ -190,7 +190,8 @@ func Excluded(r *results.Record) string {
 	if highest <= notableRatio || r.Plan.Keys > 0 { // no sample of a hot key is excluded
 		return ""
 	}
-	return "The percentiles exclude up to " + units.Percent(highest) + " of the samples, because the load generator stalled."
+	return fmt.Sprintf("The percentiles exclude up to %s of the samples, because the load generator stalled.",
+		units.Percent(highest))
 }
 
 func notRunNote(plan results.Plan) string {

@@ -38,7 +38,7 @@ const (
 	delaySlack  = 20 * time.Millisecond
 )
 
-// SelectRounds decides which complete rounds of a comparison count if planned rounds are wanted. It moves the runs
+// SelectRounds decides which rounds of a comparison count if planned rounds are wanted. It moves the runs
 // of the others to Discarded, for all paths alike, and sets the Disturbance of every run. It returns how many rounds
 // are still missing, or would have to be measured again to get the planned number without a disturbance.
 //
@@ -64,21 +64,31 @@ func SelectRounds(c results.Comparison, planned int) (missing int) {
 		runs := p.AllRuns()
 		p.Runs, p.Discarded = []results.Run{}, nil
 		for _, run := range runs {
-			i := slices.IndexFunc(rounds, func(r roundNoise) bool { return r.number == run.Round })
-			run.Disturbance = ""
-			switch {
-			case i >= 0 && !slices.Contains(kept, run.Round):
-				run.Disturbance = rounds[i].cause
-				p.Discarded = append(p.Discarded, run)
-				continue
-			case i >= 0 && rounds[i].level > maxRoundNoise:
-				run.Disturbance = rounds[i].cause
+			var r roundNoise
+			var discard bool
+			if i := slices.IndexFunc(rounds, func(r roundNoise) bool { return r.number == run.Round }); i >= 0 {
+				r, discard = rounds[i], !slices.Contains(kept, run.Round)
+			} else { // the round was interrupted, and is measured again anyway
+				r = noiseOf([]results.Run{run})
+				discard = r.level > maxRoundNoise && !r.keep
 			}
-			p.Runs = append(p.Runs, run)
+			run.Disturbance = ""
+			if discard || r.level > maxRoundNoise {
+				run.Disturbance = r.cause
+			}
+			if discard {
+				p.Discarded = append(p.Discarded, run)
+			} else {
+				p.Runs = append(p.Runs, run)
+			}
 		}
 	}
 	return missing
 }
+
+// EnoughRounds returns how many undisturbed rounds make a result without any disturbed ones: enough for a confidence
+// interval, and at least half of those planned.
+func EnoughRounds(planned int) int { return min(planned, max(results.MinRounds, (planned+1)/2)) }
 
 // Disturbance returns what disturbed a run that is not part of a round, or "" if nothing did.
 func Disturbance(run results.Run) results.Disturbance {
@@ -108,8 +118,7 @@ type roundNoise struct {
 
 // pick returns the numbers of the rounds that count, in ascending order, and how many more it wants.
 //
-// It prefers the quietest rounds. It uses disturbed ones only if it has too few others for a confidence interval, or
-// fewer than half of the planned number.
+// It prefers the quietest rounds, and uses disturbed ones only if it has fewer others than EnoughRounds.
 func pick(rounds []roundNoise, planned int) (kept []int, missing int) {
 	rank := func(r roundNoise) float64 {
 		if r.keep {
@@ -140,7 +149,7 @@ func pick(rounds []roundNoise, planned int) (kept []int, missing int) {
 			quiet++
 		}
 	}
-	if undisturbed >= max(results.MinRounds, (planned+1)/2) {
+	if undisturbed >= EnoughRounds(planned) {
 		count = undisturbed
 	}
 	for _, r := range rounds[:count] {
@@ -190,32 +199,32 @@ func writeRate(n results.Noise) float64 {
 	return float64(n.OtherWritesBytes) / time.Duration(max(n.WindowNS, 1)).Seconds()
 }
 
-// lostTime returns the longest time for which the noise can have held up the driver or a server.
-func lostTime(n results.Noise) time.Duration {
-	share := (n.StealRatio+n.OtherProcessesRatio)*float64(n.CPUs) + n.DriverPauseRatio
-	if writeRate(n) > maxOtherWrites { // a sync may have to wait for all of those writes
-		share = 1
-	}
-	return time.Duration(min(share, 1) * float64(n.WindowNS))
-}
-
 // stalled reports whether an operation of a run was delayed for longer than the machine's noise can explain.
 func stalled(run results.Run) bool {
-	return longestDelay(run) > delayFactor*lostTime(run.Noise)+delaySlack
+	// The acquires whose WAIT has timed out are only in SpanRefused.
+	if run.Unreplicated > 0 && run.Spans[results.SpanRefused].MaxNS > explainedDelay(run.Noise, results.SpanAcquire) {
+		return true
+	}
+	return slices.ContainsFunc(results.Metrics, func(metric results.SpanName) bool {
+		span := run.Spans[metric]
+		median, ok := span.At(results.P50)
+		return ok && span.MaxNS-median > explainedDelay(run.Noise, metric)
+	})
 }
 
-// longestDelay returns how much longer the slowest operation of a run took than the median one.
-func longestDelay(run results.Run) (longest time.Duration) {
-	for _, name := range results.Metrics {
-		span := run.Spans[name]
-		if median, ok := span.At(results.P50); ok {
-			longest = max(longest, time.Duration(span.MaxNS-median))
-		}
+// explainedDelay returns the longest delay of an acquire or a job that the noise can have caused, in nanoseconds.
+func explainedDelay(n results.Noise, metric results.SpanName) int64 {
+	cpus := float64(n.CPUs)
+	share := delayFactor * (n.StealRatio*cpus + n.DriverPauseRatio)
+	switch {
+	case writeRate(n) > maxOtherWrites: // a sync may have to wait for all of those writes
+		share = delayFactor
+	case metric == results.SpanJob: // the ledger has a low priority, so a single process can hold it up
+		share += delayFactor * n.OtherProcessesRatio * cpus
+	default: // a lock server gets its turn within milliseconds, unless other processes crowd all CPUs
+		share += n.OtherProcessesRatio
 	}
-	if run.Unreplicated > 0 { // WAIT has run into its timeout
-		longest = max(longest, time.Duration(run.Spans[results.SpanRefused].MaxNS))
-	}
-	return longest
+	return int64(min(share, delayFactor)*float64(n.WindowNS)) + int64(delaySlack)
 }
 
 // unexplained reports whether something went wrong in a run that no delay can have caused.

@@ -62,7 +62,8 @@ func TestPick(t *testing.T) {
 	}
 }
 
-// noisyRun returns a run of two seconds on two CPUs, whose slowest operations took the given time and all others 100 µs.
+// noisyRun returns a run of two seconds on two CPUs, whose slowest operations took the given time. All others
+// took 100 µs.
 func noisyRun(round int, slowest time.Duration, noise results.Noise) results.Run {
 	samples := append(slices.Repeat([]int64{100e3}, 400), slices.Repeat([]int64{int64(slowest)}, 100)...)
 	run := resultstest.Run(round, samples...)
@@ -84,7 +85,12 @@ func TestNoiseOf(t *testing.T) {
 	}{
 		{name: "slow operations are no evidence", slowest: 15 * ms},
 		{name: "nor is a stall", slowest: 450 * ms, keep: true},
-		{name: "a busy loop", slowest: 1000 * ms, noise: busy, want: results.OtherProcesses},
+		{name: "a busy loop", slowest: 30 * ms, noise: busy, want: results.OtherProcesses},
+		{name: "it holds up the ledger", noise: busy, want: results.OtherProcesses, edit: func(r *results.Run) {
+			r.Spans[results.SpanJob] = noisyRun(0, 1000*ms, busy).Spans[results.SpanJob]
+		}},
+		{name: "a script that starts and then stalls Redis", slowest: 150 * ms,
+			noise: results.Noise{OtherProcessesRatio: 0.045}, keep: true},
 		{name: "noise counts even if nothing was slow", noise: busy, want: results.OtherProcesses},
 		{name: "steal", slowest: 5 * ms, noise: results.Noise{StealRatio: 0.01}, want: results.Steal},
 		{name: "one tick of steal", noise: results.Noise{StealRatio: 0.0025}},
@@ -188,13 +194,18 @@ func TestCheckSLO_NoiseDoesNotExcuseEveryOperation(t *testing.T) {
 	}
 }
 
-func TestSelectRounds_LeavesInterruptedRounds(t *testing.T) {
+func TestSelectRounds_InterruptedRounds(t *testing.T) {
 	r := selected(t, "......")
-	run := noisyRun(6, 0, results.Noise{OtherProcessesRatio: 0.3})
-	run.Interrupted = true
-	r.Paths[0].Runs = append(r.Paths[0].Runs, run)
-	if missing := SelectRounds(results.Comparisons(r.Paths)[0], 7); missing != 1 || len(r.Paths[0].Runs) != 7 {
-		t.Errorf("got %d missing and %d runs, want 1 and 7", missing, len(r.Paths[0].Runs))
+	for i, noise := range []results.Noise{{}, {OtherProcessesRatio: 0.3}} {
+		run := noisyRun(6+i, 0, noise)
+		run.Interrupted = true
+		r.Paths[0].Runs = append(r.Paths[0].Runs, run)
+	}
+	c := results.Comparisons(r.Paths)[0]
+	missing := SelectRounds(c, 7)
+	if p := r.Paths[0]; missing != 1 || len(p.Runs) != 7 || len(p.Discarded) != 1 || c.Discarded() != 0 {
+		t.Errorf("got %d rounds missing, %d runs, %d discarded runs and %d discarded rounds; want 1, 7, 1 and 0",
+			missing, len(p.Runs), len(p.Discarded), c.Discarded())
 	}
 }
 

@@ -25,6 +25,8 @@ type SLOCheck struct {
 	Detail  string // the path and the evidence
 }
 
+const missedWhileDisturbed = "it was missed only in rounds in which this machine was disturbed"
+
 // CheckSLO checks every path of a summarized run, including skipped ones, against an SLO
 // at the planned rate. A saturated or failing path misses every SLO, however fast its
 // successful operations were.
@@ -35,7 +37,7 @@ func CheckSLO(r *results.Record, slo results.SLO) (checks []SLOCheck) {
 		}
 		outcome, detail := checkPathSLO(p, slo)
 		if outcome == SLOMissed && missedByNoise(p, slo) {
-			outcome, detail = SLOUnknown, "it was missed only in rounds in which this machine was disturbed"
+			outcome, detail = SLOUnknown, missedWhileDisturbed
 		}
 		if p.RatePerS < r.Plan.RatePerS && outcome == SLOMet {
 			outcome = SLOUnknown
@@ -88,6 +90,8 @@ func checkPathSLO(p results.Path, slo results.SLO) (SLOOutcome, string) {
 		return SLOMissed, measured
 	case latency.ValueNS > slo.LimitNS:
 		return SLOUnknown, fmt.Sprintf("%s, or %s without driver stalls", measured, units.Duration(latency.LowNS))
+	case p.Disturbed() && latency.WithDiscardedNS > slo.LimitNS:
+		return SLOUnknown, missedWhileDisturbed
 	case latency.LowerBound:
 		return SLOUnknown, measured + " or more"
 	case CountOutcomes(&p).Excluded > 0 && complete.ValueNS > slo.LimitNS:

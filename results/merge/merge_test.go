@@ -124,14 +124,14 @@ func TestMerge_KeepsProblemsOfOneShard(t *testing.T) {
 	const audit = "the ledger was not audited: timeout"
 	load := fixture{t: t, start: time.Unix(1e9, 0), edit: func(shard int, r *results.Record) {
 		if run := &r.Paths[0].Runs[0]; shard == 2 {
-			run.AuditFailure, run.StealRatio, run.TimedOut = audit, 0.25, 3
+			run.AuditFailure, run.DriverPauseRatio, run.TimedOut = audit, 0.25, 3
 			r.Anomalies = []results.Anomaly{{Kind: results.DuplicateCharge, Count: 2}}
 		}
 	}}
 	merged, _ := merge(t, load.writeShard(1, 2), load.writeShard(2, 2))
-	if got := merged.Paths[0].Runs[0]; got.AuditFailure != audit || got.StealRatio != 0.25 || got.TimedOut != 3 {
-		t.Errorf("audit failure %q, steal %v, %d timeouts; want %q, 0.25, 3",
-			got.AuditFailure, got.StealRatio, got.TimedOut, audit)
+	if got := merged.Paths[0].Runs[0]; got.AuditFailure != audit || got.DriverPauseRatio != 0.25 || got.TimedOut != 3 {
+		t.Errorf("audit failure %q, pauses %v, %d timeouts; want %q, 0.25, 3",
+			got.AuditFailure, got.DriverPauseRatio, got.TimedOut, audit)
 	}
 	if got := merged.Anomalies; len(got) != 1 || got[0].Count != 2 {
 		t.Errorf("got anomalies %v, want the two orders that were charged twice", got)

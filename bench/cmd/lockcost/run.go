@@ -46,7 +46,8 @@ func newRun() *cobra.Command {
 		Short: "Measure the latency of each path at a fixed rate",
 		Long: `Run measures the latency of each path and compares it with that of the first path. It starts its own
 servers unless you give it yours. The load is open-loop, and the paths take turns in random order.
-A path is a lock and a check in the database; see "lockcost list paths" and "lockcost list guards".`,
+A path is a lock and a check in the database; see "lockcost list paths" and "lockcost list guards".
+A round in which other work disturbed this machine is repeated, unless LOCKCOST_REPEAT is off.`,
 		Example: `  lockcost run                                            # four paths at 1000/s: about a minute
   lockcost run --client-rtt 1ms --replica-rtt 1ms --ledger-rtt 1ms --ledger-sync
   lockcost run --paths redisson,redisson:guard=conditional  # what would this change cost us?

@@ -15,7 +15,7 @@ import (
 const RepeatEnv = "LOCKCOST_REPEAT"
 
 // WatchNoise starts watching what else this machine does. The returned function ends that, and takes the time for
-// which the driver was paused meanwhile. synced says whether the ledger syncs each commit.
+// which the driver was paused meanwhile. synced says whether a server syncs to disk in every job.
 //
 // Whatever the servers may have caused themselves is left out, because a round with noise is discarded, and their
 // stalls would be discarded with it.
