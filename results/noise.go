@@ -16,6 +16,9 @@ type Noise struct {
 	// own work.
 	DriverPauseRatio float64 `json:"driver_pause_ratio,omitempty"`
 	OtherWritesBytes int64   `json:"other_writes_bytes,omitempty"` // written to disk for unrelated processes
+	// OthersHidden is set if the servers shared this machine with processes that could not be seen, such as those
+	// outside a container.
+	OthersHidden bool `json:"others_hidden,omitempty"`
 }
 
 // Disturbance names the kind of noise that disturbed a round most.

@@ -116,7 +116,7 @@ func TestRun_KeepsStallOfRedis(t *testing.T) {
 					times.Errorf("P99 = %v, want a good part of %v; %d rounds were discarded", p99, stall, len(setnx.Discarded))
 					return
 				}
-				checkWarning(t, record, `^A server stalled during the acquire`)
+				checkWarning(t, record, `^(A server|Something) stalled during the acquire`)
 			})
 		})
 	}

@@ -99,7 +99,12 @@ func (r *rounds) remaining() (counts []int) {
 		}
 		lowered = c.Paths[0].JobQueued
 		budget -= c.Rounds() + c.Discarded()
-		n := plan.remaining(c, budget)
+		// The measurement with synced commits comes last and has no P99, so the one before it may use its repeats.
+		loan := 0
+		if networks := plan.Networks(); plan.LedgerSync && !c.LedgerSync && c.Network == networks[len(networks)-1] {
+			loan = plan.Rounds
+		}
+		n := plan.remaining(c, budget+loan)
 		budget -= n
 		counts = append(counts, n)
 	}

@@ -8,6 +8,9 @@ import "time"
 //
 // Kernel threads are in neither group, because much of their work is done on behalf of the servers.
 type Machine struct {
+	// Complete reports whether all processes were visible. They are not inside a container, for example.
+	Complete bool
+
 	steal  time.Duration
 	others map[processID]processTime
 	// written is how many bytes the whole machine has written to its disks, and ownWritten how many our processes

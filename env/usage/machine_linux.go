@@ -33,7 +33,11 @@ func ReadMachine(cpus, servers []int) Machine {
 	processes, _ := fs.AllProcs()
 	stats := map[int]procfs.ProcStat{}
 	for _, p := range processes {
-		if stat, err := p.Stat(); err == nil && stat.Flags&kernelThread == 0 {
+		switch stat, err := p.Stat(); {
+		case err != nil: // it has exited
+		case stat.Flags&kernelThread != 0:
+			m.Complete = true // whatever hides other processes hides the kernel's threads too
+		default:
 			stats[p.PID] = stat
 		}
 	}

@@ -114,7 +114,9 @@ func Disturbed(r *results.Record) string {
 // disturbedRounds lists the rounds of a comparison in which the machine was disturbed, with the evidence. If paths
 // were measured one after the other, it shows the highest value of any.
 func disturbedRounds(c results.Comparison) Section {
-	rows := [][]string{{"round", "result", "other processes", "steal", "unrelated writes", "driver paused", "jobs timed out"}}
+	rows := [][]string{
+		{"round", "result", "other processes", "steal", "unrelated writes", "driver paused", "jobs timed out"},
+	}
 	for _, first := range c.Paths[0].AllRuns() {
 		if first.Disturbance == "" {
 			continue

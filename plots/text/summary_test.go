@@ -65,6 +65,13 @@ func TestSummary_Golden(t *testing.T) {
 		},
 		"repeated":   func(r *results.Record) { disturb(r, 2) },
 		"never-calm": func(r *results.Record) { disturb(r, 9) },
+		"in-container": func(r *results.Record) {
+			eachPath(r, func(p *results.Path) {
+				fast, slow := slices.Repeat([]int64{100e3}, 400), slices.Repeat([]int64{250e6}, 100)
+				p.Runs[2] = resultstest.Run(2, slices.Concat(fast, slow)...)
+				p.Runs[2].OthersHidden = true
+			})
+		},
 		"job-queued": func(r *results.Record) {
 			jobs := fourPaths()
 			eachPath(r, func(p *results.Path) { p.JobQueued = true })

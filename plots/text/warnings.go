@@ -156,10 +156,14 @@ func stallNote(r *results.Record) string {
 	var stalls []string
 	var example string
 	var reportedNS int64
+	subject, caveat := "A server", ""
 	for _, span := range results.Metrics {
 		s := analysis.FindStalls(r.Paths, span)
 		if s.Significant() && s.LongestNS > 2*reportedNS {
 			reportedNS = s.LongestNS
+			if s.Uncertain {
+				subject, caveat = "Something", "It may have been a process that lockcost cannot see from here."
+			}
 			stalls = append(stalls, fmt.Sprintf("during the %s, for up to %s", span, units.Duration(s.LongestNS)))
 		}
 		if s.Worst == nil || example != "" || Disturbed(r) != "" {
@@ -173,7 +177,7 @@ func stallNote(r *results.Record) string {
 	if stalls == nil {
 		return example
 	}
-	return JoinNonEmpty(" ", "A server stalled "+strings.Join(stalls, ", and ")+".", example)
+	return JoinNonEmpty(" ", subject+" stalled "+strings.Join(stalls, ", and ")+".", caveat, example)
 }
 
 // notableRatio is the share of samples that can decide a P99.

@@ -26,6 +26,9 @@ const (
 
 // Each of these amounts of noise is as bad as a level of maxRoundNoise.
 const (
+	// maxSteal is lower than maxRoundNoise, because no priority protects a server from it. On a VM with two CPUs, it made
+	// a hundredth of the acquires more than four times as slow as the median.
+	maxSteal = 0.003
 	// maxDriverPause is higher than maxRoundNoise, because the driver corrects for most effects of its own stalls.
 	maxDriverPause = 0.02
 	maxOtherWrites = 16 << 20 // bytes per second
@@ -112,13 +115,15 @@ func undisturbed(p results.Path) results.Path {
 type roundNoise struct {
 	number int
 	level  float64
+	others float64             // the part of level that is due to other processes
 	cause  results.Disturbance // the largest part of level
 	keep   bool                // something happened that must not be discarded
 }
 
 // pick returns the numbers of the rounds that count, in ascending order, and how many more it wants.
 //
-// It prefers the quietest rounds, and uses disturbed ones only if it has fewer others than EnoughRounds.
+// It prefers the quietest rounds, and takes as many as stay within maxMeanNoise, but at least EnoughRounds. If even
+// those include a disturbed one, it takes the planned number.
 func pick(rounds []roundNoise, planned int) (kept []int, missing int) {
 	rank := func(r roundNoise) float64 {
 		if r.keep {
@@ -139,18 +144,25 @@ func pick(rounds []roundNoise, planned int) (kept []int, missing int) {
 	if planned >= results.MinRounds {
 		allowance = maxMeanNoise * float64(planned)
 	}
+	// What the machine's daemons use in every round is no reason to repeat one.
+	background := math.Inf(1)
+	for _, r := range rounds {
+		if !r.keep {
+			background = min(background, r.others)
+		}
+	}
 	undisturbed, quiet := 0, 0
 	for _, r := range rounds[:count] {
 		if rank(r) > maxRoundNoise {
 			break
 		}
 		undisturbed++
-		if allowance -= max(0, rank(r)); allowance >= 0 {
+		if allowance -= max(0, rank(r)-background); allowance >= 0 {
 			quiet++
 		}
 	}
 	if undisturbed >= EnoughRounds(planned) {
-		count = undisturbed
+		count = max(quiet, EnoughRounds(planned))
 	}
 	for _, r := range rounds[:count] {
 		kept = append(kept, r.number)
@@ -172,6 +184,7 @@ func noiseOf(runs []results.Run) roundNoise {
 			levels[cause] += level / float64(len(runs))
 		}
 	}
+	r.others = levels[results.OtherProcesses]
 	for _, cause := range results.Disturbances {
 		r.level += levels[cause]
 		if levels[cause] > levels[r.cause] {
@@ -189,7 +202,7 @@ func noiseLevels(n results.Noise) map[results.Disturbance]float64 {
 	return map[results.Disturbance]float64{
 		results.OtherProcesses: allOccupied,
 		results.OtherWrites:    maxRoundNoise * writeRate(n) / maxOtherWrites,
-		results.Steal:          n.StealRatio,
+		results.Steal:          maxRoundNoise * n.StealRatio / maxSteal,
 		results.DriverPause:    maxRoundNoise * n.DriverPauseRatio / maxDriverPause,
 	}
 }

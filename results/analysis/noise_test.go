@@ -15,6 +15,7 @@ func TestPick(t *testing.T) {
 	kinds := map[rune]roundNoise{
 		'.': {},
 		'n': {level: 0.004}, // noisy, but not disturbed
+		'o': {level: 0.004, others: 0.004},
 		'd': {level: 0.02},
 		'D': {level: 0.3},
 		'K': {level: 0.3, keep: true},
@@ -32,9 +33,11 @@ func TestPick(t *testing.T) {
 		{"repeated", "..D.......", 9, "xx-xxxxxxx", 0},
 		{"the repeat is disturbed too", "..D......d", 9, "xx-xxxxxx-", 1},
 		{"a little noise is no reason to repeat", "n..n..n..", 9, "xxxxxxxxx", 0},
-		{"it is if it adds up", "n.nn..n.n", 9, "xxxxxxxxx", 2},
+		{"it is if it adds up", "n.nn..n.n", 9, "xxxxxx-x-", 2},
 		{"quieter rounds then replace noisy ones", "n.nn..n.n..", 9, "xxxxxx-x-xx", 0},
-		{"steady noise", "nnnnnnnnnnnn", 6, "xxxxxx------", 4},
+		{"steady steal", "nnnnnnnnnnnn", 9, "xxxxxx------", 6},
+		{"a daemon that is always there", "ooooooooo", 9, "xxxxxxxxx", 0},
+		{"one that is not", "o.oo..o.o", 9, "xxxxxx-x-", 2},
 		{"too few undisturbed rounds for an interval", "D.d.DdDDd.DD", 6, "-xxx-x--xx--", 3},
 		{"fewer than half of the rounds are undisturbed", "......dddddddd", 14, "xxxxxxxxxxxxxx", 8},
 		{"never calm", "DdDd", 2, "-x-x", 2},

@@ -25,6 +25,8 @@ type Stalls struct {
 	// LongestNS is the longest stall of a server, minus the driver stalls that overlapped it. It is 0 if the machine's
 	// noise can explain every delay.
 	LongestNS int64
+	// Uncertain is set if processes that lockcost could not see may have caused that stall.
+	Uncertain bool
 	// Worst is the path whose P99 the stalls raised most. It is nil if they did not double the P99 of any path.
 	Worst *results.Path
 }
@@ -47,6 +49,7 @@ func FindStalls(paths []results.Path, span results.SpanName) (found Stalls) {
 		_, adjusted, err := hlog.MergeRuns(runs, span)
 		if err == nil && adjusted.Quantile(1) > max(stallFactor*normal, median+int64(delaySlack)) {
 			found.LongestNS = max(found.LongestNS, adjusted.Quantile(1))
+			found.Uncertain = found.Uncertain || runs[0].OthersHidden
 		}
 		if factor := float64(p99.LowNS) / float64(normal); factor > worst && !p.Control {
 			worst, found.Worst = factor, &p

@@ -26,7 +26,9 @@ func WatchNoise(stack *env.Stack, synced bool) (end func(driverPaused time.Durat
 	start := time.Now()
 	driverOnly := func(paused time.Duration) results.Noise {
 		window := time.Since(start)
-		return results.Noise{WindowNS: int64(window), DriverPauseRatio: paused.Seconds() / window.Seconds()}
+		return results.Noise{
+			WindowNS: int64(window), DriverPauseRatio: paused.Seconds() / window.Seconds(), OthersHidden: stack.Owned,
+		}
 	}
 	var servers []int
 	for _, n := range stack.Nodes {
@@ -42,7 +44,7 @@ func WatchNoise(stack *env.Stack, synced bool) (end func(driverPaused time.Durat
 	before := usage.ReadMachine(cpus, servers)
 	return func(paused time.Duration) results.Noise {
 		noise, after := driverOnly(paused), usage.ReadMachine(cpus, servers)
-		noise.CPUs = len(cpus)
+		noise.CPUs, noise.OthersHidden = len(cpus), !after.Complete
 		capacity := float64(noise.WindowNS) * float64(max(len(cpus), 1))
 		noise.OtherProcessesRatio = float64(after.OtherCPUTime(before)) / capacity
 
