@@ -209,9 +209,6 @@ func (p Plan) jobsQueue(c results.Comparison) bool {
 	if p.JobRate > 0 || c.RatePerS/2 < lowest || c.Paths[0].JobQueued {
 		return false
 	}
-	if c.Paths[0].JobOnly && c.Paths[0].Disturbed() { // a lower rate has not helped against the other work
-		return false
-	}
 	return slices.ContainsFunc(c.Subjects(), func(entry *results.Path) bool { return analysis.Queued(*entry) != "" })
 }
 
