@@ -54,6 +54,16 @@ func TestMain(m *testing.M) {
 		load.DeferGC()
 	}
 	m.Run()
+	// Printed any earlier, a note would split a line of results. b.Log prints nothing if there are sub-benchmarks.
+	for i, record := range records {
+		notes := text.JoinNonEmpty(" ", text.Repeated(record), text.Disturbed(record))
+		if notes != "" && len(records) > 1 {
+			notes = fmt.Sprintf("Repetition %d: %s", i+1, notes)
+		}
+		if notes != "" {
+			fmt.Fprintln(os.Stderr, notes)
+		}
+	}
 }
 
 // BenchmarkAcquire reports how long the job takes to acquire its lock.
@@ -134,10 +144,6 @@ func measure(b *testing.B, plan cost.Plan) *results.Record {
 	}
 	if anomalies := text.Anomalies(record.Anomalies); anomalies != "" {
 		b.Fatal(anomalies)
-	}
-	// b.Log would print nothing for a benchmark that has sub-benchmarks.
-	if notes := text.JoinNonEmpty(" ", text.Repeated(record), text.Disturbed(record)); notes != "" {
-		fmt.Fprintln(os.Stderr, notes)
 	}
 	return record
 }
