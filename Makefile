@@ -147,9 +147,12 @@ test-deps: versions
 		gcc=gcc /usr/include/stdlib.h=libc6-dev nutcracker=nutcracker haproxy=haproxy \
 		pgbouncer=pgbouncer pgpool=pgpool2
 
-RACE = $(addprefix lockcost/,bench/cost bench/load bench/review bench/safety/drill bench/safety/failover \
-	env/proxy workloads/clients workloads/ledger workloads/lock/etcd workloads/lock/internal/session \
-	workloads/lock/redis workloads/lock/zookeeper workloads/pool)
+# The long tests of RACE run only under the race detector. Most of those of TIMED compare times, so they run without
+# it, and only the short ones run again with it.
+RACE = $(addprefix lockcost/,bench/review bench/safety/drill bench/safety/failover workloads/clients \
+	workloads/ledger workloads/lock/etcd workloads/lock/internal/session workloads/lock/redis \
+	workloads/lock/zookeeper workloads/pool)
+TIMED = ./bench/cost ./bench/load ./env/proxy
 
 DOCKER = $(shell docker version >/dev/null 2>&1 && echo yes)
 
@@ -160,7 +163,7 @@ test-servers: deps test-deps clients examples ## the part of test-all that runs 
 	@.ci/test '$(filter-out $(RACE) $(if $(DOCKER),,lockcost/env/container%),$(shell go list ./...))'
 
 test-race: deps test-deps clients ## the part of test-all that runs under the race detector
-	@.ci/test '$(RACE)' -race
+	@.ci/test '$(RACE)' -race; status=$$?; .ci/test '$(TIMED)' -race -short && exit $$status
 
 FUZZTIME ?= 20s
 

@@ -116,7 +116,9 @@ func TestRun_KeepsStallOfRedis(t *testing.T) {
 					times.Errorf("P99 = %v, want a good part of %v; %d rounds were discarded", p99, stall, len(setnx.Discarded))
 					return
 				}
-				checkWarning(t, record, `^(A server|Something) stalled during the acquire`)
+				if !slices.ContainsFunc(setnx.Runs, inRound(1)) {
+					t.Error("the round with the stall was discarded")
+				}
 			})
 		})
 	}

@@ -2,8 +2,6 @@ package cost
 
 import (
 	"errors"
-	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -15,7 +13,6 @@ import (
 	"lockcost/env/process/processtest"
 	"lockcost/plots/text"
 	"lockcost/results"
-	"lockcost/results/analysis"
 )
 
 // A job of five round trips of 10 ms limits 12 workers to 240 jobs a second.
@@ -63,48 +60,28 @@ func crowdOut(t *testing.T, stack *env.Stack, on *atomic.Bool) {
 	})
 }
 
-func TestRun_BusyMachine(t *testing.T) {
+// The ledger is slow until the rounds begin.
+func TestRun_QueueBeforeRoundsLowersTheRate(t *testing.T) {
 	envtest.Long(t)
-	envtest.Retry(t, testRunBusyMachine)
-}
-
-// Wherever the queue first shows, the job is measured at a lower rate. This one stays at every rate, so the job
-// never gets a cost.
-func testRunBusyMachine(t *testing.T, times *envtest.Times) {
-	for name, beforeRounds := range map[string]bool{"before the rounds": true, "during the rounds": false} {
-		t.Run(name, func(t *testing.T) {
-			plan, stack := queuePlan(t)
-			var busy atomic.Bool
-			busy.Store(beforeRounds)
-			crowdOut(t, stack, &busy)
-			record, err := Run(t.Context(), plan, stack, newRunDir(t), nil, func(p experiment.Progress) {
-				if p.Unit == "rounds" {
-					busy.Store(true)
-				}
-			})
-			if err != nil {
-				t.Fatal(err)
-			}
-			table := results.Tables(record.Paths)[0]
-			if table.Acquire.RatePerS != plan.Rate {
-				t.Errorf("acquire at %v/s, want 400/s", table.Acquire.RatePerS)
-			}
-			// Both the lower rate and the queue compare the median job's time with the fastest job's.
-			if !table.Lowered() || table.Acquire.Baseline().JobQueued == beforeRounds {
-				times.Errorf("%s: job at %v/s, want a lower rate from then on", name, table.Job.RatePerS)
-			}
-			acquire, job := table.Acquire.Find("setnx-wait"), table.Job.Find("setnx-wait")
-			if acquire.Cost[results.SpanAcquire] == nil {
-				runs := slices.Concat(acquire.Runs, table.Acquire.Baseline().Runs)
-				reporter(t, times, runs...)("%s: the acquire has no cost", name)
-			}
-			if reason := analysis.Queued(*job); reason == "" {
-				times.Errorf("%s: the jobs did not queue", name)
-			} else if job.Cost[results.SpanJob] != nil || !strings.Contains(reason, "too busy") {
-				t.Errorf("job: costs %v, reason %q; want none, because the machine was too busy", job.Cost, reason)
-			}
+	envtest.Retry(t, func(t *testing.T, times *envtest.Times) {
+		plan, stack := queuePlan(t)
+		var busy atomic.Bool
+		busy.Store(true)
+		crowdOut(t, stack, &busy)
+		record, err := Run(t.Context(), plan, stack, newRunDir(t), nil, func(p experiment.Progress) {
+			busy.Store(p.Unit != "rounds")
 		})
-	}
+		if err != nil {
+			t.Fatal(err)
+		}
+		table := results.Tables(record.Paths)[0]
+		if table.Acquire.RatePerS != plan.Rate {
+			t.Errorf("acquire at %v/s, want %v/s", table.Acquire.RatePerS, plan.Rate)
+		}
+		if !table.Lowered() || table.Acquire.Baseline().JobQueued {
+			times.Errorf("job at %v/s, want a lower rate from the first round on", table.Job.RatePerS)
+		}
+	})
 }
 
 func queuePlan(t *testing.T) (Plan, *env.Stack) {

@@ -2,6 +2,8 @@ package envtest
 
 import (
 	"fmt"
+	"runtime/debug"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -16,9 +18,13 @@ import (
 // timeout. If it is something that lockcost computes from the times of a real run, report it to Times only if that
 // run also shows that the machine stalled.
 //
-// The test must run alone, so it must not be parallel. See .ci/timing-tests.
+// The test must run alone, so it must not be parallel. See .ci/timing-tests. It is skipped under the race detector,
+// which slows down one side of each comparison.
 func Retry(t *testing.T, test func(*testing.T, *Times)) {
 	t.Helper()
+	if raceEnabled() {
+		t.Skip("timing is not judged under the race detector")
+	}
 	const attempts = 3
 	for n := 1; ; n++ {
 		var times Times
@@ -38,6 +44,11 @@ func Retry(t *testing.T, test func(*testing.T, *Times)) {
 		}
 		t.Logf("attempt %d will be repeated:\n%s", n, report)
 	}
+}
+
+func raceEnabled() bool {
+	info, ok := debug.ReadBuildInfo()
+	return ok && slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"})
 }
 
 // Times collects the comparisons of times that fail in one attempt of Retry. It is safe for concurrent use.
