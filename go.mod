@@ -3,6 +3,7 @@ module lockcost
 go 1.26.0
 
 require (
+	github.com/DataDog/go-sqllexer v0.2.7
 	github.com/HdrHistogram/hdrhistogram-go v1.4.0
 	github.com/chromedp/chromedp v0.24.2
 	github.com/containerd/errdefs v1.0.0

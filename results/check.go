@@ -2,50 +2,79 @@ package results
 
 // CheckReport is what `lockcost check` found out about a user's service.
 type CheckReport struct {
+	// Steps are the steps of the user's request in a run without a fault.
+	Steps []ServiceStep `json:"steps"`
 	// Lock is nil if the service was not seen to take a lock in Redis.
 	Lock *ServiceLock `json:"lock"`
-	// Asynchronous reports whether the service answers a request before it has paid.
+	// Asynchronous reports whether the service answers a request before it has done the work.
 	Asynchronous bool `json:"asynchronous"`
+	// StateCompared is false if the user gave no command for the state, so that only payments were compared.
+	StateCompared bool `json:"state_compared"`
 	// IgnoredCalls lists the writes to the provider that were not taken for payments, as "METHOD /path".
-	IgnoredCalls []string `json:"ignored_calls,omitempty"`
-	Checks       []Check  `json:"checks"`
+	IgnoredCalls []string  `json:"ignored_calls,omitempty"`
+	Checks       []Check   `json:"checks"`
+	Findings     []Finding `json:"findings"`
+	// UnusedAccepts lists the names that the user has accepted, but that a complete search did not need.
+	UnusedAccepts []string `json:"unused_accepts,omitempty"`
+}
+
+// ServiceStep is one command, statement or call of a service.
+type ServiceStep struct {
+	Server string `json:"server"` // redis, database or provider
+	Text   string `json:"text"`
 }
 
 // ServiceLock is the lock of a service, as observed in the commands that Redis received.
 type ServiceLock struct {
-	Key     string `json:"key"` // {order} stands for the order's ID
+	Key     string `json:"key"` // * stands for an ID
 	DB      int    `json:"db"`
-	LeaseNS int64  `json:"lease_ns"`          // 0 if the lock never expires
-	Renewed *bool  `json:"renewed,omitempty"` // nil unless a renewal or a whole lease was observed
+	LeaseNS int64  `json:"lease_ns"` // 0 if the lock never expires
 }
 
-// Check is the result of one check. Each check tries to pay a single order.
+// Check is the result of all schedules with one fault.
 type Check struct {
 	Name    string       `json:"name"`
 	Summary string       `json:"summary"` // describes the fault
-	Verdict CheckVerdict `json:"verdict"`
-	// Reason describes the harm that was done if the check failed. Otherwise it says why the check is inconclusive
-	// or was not tested.
-	Reason string `json:"reason,omitempty"`
-	// Accepted reports whether the user has accepted that this check does not pass.
-	Accepted   bool        `json:"accepted,omitempty"`
-	Payments   int         `json:"payments"`           // how often the provider charged the customer
-	Recorded   *int        `json:"recorded,omitempty"` // charges in the ledger; nil if they were not counted
-	Causes     []Cause     `json:"causes,omitempty"`
-	Timeline   []CheckStep `json:"timeline,omitempty"`
-	DurationNS int64       `json:"duration_ns"`
+	Verdict CheckVerdict `json:"verdict"` // the worst of any schedule
+	// Reason says why the fault was not tested, or why a schedule was inconclusive. Timeline belongs to that schedule.
+	Reason   string      `json:"reason,omitempty"`
+	Timeline []CheckStep `json:"timeline,omitempty"`
+	// Accepted reports whether the user has accepted that schedules with this fault are inconclusive.
+	Accepted bool `json:"accepted,omitempty"`
+
+	Schedules    int `json:"schedules"` // how many were planned; the next three are among them
+	Failed       int `json:"failed"`
+	Inconclusive int `json:"inconclusive"`
+	NotReached   int `json:"not_reached"` // the budget ran out, or the run was interrupted
+
+	Findings   []string `json:"findings,omitempty"` // their names
+	DurationNS int64    `json:"duration_ns"`
 }
 
-// CheckVerdict is the conclusion of a check.
+// Finding stands for all schedules with the same cause and the same harm.
+type Finding struct {
+	// Name is the same in every run. It is that of the first cause, followed by a slash and the harm if there was one.
+	Name     string       `json:"name"`
+	Verdict  CheckVerdict `json:"verdict"`          // CheckFailed or CheckWarning
+	Reason   string       `json:"reason,omitempty"` // describes the harm
+	Accepted bool         `json:"accepted,omitempty"`
+	Causes   []Cause      `json:"causes"`
+	// Schedules is how many schedules have shown it. Fault and Timeline belong to the shortest.
+	Schedules int         `json:"schedules"`
+	Fault     string      `json:"fault"`
+	Timeline  []CheckStep `json:"timeline"`
+}
+
+// CheckVerdict is the conclusion from one or more schedules.
 type CheckVerdict string
 
-// The verdicts of a check.
+// The verdicts.
 const (
-	CheckOK           CheckVerdict = "ok"           // the fault took effect, and the order was paid once
+	CheckOK           CheckVerdict = "ok"           // the fault took effect, and the outcome was that of a serial run
 	CheckWarning      CheckVerdict = "warning"      // like CheckOK, but the lock code has a bug
-	CheckFailed       CheckVerdict = "failed"       // the order was not paid and recorded exactly once
+	CheckFailed       CheckVerdict = "failed"       // no serial run has this outcome
 	CheckInconclusive CheckVerdict = "inconclusive" // no harm was seen, but that proves nothing
-	CheckNotTested    CheckVerdict = "not-tested"   // the check does not apply, or lacks a command
+	CheckNotTested    CheckVerdict = "not-tested"   // the fault does not apply, or lacks a command
 )
 
 // Cause is something that led to harm, or could have.
@@ -62,19 +91,30 @@ type CauseKind string
 const (
 	CauseBug   CauseKind = "bug"   // a mistake in the lock code
 	CauseLimit CauseKind = "limit" // it can happen with a correct lock too
-	CauseGuard CauseKind = "guard" // a missing or wrong safeguard at the provider or in the ledger
+	CauseGuard CauseKind = "guard" // a missing or wrong safeguard at the provider or in the database
 )
 
-// CheckStep is a line in the timeline of a check.
+// CheckStep is a line in the timeline of a schedule.
 type CheckStep struct {
-	AtNS int64  `json:"at_ns"` // since the first request
-	Text string `json:"text"`
+	AtNS     int64  `json:"at_ns"`              // since the first request
+	Instance string `json:"instance,omitempty"` // "A" or "B"; "" for what lockcost or Redis does
+	Text     string `json:"text"`
 }
 
-// Unaccepted returns the names of the checks with this verdict that the user has not accepted.
-func (r *CheckReport) Unaccepted(verdict CheckVerdict) (names []string) {
+// Failures returns the names of the findings with harm that the user has not accepted.
+func (r *CheckReport) Failures() (names []string) {
+	for _, f := range r.Findings {
+		if f.Verdict == CheckFailed && !f.Accepted {
+			names = append(names, f.Name)
+		}
+	}
+	return names
+}
+
+// Doubts returns the names of the checks that have no result for a schedule, unless the user has accepted that.
+func (r *CheckReport) Doubts() (names []string) {
 	for _, c := range r.Checks {
-		if c.Verdict == verdict && !c.Accepted {
+		if c.Inconclusive+c.NotReached > 0 && !c.Accepted {
 			names = append(names, c.Name)
 		}
 	}

@@ -1,6 +1,7 @@
 package text
 
 import (
+	"cmp"
 	"encoding/xml"
 	"fmt"
 	"io"
@@ -20,39 +21,23 @@ var verdictLabels = map[results.CheckVerdict]string{
 	results.CheckNotTested:    "skip",
 }
 
-const (
-	checkIndent = "      "
-	nameWidth   = len("crash-unreplicated  ")
-)
+const checkIndent = "      "
 
-// WriteCheck writes the results of `lockcost check`. A cause is explained where it first appears, with the
-// timeline of that check. With details, every check has its timeline.
+// WriteCheck writes the results of `lockcost check`: a line for each fault, and then the findings. A cause is explained
+// where it first appears, with the schedule of that finding. With details, every finding has its schedule.
 func WriteCheck(w io.Writer, r *results.CheckReport, details bool) error {
-	lines := append(Wrap("lock  ", checkIndent, describeLock(r.Lock)), "")
-	var explained []string
-	for _, c := range r.Checks {
-		columns := fmt.Sprintf("%-*s%-*s", len(checkIndent), verdictLabels[c.Verdict], nameWidth, c.Name)
-		lines = append(lines, Wrap(columns, strings.Repeat(" ", len(columns)), checkHeading(c))...)
-		var repeated []string
-		timeline := details || c.Verdict == results.CheckInconclusive ||
-			c.Verdict == results.CheckFailed && len(c.Causes) == 0
-		for _, cause := range c.Causes {
-			if slices.Contains(explained, cause.Name) {
-				repeated = append(repeated, cause.Name)
-				continue
-			}
-			explained = append(explained, cause.Name)
-			lines = append(lines, Wrap(checkIndent, checkIndent, cause.Text+" ["+cause.Name+"]")...)
-			timeline = timeline || cause.Kind != results.CauseLimit
-		}
-		if repeated != nil {
-			lines = append(lines, Wrap(checkIndent, checkIndent, "See above: ["+strings.Join(repeated, "], [")+"]")...)
-		}
-		if timeline {
-			lines = append(lines, timelineLines(checkIndent, c)...)
+	lines := Wrap("", "", describeSteps(r.Steps)+" "+describeLock(r.Lock))
+	for i, step := range r.Steps {
+		if details {
+			lines = append(lines, fmt.Sprintf("%4d  %s", i+1, step.Text))
 		}
 	}
 	lines = append(lines, "")
+	for _, c := range r.Checks {
+		columns := fmt.Sprintf("%-6s%-20s", verdictLabels[c.Verdict], c.Name)
+		lines = append(lines, Wrap(columns, strings.Repeat(" ", len(columns)), checkHeading(c))...)
+	}
+	lines = slices.Concat(lines, findingLines(r.Findings, details), doubtLines(r.Checks, details), []string{""})
 	for _, sentence := range checkNotes(r) {
 		lines = append(lines, Wrap("", "", sentence)...)
 	}
@@ -60,96 +45,152 @@ func WriteCheck(w io.Writer, r *results.CheckReport, details bool) error {
 	return err
 }
 
+func describeSteps(steps []results.ServiceStep) string {
+	counts := map[string]int{}
+	for _, step := range steps {
+		counts[step.Server]++
+	}
+	var parts []string
+	for _, server := range []string{"Redis", "the database", "the provider"} {
+		if n := counts[strings.ToLower(strings.TrimPrefix(server, "the "))]; n > 0 {
+			parts = append(parts, fmt.Sprintf("%d to %s", n, server))
+		}
+	}
+	return fmt.Sprintf("The request has %s: %s.", units.Count(len(steps), "step"), List(parts, "and"))
+}
+
 func describeLock(lock *results.ServiceLock) string {
 	if lock == nil {
-		return "none was seen in Redis; if there is one, name it in --lock-key"
+		return "It takes no lock in Redis."
 	}
-	text := lock.Key
+	text := "Its lock is " + lock.Key
 	if lock.DB != 0 {
 		text += fmt.Sprintf(" in database %d", lock.DB)
 	}
 	if lock.LeaseNS == 0 {
-		return text + ", never expires"
+		return text + ", without a lease."
 	}
-	text += ", " + units.Lease(lock.LeaseNS)
-	switch {
-	case lock.Renewed == nil:
-		return text
-	case *lock.Renewed:
-		return text + ", renewed"
-	}
-	return text + ", not renewed"
+	return text + ", with a lease of " + units.Lease(lock.LeaseNS) + "."
 }
 
 func checkHeading(c results.Check) string {
-	heading := c.Summary
-	switch c.Verdict {
-	case results.CheckFailed:
-		heading += ": " + c.Reason
-	case results.CheckInconclusive:
-		heading += ": inconclusive, because " + c.Reason
-	case results.CheckNotTested:
-		heading += ": not tested, because " + c.Reason
+	if c.Verdict == results.CheckNotTested {
+		return "not tested, because " + c.Reason
 	}
-	if c.Accepted && !passed(c) {
-		heading += " (accepted)"
+	var parts []string
+	for _, count := range []struct {
+		n    int
+		text string
+	}{{c.Failed, "failed"}, {c.Inconclusive, "inconclusive"}, {c.NotReached, "not reached"}} {
+		if count.n > 0 {
+			parts = append(parts, fmt.Sprintf("%d of %d %s", count.n, c.Schedules, count.text))
+		}
 	}
-	return heading
+	if parts == nil {
+		parts = []string{units.Count(c.Schedules, "schedule")}
+	}
+	return c.Summary + ": " + strings.Join(parts, ", ") + accepted(c.Accepted)
 }
 
-func passed(c results.Check) bool {
-	return c.Verdict != results.CheckFailed && c.Verdict != results.CheckInconclusive
+func accepted(is bool) string {
+	if is {
+		return " (accepted)"
+	}
+	return ""
 }
 
-func timelineLines(indent string, c results.Check) (lines []string) {
-	for _, step := range c.Timeline {
-		lines = append(lines, fmt.Sprintf("%s%6.2f s  %s", indent, time.Duration(step.AtNS).Seconds(), step.Text))
+func findingHeading(f results.Finding) string {
+	return f.Name + accepted(f.Accepted) + ": " + cmp.Or(f.Reason, "a bug that has done no harm")
+}
+
+func findingLines(findings []results.Finding, details bool) (lines []string) {
+	var explained []string
+	for _, f := range findings {
+		lines = slices.Concat(lines, []string{""}, Wrap(verdictLabels[f.Verdict]+"  ", checkIndent, findingHeading(f)))
+		var repeated []string
+		// If the fault is the cause, and the same safeguard is missing as before, the schedule says little that is new.
+		timeline := details || len(f.Causes) == 1 && !slices.Contains(explained, f.Causes[0].Name)
+		for i, cause := range f.Causes {
+			if slices.Contains(explained, cause.Name) {
+				repeated = append(repeated, cause.Name)
+				continue
+			}
+			explained = append(explained, cause.Name)
+			text := cause.Text
+			if i > 0 {
+				text += " [" + cause.Name + "]"
+			}
+			lines = append(lines, Wrap(checkIndent, checkIndent, text)...)
+			timeline = timeline || cause.Kind != results.CauseLimit
+		}
+		if repeated != nil {
+			lines = append(lines, Wrap(checkIndent, checkIndent, "See "+List(repeated, "and")+" above.")...)
+		}
+		if timeline && !f.Accepted || details {
+			lines = append(lines, timelineLines(checkIndent, f.Timeline)...)
+		}
+	}
+	return lines
+}
+
+// doubtLines says why schedules were inconclusive. Each reason appears once.
+func doubtLines(checks []results.Check, details bool) (lines []string) {
+	var reasons []string
+	for _, c := range checks {
+		if c.Inconclusive == 0 || slices.Contains(reasons, c.Reason) && !details {
+			continue
+		}
+		reasons = append(reasons, c.Reason)
+		heading := Wrap(verdictLabels[results.CheckInconclusive]+"  ", checkIndent, doubtHeading(c))
+		lines = slices.Concat(lines, []string{""}, heading, timelineLines(checkIndent, c.Timeline))
+	}
+	return lines
+}
+
+func doubtHeading(c results.Check) string {
+	return c.Name + " is inconclusive, because " + cmp.Or(c.Reason, "not all of its schedules were reached") + "."
+}
+
+// timelineLines indents the steps of B, so that the eye finds each switch between the instances.
+func timelineLines(indent string, steps []results.CheckStep) (lines []string) {
+	for _, step := range steps {
+		prefix := map[string]string{"A": "A  ", "B": "    B  ", "": "-- "}[step.Instance]
+		lines = append(lines, indent+"  "+prefix+step.Text)
 	}
 	return lines
 }
 
 // checkNotes returns the tally, and what a reader must know to interpret it.
-func checkNotes(r *results.CheckReport) []string {
-	counts := map[results.CheckVerdict]int{}
-	var needless []string
-	counted := false
+func checkNotes(r *results.CheckReport) (notes []string) {
+	var played, failed, doubts, notReached int
 	for _, c := range r.Checks {
-		counts[c.Verdict]++
-		counted = counted || c.Recorded != nil
-		if c.Accepted && passed(c) {
-			needless = append(needless, c.Name)
-		}
+		played, failed = played+c.Schedules-c.NotReached, failed+c.Failed
+		doubts, notReached = doubts+c.Inconclusive, notReached+c.NotReached
 	}
-	var tally []string
-	for _, v := range []struct {
-		verdict results.CheckVerdict
-		text    string
-	}{
-		{results.CheckFailed, "failed"}, {results.CheckInconclusive, "inconclusive"},
-		{results.CheckWarning, "with a bug that did no harm"}, {results.CheckOK, "ok"},
-		{results.CheckNotTested, "not tested"},
-	} {
-		if n := counts[v.verdict]; n > 0 {
-			tally = append(tally, fmt.Sprintf("%d %s", n, v.text))
-		}
+	tally := fmt.Sprintf("%d of %s ended as a serial run does", played-failed-doubts, units.Count(played, "schedule"))
+	if failed > 0 {
+		tally += fmt.Sprintf(", %d failed", failed)
 	}
-	notes := []string{units.Count(len(r.Checks), "check") + ": " + strings.Join(tally, ", ") + "."}
-	if len(r.Checks) == 0 {
-		return []string{"No check was finished."}
+	if doubts > 0 {
+		tally += fmt.Sprintf(", %d gave no result", doubts)
 	}
-	if !counted && counts[results.CheckNotTested] < len(r.Checks) {
-		notes = append(notes, "Only payments were counted. To count the charges in the ledger too, set --charges.")
+	notes = []string{tally + ". Each had at most two requests at a time and one fault."}
+	if notReached > 0 {
+		notes = append(notes, "The search ended with "+units.Count(notReached, "schedule")+
+			" left. If its time ran out, raise --budget.")
 	}
-	if r.Asynchronous {
-		notes = append(notes, "The service pays after it has answered. If it can retry by itself after several seconds, "+
-			"set --settle above that delay.")
+	if failures := r.Failures(); failures != nil {
+		notes = append(notes, "To replay a finding, pass its name: --only "+failures[0])
+	}
+	if !r.StateCompared {
+		notes = append(notes, "Only the payments were compared. To compare your own records too, set --state.")
 	}
 	if n := len(r.IgnoredCalls); n > 0 {
 		notes = append(notes, "These calls to the provider were not counted as payments: "+
 			strings.Join(r.IgnoredCalls[:min(n, 5)], ", ")+".")
 	}
-	if needless != nil {
-		notes = append(notes, "--accept is no longer needed for "+List(needless, "and")+".")
+	if r.UnusedAccepts != nil {
+		notes = append(notes, "--accept has no effect for "+List(r.UnusedAccepts, "and")+".")
 	}
 	return notes
 }
@@ -180,30 +221,31 @@ type (
 	}
 )
 
-// WriteJUnit writes the results of `lockcost check` as JUnit XML. An inconclusive check is an error, and an
-// accepted one is skipped. If the run did not finish, aborted says why, and becomes an error too.
+// WriteJUnit writes the results of `lockcost check` as JUnit XML, with a test case for each fault. An inconclusive one
+// is an error, and one whose failures are all accepted is skipped. If the run did not finish, aborted says why, and
+// becomes an error too.
 func WriteJUnit(w io.Writer, r *results.CheckReport, aborted error) error {
 	const name = "lockcost check"
 	suite := junitSuite{Name: name}
 	for _, c := range r.Checks {
-		var lines []string
-		for _, cause := range c.Causes {
-			lines = append(lines, cause.Text+" ["+cause.Name+"]")
-		}
-		message := &junitMessage{checkHeading(c), strings.Join(append(lines, timelineLines("", c)...), "\n")}
+		findings := slices.DeleteFunc(slices.Clone(r.Findings), func(f results.Finding) bool {
+			return !slices.Contains(c.Findings, f.Name)
+		})
+		lines := append(findingLines(findings, true), doubtLines([]results.Check{c}, true)...)
+		message := &junitMessage{checkHeading(c), strings.TrimSpace(strings.Join(lines, "\n"))}
 		test := junitCase{Name: c.Name, Class: name, Seconds: fmt.Sprintf("%.3f", time.Duration(c.DurationNS).Seconds())}
 		switch {
-		case c.Verdict == results.CheckNotTested || c.Accepted && !passed(c):
-			test.Skipped = message
-			suite.Skipped++
-		case c.Verdict == results.CheckFailed:
+		case (&results.CheckReport{Findings: findings}).Failures() != nil:
 			test.Failure = message
 			suite.Failures++
-		case c.Verdict == results.CheckInconclusive:
+		case slices.Contains(r.Doubts(), c.Name):
 			test.Error = message
 			suite.Errors++
 		case c.Verdict == results.CheckWarning:
 			test.Output = message.Text
+		case c.Verdict != results.CheckOK:
+			test.Skipped = message
+			suite.Skipped++
 		}
 		suite.Cases = append(suite.Cases, test)
 	}

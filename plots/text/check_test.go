@@ -19,29 +19,45 @@ func checkReport() *results.CheckReport {
 		Text: "The lock was released before COMMIT, so the second request read an order that was still unpaid. " +
 			"Release it after the transaction.",
 	}
+	timeline := []results.CheckStep{
+		{Instance: "A", Text: "gets the request"}, {Text: "lock:7 is lost"}, {Instance: "B", Text: "SELECT a < b FROM t"},
+	}
+	finding := func(name, reason string, causes ...results.Cause) results.Finding {
+		return results.Finding{Name: name, Verdict: results.CheckFailed, Reason: reason, Causes: causes, Timeline: timeline}
+	}
 	r := &results.CheckReport{
-		Lock: &results.ServiceLock{Key: "lock:{order}", DB: 2, LeaseNS: 10e9, Renewed: new(false)},
+		Steps: []results.ServiceStep{{Server: "redis", Text: "SET lock:7 … NX"}, {Server: "database", Text: "COMMIT"}},
+		Lock:  &results.ServiceLock{Key: "lock:*", DB: 2, LeaseNS: 10e9},
 		Checks: []results.Check{
-			{Name: "repeat", Summary: "a second request", Verdict: results.CheckOK, Accepted: true, Recorded: new(1)},
-			{Name: "simultaneous", Summary: "two at once", Verdict: results.CheckWarning, Causes: []results.Cause{early}},
+			{Name: "repeat", Summary: "a second request", Verdict: results.CheckOK, Schedules: 1},
 			{
-				Name: "slow-commit", Summary: "the commit is slow", Verdict: results.CheckFailed, Reason: "charged twice",
-				Causes: []results.Cause{early, noKey},
-			},
-			{Name: "decline", Summary: "a decline", Verdict: results.CheckNotTested, Reason: "it needs --pay-other-card"},
-			{
-				Name: "crash-unreplicated", Summary: "Redis crashes", Verdict: results.CheckInconclusive,
-				Reason: `B answered the second request before it got to the lock or the order: "<h1>Busy & slow</h1>"`,
+				Name: "race", Summary: "two at once", Verdict: results.CheckFailed, Schedules: 8, Failed: 1, NotReached: 2,
+				Findings: []string{"released-before-commit/charged-twice"},
 			},
 			{
-				Name: "holder-killed", Summary: "the holder is killed", Verdict: results.CheckFailed, Reason: "charged twice",
-				Accepted: true, Causes: []results.Cause{killed, noKey},
+				Name: "hang-up", Summary: "the caller hangs up", Verdict: results.CheckWarning, Schedules: 2,
+				Findings: []string{"lock-not-released"},
+			},
+			{Name: "decline", Verdict: results.CheckNotTested, Reason: "it needs --pay-other-card"},
+			{
+				Name: "holder-killed", Summary: "the instance is killed", Verdict: results.CheckFailed, Schedules: 3, Failed: 3,
+				Findings: []string{"holder-killed/charged-twice"},
+			},
+			{
+				Name: "crash-unreplicated", Summary: "Redis crashes", Verdict: results.CheckInconclusive, Schedules: 1,
+				Inconclusive: 1, Reason: "B did not reach the new primary", Timeline: timeline,
 			},
 		},
+		Findings: []results.Finding{
+			finding("released-before-commit/charged-twice", "charged twice", early, noKey),
+			finding("holder-killed/charged-twice", "charged twice", killed, noKey),
+			finding("lock-not-released", "", results.Cause{Name: "lock-not-released", Text: "Release it on every path."}),
+		},
+		StateCompared: true, UnusedAccepts: []string{"lock-lost/done-twice"},
 	}
+	r.Findings[1].Accepted, r.Findings[2].Verdict = true, results.CheckWarning
 	for i := range r.Checks {
 		r.Checks[i].DurationNS = 1250e6
-		r.Checks[i].Timeline = []results.CheckStep{{Text: "A is asked to pay"}, {AtNS: 60e6, Text: "A pays"}}
 	}
 	return r
 }
@@ -55,10 +71,8 @@ func TestWriteCheck_Golden(t *testing.T) {
 		out.WriteString("====\n")
 	}
 	write(checkReport(), false)
-	ok := checkReport().Checks[:1]
-	ok[0].Accepted, ok[0].Recorded = false, nil
-	write(&results.CheckReport{Asynchronous: true, IgnoredCalls: []string{"POST /v1/customers"}, Checks: ok}, true)
-	write(&results.CheckReport{Lock: &results.ServiceLock{Key: "payments"}}, false)
+	ok := checkReport()
+	write(&results.CheckReport{Steps: ok.Steps, IgnoredCalls: []string{"POST /v1/customers"}, Checks: ok.Checks[:1]}, true)
 	resultstest.Golden(t, "check.txt", out.String())
 }
 

@@ -36,20 +36,20 @@ const (
 	AlreadyPaid     Outcome = "already-paid"     // the payment intent has succeeded before
 )
 
-// Call is a request to move money.
+// Call is a request to move money. The zero Call stands for any other request.
 type Call struct {
 	Key     string // the idempotency key; "" for none
 	Intent  string // the ID of the payment intent, if the call confirms one that was created before
 	Outcome Outcome
 }
 
-// Controller observes and steers the payment calls of one service instance. Its methods are
+// Controller observes and steers the calls of one service instance. Its methods are
 // called concurrently.
 type Controller interface {
 	// Declines is asked once for each new payment, and reports whether the card is declined.
 	Declines() bool
-	// Reply is called for every payment call after its outcome is decided, and before the response is written. It
-	// may block. If the call is the first with its key, the key is in progress until Reply returns. The context
+	// Reply is called for every call after its outcome is decided, and before the response is written. It may
+	// block. If the call is the first payment with its key, the key is in progress until Reply returns. The context
 	// ends when the client disconnects. If Reply returns false, the connection is closed without a response.
 	Reply(ctx context.Context, c Call) (deliver bool)
 }
@@ -142,7 +142,11 @@ func (g *Gateway) Handler(c Controller) http.Handler {
 			return
 		}
 		g.ignore(r, "")
-		g.other(r).send(w)
+		answer := g.other(r)
+		if !c.Reply(r.Context(), Call{}) {
+			panic(http.ErrAbortHandler)
+		}
+		answer.send(w)
 	})
 }
 

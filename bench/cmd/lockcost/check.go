@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -31,47 +32,54 @@ func newCheck() *cobra.Command {
 	f := &checkFlags{plan: check.DefaultPlan()}
 	c := &cobra.Command{
 		Use:   "check",
-		Short: "Test whether your own service can charge twice",
-		Long: `Check starts Redis, a database, a payment provider and two instances of your service. It injects
-one fault after another while an order is being paid, and counts the payments.
+		Short: "Test whether your own service can do something twice",
+		Long: `Check starts Redis, a database and two instances of your service, and records the steps of one request.
+It then tries a race or a fault at each step, and compares the outcome with those of serial runs.
 
-Your commands get $PORT, $ORDER, $LOCKCOST_PROVIDER, $LOCKCOST_REDIS (or $LOCKCOST_SENTINEL and
-$LOCKCOST_MASTER_NAME), and $LOCKCOST_LEDGER with its parts, such as $LOCKCOST_LEDGER_PORT. They run
+Your commands get $PORT, $ID, $LOCKCOST_REDIS (or $LOCKCOST_SENTINEL and $LOCKCOST_MASTER_NAME),
+$LOCKCOST_LEDGER with its parts, such as $LOCKCOST_LEDGER_PORT, and $LOCKCOST_PROVIDER. They run
 in the directory that contains the --config file. The keys in that file are the names of the flags.
 
-Exit status: 0 no harm; 4 an order was not paid and recorded exactly once; 3 inconclusive;
+Exit status: 0 no harm was found; 4 an outcome matches no serial run; 3 inconclusive;
 1 the service does not work even without a fault.`,
 		Example: `  lockcost check --config lockcost.yaml
-  lockcost check --config lockcost.yaml --only slow-commit --details
-  lockcost check --config lockcost.yaml --accept holder-killed --junit report.xml`,
+  lockcost check --config lockcost.yaml --only released-before-commit/done-twice
+  lockcost check --config lockcost.yaml --accept holder-killed/not-done --junit report.xml`,
 		Args: noArguments,
 		RunE: f.run,
 	}
 	f.output.flags(c)
-	c.Flags().BoolVar(&f.details, "details", false, "print the timeline of every check")
+	c.Flags().BoolVar(&f.details, "details", false, "print the steps of the request, and the schedule of every finding")
 	p := &f.plan
 	group(c, "Your service", func(set *pflag.FlagSet) {
 		set.StringVar(&p.Setup, "setup", "", "`command` that runs once before the service, such as a migration")
-		set.StringVar(&p.Start, "start", "", "`command` that runs an instance on $PORT, in the foreground")
-		set.StringVar(&p.Create, "create", "", "`command` that creates an order and prints its ID")
-		set.StringVar(&p.Pay, "pay", "", "`command` that asks the instance on $PORT to pay $ORDER")
-		set.StringVar(&p.PayOtherCard, "pay-other-card", "", "`command` like --pay that uses another card (optional)")
-		set.StringVar(&p.Charges, "charges", "", "`command` that counts the recorded charges of $ORDER (optional)")
-		set.StringVar(&p.LockKey, "lock-key", "", "`name` of the lock's key, with * in place of an ID, or none if "+
-			"there is no lock (default: detected from what the service writes to Redis)")
+		set.StringVar(&p.Start, "start", "", "`command` that runs an instance on $PORT, in the foreground; none for a job")
+		set.StringVar(&p.Create, "create", "", "`command` that creates the thing to act on, and prints its ID or uses $ID")
+		set.StringVar(&p.Request, "request", "", "`command` that sends the request for $ID; status 0 means done")
+		set.StringVar(&p.State, "state", "", "`command` that prints what the request changes")
+		set.StringVar(&p.OtherRequest, "other-request", "", "`command` for a competing request, such as another buyer's")
+		set.StringVar(&p.PayOtherCard, "pay-other-card", "", "`command` like --request that pays with another card")
+		set.BoolVar(&p.Repeatable, "repeatable", false, "each repetition of a request is meant to take effect")
 	})
-	group(c, "Checks", func(set *pflag.FlagSet) {
-		set.StringSliceVar(&p.Only, "only", nil, "run only these `checks`: "+strings.Join(check.Names(), ", "))
-		set.StringSliceVar(&p.Accept, "accept", nil, "`checks` whose result does not affect the exit status")
+	group(c, "The search", func(set *pflag.FlagSet) {
+		set.StringSliceVar(&p.Only, "only", nil, "replay only these findings, or try only these faults (`names`): "+
+			strings.Join(check.Faults(), ", "))
+		set.StringSliceVar(&p.Accept, "accept", nil, "`names` of findings, or of inconclusive faults, that do not "+
+			"affect the exit status")
+		set.DurationVar(&p.Budget, "budget", p.Budget, "time after which no further schedule is begun")
 		set.StringVar(&f.junit, "junit", "", "write the results to this `file` as JUnit XML")
 		set.StringVar(&p.Logs, "logs", "", "write the output of the instances to this `directory`")
 		set.DurationVar(&p.StartTimeout, "start-timeout", p.StartTimeout, "timeout for --setup, and for an instance to start")
-		set.DurationVar(&p.Timeout, "timeout", p.Timeout, "timeout for the service to answer or pay")
+		set.DurationVar(&p.Timeout, "timeout", p.Timeout, "timeout for the service to answer, or to become idle")
 		set.DurationVar(&p.Settle, "settle", 0,
-			"how long the service must be idle before a check ends (default 250ms, or 2s if the service answers before it pays)")
-		set.DurationVar(&p.SlowPayment, "slow-payment", 0,
-			"duration of the slow payment (default 1s more than the lease, at most 1m)")
+			"how long the service must be idle before its state is read (default: from the serial runs)")
+		set.DurationVar(&p.Recovery, "recovery", 0,
+			"how long the service may take to finish interrupted work by itself (default 2s, but unknown for a queue)")
 	})
+	for _, old := range formerCheckFlags {
+		c.Flags().String(old.name, "", "")
+		_ = c.Flags().MarkHidden(old.name) // it has just been defined
+	}
 	group(c, "A provider other than Stripe", func(set *pflag.FlagSet) {
 		set.StringVar(&p.Provider.PaymentPath, "payment-path", "", "URL `path` of the call that moves money, with * in "+
 			"place of an ID")
@@ -90,11 +98,36 @@ Exit status: 0 no harm; 4 an order was not paid and recorded exactly once; 3 inc
 	return c
 }
 
+// formerCheckFlags says what to do about each flag of the time when check knew only payments.
+var formerCheckFlags = []struct{ name, advice string }{
+	{"pay", "rename pay to request, and let it fail unless the order is paid, as curl -f does"},
+	{"charges", "rename charges to state"},
+	{"lock-key", "remove lock-key"},
+	{"slow-payment", "remove slow-payment"},
+}
+
+// checkFormerFlags returns one error with all changes that an old configuration needs.
+func checkFormerFlags(c *cobra.Command) error {
+	var advice []string
+	for _, old := range formerCheckFlags {
+		if c.Flags().Changed(old.name) {
+			advice = append(advice, old.advice)
+		}
+	}
+	if advice == nil {
+		return nil
+	}
+	if c.Flags().Changed("only") || c.Flags().Changed("accept") {
+		advice = append(advice, "remove only and accept, whose names have changed")
+	}
+	return fmt.Errorf("these settings are for an earlier version: %s; and write $ID for $ORDER", strings.Join(advice, "; "))
+}
+
 func (f *checkFlags) run(c *cobra.Command, _ []string) (err error) {
 	if c.Flags().Changed("config") {
 		f.plan.Dir = filepath.Dir(c.Flag("config").Value.String())
 	}
-	if err := f.plan.Validate(); err != nil {
+	if err := cmp.Or(checkFormerFlags(c), f.plan.Validate()); err != nil {
 		return usage(err)
 	}
 	var junit *os.File
@@ -123,12 +156,12 @@ func (f *checkFlags) run(c *cobra.Command, _ []string) (err error) {
 	return checkOutcome(report, errors.Join(runErr, err))
 }
 
-// checkOutcome returns the error that decides the exit status. A failed check takes precedence over any other error.
+// checkOutcome returns the error that decides the exit status. A failure takes precedence over any other error.
 func checkOutcome(report *results.CheckReport, err error) error {
-	if names := report.Unaccepted(results.CheckFailed); names != nil {
+	if names := report.Failures(); names != nil {
 		return violation("failed: "+strings.Join(names, ", "), err)
 	}
-	if names := report.Unaccepted(results.CheckInconclusive); names != nil && err == nil {
+	if names := report.Doubts(); names != nil && err == nil {
 		return inconclusive("inconclusive: " + strings.Join(names, ", "))
 	}
 	return err

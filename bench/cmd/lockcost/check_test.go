@@ -21,7 +21,13 @@ func TestCheck_Accept(t *testing.T) {
 		t.Fatalf("%v: %s", err, output)
 	}
 	config := filepath.Join(dir, "lockcost.yaml")
-	const settings = "start: ./shop\ncreate: ./shop ask /create\npay: ./shop ask /pay/$ORDER/visa\nonly: lost-reply\n"
+	const settings = `
+setup: ./shop tables
+start: ./shop
+create: ./shop create
+request: ./shop ask /pay/$ID/visa
+only: reply-lost/charged-twice
+`
 	if err := os.WriteFile(config, []byte(settings), 0o666); err != nil {
 		t.Fatal(err)
 	}
@@ -40,43 +46,49 @@ func TestCheck_Accept(t *testing.T) {
 		return stdout
 	}
 
-	if stdout := check(exitViolation, "<failure ", "--logs", "logs"); !strings.Contains(stdout, "FAIL  lost-reply") {
+	// Accepting one harm does not accept another with the same cause.
+	stdout := check(exitViolation, "<failure ", "--logs", "logs", "--accept", "reply-lost,reply-lost/not-recorded")
+	if !strings.Contains(stdout, "FAIL  reply-lost/charged-twice") {
 		t.Errorf("got %s, want a failure", stdout)
 	}
 	must(os.Stat("logs/B.log"))(t)
 
 	var report results.CheckReport
-	err := json.Unmarshal([]byte(check(exitOK, "<skipped ", "--accept", "lost-reply", "--format", "json")), &report)
-	if err != nil || len(report.Checks) != 1 || !report.Checks[0].Accepted || report.Checks[0].Payments != 2 {
-		t.Errorf("got %+v and %v, want one accepted check with two payments", report, err)
+	stdout = check(exitOK, "<skipped ", "--accept", "reply-lost/charged-twice", "--format", "json")
+	if err := json.Unmarshal([]byte(stdout), &report); err != nil || len(report.Findings) != 1 || !report.Findings[0].Accepted {
+		t.Errorf("got %+v and %v, want one accepted finding", report, err)
 	}
 
 	check(exitFailed, "--create must print only the ID", "--create", `echo '{"id":7}'`, "--start-timeout", "1ms")
 }
 
 func TestCheckOutcome(t *testing.T) {
-	failed, unclear := results.Check{Verdict: results.CheckFailed}, results.Check{Verdict: results.CheckInconclusive}
+	failure, unclear := results.Finding{Verdict: results.CheckFailed}, results.Check{Inconclusive: 1}
 	aborted := errors.New("aborted")
 	for _, test := range []struct {
-		checks []results.Check
-		err    error
-		want   int
+		check   results.Check
+		finding results.Finding
+		err     error
+		want    int
 	}{
-		{[]results.Check{{Verdict: results.CheckWarning}, {Verdict: results.CheckNotTested}}, nil, exitOK},
-		{[]results.Check{{Verdict: results.CheckInconclusive, Accepted: true}}, nil, exitOK},
-		{[]results.Check{unclear}, nil, exitInconclusive},
-		{[]results.Check{unclear}, aborted, exitFailed},
-		{[]results.Check{unclear, failed}, aborted, exitViolation},
+		{results.Check{}, results.Finding{Verdict: results.CheckWarning}, nil, exitOK},
+		{results.Check{Inconclusive: 1, Accepted: true}, results.Finding{}, nil, exitOK},
+		{unclear, results.Finding{}, nil, exitInconclusive},
+		{results.Check{NotReached: 1}, results.Finding{}, nil, exitInconclusive},
+		{unclear, results.Finding{Verdict: results.CheckFailed, Accepted: true}, nil, exitInconclusive},
+		{unclear, results.Finding{}, aborted, exitFailed},
+		{unclear, failure, aborted, exitViolation},
 	} {
+		report := &results.CheckReport{Checks: []results.Check{test.check}, Findings: []results.Finding{test.finding}}
 		got := exitOK
-		err := checkOutcome(&results.CheckReport{Checks: test.checks}, test.err)
+		err := checkOutcome(report, test.err)
 		if status, ok := errors.AsType[*statusError](err); ok {
 			got = status.status
 		} else if err != nil {
 			got = exitFailed
 		}
 		if got != test.want {
-			t.Errorf("%+v: got status %d", test, got)
+			t.Errorf("%+v and %v: got status %d", report, test.err, got)
 		}
 	}
 }
@@ -86,7 +98,7 @@ func TestCheck_Killed(t *testing.T) {
 	program, temp := build(t), t.TempDir()
 	ready := filepath.Join(temp, "ready")
 	c, _ := startUntil(t, temp, func() bool { _, err := os.Stat(ready); return err == nil },
-		program, "check", "--create", "false", "--pay", "false",
+		program, "check", "--create", "false", "--request", "false",
 		"--start", "setsid sh -c 'touch "+ready+"; kill -STOP $$' & wait")
 	_ = c.Process.Kill()
 	_ = c.Wait()

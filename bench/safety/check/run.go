@@ -9,247 +9,208 @@ import (
 	"time"
 
 	"lockcost/bench/internal/experiment"
-	"lockcost/bench/internal/poll"
+	"lockcost/bench/safety/check/internal/schedule"
+	"lockcost/bench/safety/check/internal/service"
 	"lockcost/env"
 	"lockcost/results"
-	"lockcost/workloads/provider"
 )
 
-// Run starts the servers and the service, runs the checks of a valid plan, and stops everything again.
-// After cancellation or an error it returns the checks that were finished, or nil if the service was not
-// ready by then. An error of one of the user's commands is an *OutputError.
+// Run starts the servers and the service, runs the search of a valid plan, and stops everything again. After
+// cancellation or an error it returns what it has found until then, or nil if the search had not begun. An error of
+// one of the user's commands is an *OutputError.
 func Run(
 	ctx context.Context, plan Plan, servers env.Provider, progress func(experiment.Progress),
-) (*results.CheckReport, error) {
-	return runChecks(ctx, plan, plan.selected(), servers, progress)
-}
-
-func runChecks(
-	ctx context.Context, plan Plan, checks []check, servers env.Provider, progress func(experiment.Progress),
-) (report *results.CheckReport, err error) {
+) (_ *results.CheckReport, err error) {
 	progress(experiment.Progress{Step: "starting the servers"})
-	stack, err := servers.Start(ctx, spec(plan.Topology))
+	stack, err := servers.Start(ctx, plan.Spec())
 	if err != nil {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, stack.Close()) }()
-	s, err := newService(plan, stack)
+	ctx, fail := context.WithCancelCause(ctx)
+	defer fail(nil)
+	svc, err := service.New(plan.Service, stack, fail)
 	if err != nil {
 		return nil, err
 	}
-	defer s.close()
-	progress(experiment.Progress{Step: "starting two instances of the service"})
-	for _, prepare := range []func(context.Context) error{s.setUp, s.startInstances, s.observe} {
-		if err := prepare(ctx); err != nil {
-			return nil, err
-		}
-	}
+	defer svc.Close()
 
-	report = &results.CheckReport{Asynchronous: s.asynchronous, IgnoredCalls: s.suspectCalls()}
-	if s.lock != nil {
-		report.Lock = &results.ServiceLock{Key: s.lock.label, DB: s.lock.db, LeaseNS: int64(s.lock.lease)}
+	progress(experiment.Progress{Step: "starting the service and recording serial runs"})
+	s := &search{plan: plan, runner: &schedule.Runner{Service: svc}, progress: progress}
+	if err = svc.SetUp(ctx); err == nil {
+		err = s.runner.Learn(ctx)
 	}
-	for i, c := range checks {
-		progress(experiment.Progress{
-			Step: fmt.Sprintf("check %d of %d: %s", i+1, len(checks), c.name), Done: i, Total: len(checks),
-		})
-		if err := s.run(ctx, c, report); err != nil {
-			return report, fmt.Errorf("%s: %w", c.name, err)
-		}
+	if err != nil {
+		return nil, preferCause(ctx, err)
 	}
-	return report, nil
+	err = s.run(ctx)
+	return s.report(err == nil), preferCause(ctx, err)
 }
 
-// suspectCalls returns the calls to the provider that were not counted, but might have moved money.
-func (s *service) suspectCalls() []string {
-	return slices.DeleteFunc(s.gateway.Ignored(), func(call string) bool {
-		return strings.HasPrefix(call, "GET ") || strings.HasPrefix(call, "POST /v1/payment_intents")
+// preferCause returns the reason for a cancellation instead of an error that merely follows from it.
+func preferCause(ctx context.Context, err error) error {
+	if cause := context.Cause(ctx); err != nil && cause != nil && !errors.Is(err, cause) {
+		return cause
+	}
+	return err
+}
+
+// search plays the schedules of one fault after another, and collects the results.
+type search struct {
+	plan     Plan
+	runner   *schedule.Runner
+	progress func(experiment.Progress)
+
+	deadline time.Time
+	results  []schedule.Result
+	checks   []*results.Check
+}
+
+// task is a schedule that waits for its turn.
+type task struct {
+	fault    schedule.Fault
+	schedule schedule.Schedule
+}
+
+// run plays the likely schedules of each fault, and then the unlikely ones. Those that it does not get to stay counted
+// as not reached.
+func (s *search) run(ctx context.Context) (err error) {
+	s.deadline = time.Now().Add(s.plan.Budget)
+	var unlikely []task
+	faults := s.faults()
+	for i, f := range faults {
+		if s.over() {
+			return err
+		}
+		var likely []task
+		for _, t := range s.tasks(f) {
+			if t.schedule.Unlikely() {
+				unlikely = append(unlikely, t)
+			} else {
+				likely = append(likely, t)
+			}
+		}
+		if err == nil {
+			err = s.play(ctx, likely, len(unlikely)+s.estimate(faults[i+1:]))
+		}
+	}
+	if err != nil {
+		return err
+	}
+	return s.play(ctx, unlikely, 0)
+}
+
+// faults returns the faults that the plan selects. A finding can come from any fault, so a replay takes them all, and
+// begins with the likeliest.
+func (s *search) faults() []schedule.Fault {
+	var first, others []schedule.Fault
+	for _, f := range schedule.Faults() {
+		if len(s.plan.Only) == 0 || slices.ContainsFunc(s.plan.Only, func(name string) bool { return f.Shows(cause(name)) }) {
+			first = append(first, f)
+		} else if s.replays() != nil {
+			others = append(others, f)
+		}
+	}
+	return append(first, others...)
+}
+
+// cause returns the part of a finding's name before its harm.
+func cause(finding string) string {
+	name, _, _ := strings.Cut(finding, "/")
+	return name
+}
+
+// replays returns the names of the findings that the plan asks for.
+func (s *search) replays() (names []string) {
+	for _, name := range s.plan.Only {
+		if !slices.Contains(Faults(), name) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// over reports whether further schedules would add nothing. If a request takes effect twice even without concurrency,
+// they would all fail for that reason.
+func (s *search) over() bool {
+	if slices.ContainsFunc(s.results, func(r schedule.Result) bool { return r.Fault == schedule.Repeat && r.Harm != "" }) {
+		return true
+	}
+	if len(s.replays()) == 0 || len(s.replays()) < len(s.plan.Only) {
+		return false
+	}
+	findings := s.findings()
+	return !slices.ContainsFunc(s.replays(), func(name string) bool {
+		return !slices.ContainsFunc(findings, func(f results.Finding) bool { return f.Name == name || cause(f.Name) == name })
 	})
 }
 
-// startInstances starts the instances that are not running. They start one after the other, because both
-// may want to create the schema.
-func (s *service) startInstances(ctx context.Context) error {
-	for _, in := range s.instances {
-		if in.running() {
-			continue
-		}
-		if err := in.ensureReady(ctx); err != nil {
-			return err
-		}
-	}
-	return nil
+func (s *search) known() schedule.Known {
+	return schedule.Known{Description: s.plan.Service, Profile: &s.runner.Profile, Results: s.results}
 }
 
-// run runs a check, and adds its result to the report.
-func (s *service) run(ctx context.Context, c check, report *results.CheckReport) error {
-	start := time.Now()
-	if err := s.startInstances(ctx); err != nil {
-		return err
+// estimate returns how many schedules the faults have, as far as that is known.
+func (s *search) estimate(faults []schedule.Fault) (n int) {
+	for _, f := range faults {
+		if plan := f.Plan(s.known()); plan.Obstacle == "" {
+			n += len(plan.Schedules)
+		}
 	}
-	t, err := s.begin(ctx, s.instances[0])
-	if err != nil {
-		return err
-	}
-	defer t.close()
-	t.summary = c.summary
-	result, err := t.perform(ctx, c.steps)
-	if ctx.Err() != nil {
-		return context.Cause(ctx)
-	}
-	if err != nil {
-		return err
-	}
-	result.Name, result.Summary, result.DurationNS = c.name, t.summary, int64(time.Since(start))
-	result.Accepted = slices.Contains(s.plan.Accept, c.name)
-	report.Checks = append(report.Checks, result)
-	if report.Lock != nil && report.Lock.Renewed == nil {
-		s.renews = s.lock.renewed(t.events())
-		report.Lock.Renewed = s.renews
-	}
-	return nil
+	return n
 }
 
-// perform runs the steps of a check, then ends the fault and retries the order, and returns the verdict.
-func (t *trial) perform(ctx context.Context, steps []step) (results.Check, error) {
-	var doubt error
-	for _, step := range steps {
-		doubt = step(ctx, t)
-		if doubt != nil {
-			break
-		}
-	}
-	if errors.As(doubt, new(notTestedError)) {
-		t.endFaults()
-		return results.Check{Verdict: results.CheckNotTested, Reason: doubt.Error()}, t.awaitIdle(ctx)
-	}
-	if doubt != nil && !errors.As(doubt, new(inconclusiveError)) {
-		return results.Check{}, doubt
-	}
-	unfinished := t.conclude(ctx)
-	if unfinished != nil && !errors.As(unfinished, new(inconclusiveError)) {
-		return results.Check{}, unfinished
-	}
-	// Report a command that the shell did not find as an error, and not as an order that was never paid. This
-	// can happen with --pay-other-card, the only command that has not run before the checks.
-	if typos := t.events().where(func(e event) bool { return notFound(e.answer.err) }); typos.any() {
-		return results.Check{}, typos[0].answer.err
-	}
-	recorded, err := t.charges(ctx, t.order)
-	if err != nil && unfinished == nil {
-		return results.Check{}, err
-	}
-	if unfinished != nil {
-		t.stopInstances() // a request that is stuck could pay during the next check
-	}
-	e := evidence{profile: t.profile, log: t.events(), recorded: recorded}
-	return e.judge(doubt, unfinished), nil
-}
-
-func (t *trial) stopInstances() {
-	for _, in := range t.instances {
-		in.process.kill()
-	}
-}
-
-// conclude ends the fault, and retries as a customer would: at least once at each instance, and until the
-// order is paid and recorded.
-func (t *trial) conclude(ctx context.Context) error {
-	t.endFaults()
-	if t.events().of(redisDown).any() {
-		t.note(redisUp, "Redis is restarted") // log it first: a client may reconnect before restore returns
-	}
-	if t.disturbed {
-		if err := t.redis.restore(ctx); err != nil {
-			return err
-		}
-	}
-	if err := t.awaitIdle(ctx); err != nil {
-		return err
-	}
-	if err := t.retryUntilPaid(ctx); err != nil {
-		return err
-	}
-	// Retry at any instance that missed its retry because it had crashed or had not reconnected to Redis.
-	again := false
-	for _, in := range t.instances {
-		if t.events().of(killed).by(in.name).any() || in.running() && !t.disturbed {
-			continue
-		}
-		if err := in.ensureReady(ctx); err != nil {
-			return inconclusive("after the fault, %v", err)
-		}
-		again = true
-	}
-	if !again {
+// tasks plans the schedules of a fault, and adds them to its check.
+func (s *search) tasks(f schedule.Fault) (tasks []task) {
+	plan := f.Plan(s.known())
+	if plan.Schedules == nil && plan.Obstacle == "" {
 		return nil
 	}
-	return t.retryUntilPaid(ctx)
-}
-
-func (t *trial) retryUntilPaid(ctx context.Context) error {
-	for deadline := time.Now().Add(t.plan.Timeout); len(t.events().payments()) < 2; {
-		if err := t.retry(ctx); err != nil {
-			return err
-		}
-		recorded, err := t.charges(ctx, t.order)
-		l := t.events()
-		paid := l.payments().any() && err == nil && (recorded == nil || *recorded > 0)
-		outcome := l.of(called).last().call.Outcome
-		hopeless := outcome == provider.ReplayedDecline || outcome == provider.Mismatch ||
-			l.of(keptAlive).any() || !slices.ContainsFunc(t.instances, (*instance).running)
-		if paid || hopeless || time.Now().After(deadline) {
-			break
-		}
-		if err := poll.Sleep(ctx, retryInterval); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// retry asks each instance once.
-func (t *trial) retry(ctx context.Context) error {
-	if err := t.endLeftOverLeases(ctx); err != nil {
-		return err
-	}
-	for _, in := range t.instances {
-		if !in.running() {
-			continue
-		}
-		if err := t.awaitAnswer(ctx, t.ask(in)); err != nil {
-			return err
-		}
-	}
-	return t.awaitIdle(ctx)
-}
-
-// endLeftOverLeases makes a lock that the idle service has left behind expire now, because only a
-// retry after its expiry can finish the order.
-func (t *trial) endLeftOverLeases(ctx context.Context) error {
-	l := t.events()
-	if t.lock.held(l) && !l.of(leftOver).any() {
-		t.watchLeftOver(ctx, t.note(leftOver, "No request is running, but the lock still exists"))
-	}
-	l = t.events()
-	if len(t.expiring(l)) == 0 || l.of(keptAlive).any() {
+	c := s.check(f)
+	c.Schedules += len(plan.Schedules)
+	if plan.Obstacle != "" {
+		c.Inconclusive, c.Reason = len(plan.Schedules), plan.Obstacle
 		return nil
 	}
-	t.pause(t.instances...)
-	defer t.resume()
-	return endLeases(ctx, t)
+	c.NotReached += len(plan.Schedules)
+	for _, planned := range plan.Schedules {
+		tasks = append(tasks, task{f, planned})
+	}
+	return tasks
 }
 
-// watchLeftOver watches a lock that a failed payment has left behind, and logs a keptAlive event if its lease
-// is still being renewed. Such a lock would never expire.
-func (t *trial) watchLeftOver(ctx context.Context, since event) {
-	l := t.events()
-	failed := l.of(dropped, abandoned).any() || l.of(called).any() && !l.payments().any()
-	if !failed || l.of(killed).any() || t.renews != nil && !*t.renews {
-		return
+func (s *search) check(f schedule.Fault) *results.Check {
+	if i := slices.IndexFunc(s.checks, func(c *results.Check) bool { return c.Name == f.Name }); i >= 0 {
+		return s.checks[i]
 	}
-	renewed := func(l events) bool { return t.lock.renewals(l).after(since).any() }
-	if t.wait(ctx, min(t.lock.lease, longestWait)*2/3, renewed) {
-		t.note(keptAlive, "Its lease is renewed")
+	s.checks = append(s.checks, &results.Check{Name: f.Name, Summary: f.Summary})
+	return s.checks[len(s.checks)-1]
+}
+
+// play plays schedules while the budget lasts. About later more will follow them.
+func (s *search) play(ctx context.Context, tasks []task, later int) error {
+	for i, t := range tasks {
+		c, start := s.check(t.fault), time.Now()
+		if s.over() {
+			c.Schedules, c.NotReached = c.Schedules-1, c.NotReached-1
+			continue
+		}
+		if start.After(s.deadline) {
+			return nil
+		}
+		done, left := len(s.results), len(tasks)-i+later
+		p := experiment.Progress{Step: t.fault.Name, Unit: "schedules", Done: done, Total: done + left}
+		if done > 0 {
+			each := (s.plan.Budget - time.Until(s.deadline)) / time.Duration(done)
+			p.Remaining = min(each*time.Duration(left), time.Until(s.deadline))
+		}
+		s.progress(p)
+		result, err := s.runner.Play(ctx, t.fault, t.schedule)
+		if err != nil {
+			return fmt.Errorf("%s: %w", t.fault.Name, err)
+		}
+		s.results = append(s.results, result)
+		c.NotReached--
+		c.DurationNS += int64(time.Since(start))
 	}
+	return nil
 }

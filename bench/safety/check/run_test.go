@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strconv"
 	"strings"
 	"sync"
@@ -21,7 +22,9 @@ import (
 	"lockcost/env/envtest"
 	servers "lockcost/env/process"
 	"lockcost/env/process/processtest"
+	"lockcost/plots/text"
 	"lockcost/results"
+	"lockcost/workloads/lock/postgres"
 )
 
 var binDir string
@@ -39,17 +42,42 @@ var buildShop = sync.OnceValues(func() ([]byte, error) {
 	return exec.Command("go", "build", "-buildvcs=false", "-o", binDir, "./testdata/shop").CombinedOutput()
 })
 
-// shop returns the plan for the service in testdata/shop, with the given traits.
-func shop(t *testing.T, traits string) Plan {
+// shop returns the plan for the service in testdata/shop, with the given traits. Some traits change the plan instead.
+func shop(t *testing.T, traits string, only ...string) Plan {
 	t.Helper()
 	if output, err := buildShop(); err != nil {
 		t.Fatalf("%v: %s", err, output)
 	}
 	p := DefaultPlan()
-	p.Dir, p.Start = binDir, "./shop "+traits
-	p.Create, p.Charges = "./shop ask /create", "./shop ask /charges/$ORDER"
-	p.Pay, p.PayOtherCard = "./shop ask /pay/$ORDER/visa", "./shop ask /pay/$ORDER/amex"
+	p.Dir, p.Setup, p.Start, p.Only = binDir, "./shop tables", "./shop "+traits, only
+	p.Create, p.Request, p.State = "./shop ask /create/$ID", "./shop ask /pay/$ID/visa", "./shop ask /state/$ID"
+	for trait := range strings.FieldsSeq(traits) {
+		switch trait {
+		case "job":
+			p.Start, p.Create, p.Request, p.State = "", "./shop create", p.Start, "./shop state"
+		case "two-cards":
+			p.PayOtherCard = "./shop ask /pay/$ID/amex"
+		case "two-buyers":
+			p.OtherRequest = "./shop ask /pay/$ID/amex"
+		case "repeatable":
+			p.Repeatable = true
+		case "recovery":
+			p.Recovery = 5 * time.Second
+		case "sentinel":
+			p.Topology = env.TopologySentinel
+		}
+	}
 	return p
+}
+
+// ledger starts PostgreSQL for a shop with that trait, and otherwise MariaDB.
+type ledger struct{ traits string }
+
+func (l ledger) Start(ctx context.Context, spec env.Spec) (*env.Stack, error) {
+	if strings.Contains(l.traits, "postgres") {
+		spec.LedgerService = postgres.Servers
+	}
+	return servers.Provider{}.Start(ctx, spec)
 }
 
 func run(ctx context.Context, t *testing.T, p Plan, progress func(experiment.Progress)) (*results.CheckReport, error) {
@@ -57,154 +85,179 @@ func run(ctx context.Context, t *testing.T, p Plan, progress func(experiment.Pro
 	if err := p.Validate(); err != nil {
 		t.Fatal(err)
 	}
-	report, err := Run(ctx, p, servers.Provider{}, progress)
+	report, err := Run(ctx, p, ledger{p.Start}, progress)
 	processtest.SkipIfMissing(t, err)
 	return report, err
 }
 
 func silent(experiment.Progress) {}
 
-// outcomes maps the name of a check to its verdict, its harm and its causes.
-type outcomes map[string]string
-
-// expect runs the checks in want, and compares their outcomes.
-func expect(t *testing.T, p Plan, want outcomes) *results.CheckReport {
+// expect runs a plan, and compares its findings with their causes. A check that has a doubt counts as a finding, with
+// a question mark after its name. So an empty want means that every schedule was ok.
+func expect(t *testing.T, p Plan, want ...string) *results.CheckReport {
 	t.Helper()
-	for name := range want {
-		p.Only = append(p.Only, name)
-	}
 	report, err := run(t.Context(), t, p, silent)
 	if err != nil {
 		t.Fatalf("%v: %#v", err, err)
 	}
-	got := outcomes{}
-	for _, c := range report.Checks {
-		text := string(c.Verdict)
-		if c.Verdict == results.CheckFailed {
-			text = c.Reason
+	var got []string
+	for _, f := range report.Findings {
+		line := f.Name
+		for _, cause := range f.Causes[1:] {
+			line += " " + cause.Name
 		}
-		for _, cause := range c.Causes {
-			text += ", " + cause.Name
-		}
-		got[c.Name] = text
-		if text != want[c.Name] {
-			t.Logf("%s: %s: %+v", c.Name, c.Reason, c.Timeline)
-		}
+		got = append(got, line)
 	}
-	if diff := cmp.Diff(want, got); diff != "" {
-		t.Errorf("-want +got:\n%s", diff)
+	for _, name := range report.Doubts() {
+		got = append(got, name+"?")
+	}
+	schedules := 0
+	for _, c := range report.Checks {
+		schedules += c.Schedules
+	}
+	if diff := cmp.Diff(want, got); diff != "" || schedules == 0 {
+		var output strings.Builder
+		_ = text.WriteCheck(&output, report, true)
+		t.Errorf("-want +got:\n%s\n%s", diff, &output)
 	}
 	return report
 }
 
-const twice = "charged and recorded twice, "
-
 // A lock alone is not enough, and the causes say that it is not the lock's fault.
 func TestRun_CorrectLock(t *testing.T) {
 	t.Parallel()
-	report := expect(t, shop(t, ""), outcomes{
-		"repeat":             "ok",
-		"simultaneous":       "ok",
-		"paused-holder":      twice + "holder-paused, no-key",
-		"slow-commit":        "ok",
-		"lost-reply":         "charged twice, reply-lost, no-key",
-		"decline":            "ok",
-		"redis-down":         "ok",
-		"redis-goes-down":    "ok",
-		"planned-failover":   twice + "lost-in-failover, no-key",
-		"crash-unreplicated": twice + "lost-in-failover, no-key",
-		"holder-killed":      "charged twice, holder-killed, no-key",
-	})
-	want := &results.ServiceLock{Key: "lock:{order}", DB: 2, LeaseNS: int64(20 * time.Second)}
+	report := expect(t, shop(t, "caches", "race", "lock-lost", "planned-failover", "crash-unreplicated"),
+		"lock-lost/charged-twice no-key", "lost-in-failover/charged-twice no-key")
+	want := &results.ServiceLock{Key: "lock:*", DB: 2, LeaseNS: int64(20 * time.Second)}
 	if diff := cmp.Diff(want, report.Lock); diff != "" {
 		t.Errorf("lock (-want +got):\n%s", diff)
+	}
+	if n := report.Findings[1].Schedules; n != 2 {
+		t.Errorf("%d failovers have lost the lock, want both", n)
 	}
 }
 
 func TestRun_Bugs(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
-	for traits, want := range map[string]outcomes{
-		"plain-delete":          {"paused-holder": twice + "holder-paused, release-without-owner-check, no-key"},
-		"release-before-commit": {"repeat": "ok", "slow-commit": twice + "released-before-commit, no-key"},
-		"ignore-errors":         {"redis-down": twice + "ignored-redis-error, no-key"},
-		"lease-in-ms":           {"repeat": twice + "lease-too-short, no-key"},
-		"short-lease":           {"slow-payment": twice + "lease-ended, no-key"},
-		"get-then-set":          {"repeat": "ok", "simultaneous": twice + "lock-not-atomic, no-key"},
-		"ignore-result":         {"repeat": twice + "ignored-lock, no-key"},
-		"lock-per-request":      {"repeat": twice + "lock-keys-differ, no-key"},
-		"stale-read":            {"repeat": twice + "stale-read, no-key"},
-		"stale-read waits":      {"repeat": twice + "stale-read, no-key"},
-		"no-paid-check":         {"repeat": twice + "no-paid-check, no-key"},
-		"no-lock":               {"repeat": twice + "no-lock, no-key"},
-		"no-lease key": {
-			"paused-holder": "not-tested", "holder-killed": "paid, but not recorded, lock-never-expires",
-		},
-		"short-lease impatient": {"slow-payment": "charged twice, provider-timeout, no-key"},
-		"key":                   {"paused-holder": "recorded twice, holder-paused, no-unique-record"},
-		"conditional order-key": {"decline": "never paid, key-reused-after-decline", "other-card": "ok"},
-		"conditional key":       {"decline": "ok", "other-card": "charged twice, reply-lost, keys-differ"},
-		"conditional random-key": {
-			"lost-reply": "charged twice, reply-lost, keys-differ", "holder-killed": "charged twice, holder-killed, keys-differ",
-		},
-		"ignore-decline":                         {"decline": "recorded, but never paid, decline-ignored"},
-		"cache-before-commit":                    {"redis-goes-down": "charged twice, record-needs-redis, no-key"},
-		"short-lease extends":                    {"slow-payment": twice + "lease-ended, no-key"},
-		"short-lease renews no-release-on-error": {"decline": "never paid, lock-renewed-forever"},
-		"short-lease processing": {
-			"lost-reply": "paid, but not recorded, not-resumed", "paused-holder": "inconclusive",
-		},
-		"asynchronous release-before-commit": {"slow-commit": twice + "released-before-commit, no-key"},
+	for _, test := range []struct{ traits, faults, want string }{
+		// Races.
+		{"no-provider release-before-commit", "race", "released-before-commit/done-twice"},
+		{"no-provider release-before-commit postgres", "race", "released-before-commit/done-twice"},
+		{"release-before-commit asynchronous", "race", "released-before-commit/charged-twice no-key"},
+		{"get-then-set", "race", "lock-not-atomic/charged-twice no-key"},
+		{"no-lock slow-repeat no-provider", "no-lock", "no-lock/done-twice"},
+		{"ignore-result", "race", "ignored-lock/charged-twice no-key"},
+		{"lock-per-request", "race", "lock-keys-differ/charged-twice no-key"},
+		{"stale-read", "race", "stale-read/charged-twice no-key"},
+		{"stale-read waits", "race", "stale-read/charged-twice no-key"},
+		{"done-marker", "race", "stale-read/charged-twice no-key"},
+		{"no-lock", "race", "no-lock/charged-twice no-key"},
+		{"no-lock lists conditional", "race", "no-lock/charged-twice no-key"},
+		{"lease-in-ms no-provider", "race", "lease-too-short/done-twice"},
+		{"no-paid-check", "", "not-idempotent/charged-twice no-key"},
 
-		// The check waits for an instance that is late.
-		"get-then-set slow-repeat": {"simultaneous": twice + "lock-not-atomic, no-key"},
-		"get-then-set uneven":      {"simultaneous": twice + "lock-not-atomic, no-key"},
+		// Two buyers of the last seat.
+		{"two-buyers no-provider refuses-paid lock-per-card", "lock-keys-differ", "lock-keys-differ/wrong-state-be0d"},
+		{"two-buyers no-provider refuses-paid conditional no-lock", "race", ""},
+
+		// Leases.
+		{"lists conditional", "lock-lost", "lock-lost/charged-twice no-key"},
+		{"key", "lock-lost", "lock-lost/done-twice no-conditional-write"},
+		{"plain-delete", "lock-lost", "lock-lost/charged-twice no-key release-without-owner-check"},
+		{"short-lease", "slow-step", "lease-ended/charged-twice no-key"},
+		{"short-lease extends", "slow-step", "lease-ended/charged-twice no-key"},
+		{"short-lease renews", "slow-step", ""},
+		{"short-lease renews impatient", "slow-step", "slow-step/charged-twice no-key"},
+		{"job global-lock slow-batch no-provider", "slow-step", "lease-ended/done-twice no-conditional-write"},
+		{"sentinel no-provider", "planned-failover crash-unreplicated", "lost-in-failover/done-twice no-conditional-write"},
+
+		// Crashes.
+		{"conditional random-key", "holder-killed", "holder-killed/charged-twice keys-differ"},
+		{"job", "holder-killed", "holder-killed/charged-twice no-key"},
+		{"paid-first", "holder-killed", "holder-killed/not-done not-resumed; holder-killed/not-paid recorded-before-payment"},
+		{"no-provider setnx-then-expire", "holder-killed", "lock-never-expires/stuck"},
+		{"no-lease key", "holder-killed", "lock-never-expires/stuck; lock-never-expires/not-recorded"},
+		{"queue no-lock", "holder-killed", "holder-killed?"},
+		{"queue no-lock recovery", "holder-killed/charged-twice", "holder-killed/charged-twice no-key"},
+
+		// Errors.
+		{"ignore-errors", "ignored-redis-error", "ignored-redis-error/charged-twice no-key"},
+		{"cache-before-commit", "record-needs-redis", "record-needs-redis/charged-twice no-key"},
+		{"no-provider busy-is-duplicate", "reply-lost", "own-key-taken-for-duplicate/not-done"},
+		{"key processing", "reply-lost", "reply-lost/stuck not-resumed; reply-lost/not-recorded not-resumed"},
+		{"retries-later", "reply-lost", "reply-lost/charged-twice no-key"},
+		{"key conditional request-context", "hang-up", "hang-up/not-recorded lock-not-released"},
+
+		// Declines.
+		{"two-cards conditional order-key", "decline other-card", "key-reused-after-decline/stuck"},
+		{"two-cards conditional key", "decline other-card", "reply-lost/charged-twice keys-differ"},
+		{"two-cards ignore-decline", "decline", "decline-ignored/not-paid"},
+		{"two-cards short-lease renews no-release-on-error", "decline", "lock-renewed-forever/stuck"},
 
 		// The key and the conditional UPDATE cover these bugs.
-		"conditional key plain-delete release-before-commit ignore-errors no-release-on-error lease-in-hours": {
-			"paused-holder": "warning, release-without-owner-check",
-			"slow-commit":   "warning, released-before-commit",
-			"redis-down":    "warning, ignored-redis-error",
-			"holder-killed": "warning, lease-too-long",
+		{"two-cards conditional key short-lease no-release-on-error", "decline", "lock-not-released"},
+		{
+			"conditional intent plain-delete release-before-commit ignore-errors lease-in-hours",
+			"lock-lost unreachable holder-killed",
+			"released-before-commit; release-without-owner-check; ignored-redis-error; lease-too-long",
 		},
-		"conditional key no-release-on-error": {"decline": "warning, lock-not-released"},
 		// The second request never gets to the lock, which therefore has not been tested.
-		"rate-limit ignore-result": {"repeat": "inconclusive"},
+		{"rate-limit polls ignore-result", "race", "race?"},
 	} {
-		t.Run(traits, func(t *testing.T) {
+		t.Run(test.traits, func(t *testing.T) {
 			t.Parallel()
-			p := shop(t, traits)
-			p.Timeout = 10 * time.Second
-			expect(t, p, want)
+			var want []string
+			if test.want != "" {
+				want = strings.Split(test.want, "; ")
+			}
+			expect(t, shop(t, test.traits, strings.Fields(test.faults)...), want...)
 		})
 	}
 }
 
-func TestRun_FixedServices(t *testing.T) {
+func TestRun_CorrectServices(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
-	want := outcomes{}
-	for _, name := range Names() {
-		want[name] = "ok"
-	}
-	for traits, topology := range map[string]env.Topology{
-		"short-lease renews waits": env.TopologySentinel,
-		"no-lock":                  env.TopologyEndpoint,
-		"no-lock row-lock":         env.TopologyEndpoint,
-		"short-lease asynchronous": env.TopologyEndpoint,
+	for _, traits := range []string{
+		"two-cards conditional intent short-lease renews waits caches create-pays polls sentinel",
+		"no-lock no-provider row-lock",
+		"no-lock no-provider advisory-lock postgres",
+		"no-lock no-provider unique",
+		"no-lock no-provider no-paid-check repeatable",
 	} {
 		t.Run(traits, func(t *testing.T) {
 			t.Parallel()
-			p := shop(t, "conditional intent "+traits)
-			p.Topology = topology
-			lock := expect(t, p, want).Lock
-			if (lock == nil) != strings.Contains(traits, "no-lock") {
+			if lock := expect(t, shop(t, traits)).Lock; (lock == nil) != strings.Contains(traits, "no-lock") {
 				t.Errorf("got the lock %+v", lock)
 			}
-			if lock != nil && (lock.Renewed == nil || *lock.Renewed != strings.Contains(traits, "renews")) {
-				t.Errorf("got the lock %+v, with a wrong or no statement about its renewal", lock)
-			}
 		})
+	}
+}
+
+func TestRun_AnotherRedis(t *testing.T) {
+	envtest.Long(t)
+	t.Parallel()
+	p := shop(t, "", "race", "planned-failover", "crash-unreplicated")
+	p.Start = "LOCKCOST_REDIS=" + processtest.Start(t, env.Spec{}).Redis.Primary + " " + p.Start
+	for _, c := range expect(t, p, "race?").Checks[1:] {
+		if c.Verdict != results.CheckNotTested || !strings.Contains(c.Reason, "nothing to lockcost's Redis") {
+			t.Errorf("got %+v, want it not tested", c)
+		}
+	}
+}
+
+func TestRun_Budget(t *testing.T) {
+	envtest.Long(t)
+	t.Parallel()
+	p := shop(t, "")
+	p.Budget = time.Millisecond
+	report, err := run(t.Context(), t, p, silent)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if race := report.Checks[1]; race.Verdict != results.CheckInconclusive || race.NotReached != len(report.Steps) {
+		t.Errorf("got %+v, want a schedule for each of the %d steps, and none reached", race, len(report.Steps))
 	}
 }
 
@@ -216,46 +269,53 @@ func TestRun_ServiceErrors(t *testing.T) {
 		message, output string
 	}{
 		"exits":      {func(p *Plan) { p.Start = "echo no such table; exit 7" }, "instance A has exited", "no such table"},
-		"never pays": {func(p *Plan) { p.Start += "never-pays" }, "does not call the provider", "<nil>"},
-		"one key":    {func(p *Plan) { p.Start += "card-key" }, "the same idempotency key", ""},
+		"no effect":  {func(p *Plan) { p.Start += "never-pays" }, "has changed nothing", ""},
+		"one key":    {func(p *Plan) { p.Start += "card-key no-lock ignore-decline" }, "the same idempotency key", ""},
 		"background": {func(p *Plan) { p.Start += "&" }, "must keep running in the foreground", ""},
-		"typo":       {func(p *Plan) { p.Pay = "./shopp" }, "the command of --pay failed (exit status 127)", "shopp"},
-		"other card": {func(p *Plan) { p.PayOtherCard, p.Only = "./shopp", []string{"decline"} }, "-card failed", "shopp"},
+		"typo":       {func(p *Plan) { p.Request = "./shopp" }, `--request failed \(exit status 127`, "shopp"},
+		"hangs":      {func(p *Plan) { p.Request = "sleep 300" }, "the command of --request did not end", ""},
+		"other card": {func(p *Plan) { p.PayOtherCard = "./shopp" }, "-card failed", "shopp"},
 		"stub":       {func(p *Plan) { p.Provider.Stub = "http://127.0.0.1:1" }, "but the --stub at", "502"},
 		"setup":      {func(p *Plan) { p.Setup = "echo bad schema >&2; false" }, "--setup failed", "bad schema"},
-		"charges":    {func(p *Plan) { p.Charges = "echo 1 row" }, "must print only a number", "1 row"},
-		"lock key":   {func(p *Plan) { p.LockKey = "mutex:*" }, "no key matches --lock-key mutex:*", ""},
+		"timestamp":  {func(p *Plan) { p.State += "; echo; echo id=$ID" }, "different states", `id=\d+\n  id=\d+`},
+		"same state": {func(p *Plan) { p.Start, p.State = p.Start+"no-provider", "echo 7" }, "the same before", "7"},
+		"no state":   {func(p *Plan) { p.Start, p.State = p.Start+"no-provider", "" }, "--state must give", ""},
+		"protocol": {func(p *Plan) {
+			p.Start = "LOCKCOST_LEDGER=postgres://u@$LOCKCOST_LEDGER_HOST:$LOCKCOST_LEDGER_PORT ./shop"
+		}, "expected the protocol of MySQL", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			p := shop(t, "")
 			p.Timeout = 5 * time.Second
 			test.change(&p)
-			_, err := run(t.Context(), t, p, silent)
+			_, err := Run(t.Context(), p, servers.Provider{}, silent)
+			processtest.SkipIfMissing(t, err)
 			failed, ok := errors.AsType[*OutputError](err)
-			if !ok || !strings.Contains(failed.Message, test.message) || !strings.Contains(failed.Output, test.output) {
-				t.Errorf("got %#v (%+v), want %q with the output %q", err, failed, test.message, test.output)
+			if !ok || !regexp.MustCompile(test.message).MatchString(failed.Message) ||
+				!regexp.MustCompile(test.output).MatchString(failed.Output) {
+				t.Errorf("got %#v (%#v), want %q with the output %q", err, failed, test.message, test.output)
 			}
 		})
 	}
 }
 
-// Cancellation keeps the finished checks, and ends processes that are paused or have left their group.
+// Cancellation keeps the finished schedules, and ends processes that have left their group.
 func TestRun_Cancel(t *testing.T) {
 	t.Parallel()
-	p, pids := shop(t, ""), filepath.Join(t.TempDir(), "pids")
+	p, pids := shop(t, "", "repeat", "slow-step"), filepath.Join(t.TempDir(), "pids")
 	p.Start = fmt.Sprintf("setsid sleep 300 & echo $! >>%[1]s; ./shop & echo $! >>%[1]s; wait", pids)
-	p.Setup = "setsid sh -c 'sleep 300 >/dev/null 2>&1 & echo $!' >>" + pids // a daemon
-	p.Only = []string{"simultaneous", "paused-holder"}
+	p.Setup += "; setsid sh -c 'sleep 300 >/dev/null 2>&1 & echo $!' >>" + pids // a daemon
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	report, err := run(ctx, t, p, func(p experiment.Progress) {
-		if strings.Contains(p.Step, "paused-holder") {
+		if p.Step == "slow-step" {
 			time.AfterFunc(200*time.Millisecond, cancel)
 		}
 	})
-	if !errors.Is(err, context.Canceled) || report == nil || len(report.Checks) != 1 {
-		t.Errorf("got %+v and %v, want one check and the cancellation", report, err)
+	if !errors.Is(err, context.Canceled) || report == nil ||
+		report.Checks[0].Verdict != results.CheckOK || report.Checks[1].NotReached != 1 {
+		t.Errorf("got %+v and %v, want one finished check and the cancellation", report, err)
 	}
 	data, _ := os.ReadFile(pids)
 	if n := len(strings.Fields(string(data))); n != 5 {

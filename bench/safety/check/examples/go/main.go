@@ -1,5 +1,6 @@
-// This program is a small payment service for `lockcost check`. It locks each order in Redis, and can
-// charge a customer twice all the same. With FIXED=1 in its environment it cannot: see pay.go.
+// This program is a small service for `lockcost check`. It credits top-ups to wallets, and pays orders. It locks each
+// of them in Redis, and can do either twice all the same. With FIXED=1 in its environment it cannot: see topup.go and
+// pay.go.
 package main
 
 import (
@@ -26,6 +27,8 @@ func main() {
 		log.Fatal(err)
 	}
 	for _, table := range []string{
+		"wallets (id BIGINT AUTO_INCREMENT PRIMARY KEY, balance INT NOT NULL DEFAULT 0)",
+		"topups (id BIGINT PRIMARY KEY, wallet BIGINT NOT NULL, done BOOL NOT NULL DEFAULT FALSE)",
 		"orders (id BIGINT AUTO_INCREMENT PRIMARY KEY, paid BOOL NOT NULL DEFAULT FALSE)",
 		"charges (order_id BIGINT NOT NULL, payment VARCHAR(64) NOT NULL)",
 	} {
@@ -34,11 +37,16 @@ func main() {
 		}
 	}
 	s := &service{db, redis.NewClient(&redis.Options{Addr: os.Getenv("LOCKCOST_REDIS")}), os.Getenv("LOCKCOST_PROVIDER")}
-	pay := s.pay
+	credit, pay := s.credit, s.pay
 	if os.Getenv("FIXED") != "" {
-		pay = s.payFixed
+		credit, pay = s.creditFixed, s.payFixed
 	}
-	handle("POST /orders", s.create)
+	handle("POST /topups", s.createTopup)
+	handle("POST /topups/{id}/paid", func(r *http.Request) (any, error) {
+		return "credited", credit(r.Context(), r.PathValue("id"))
+	})
+	handle("GET /topups/{id}/balance", s.balance)
+	handle("POST /orders", s.createOrder)
 	handle("POST /orders/{id}/pay", func(r *http.Request) (any, error) {
 		return "paid", pay(r.Context(), r.PathValue("id"), url.QueryEscape(r.FormValue("card")))
 	})
@@ -58,7 +66,28 @@ func handle(pattern string, f func(*http.Request) (any, error)) {
 	})
 }
 
-func (s *service) create(r *http.Request) (any, error) {
+// createTopup creates a wallet with one top-up, which has the same ID.
+func (s *service) createTopup(r *http.Request) (any, error) {
+	result, err := s.db.ExecContext(r.Context(), "INSERT INTO wallets () VALUES ()")
+	if err != nil {
+		return nil, err
+	}
+	id, err := result.LastInsertId()
+	if err != nil {
+		return nil, err
+	}
+	_, err = s.db.ExecContext(r.Context(), "INSERT INTO topups (id, wallet) VALUES (?, ?)", id, id)
+	return id, err
+}
+
+func (s *service) balance(r *http.Request) (any, error) {
+	const query = "SELECT balance FROM wallets JOIN topups ON wallet = wallets.id WHERE topups.id = ?"
+	var balance int
+	err := s.db.QueryRowContext(r.Context(), query, r.PathValue("id")).Scan(&balance)
+	return balance, err
+}
+
+func (s *service) createOrder(r *http.Request) (any, error) {
 	result, err := s.db.ExecContext(r.Context(), "INSERT INTO orders () VALUES ()")
 	if err != nil {
 		return nil, err

@@ -9,15 +9,12 @@ import (
 	"errors"
 	"net/http"
 	"strings"
-	"time"
-
-	"github.com/redis/go-redis/v9"
 )
 
 // pay has two bugs: it releases the lock before it commits, and its idempotency key is random.
 func (s *service) pay(ctx context.Context, order, card string) error {
 	return s.transaction(ctx, func(tx *sql.Tx) error {
-		return s.locked(ctx, order, func() error {
+		return s.locked(ctx, "order:"+order, func() error {
 			payment, err := s.charge(ctx, order, card, rand.Text())
 			if payment == "" {
 				return err
@@ -29,7 +26,8 @@ func (s *service) pay(ctx context.Context, order, card string) error {
 
 // payFixed commits before it releases the lock, and derives the key from the order.
 func (s *service) payFixed(ctx context.Context, order, card string) error {
-	return s.locked(ctx, order, func() error {
+	ctx = context.WithoutCancel(ctx) // the payment must be recorded even if the caller hangs up
+	return s.locked(ctx, "order:"+order, func() error {
 		payment, err := s.charge(ctx, order, card, "order-"+order)
 		if payment == "" {
 			return err
@@ -69,32 +67,6 @@ func record(ctx context.Context, tx *sql.Tx, order, payment string) error {
 	}
 	_, err = tx.ExecContext(ctx, "INSERT INTO charges VALUES (?, ?)", order, payment)
 	return err
-}
-
-var release = redis.NewScript(`return redis.call("GET", KEYS[1]) == ARGV[1] and redis.call("DEL", KEYS[1])`)
-
-func (s *service) locked(ctx context.Context, order string, f func() error) error {
-	key, owner := "order:"+order, rand.Text()
-	acquired, err := s.redis.SetNX(ctx, key, owner, 10*time.Second).Result()
-	if err != nil {
-		return err
-	}
-	if !acquired {
-		return errors.New("the order is being paid")
-	}
-	defer release.Run(context.WithoutCancel(ctx), s.redis, []string{key}, owner)
-	return f()
-}
-
-func (s *service) transaction(ctx context.Context, f func(*sql.Tx) error) error {
-	tx, err := s.db.BeginTx(ctx, nil)
-	if err != nil {
-		return err
-	}
-	if err := f(tx); err != nil {
-		return errors.Join(err, tx.Rollback())
-	}
-	return tx.Commit()
 }
 
 type paymentIntent struct{ ID, Status string }

@@ -8,6 +8,6 @@ start: >-
   STRIPE_API_BASE=$LOCKCOST_PROVIDER STRIPE_API_KEY=sk_test_any
   .venv/bin/flask run --port $PORT
 create: curl -fsS -X POST 127.0.0.1:$PORT/orders
-pay: curl -fsS 127.0.0.1:$PORT/orders/$ORDER/pay -d card=pm_card_visa
-pay-other-card: curl -fsS 127.0.0.1:$PORT/orders/$ORDER/pay -d card=pm_card_mastercard
-charges: curl -fsS 127.0.0.1:$PORT/orders/$ORDER/charges/count
+request: curl -fsS 127.0.0.1:$PORT/orders/$ID/pay -d card=pm_card_visa
+pay-other-card: curl -fsS 127.0.0.1:$PORT/orders/$ID/pay -d card=pm_card_mastercard
+state: curl -fsS 127.0.0.1:$PORT/orders/$ID/charges/count

@@ -3,7 +3,7 @@
 # FIXED=1 lockcost check --config lockcost.yaml    # passes
 ledger: mysql
 topology: sentinel
-# The JVM's flags only shorten the start, which happens twice.
+# The JVM's flags only shorten the start, which happens after each kill.
 start: >-
   java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmx256m -jar target/shop.jar --server.port=$PORT
   --spring.datasource.url=jdbc:mysql://$LOCKCOST_LEDGER_HOST:$LOCKCOST_LEDGER_PORT/$LOCKCOST_LEDGER_DATABASE
@@ -11,6 +11,6 @@ start: >-
   --redis.sentinels=$LOCKCOST_SENTINEL --redis.master=$LOCKCOST_MASTER_NAME
   --stripe.api-base=$LOCKCOST_PROVIDER --stripe.api-key=sk_test_any
 create: curl -fsS -X POST 127.0.0.1:$PORT/orders
-pay: curl -fsS 127.0.0.1:$PORT/orders/$ORDER/pay -d card=pm_card_visa
-pay-other-card: curl -fsS 127.0.0.1:$PORT/orders/$ORDER/pay -d card=pm_card_mastercard
-charges: curl -fsS 127.0.0.1:$PORT/orders/$ORDER/charges/count
+request: curl -fsS 127.0.0.1:$PORT/orders/$ID/pay -d card=pm_card_visa
+pay-other-card: curl -fsS 127.0.0.1:$PORT/orders/$ID/pay -d card=pm_card_mastercard
+state: curl -fsS 127.0.0.1:$PORT/orders/$ID/charges/count

@@ -1,5 +1,6 @@
-// Shop is a payment service with a correct lock and no other safeguard. Its arguments, the traits, add
-// safeguards and plant bugs. With the argument "ask" it is a client instead, so that the tests need no curl.
+// Shop is a payment service with a correct lock and no other safeguard. Its arguments, the traits, add safeguards and
+// plant bugs. With the argument "ask" it is a client instead, so that the tests need no curl. With "job" it pays
+// one order and exits.
 package main
 
 import (
@@ -12,52 +13,142 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"time"
 
 	_ "github.com/go-sql-driver/mysql"
+	_ "github.com/jackc/pgx/v5/stdlib"
 	"github.com/redis/go-redis/v9"
 )
 
 var (
-	ctx   = context.Background()
-	db    *sql.DB
-	cache *redis.Client
+	db       *sql.DB
+	cache    *redis.Client
+	postgres = strings.HasPrefix(os.Getenv("LOCKCOST_LEDGER"), "postgres://")
 )
 
 func has(trait string) bool { return slices.Contains(os.Args[1:], trait) }
 
 func main() {
 	if has("ask") {
-		response := must(http.Get("http://127.0.0.1:" + os.Getenv("PORT") + os.Args[2]))
-		must(io.Copy(os.Stdout, response.Body))
+		ask(os.Args[2])
 		return
 	}
-	db = must(sql.Open("mysql", os.Getenv("LOCKCOST_LEDGER")))
-	must(db.Exec("CREATE TABLE IF NOT EXISTS orders (id INT AUTO_INCREMENT PRIMARY KEY, paid BOOL DEFAULT FALSE)"))
-	must(db.Exec("CREATE TABLE IF NOT EXISTS charges (order_id INT)"))
-	must(db.Exec("CREATE TABLE IF NOT EXISTS arrivals (order_id INT PRIMARY KEY)"))
+	connect()
+	switch {
+	case has("tables"):
+		must(db.Exec("CREATE TABLE orders (id INT PRIMARY KEY, paid BOOL DEFAULT FALSE)"))
+		must(db.Exec("CREATE TABLE charges (order_id INT)"))
+		must(db.Exec("CREATE TABLE arrivals (order_id INT PRIMARY KEY)"))
+		must(db.Exec("CREATE TABLE receipts (order_id INT PRIMARY KEY)"))
+	case has("create"):
+		create(os.Getenv("ID"))
+	case has("state"):
+		fmt.Println(state(os.Getenv("ID")))
+	case has("job"):
+		must(0, pay(context.Background(), os.Getenv("ID"), "visa"))
+	default:
+		serve()
+	}
+}
+
+func ask(path string) {
+	response := must(http.Get("http://127.0.0.1:" + os.Getenv("PORT") + path))
+	must(io.Copy(os.Stdout, response.Body))
+	if response.StatusCode != http.StatusOK {
+		os.Exit(1)
+	}
+}
+
+func connect() {
+	db = must(sql.Open(map[bool]string{false: "mysql", true: "pgx"}[postgres], os.Getenv("LOCKCOST_LEDGER")))
 	cache = redis.NewClient(&redis.Options{Addr: os.Getenv("LOCKCOST_REDIS"), DB: 2})
 	if sentinels := os.Getenv("LOCKCOST_SENTINEL"); sentinels != "" {
 		cache = redis.NewFailoverClient(&redis.FailoverOptions{
 			MasterName: os.Getenv("LOCKCOST_MASTER_NAME"), SentinelAddrs: strings.Split(sentinels, ","), DB: 2,
 		})
 	}
-	http.HandleFunc("/create", func(w http.ResponseWriter, _ *http.Request) {
-		fmt.Fprint(w, must(must(db.Exec("INSERT INTO orders () VALUES ()")).LastInsertId()))
-	})
-	http.HandleFunc("/charges/{order}", func(w http.ResponseWriter, r *http.Request) {
-		var n int
-		must(0, db.QueryRow("SELECT COUNT(*) FROM charges WHERE order_id = ?", r.PathValue("order")).Scan(&n))
-		fmt.Fprint(w, n)
+}
+
+// one adapts a statement with one parameter to the database.
+func one(statement string) string {
+	if postgres {
+		return strings.Replace(statement, "?", "$1::text::int", 1)
+	}
+	return statement
+}
+
+func create(order string) {
+	must(db.Exec(one("INSERT INTO orders (id) VALUES (?)"), order))
+	if has("create-pays") {
+		must(0, callProvider(context.Background(), "deposit"+order, "visa"))
+	}
+}
+
+func state(order string) (charges int) {
+	must(0, db.QueryRow(one("SELECT COUNT(*) FROM charges WHERE order_id = ?"), order).Scan(&charges))
+	return charges
+}
+
+func serve() {
+	if has("polls") {
+		go every(300*time.Millisecond, func() { state("0") })
+	}
+	if has("queue") {
+		go every(time.Millisecond, work)
+		go every(500*time.Millisecond, requeueStalled)
+	}
+	http.HandleFunc("/create/{order}", func(_ http.ResponseWriter, r *http.Request) { create(r.PathValue("order")) })
+	http.HandleFunc("/state/{order}", func(w http.ResponseWriter, r *http.Request) {
+		fmt.Fprint(w, state(r.PathValue("order")))
 	})
 	http.HandleFunc("/pay/{order}/{card}", func(w http.ResponseWriter, r *http.Request) {
-		fmt.Fprint(w, accept(r.PathValue("order"), r.PathValue("card")))
+		ctx := context.Background()
+		if has("request-context") {
+			ctx = r.Context()
+		}
+		if err := try(func() { must(0, accept(ctx, r.PathValue("order"), r.PathValue("card"))) }); err != nil {
+			http.Error(w, err.Error(), http.StatusServiceUnavailable)
+		}
 	})
 	log.Fatal(http.ListenAndServe("127.0.0.1:"+os.Getenv("PORT"), nil))
 }
 
+func every(interval time.Duration, f func()) {
+	for range time.Tick(interval) {
+		_ = try(f)
+	}
+}
+
+// work does one job, and keeps it in a list until it is done, as BullMQ does.
+func work() {
+	ctx := context.Background()
+	order := must(cache.BLMove(ctx, "waiting", "active", "LEFT", "RIGHT", 0).Result())
+	cache.HSet(ctx, "started", order, time.Now().UnixMilli())
+	must(0, pay(ctx, order, "visa"))
+	cache.LRem(ctx, "active", 1, order)
+}
+
+var requeueScript = redis.NewScript(`
+for _, order in ipairs(redis.call("LRANGE", "active", 0, -1)) do
+	redis.call("HSETNX", "started", order, ARGV[1])
+	if ARGV[1] - redis.call("HGET", "started", order) > 3000 then
+		redis.call("LMOVE", "active", "waiting", "LEFT", "RIGHT")
+	end
+end
+return 0`)
+
+func requeueStalled() { requeueScript.Run(context.Background(), cache, nil, time.Now().UnixMilli()) }
+
+// must panics on an error, which stands for an exception. try catches it.
 func must[T any](value T, err error) T {
 	if err != nil {
-		log.Fatal(err)
+		panic(err)
 	}
 	return value
+}
+
+func try(f func()) (err error) {
+	defer func() { err, _ = recover().(error) }()
+	f()
+	return nil
 }

@@ -2,11 +2,13 @@ package main
 
 import (
 	"cmp"
+	"context"
 	"crypto/rand"
 	"database/sql"
 	"errors"
 	"io"
 	"net/http"
+	"net/url"
 	"os"
 	"strings"
 	"time"
@@ -17,49 +19,79 @@ import (
 var errBusy = errors.New("busy")
 
 // accept is what comes before the lock. It writes keys that must not be taken for the lock.
-func accept(order, card string) error {
+func accept(ctx context.Context, order, card string) error {
 	if has("slow-repeat") { // as if the second instance were on a busy machine
-		if _, err := db.Exec("INSERT INTO arrivals VALUES (" + order + ")"); err != nil {
+		if _, err := db.Exec(one("INSERT INTO arrivals VALUES (?)"), order); err != nil {
 			time.Sleep(800 * time.Millisecond)
 		}
 	}
-	cache.Set(ctx, "seen:"+order, 1, time.Minute)
-	if requests := cache.Incr(ctx, "requests:"+order).Val(); requests > 1 && has("rate-limit") {
-		return errors.New("too many requests")
+	if has("caches") {
+		cache.Set(ctx, "\xac\xed\x00\x05seen:"+order, "\xff\x00", time.Minute) // as Java's serialization does
+	}
+	if has("rate-limit") {
+		if cache.Incr(ctx, "requests:"+order).Val() > 1 {
+			return errors.New("too many requests")
+		}
+		cache.Expire(ctx, "requests:"+order, time.Minute)
+	}
+	later := func(delay time.Duration) error {
+		time.AfterFunc(delay, func() { _ = try(func() { _ = pay(ctx, order, card) }) })
+		return nil
 	}
 	switch {
 	case has("never-pays"):
 		return nil
 	case has("asynchronous"):
-		go func() { _ = pay(order, card) }()
-		return nil
+		return later(0)
+	case has("queue"):
+		return cache.RPush(ctx, "waiting", order).Err()
 	}
-	return pay(order, card)
+	err := pay(ctx, order, card)
+	switch {
+	case errors.Is(err, errBusy) && has("busy-is-duplicate"):
+		return nil
+	case errors.As(err, new(*url.Error)) && has("retries-later"):
+		return later(time.Second)
+	}
+	return err
 }
 
-func pay(order, card string) error {
-	if has("stale-read") && isPaid(db, order) {
+func pay(ctx context.Context, order, card string) error {
+	if has("stale-read") && isPaid(db, order) || has("done-marker") && cache.Exists(ctx, "done:"+order).Val() > 0 {
 		return nil
 	}
-	release, err := acquire(order)
+	release, err := acquire(ctx, order, card)
 	if err != nil {
 		return err
 	}
-	tx := must(db.Begin())
-	err = charge(tx, order, card)
+	defer func() { release() }()
+	if has("advisory-lock") {
+		conn := must(db.Conn(ctx))
+		defer conn.Close()
+		must(conn.ExecContext(ctx, one("SELECT pg_advisory_lock(?)"), order))
+		defer conn.ExecContext(ctx, one("SELECT pg_advisory_unlock(?)"), order)
+	}
+	tx := must(db.BeginTx(ctx, nil))
+	defer tx.Rollback()
+	err = charge(ctx, tx, order, card)
 	if has("release-before-commit") {
 		release()
-	} else if err == nil || !has("no-release-on-error") {
-		defer release()
+		release = func() {}
+	}
+	if err != nil && has("no-release-on-error") {
+		release = func() {}
 	}
 	if err != nil {
-		return errors.Join(err, tx.Rollback())
+		return err
 	}
-	return tx.Commit()
+	if err := tx.Commit(); err != nil || !has("done-marker") {
+		return err
+	}
+	return cache.Set(ctx, "done:"+order, 1, 24*time.Hour).Err()
 }
 
 func isPaid(q interface{ QueryRow(string, ...any) *sql.Row }, order string) (paid bool) {
-	query := "SELECT paid FROM orders WHERE id = ?"
+	query := one("SELECT paid FROM orders WHERE id = ?")
 	if has("row-lock") {
 		query += " FOR UPDATE"
 	}
@@ -67,34 +99,75 @@ func isPaid(q interface{ QueryRow(string, ...any) *sql.Row }, order string) (pai
 	return paid
 }
 
-func charge(tx *sql.Tx, order, card string) error {
-	if !has("stale-read") && isPaid(tx, order) && !has("no-paid-check") {
-		return nil
-	}
-	if has("processing") && !cache.SetNX(ctx, "processing:"+order, 1, 24*time.Hour).Val() {
-		return errBusy
-	}
-	if err := callProvider(order, card); err != nil && !has("ignore-decline") {
-		return err
-	}
-	if has("cache-before-commit") {
-		if err := cache.Del(ctx, "seen:"+order).Err(); err != nil {
-			return err
-		}
-	}
-	changed := must(must(tx.Exec("UPDATE orders SET paid = TRUE WHERE id = ? AND NOT paid", order)).RowsAffected())
-	if changed > 0 || !has("conditional") {
-		must(tx.Exec("INSERT INTO charges VALUES (?)", order))
+// alreadyPaid is the answer to a request for a paid order.
+func alreadyPaid() error {
+	if has("refuses-paid") {
+		return errors.New("sold out")
 	}
 	return nil
 }
 
-func callProvider(order, card string) error {
-	url := os.Getenv("LOCKCOST_PROVIDER") + "/v1/charges"
-	if has("intent") { // the provider takes an unknown intent to exist
-		url = os.Getenv("LOCKCOST_PROVIDER") + "/v1/payment_intents/pi_" + order + "/confirm"
+func charge(ctx context.Context, tx *sql.Tx, order, card string) error {
+	checks := !has("stale-read") && !has("done-marker") && !has("no-paid-check")
+	if checks && isPaid(tx, order) {
+		return alreadyPaid()
 	}
-	request := must(http.NewRequest(http.MethodPost, url, strings.NewReader("amount=100&source="+card)))
+	if has("processing") && !cache.SetNX(ctx, "processing:"+order, 1, 24*time.Hour).Val() {
+		return errBusy
+	}
+	if has("paid-first") {
+		must(db.Exec(one("UPDATE orders SET paid = TRUE WHERE id = ?"), order))
+		must(db.Exec(one("INSERT INTO charges SELECT id FROM orders WHERE id = ?"), order))
+		return callProvider(ctx, order, card)
+	}
+	if err := callProvider(ctx, order, card); err != nil && !has("ignore-decline") {
+		return err
+	}
+	if has("slow-batch") {
+		time.Sleep(lease() * 3 / 2)
+	}
+	if has("cache-before-commit") {
+		must(0, cache.Del(ctx, "cached:"+order).Err())
+	}
+	if !record(tx, order) {
+		return alreadyPaid()
+	}
+	return nil
+}
+
+// record reports whether it has recorded the charge.
+func record(tx *sql.Tx, order string) bool {
+	if has("unique") {
+		must(tx.Exec(one("INSERT INTO receipts VALUES (?)"), order))
+	}
+	changed := must(must(tx.Exec(one("UPDATE orders SET paid = TRUE WHERE id = ? AND NOT paid"), order)).RowsAffected())
+	if changed == 0 && has("conditional") {
+		return false
+	}
+	must(tx.Exec(one("INSERT INTO charges VALUES (?)"), order))
+	return true
+}
+
+func callProvider(ctx context.Context, order, card string) error {
+	if has("no-provider") {
+		return nil
+	}
+	address := os.Getenv("LOCKCOST_PROVIDER") + "/v1/charges"
+	if has("lists") {
+		response, err := http.Get(address + "?customer=cus_" + order)
+		if err != nil {
+			return err
+		}
+		defer response.Body.Close()
+		if strings.Contains(string(must(io.ReadAll(response.Body))), "succeeded") {
+			return nil
+		}
+	}
+	if has("intent") { // the provider takes an unknown intent to exist
+		address = os.Getenv("LOCKCOST_PROVIDER") + "/v1/payment_intents/pi_" + order + "/confirm"
+	}
+	form := strings.NewReader("amount=100&customer=cus_" + order + "&source=" + card)
+	request := must(http.NewRequestWithContext(ctx, http.MethodPost, address, form))
 	request.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 	switch {
 	case has("key"):
@@ -133,26 +206,33 @@ func lease() time.Duration {
 		return 10 * time.Millisecond
 	case has("lease-in-hours"):
 		return 10000 * time.Second
+	case has("slow-batch"):
+		return time.Second
 	case has("no-lease"):
 		return 0
 	case has("short-lease"):
-		return 3 * time.Second
+		return 2 * time.Second
 	}
 	return 20 * time.Second
 }
 
-func acquire(order string) (release func(), err error) {
+func acquire(ctx context.Context, order, card string) (release func(), err error) {
 	if has("no-lock") {
 		return func() {}, nil
 	}
 	key, owner := "lock:"+order, rand.Text()
-	if has("lock-per-request") {
+	switch {
+	case has("lock-per-request"):
 		key += ":" + owner + "1"
+	case has("lock-per-card"):
+		key += ":" + card + "1"
+	case has("global-lock"):
+		key = "lock"
 	}
-	err = tryLock(key, owner)
+	err = tryLock(ctx, key, owner)
 	for errors.Is(err, errBusy) && has("waits") {
 		time.Sleep(50 * time.Millisecond)
-		err = tryLock(key, owner)
+		err = tryLock(ctx, key, owner)
 	}
 	if err != nil && (errors.Is(err, errBusy) || !has("ignore-errors")) && !has("ignore-result") {
 		return nil, err
@@ -178,15 +258,18 @@ func acquire(order string) (release func(), err error) {
 	}, nil
 }
 
-func tryLock(key, owner string) error {
+func tryLock(ctx context.Context, key, owner string) error {
 	if has("get-then-set") {
-		if has("uneven") { // one instance would take the lock before the other has looked at it
-			time.Sleep(time.Duration(cache.Incr(ctx, "turn").Val()%2) * 100 * time.Millisecond)
-		}
 		if n, err := cache.Exists(ctx, key).Result(); err != nil || n > 0 {
 			return cmp.Or(err, errBusy)
 		}
 		return cache.Set(ctx, key, owner, lease()).Err()
+	}
+	if has("setnx-then-expire") {
+		if acquired, err := cache.SetNX(ctx, key, owner, 0).Result(); err != nil || !acquired {
+			return cmp.Or(err, errBusy)
+		}
+		return cache.Expire(ctx, key, lease()).Err()
 	}
 	if acquired, err := cache.SetNX(ctx, key, owner, lease()).Result(); err != nil || !acquired {
 		return cmp.Or(err, errBusy)

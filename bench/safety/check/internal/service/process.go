@@ -1,4 +1,4 @@
-package check
+package service
 
 import (
 	"context"
@@ -85,7 +85,6 @@ func (p *process) kill() {
 func (p *process) stop() {
 	f := p.family()
 	f.signal(syscall.SIGTERM)
-	f.signal(syscall.SIGCONT)
 	child.Wait(p.exited, 2*time.Second)
 	f.signal(syscall.SIGKILL)
 	<-p.exited
@@ -100,22 +99,25 @@ type OutputError struct {
 
 func (e *OutputError) Error() string { return e.Message }
 
-// notFound reports whether err means that the shell did not find the command's program.
-func notFound(err error) bool {
+// NotFound reports whether err means that the shell did not find the command's program.
+func NotFound(err error) bool {
 	const statusNotFound = 127
 	failed, ok := errors.AsType[*OutputError](err)
 	return ok && failed.status == statusNotFound
 }
 
-// head is a writer that keeps the first tailSize bytes.
+// maxOutput is the limit for the standard output of a command, in bytes.
+const maxOutput = 1 << 20
+
+// head is a writer that keeps the first maxOutput bytes.
 type head []byte
 
 func (h *head) Write(p []byte) (int, error) {
-	*h = append(*h, p[:min(len(p), tailSize-len(*h))]...)
+	*h = append(*h, p[:min(len(p), maxOutput-len(*h))]...)
 	return len(p), nil
 }
 
-// runCommand runs a shell command until it exits or ctx ends, and returns the start of its standard output.
+// runCommand runs a shell command until it exits or ctx ends, and returns its standard output.
 // flag names the command in errors.
 func runCommand(ctx context.Context, flag, command, dir string, environ []string) (string, error) {
 	var stdout head
@@ -133,6 +135,8 @@ func runCommand(ctx context.Context, flag, command, dir string, environ []string
 	switch {
 	case !finished:
 		err = &OutputError{Message: fmt.Sprintf("the command of %s did not finish in time", flag), Output: output.String()}
+	case len(stdout) == maxOutput:
+		err = &OutputError{Message: fmt.Sprintf("the command of %s printed more than 1 MiB", flag)}
 	case !p.cmd.ProcessState.Success():
 		state := p.cmd.ProcessState
 		err = &OutputError{fmt.Sprintf("the command of %s failed (%v)", flag, state), output.String(), state.ExitCode()}

@@ -1,0 +1,276 @@
+package schedule
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"lockcost/bench/safety/check/internal/service"
+	"lockcost/bench/safety/check/internal/trace"
+	"lockcost/bench/safety/check/internal/verdict"
+	"lockcost/workloads/provider"
+)
+
+// Learn starts the instances, and fills in r.Profile from runs without a fault. It returns an error if those runs
+// give nothing that a schedule could be compared with.
+func (r *Runner) Learn(ctx context.Context) error {
+	r.Profile = verdict.Profile{Repeatable: r.Repeatable, RecoveryKnown: r.Recovery > 0}
+	r.settle = cmp.Or(r.Settle, minSettle)
+	for _, learn := range []func(context.Context) error{r.learnIdle, r.warmUpAll, r.learnSteps, r.learnOutcomes} {
+		err := learn(ctx)
+		if ctx.Err() != nil && !errors.Is(err, context.Cause(ctx)) {
+			return context.Cause(ctx)
+		}
+		if d, ok := errors.AsType[doubt](err); ok {
+			return r.A.Explain("without any fault, "+d.reason, nil)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+const (
+	minSettle             = 100 * time.Millisecond
+	minAsynchronousSettle = 500 * time.Millisecond
+	// idleWindow is the longest period of a poller that is recognized as one.
+	idleWindow = 1500 * time.Millisecond
+)
+
+// learnIdle starts the first instance, and watches it after a request until its steps only repeat.
+func (r *Runner) learnIdle(ctx context.Context) error {
+	t, err := r.warmUp(ctx, r.A)
+	if err != nil {
+		return err
+	}
+	defer t.abandon()
+	if r.Start == "" {
+		return t.close(ctx)
+	}
+	var lastNew trace.Event // the last event that is not a repetition
+	err = t.await(ctx, "the service did not become idle", func() bool {
+		seen := map[string]bool{}
+		for _, e := range t.log {
+			if e.Kind == trace.Answered || e.Paid() || e.Kind == trace.Executed && !e.Background && !seen[e.Shape] {
+				lastNew = e
+			}
+			seen[e.Shape] = true
+		}
+		return time.Since(t.start.Add(lastNew.At)) >= idleWindow
+	})
+	log, idle := t.run().Log, map[string]bool{}
+	for _, e := range log.After(lastNew.Index).Steps() {
+		idle[e.Shape] = true
+		r.idlePeriod = max(r.idlePeriod, min(idleWindow, e.At-log.Before(e.Index).Like(e.Shape).Last().At))
+	}
+	r.Profile.Idle = idle
+	r.learnTimes(log.Where(func(e trace.Event) bool { return !idle[e.Shape] }))
+	return cmp.Or(err, t.close(ctx))
+}
+
+// learnTimes derives from the log of one request how long to wait for the service.
+func (r *Runner) learnTimes(log trace.Log) {
+	var late time.Duration // the longest gap after the answer
+	events := log.Where(func(e trace.Event) bool { return !e.Background })
+	r.longestGap = 0
+	for i := 1; i < len(events); i++ {
+		gap := events[i].At - events[i-1].At
+		r.longestGap = max(r.longestGap, gap)
+		if events[:i].Of(trace.Answered).Any() {
+			late = max(late, gap)
+		}
+	}
+	r.settle = max(minSettle, 2*late)
+	if r.Profile.Asynchronous || r.settle > minSettle { // the work may wait for a poller
+		r.settle = max(minAsynchronousSettle, 2*late, 3*r.idlePeriod/2)
+	}
+	r.settle = cmp.Or(r.Settle, r.settle)
+}
+
+// serial sends requests for a new thing one after the other, to each instance in turn.
+func (r *Runner) serial(ctx context.Context, first *service.Instance, commands ...service.Command) (trace.Run, error) {
+	t, err := r.begin(ctx, first)
+	if err != nil {
+		return trace.Run{}, first.Explain(err.Error(), err)
+	}
+	defer t.abandon()
+	for _, c := range commands {
+		request := t.send(first, c, false)
+		if err := t.awaitIdle(ctx, 0); err != nil {
+			return trace.Run{}, err
+		}
+		// Only the other request may depend on an earlier one, as a refund does.
+		if err := request.err; service.NotFound(err) || err != nil && len(commands) == 1 && c.Number == 0 {
+			return trace.Run{}, first.Explain("without any fault, "+err.Error(), err)
+		}
+		first = r.Other(first)
+	}
+	run, err := t.outcome(ctx)
+	return run, cmp.Or(err, t.close(ctx))
+}
+
+// learnSteps runs each request alone, twice.
+func (r *Runner) learnSteps(ctx context.Context) error {
+	var first, second []trace.Run
+	for _, c := range r.Commands() {
+		a, err := r.serial(ctx, r.A, c)
+		if err != nil {
+			return err
+		}
+		if c.Number == 0 {
+			if err := r.learnAsynchronous(ctx, a); err != nil {
+				return err
+			}
+		}
+		b, err := r.serial(ctx, r.B, c)
+		if err != nil {
+			return err
+		}
+		if err := compare(c, a, b); err != nil {
+			return err
+		}
+		first, second = append(first, a), append(second, b)
+	}
+	p := &r.Profile
+	p.Locks = verdict.FindLocks(slices.Concat(first, second)...)
+	for i := range first {
+		p.Steps[i] = p.StepsOf(first[i], second[i])
+		p.Serial = append(p.Serial, verdict.SerialOf(first[i]))
+	}
+	p.MarkUnlikely()
+	if p.Steps[0] == nil {
+		return &service.OutputError{Message: "the request makes no step that the idle service does not make too; " +
+			"if the service runs the job by itself, leave out --start, and give a command that runs it once in --request"}
+	}
+	if !r.Profile.Asynchronous && !second[0].Log.Steps().Where(func(e trace.Event) bool { return e.Instance == "B" }).Any() {
+		return &service.OutputError{Message: "instance A has served a request for B: --request must use $PORT"}
+	}
+	return nil
+}
+
+// learnAsynchronous holds the last write of a request, and sees whether the request is answered all the same.
+func (r *Runner) learnAsynchronous(ctx context.Context, run trace.Run) error {
+	defer r.learnTimes(run.Log)
+	p := verdict.Profile{Locks: verdict.FindLocks(run)}
+	steps := p.StepsOf(run)
+	writes := slices.DeleteFunc(slices.Clone(steps), func(s verdict.Step) bool {
+		return !s.Event.Durable() || s.Event.Step.Server == trace.Redis
+	})
+	if len(writes) == 0 { // the data is in Redis
+		writes = slices.DeleteFunc(steps, func(s verdict.Step) bool { return !p.Writes(run).Like(s.Shape).Any() })
+	}
+	if len(writes) == 0 || r.Start == "" {
+		return nil
+	}
+	t, err := r.begin(ctx, r.A)
+	if err != nil {
+		return err
+	}
+	defer t.abandon()
+	if _, request, err := t.reach(ctx, Schedule{First: r.Commands()[0], At: writes[len(writes)-1]}, false); err == nil {
+		r.Profile.Asynchronous = t.wait(ctx, minAsynchronousSettle, func() bool { return request.answered && request.err == nil })
+	}
+	t.heal()
+	return cmp.Or(t.awaitIdle(ctx, 2*r.longestGap), t.close(ctx))
+}
+
+// compare returns an error if two serial runs of a request differ.
+func compare(c service.Command, a, b trace.Run) error {
+	if a.Payments() != b.Payments() {
+		return &service.OutputError{Message: fmt.Sprintf("two serial runs of %s have made %d and %d payments",
+			c.Flag, a.Payments(), b.Payments())}
+	}
+	if a.State == b.State {
+		return nil
+	}
+	_, lineA, lineB := verdict.FirstDifference(a.State, b.State)
+	return &service.OutputError{
+		Message: fmt.Sprintf("two serial runs of %s end in different states. --state must print no time and no ID, "+
+			"and nothing that earlier runs have left behind", c.Flag),
+		Output: fmt.Sprintf("The first difference between the states is:\n%s\n%s", service.Indent(lineA), service.Indent(lineB)),
+	}
+}
+
+// learnOutcomes records the outcomes of all other serial runs that a schedule may be equivalent to.
+func (r *Runner) learnOutcomes(ctx context.Context) error {
+	c := r.Commands()
+	orders := [][]service.Command{nil}
+	if len(c) == 2 {
+		orders = append(orders, []service.Command{c[0], c[1]}, []service.Command{c[1], c[0]})
+	}
+	if r.PayOtherCard != "" {
+		orders = append(orders, []service.Command{r.OtherCard()})
+	}
+	for _, command := range c {
+		orders = append(orders, []service.Command{command, command})
+	}
+	repeated := map[string]bool{}
+	for _, order := range orders {
+		run, err := r.serial(ctx, r.A, order...)
+		if err != nil {
+			return err
+		}
+		outcome := verdict.SerialOf(run)
+		if alone := r.Profile.Serial[0]; order == nil && outcome.State == alone.State && alone.Payments == 0 {
+			return r.nothingToCompare(alone.State)
+		}
+		if len(order) == 2 && order[0] == order[1] && outcome.State == r.Profile.Serial[order[0].Number].State {
+			for _, e := range r.Profile.Writes(run).By(1) {
+				repeated[e.Shape] = true
+			}
+		}
+		r.Profile.Serial = append(r.Profile.Serial, outcome)
+	}
+	r.Profile.Repeated = repeated
+	return r.checkPayments()
+}
+
+func (r *Runner) nothingToCompare(state string) error {
+	if err := r.checkPayments(); err != nil {
+		return err
+	}
+	if r.State == "" {
+		return &service.OutputError{Message: "the request makes no payment, so --state must give a command that prints " +
+			"what the request changes"}
+	}
+	return &service.OutputError{
+		Message: "the command of --state prints the same before and after the request",
+		Output:  "It prints:\n" + service.Indent(state),
+	}
+}
+
+// checkPayments returns an error if a serial request tries to pay, but does not.
+func (r *Runner) checkPayments() error {
+	if r.Profile.Serial[0].Payments > 0 {
+		return nil
+	}
+	for _, s := range r.Profile.Steps[0] {
+		switch call := s.Event.Reply.Call; call.Outcome {
+		case "":
+		case provider.Declined:
+			return &service.OutputError{Message: "without any fault, the stub has refused the payment"}
+		default:
+			return &service.OutputError{Message: "a new order was not charged, because an earlier order had the same " +
+				"idempotency key or payment intent, " + cmp.Or(call.Intent, call.Key)}
+		}
+	}
+	if calls := r.Gateway.Ignored(); r.State == "" && len(calls) > 0 || r.stubProblem() != "" {
+		return &service.OutputError{Message: "the request makes no payment" + cmp.Or(r.stubProblem(),
+			"; the provider did receive "+strings.Join(calls[:min(len(calls), 5)], ", ")+
+				": name the call that moves money in --payment-path")}
+	}
+	return nil
+}
+
+// stubProblem returns a clause for an error message if the user's stub has failed, and otherwise "".
+func (r *Runner) stubProblem() string {
+	if slices.ContainsFunc(r.Gateway.Ignored(), func(call string) bool { return strings.HasSuffix(call, provider.StubFailed) }) {
+		return "; the provider received the payment, but the --stub at " + r.Provider.Stub + " did not answer"
+	}
+	return ""
+}

@@ -1,0 +1,108 @@
+package service
+
+import (
+	"maps"
+	"net"
+	"net/http"
+	"os"
+
+	"lockcost/bench/safety/check/internal/proxy"
+	"lockcost/env"
+	"lockcost/env/child"
+	"lockcost/env/database"
+)
+
+// network is a proxy for each server. Each instance has its own, so that lockcost knows who has sent a step.
+type network struct {
+	proxies   []*proxy.Proxy
+	endpoint  *proxy.Proxy // the one that follows the primary; nil with Sentinel
+	provider  *http.Server
+	variables map[string]string // the addresses of the proxies
+}
+
+func (s *Service) newNetwork(stack *env.Stack, in *Instance) (*network, error) {
+	n, i := new(network), interceptor{s, in}
+	s.networks = append(s.networks, n) // so that Close closes it even after an error
+	redis, err := n.proxyRedis(stack.Redis, i, s.Redis.Track)
+	if err != nil {
+		return nil, err
+	}
+	ledger, err := n.proxyLedger(stack.Ledger, i)
+	if err != nil {
+		return nil, err
+	}
+	listener, err := net.Listen("tcp4", "127.0.0.1:0")
+	if err != nil {
+		return nil, err
+	}
+	n.provider = &http.Server{Handler: proxy.Provider(s.Gateway, i, i.declines)}
+	go func() { _ = n.provider.Serve(listener) }()
+	n.variables = (&env.Stack{Redis: redis, Ledger: ledger}).Variables()
+	n.variables["LOCKCOST_PROVIDER"] = "http://" + listener.Addr().String()
+	return n, nil
+}
+
+// proxyRedis returns the addresses to give to the service. They never include that of a node, because a node's role
+// changes.
+func (n *network) proxyRedis(r env.Redis, i interceptor, track proxy.Tracker) (addresses env.Redis, err error) {
+	ports := new(proxy.Ports)
+	if len(r.Sentinels) == 0 {
+		if n.endpoint, err = proxy.Redis(r.Primary, i, track, ports); err != nil {
+			return addresses, err
+		}
+		n.proxies = append(n.proxies, n.endpoint)
+		return env.Redis{Primary: n.endpoint.Addr()}, nil
+	}
+	for _, addr := range []string{r.Primary, r.Replicas[0]} {
+		p, err := proxy.Redis(addr, i, track, ports)
+		if err != nil {
+			return addresses, err
+		}
+		ports.Add(addr, p)
+		n.proxies = append(n.proxies, p)
+	}
+	addresses.MasterName = r.MasterName
+	for _, addr := range r.Sentinels {
+		p, err := proxy.Sentinel(addr, i, ports)
+		if err != nil {
+			return addresses, err
+		}
+		ports.Add(addr, p)
+		n.proxies, addresses.Sentinels = append(n.proxies, p), append(addresses.Sentinels, p.Addr())
+	}
+	return addresses, nil
+}
+
+// proxyLedger returns the data source name to give to the service.
+func (n *network) proxyLedger(dsn string, i interceptor) (string, error) {
+	ledger, err := database.Parse(dsn)
+	if err != nil {
+		return "", err
+	}
+	start := proxy.MySQL
+	if ledger.Engine == database.Postgres {
+		start = proxy.Postgres
+	}
+	p, err := start(ledger.Addr, i)
+	if err != nil {
+		return "", err
+	}
+	n.proxies = append(n.proxies, p)
+	return ledger.WithAddr(p.Addr()), nil
+}
+
+// environ returns the environment of a command that uses this network, and the port of the instance. id may be "".
+func (n *network) environ(in *Instance, id string, tag *child.Tag) []string {
+	variables := maps.Clone(n.variables)
+	variables["PORT"], variables["ID"] = in.port, id
+	return append(env.WithVariables(os.Environ(), variables), tag.Variable)
+}
+
+func (n *network) close() {
+	for _, p := range n.proxies {
+		p.Close()
+	}
+	if n.provider != nil {
+		_ = n.provider.Close()
+	}
+}

@@ -1,0 +1,194 @@
+// Package service runs the user's service: its two instances, the proxies of each, and the user's commands.
+package service
+
+import (
+	"context"
+	"regexp"
+	"strconv"
+	"sync/atomic"
+
+	"lockcost/bench/safety/check/internal/proxy"
+	"lockcost/bench/safety/check/internal/replicaset"
+	"lockcost/bench/safety/check/internal/trace"
+	"lockcost/env"
+	"lockcost/env/child"
+	"lockcost/workloads/provider"
+)
+
+// Observer observes and steers the steps of both instances. Its methods are called concurrently.
+type Observer interface {
+	// Intercept is like the method of proxy.Interceptor.
+	Intercept(*Instance, trace.Step) proxy.Exchange
+	// Declines reports whether the provider declines a new payment.
+	Declines() bool
+	// Expired reports a key that has expired in Redis.
+	Expired(trace.Key)
+}
+
+// Service is the user's service, with everything that it talks to.
+type Service struct {
+	Description
+	A, B    *Instance
+	Redis   *replicaset.Set
+	Gateway *provider.Gateway
+
+	outside  *network   // for the commands that are not part of an instance
+	networks []*network // all three
+	tag      *child.Tag // marks the processes of those commands
+	observer atomic.Pointer[Observer]
+	fail     func(error)
+	things   int // how often Create was called
+}
+
+// New sets up everything that the instances talk to, but does not start them. It calls fail if the service sends
+// something that lockcost does not understand.
+func New(d Description, stack *env.Stack, fail func(error)) (_ *Service, err error) {
+	s := &Service{Description: d, fail: fail}
+	s.Redis = replicaset.New(stack, s.expired, s.redirect)
+	defer func() {
+		if err != nil {
+			s.Close()
+		}
+	}()
+	if s.Gateway, err = provider.NewGateway(d.Provider); err != nil {
+		return nil, err
+	}
+	if s.tag, err = child.NewTag(); err != nil {
+		return nil, err
+	}
+	if s.outside, err = s.newNetwork(stack, nil); err != nil {
+		return nil, err
+	}
+	if s.A, err = s.newInstance("A", stack); err != nil {
+		return nil, err
+	}
+	if s.B, err = s.newInstance("B", stack); err != nil {
+		return nil, err
+	}
+	return s, nil
+}
+
+// Observe sends all further steps to o. If o is nil, they pass unobserved.
+func (s *Service) Observe(o Observer) { s.observer.Store(&o) }
+
+func (s *Service) currentObserver() Observer {
+	if o := s.observer.Load(); o != nil {
+		return *o
+	}
+	return nil
+}
+
+func (s *Service) expired(k trace.Key) {
+	if o := s.currentObserver(); o != nil {
+		o.Expired(k)
+	}
+}
+
+func (s *Service) redirect(primary string) {
+	for _, n := range s.networks {
+		n.endpoint.Redirect(primary)
+	}
+}
+
+// Other returns the instance that is not the given one.
+func (s *Service) Other(in *Instance) *Instance {
+	if in == s.A {
+		return s.B
+	}
+	return s.A
+}
+
+// SetUp runs the user's setup command, if there is one.
+func (s *Service) SetUp(ctx context.Context) error {
+	if s.Setup == "" {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, s.StartTimeout)
+	defer cancel()
+	_, err := runCommand(ctx, "--setup", s.Setup, s.Dir, s.outside.environ(s.A, "", s.tag))
+	return err
+}
+
+// run runs a command that is expected to finish within the timeout. Its $PORT is that of the instance.
+func (s *Service) run(ctx context.Context, in *Instance, flag, command, id string) (stdout string, err error) {
+	if command == "" {
+		return "", nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, s.Timeout)
+	defer cancel()
+	return runCommand(ctx, flag, command, s.Dir, s.outside.environ(in, id, s.tag))
+}
+
+var (
+	usesID  = regexp.MustCompile(`\$\{?ID\b`)
+	notAnID = regexp.MustCompile(`^null$|[\s"{<]`) // what a command prints by mistake, such as JSON
+)
+
+// NewThing has an instance create the thing that requests act on, and returns its ID. The user's command gets a new
+// number in $ID. That is the ID if the command uses it, or prints nothing.
+func (s *Service) NewThing(ctx context.Context, in *Instance) (id string, err error) {
+	s.things++
+	number := strconv.Itoa(s.things)
+	id, err = s.run(ctx, in, "--create", s.Create, number)
+	switch {
+	case err != nil || id == "" || usesID.MatchString(s.Create):
+		return number, err
+	case notAnID.MatchString(id) && usesID.MatchString(s.Request+" "+s.State):
+		return "", &OutputError{Message: "the command of --create must print only the ID, or nothing", Output: id}
+	}
+	return id, nil
+}
+
+// ReadState returns what the user's state command prints, or "" if there is none.
+func (s *Service) ReadState(ctx context.Context, in *Instance, id string) (string, error) {
+	return s.run(ctx, in, "--state", s.State, id)
+}
+
+// Close stops the instances and everything that they talk to.
+func (s *Service) Close() {
+	for _, in := range []*Instance{s.A, s.B} {
+		if in != nil {
+			in.close()
+		}
+	}
+	if s.tag != nil {
+		s.tag.Close()
+	}
+	for _, n := range s.networks {
+		n.close()
+	}
+	s.Redis.Close()
+}
+
+// interceptor passes the steps of an instance to the service's observer.
+type interceptor struct {
+	service  *Service
+	instance *Instance // nil for the commands outside the instances, whose steps do not count
+}
+
+func (i interceptor) observer() Observer {
+	if i.instance == nil {
+		return nil
+	}
+	return i.service.currentObserver()
+}
+
+func (i interceptor) Connected() {
+	if i.instance != nil {
+		i.instance.connected.Store(true)
+	}
+}
+
+func (i interceptor) Intercept(step trace.Step) proxy.Exchange {
+	if o := i.observer(); o != nil {
+		return o.Intercept(i.instance, step)
+	}
+	return proxy.Pass{}
+}
+
+func (i interceptor) declines() bool {
+	o := i.observer()
+	return o != nil && o.Declines()
+}
+
+func (i interceptor) Fail(err error) { i.service.fail(&OutputError{Message: err.Error()}) }

@@ -1,0 +1,228 @@
+package verdict
+
+import (
+	"fmt"
+	"hash/crc32"
+	"slices"
+	"strconv"
+	"strings"
+
+	"lockcost/bench/safety/check/internal/trace"
+	"lockcost/results"
+)
+
+// Serial is the outcome of requests that were sent one after the other, without a fault.
+type Serial struct {
+	Sent, Done [2]int // how often each of the two requests was sent, and how often it was done
+	State      string
+	Payments   int
+}
+
+// SerialOf returns the outcome of a run.
+func SerialOf(run trace.Run) Serial {
+	s := Serial{State: run.State, Payments: run.Payments()}
+	for _, sent := range run.Log.Of(trace.Sent) {
+		s.Sent[sent.Command]++
+		if run.Log.By(sent.Request).Of(trace.Answered).Last().Done {
+			s.Done[sent.Command]++
+		}
+	}
+	return s
+}
+
+// Verdict is the conclusion from one run of a schedule.
+type Verdict struct {
+	Result results.CheckVerdict
+	Harm   string // names the harm, if Result is CheckFailed
+	Reason string // describes the harm, or says why the run is inconclusive
+	// Causes is not empty if the run has failed, and then begins with the cause that names the finding.
+	Causes []results.Cause
+	// Bugs are the mistakes in the lock code that the run has shown, whether or not they have done harm.
+	Bugs []results.Cause
+}
+
+// The kinds of harm. The name of a finding contains its harm, so that accepting one does not accept another.
+const (
+	chargedTwice  = "charged-twice"
+	doneTwice     = "done-twice"
+	bothSucceeded = "both-succeeded"
+	notRecorded   = "not-recorded"
+	notPaid       = "not-paid"
+	notDone       = "not-done"
+	stuck         = "stuck"
+	wrongState    = "wrong-state" // followed by a checksum of the state
+)
+
+// Harms lists the kinds of harm. A name may also begin with the last one.
+var Harms = []string{chargedTwice, doneTwice, bothSucceeded, notRecorded, notPaid, notDone, stuck, wrongState}
+
+// excess reports whether a harm is one that no waiting can undo.
+func excess(harm string) bool {
+	return harm == chargedTwice || harm == doneTwice || harm == bothSucceeded
+}
+
+// Judge returns the verdict on a run. Harm counts even if the schedule did not happen as planned.
+func (p *Profile) Judge(run trace.Run) Verdict {
+	e := evidence{Profile: p, Run: run, held: p.tenures(run)}
+	harm, reason := p.harm(run)
+	switch {
+	case run.Unfinished && harm != chargedTwice:
+		return Verdict{Result: results.CheckInconclusive, Reason: run.Doubt}
+	case harm != "" && !excess(harm) && p.Asynchronous && !p.RecoveryKnown && run.Log.Interrupted():
+		return Verdict{Result: results.CheckInconclusive, Reason: "the work was still unfinished. " + SetRecovery}
+	case harm != "":
+		return Verdict{Result: results.CheckFailed, Harm: harm, Reason: reason, Causes: e.causes(harm), Bugs: e.bugs()}
+	case run.Doubt != "":
+		return Verdict{Result: results.CheckInconclusive, Reason: run.Doubt}
+	}
+	if bugs := e.bugs(); bugs != nil {
+		return Verdict{Result: results.CheckWarning, Bugs: bugs}
+	}
+	return Verdict{Result: results.CheckOK}
+}
+
+// SetRecovery is the advice for a service that works in the background.
+const SetRecovery = "Set --recovery to the longest time after which the service resumes interrupted work by itself, " +
+	"as a queue does with a stalled job"
+
+// Incomplete reports whether the outcome of a run is wrong in a way that a retry or some time could still mend.
+func (p *Profile) Incomplete(run trace.Run) bool {
+	harm, _ := p.harm(run)
+	return harm != "" && !excess(harm)
+}
+
+// candidates returns the serial runs that the run may be equivalent to, judging by its requests alone. A request that
+// was done or retried must take part in them, and any other may. It also returns how often each request must be done.
+func (p *Profile) candidates(run trace.Run) (candidates []Serial, done [2]int) {
+	actual := SerialOf(run)
+	least, most, done := actual.Done, actual.Sent, actual.Done
+	if !p.Repeatable {
+		for _, sent := range run.Log.Of(trace.Sent) {
+			c := sent.Command
+			most[c], done[c], least[c] = 1, min(done[c], 1), min(least[c], 1)
+			if sent.Retry {
+				least[c] = 1
+			}
+		}
+	}
+	for _, s := range p.Serial {
+		if least[0] <= s.Sent[0] && s.Sent[0] <= most[0] && least[1] <= s.Sent[1] && s.Sent[1] <= most[1] {
+			candidates = append(candidates, s)
+		}
+	}
+	return candidates, done
+}
+
+// harm returns the name and a description of what is wrong with the outcome of a run, or "" if nothing is.
+func (p *Profile) harm(run trace.Run) (name, reason string) {
+	candidates, done := p.candidates(run)
+	payments := run.Payments()
+	some := func(match func(Serial) bool) bool { return slices.ContainsFunc(candidates, match) }
+	same := func(s Serial) bool { return s.State == run.State && s.Payments == payments }
+	untouched := slices.ContainsFunc(p.Serial, func(s Serial) bool { return s.Sent == [2]int{} && s.State == run.State })
+	switch {
+	case some(func(s Serial) bool { return same(s) && s.Done[0] >= done[0] && s.Done[1] >= done[1] }):
+		return "", ""
+	case !some(func(s Serial) bool { return s.Payments >= payments }):
+		if payments == 2 {
+			return chargedTwice, "charged twice"
+		}
+		return chargedTwice, fmt.Sprintf("charged %d times", payments)
+	case some(same):
+		return bothSucceeded, "both requests succeeded, although a serial run refuses one of them"
+	case untouched && payments > 0:
+		return notRecorded, "paid, but not recorded"
+	case untouched && done != [2]int{}:
+		return notDone, "acknowledged, but never done"
+	case untouched:
+		return stuck, "never done, although the caller retried"
+	case some(func(s Serial) bool { return s.State == run.State && s.Payments > payments }):
+		return notPaid, "recorded, but never paid"
+	case p.wroteTwice(run):
+		return doneTwice, difference(run.State, candidates)
+	}
+	return fmt.Sprintf("%s-%04x", wrongState, uint16(crc32.ChecksumIEEE([]byte(run.State)))),
+		difference(run.State, candidates)
+}
+
+// wroteTwice reports whether repetitions of one request have made a write for good that a serial repetition omits.
+func (p *Profile) wroteTwice(run trace.Run) bool {
+	if sent := SerialOf(run).Sent; p.Repeatable || sent[0] > 0 && sent[1] > 0 {
+		return false
+	}
+	writes := p.Writes(run)
+	return writes.Where(func(e trace.Event) bool {
+		return !p.Repeated[e.Shape] && len(writes.Like(e.Shape)) > max(1, p.Count(e.Shape))
+	}).Any()
+}
+
+// Writes returns the steps of a run that have changed data in Redis or in the database for good, apart from locks.
+func (p *Profile) Writes(run trace.Run) trace.Log {
+	steps := run.Log.Steps()
+	return steps.Where(func(e trace.Event) bool {
+		switch {
+		case e.Step.Server == trace.Provider || p.onLock(e.Step, run.ID):
+			return false
+		case e.Step.Server == trace.Redis || !e.Reply.InTransaction:
+			return e.Durable() && (e.Step.Server == trace.Redis || e.Wrote())
+		}
+		ends := steps.By(e.Request).After(e.Index).Where(func(e trace.Event) bool { return e.Step.Kind >= trace.Rollback })
+		return e.Wrote() && ends.Any() && ends[0].Durable()
+	})
+}
+
+// difference describes how a state differs from those of serial runs.
+func difference(state string, candidates []Serial) string {
+	got, where := state, "the state"
+	var wanted []string
+	for _, s := range candidates {
+		want := s.State
+		if len(candidates) == 1 || strings.Contains(state+want, "\n") {
+			var line int
+			if line, got, want = FirstDifference(state, want); line > 0 {
+				where, wanted = fmt.Sprintf("line %d of the state", line), nil
+			}
+		}
+		if want = show(want); !slices.Contains(wanted, want) {
+			wanted = append(wanted, want)
+		}
+	}
+	return fmt.Sprintf("%s is %s, but %s after a serial run", where, show(got), strings.Join(wanted, " or "))
+}
+
+// FirstDifference returns the first line in which two states differ. Its number is 0 if both have only one line.
+func FirstDifference(a, b string) (number int, lineA, lineB string) {
+	if !strings.Contains(a+b, "\n") {
+		return 0, a, b
+	}
+	for number = 1; ; number++ {
+		lineA, a, _ = strings.Cut(a, "\n")
+		lineB, b, _ = strings.Cut(b, "\n")
+		if lineA != lineB || a+b == "" {
+			return number, lineA, lineB
+		}
+	}
+}
+
+func show(state string) string {
+	if _, err := strconv.ParseFloat(state, 64); err == nil {
+		return state
+	}
+	if state == "" {
+		return "empty"
+	}
+	return "'" + shorten(trace.Printable(strings.ReplaceAll(state, "\t", " ")), 200) + "'"
+}
+
+// Arrived reports whether a request has got far enough to meet another. One that a rate limit has refused, or that
+// has sent no step at all, proves nothing about the lock.
+func (p *Profile) Arrived(run trace.Run, request int) bool {
+	steps := run.Log.Steps().By(request)
+	if steps.Where(func(e trace.Event) bool { return p.onLock(e.Step, run.ID) || e.Wrote() }).Any() {
+		return true
+	}
+	counters := tenures(run.Log, func(k trace.Key) bool { return k.Name == steps.Last().Step.Key })
+	return steps.Any() && !slices.ContainsFunc(counters, func(t tenure) bool {
+		return t.lease > 0 && slices.Contains([]string{"incrby", "hincrby", "zadd"}, t.event)
+	})
+}
