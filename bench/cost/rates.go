@@ -25,6 +25,10 @@ const (
 	maxHalvings = 6
 )
 
+// minLoweredRate is below LowRate, because a VM that loses much of its time to steal can queue even there. It still
+// yields enough jobs for a P99.
+const minLoweredRate = 100
+
 // MaxSyncedRate is the highest rate, in jobs per second, that is used while the ledger syncs its commits (see
 // Plan.LedgerSync).
 const MaxSyncedRate = 250
@@ -202,7 +206,7 @@ func rateTooHigh(p results.Path) bool {
 // jobsQueue reports whether the job of a comparison has to be measured again at a lower rate, because this machine
 // has become too slow for the rate that chooseRate found.
 func (p Plan) jobsQueue(c results.Comparison) bool {
-	lowest := float64(LowRate)
+	lowest := float64(minLoweredRate)
 	if c.LedgerSync {
 		lowest = minSyncedRate
 	}
