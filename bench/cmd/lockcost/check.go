@@ -33,8 +33,8 @@ func newCheck() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "check",
 		Short: "Test whether your own service can do something twice",
-		Long: `Check starts Redis, a database and two instances of your service, and records the steps of one request.
-It then tries a race or a fault at each step, and compares the outcome with those of serial runs.
+		Long: `Check starts Redis, a database and two instances of your service, and records the steps of a
+request. It tries a race or a fault at each step, and compares the outcome with serial runs.
 
 Your commands get $PORT, $ID, $LOCKCOST_REDIS (or $LOCKCOST_SENTINEL and $LOCKCOST_MASTER_NAME),
 $LOCKCOST_LEDGER with its parts, such as $LOCKCOST_LEDGER_PORT, and $LOCKCOST_PROVIDER. They run
@@ -43,8 +43,7 @@ in the directory that contains the --config file. The keys in that file are the 
 Exit status: 0 no harm was found; 4 an outcome matches no serial run; 3 inconclusive;
 1 the service does not work even without a fault.`,
 		Example: `  lockcost check --config lockcost.yaml
-  lockcost check --config lockcost.yaml --only released-before-commit/done-twice
-  lockcost check --config lockcost.yaml --accept holder-killed/not-done --junit report.xml`,
+  lockcost check --config lockcost.yaml --only released-before-commit/done-twice`,
 		Args: noArguments,
 		RunE: f.run,
 	}
@@ -120,7 +119,8 @@ func checkFormerFlags(c *cobra.Command) error {
 	if c.Flags().Changed("only") || c.Flags().Changed("accept") {
 		advice = append(advice, "remove only and accept, whose names have changed")
 	}
-	return fmt.Errorf("these settings are for an earlier version: %s; and write $ID for $ORDER", strings.Join(advice, "; "))
+	advice = append(advice, "write $ID for $ORDER")
+	return fmt.Errorf("these settings are for an earlier version: %s", strings.Join(advice, "; "))
 }
 
 func (f *checkFlags) run(c *cobra.Command, _ []string) (err error) {

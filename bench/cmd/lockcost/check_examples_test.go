@@ -32,7 +32,8 @@ func TestCheck_Examples(t *testing.T) {
 	t.Run("spring fixed", func(t *testing.T) {
 		t.Parallel()
 		report := checkExample(t, springExample(t), "1", "")
-		if !slices.ContainsFunc(report.Steps, func(s results.ServiceStep) bool { return strings.HasPrefix(s.Text, "WAIT 1") }) {
+		waits := func(s results.ServiceStep) bool { return strings.HasPrefix(s.Text, "WAIT 1") }
+		if !slices.ContainsFunc(report.Steps, waits) {
 			t.Errorf("Redisson sends no WAIT through the proxies: %+v", report.Steps)
 		}
 	})

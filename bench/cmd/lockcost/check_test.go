@@ -55,7 +55,8 @@ only: reply-lost/charged-twice
 
 	var report results.CheckReport
 	stdout = check(exitOK, "<skipped ", "--accept", "reply-lost/charged-twice", "--format", "json")
-	if err := json.Unmarshal([]byte(stdout), &report); err != nil || len(report.Findings) != 1 || !report.Findings[0].Accepted {
+	err := json.Unmarshal([]byte(stdout), &report)
+	if err != nil || len(report.Findings) != 1 || !report.Findings[0].Accepted {
 		t.Errorf("got %+v and %v, want one accepted finding", report, err)
 	}
 

@@ -119,7 +119,7 @@ is the ledger's check against a second charge. A path is a lock together with a 
 Exit status: 0 success; 1 failure; 2 usage error; 3 a result is missing or inconclusive, or the
 system was saturated; 4 wrong data, a lost lock or a missed SLO; 130 interrupted.`,
 		Example: `  lockcost review --lock redisson       # what should our service change, and what will it cost?
-  lockcost check --config lockcost.yaml # can our own code charge twice?
+  lockcost check --config lockcost.yaml # can our own code do it twice?
   lockcost run                          # what does each remedy cost?
   lockcost run --redis 10.0.0.5:6379    # ... on your own Redis?
   lockcost failover --quick             # what goes wrong when the primary dies?

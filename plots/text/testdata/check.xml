@@ -1,20 +1,20 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <testsuite name="lockcost check" tests="7" failures="1" errors="2" skipped="2">
   <testcase name="repeat" classname="lockcost check" time="1.250"></testcase>
-  <testcase name="simultaneous" classname="lockcost check" time="1.250">
-    <system-out>The lock was released before COMMIT, so the second request read an order that was still unpaid. Release it after the transaction. [released-before-commit]&#xA;  0.00 s  A is asked to pay&#xA;  0.06 s  A pays</system-out>
+  <testcase name="race" classname="lockcost check" time="1.250">
+    <failure message="two at once: 1 of 8 failed, 2 of 8 not reached">FAIL  released-before-commit/charged-twice: charged twice&#xA;      The lock was released before COMMIT, so the second request read an order that was still&#xA;      unpaid. Release it after the transaction.&#xA;      The payments had no idempotency key. [no-key]&#xA;        A  gets the request&#xA;        -- lock:7 is lost&#xA;            B  SELECT a &lt; b FROM t</failure>
   </testcase>
-  <testcase name="slow-commit" classname="lockcost check" time="1.250">
-    <failure message="the commit is slow: charged twice">The lock was released before COMMIT, so the second request read an order that was still unpaid. Release it after the transaction. [released-before-commit]&#xA;The payments had no idempotency key. [no-key]&#xA;  0.00 s  A is asked to pay&#xA;  0.06 s  A pays</failure>
+  <testcase name="hang-up" classname="lockcost check" time="1.250">
+    <system-out>warn  lock-not-released: a bug that has done no harm&#xA;      Release it on every path.&#xA;        A  gets the request&#xA;        -- lock:7 is lost&#xA;            B  SELECT a &lt; b FROM t</system-out>
   </testcase>
   <testcase name="decline" classname="lockcost check" time="1.250">
-    <skipped message="a decline: not tested, because it needs --pay-other-card">  0.00 s  A is asked to pay&#xA;  0.06 s  A pays</skipped>
-  </testcase>
-  <testcase name="crash-unreplicated" classname="lockcost check" time="1.250">
-    <error message="Redis crashes: inconclusive, because B answered the second request before it got to the lock or the order: &#34;&lt;h1&gt;Busy &amp; slow&lt;/h1&gt;&#34;">  0.00 s  A is asked to pay&#xA;  0.06 s  A pays</error>
+    <skipped message="not tested, because it needs --pay-other-card"></skipped>
   </testcase>
   <testcase name="holder-killed" classname="lockcost check" time="1.250">
-    <skipped message="the holder is killed: charged twice (accepted)">No lock prevents this. [holder-killed]&#xA;The payments had no idempotency key. [no-key]&#xA;  0.00 s  A is asked to pay&#xA;  0.06 s  A pays</skipped>
+    <skipped message="the instance is killed: 3 of 3 failed">FAIL  holder-killed/charged-twice (accepted): charged twice&#xA;      No lock prevents this.&#xA;      The payments had no idempotency key. [no-key]&#xA;        A  gets the request&#xA;        -- lock:7 is lost&#xA;            B  SELECT a &lt; b FROM t</skipped>
+  </testcase>
+  <testcase name="crash-unreplicated" classname="lockcost check" time="1.250">
+    <error message="Redis crashes: 1 of 1 inconclusive">????  crash-unreplicated is inconclusive, because B did not reach the new primary.&#xA;        A  gets the request&#xA;        -- lock:7 is lost&#xA;            B  SELECT a &lt; b FROM t</error>
   </testcase>
   <testcase name="run" classname="lockcost check" time="0">
     <error message="instance A has exited: �[31m"></error>

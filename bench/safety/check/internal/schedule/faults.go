@@ -120,8 +120,8 @@ func (k Known) survivesRace(s Schedule) bool {
 	})
 }
 
-// critical returns the schedule in which a lost lock has done harm. If none has, it returns the one that holds the first
-// request before its first write under the lock. ok is false if there is no such step.
+// critical returns the schedule in which a lost lock has done harm. If none has, it returns the one that holds the
+// first request before its first write under the lock. ok is false if there is no such step.
 func (k Known) critical() (_ Schedule, ok bool) {
 	for _, r := range k.firstRound(lockLost) {
 		// At a Redis command, the client would notice a failover, or give up on a slow step.

@@ -147,7 +147,8 @@ func (r *Runner) learnSteps(ctx context.Context) error {
 		return &service.OutputError{Message: "the request makes no step that the idle service does not make too; " +
 			"if the service runs the job by itself, leave out --start, and give a command that runs it once in --request"}
 	}
-	if !r.Profile.Asynchronous && !second[0].Log.Steps().Where(func(e trace.Event) bool { return e.Instance == "B" }).Any() {
+	atB := second[0].Log.Steps().Where(func(e trace.Event) bool { return e.Instance == r.B.Name })
+	if !p.Asynchronous && !atB.Any() {
 		return &service.OutputError{Message: "instance A has served a request for B: --request must use $PORT"}
 	}
 	return nil
@@ -173,7 +174,8 @@ func (r *Runner) learnAsynchronous(ctx context.Context, run trace.Run) error {
 	}
 	defer t.abandon()
 	if _, request, err := t.reach(ctx, Schedule{First: r.Commands()[0], At: writes[len(writes)-1]}, false); err == nil {
-		r.Profile.Asynchronous = t.wait(ctx, minAsynchronousSettle, func() bool { return request.answered && request.err == nil })
+		done := func() bool { return request.answered && request.err == nil }
+		r.Profile.Asynchronous = t.wait(ctx, minAsynchronousSettle, done)
 	}
 	t.heal()
 	return cmp.Or(t.awaitIdle(ctx, 2*r.longestGap), t.close(ctx))
@@ -192,7 +194,7 @@ func compare(c service.Command, a, b trace.Run) error {
 	return &service.OutputError{
 		Message: fmt.Sprintf("two serial runs of %s end in different states. --state must print no time and no ID, "+
 			"and nothing that earlier runs have left behind", c.Flag),
-		Output: fmt.Sprintf("The first difference between the states is:\n%s\n%s", service.Indent(lineA), service.Indent(lineB)),
+		Output: "The first difference between the states is:\n" + service.Indent(lineA+"\n"+lineB),
 	}
 }
 
@@ -269,7 +271,8 @@ func (r *Runner) checkPayments() error {
 
 // stubProblem returns a clause for an error message if the user's stub has failed, and otherwise "".
 func (r *Runner) stubProblem() string {
-	if slices.ContainsFunc(r.Gateway.Ignored(), func(call string) bool { return strings.HasSuffix(call, provider.StubFailed) }) {
+	failed := func(call string) bool { return strings.HasSuffix(call, provider.StubFailed) }
+	if slices.ContainsFunc(r.Gateway.Ignored(), failed) {
 		return "; the provider received the payment, but the --stub at " + r.Provider.Stub + " did not answer"
 	}
 	return ""

@@ -123,7 +123,8 @@ func playUnreachable(ctx context.Context, t *trial, s Schedule) error {
 	}
 	unlocked := t.breakAt(breakpoint{Position: s.Until.Position, except: t.Other(b.instance)})
 	t.release(b)
-	err = t.await(ctx, "the Redis client did not give up", func() bool { return unlocked.instance != nil || t.finished(r) })
+	decided := func() bool { return unlocked.instance != nil || t.finished(r) }
+	err = t.await(ctx, "the Redis client did not give up", decided)
 	if t.reached(unlocked) {
 		_, err = t.contend(ctx, t.Other(b.instance), s.Second)
 	}
@@ -243,9 +244,9 @@ func playPlannedFailover(ctx context.Context, t *trial, s Schedule) error {
 	b := t.breakAt(breakpoint{Position: s.At.Position})
 	r := t.send(t.A, s.First, false)
 	decided := func() bool { return b.instance != nil || t.finished(r) }
-	// Wait for more than the first attempt at the lock. Redisson's first attempt fails because no replica acknowledges it,
-	// but Redisson then stops waiting for the replica. The wait is short, because Sentinel demotes the replica again unless
-	// the failover is completed soon.
+	// Wait for more than the first attempt at the lock. Redisson's first attempt fails because no replica acknowledges
+	// it, but Redisson then stops waiting for the replica. The wait is short, because Sentinel demotes the replica again
+	// unless the failover is completed soon.
 	t.wait(ctx, 5*time.Second, decided)
 	if err := t.Redis.Announce(ctx); err != nil {
 		return err
@@ -320,7 +321,8 @@ func (t *trial) contendAfterFailover(ctx context.Context, s Schedule, b *breakpo
 			return err
 		}
 		reconnected := func() bool {
-			return t.log.By(r.number).Steps().To(trace.Redis).Where(func(e trace.Event) bool { return e.Reply.Error == "" }).Any()
+			commands := t.log.By(r.number).Steps().To(trace.Redis)
+			return commands.Where(func(e trace.Event) bool { return e.Reply.Error == "" }).Any()
 		}
 		t.wait(ctx, time.Until(deadline), func() bool { return r.answered || reconnected() })
 		if t.now(func() bool { return reconnected() || r.answered && r.err == nil }) {

@@ -343,7 +343,10 @@ func (r *Runner) probe(ctx context.Context, in *service.Instance, deadline time.
 		deadline = time.Now().Add(r.Timeout)
 	}
 	effect := func() bool { return in.Connected() && t.log.Where(trace.Event.Changed).Any() }
-	if err == nil && !(t.wait(ctx, time.Until(deadline), func() bool { return effect() || !in.Running() }) && t.now(effect)) {
+	if err == nil {
+		t.wait(ctx, time.Until(deadline), func() bool { return effect() || !in.Running() })
+	}
+	if err == nil && !t.now(effect) {
 		err = errors.New("the command of --request has exited with status 0, but the service has changed nothing at " +
 			"$LOCKCOST_REDIS, $LOCKCOST_LEDGER or $LOCKCOST_PROVIDER")
 	}

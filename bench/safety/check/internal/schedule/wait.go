@@ -51,7 +51,8 @@ func (t *trial) now(condition func() bool) bool {
 
 // quiet reports whether nothing has happened for some time, and no step is waiting for its server.
 func (t *trial) quiet(d time.Duration) bool {
-	return time.Since(t.active) >= d && !slices.ContainsFunc(t.inFlight, func(x *exchange) bool { return !x.sent.IsZero() })
+	atServer := func(x *exchange) bool { return !x.sent.IsZero() }
+	return time.Since(t.active) >= d && !slices.ContainsFunc(t.inFlight, atServer)
 }
 
 // finished reports whether a request has been answered, and the work that it has started is over.
@@ -148,7 +149,9 @@ func (t *trial) locks() []trace.Change {
 
 // shortLived returns the keys that would expire while a caller keeps trying.
 func (t *trial) shortLived() []trace.Change {
-	return slices.DeleteFunc(t.run().Log.Keys(), func(c trace.Change) bool { return c.TTL == 0 || c.TTL > verdict.Patience })
+	return slices.DeleteFunc(t.run().Log.Keys(), func(c trace.Change) bool {
+		return c.TTL == 0 || c.TTL > verdict.Patience
+	})
 }
 
 // remove deletes keys, and logs an event of the given kind for each.

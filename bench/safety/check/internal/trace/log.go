@@ -143,7 +143,7 @@ func (l Log) Last() Event {
 
 // Interrupted reports whether a fault has kept a request from its ordinary course.
 func (l Log) Interrupted() bool {
-	return l.Of(Blocked, Killed, HungUp, FailedOver).Any() || slices.ContainsFunc(l, func(e Event) bool { return e.ReplyLost })
+	return l.Of(Blocked, Killed, HungUp, FailedOver).Any() || l.Where(func(e Event) bool { return e.ReplyLost }).Any()
 }
 
 // Keys returns the latest change of each key that was written in the log, and that still exists at its end.

@@ -133,7 +133,9 @@ func (e evidence) releasedEarly() (none results.Cause) {
 
 // locked reports whether a serial run holds a lock for every step with a shape.
 func (e evidence) locked(shape string) bool {
-	return !slices.ContainsFunc(slices.Concat(e.Steps[0], e.Steps[1]), func(s Step) bool { return s.Shape == shape && !s.Locked })
+	return !slices.ContainsFunc(slices.Concat(e.Steps[0], e.Steps[1]), func(s Step) bool {
+		return s.Shape == shape && !s.Locked
+	})
 }
 
 // releasedInTransaction finds a release between a write and its commit.

@@ -235,7 +235,8 @@ func (t tenure) released(log trace.Log) bool {
 
 // looksLikeLock tells a lock from a queue, a job's data, a cache entry and a rate limit.
 func (t tenure) looksLikeLock(released bool) bool {
-	if slices.ContainsFunc(t.taken.Reply.Changes, func(c trace.Change) bool { return !c.Exists && c.Key.Name == t.taken.Step.Key }) {
+	deletes := func(c trace.Change) bool { return !c.Exists && c.Name == t.taken.Step.Key }
+	if slices.ContainsFunc(t.taken.Reply.Changes, deletes) {
 		return false // a release has made it, as Redisson's makes a latch
 	}
 	if !released {

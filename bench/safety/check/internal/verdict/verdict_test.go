@@ -110,7 +110,8 @@ func TestJudge(t *testing.T) {
 		want                 string // the result, or the harm, followed by the causes or the bugs
 	}{
 		"a refusal is no harm": {
-			locked, "sent lock held B sent refused fails A" + work + "unlock done B retry lock read unlock done", "100", nil, "ok",
+			locked, "sent lock held B sent refused fails A" + work + "unlock done B retry lock read unlock done",
+			"100", nil, "ok",
 		},
 		"released before the commit": {
 			"lock read write unlock commit",
@@ -143,7 +144,9 @@ func TestJudge(t *testing.T) {
 			locked, "sent lock held lost B sent lock held A" + work + "unlock done B read done", "100", nil,
 			"warning release-without-owner-check",
 		},
-		"repeated serially": {locked, "sent" + locked + "done B sent" + locked + "done", "200", nil, "done-twice not-idempotent"},
+		"repeated serially": {
+			locked, "sent" + locked + "done B sent" + locked + "done", "200", nil, "done-twice not-idempotent",
+		},
 		"killed after the payment": {
 			paying, "sent lock read pay killed fails ended B retry" + paying + "done", "100", nil,
 			"charged-twice holder-killed no-key",
