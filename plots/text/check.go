@@ -108,8 +108,7 @@ func findingLines(findings []results.Finding, details bool) (lines []string) {
 	for _, f := range findings {
 		lines = slices.Concat(lines, []string{""}, Wrap(verdictLabels[f.Verdict]+"  ", checkIndent, findingHeading(f)))
 		var repeated []string
-		// If the fault is the cause, and the same safeguard is missing as before, the schedule says little that is new.
-		timeline := details || len(f.Causes) == 1 && !slices.Contains(explained, f.Causes[0].Name)
+		timeline := !slices.Contains(explained, f.Causes[0].Name) && !f.Accepted
 		for i, cause := range f.Causes {
 			if slices.Contains(explained, cause.Name) {
 				repeated = append(repeated, cause.Name)
@@ -121,12 +120,11 @@ func findingLines(findings []results.Finding, details bool) (lines []string) {
 				text += " [" + cause.Name + "]"
 			}
 			lines = append(lines, Wrap(checkIndent, checkIndent, text)...)
-			timeline = timeline || cause.Kind != results.CauseLimit
 		}
 		if repeated != nil {
 			lines = append(lines, Wrap(checkIndent, checkIndent, "See "+List(repeated, "and")+" above.")...)
 		}
-		if timeline && !f.Accepted || details {
+		if timeline || details {
 			lines = append(lines, timelineLines(checkIndent, f.Timeline)...)
 		}
 	}

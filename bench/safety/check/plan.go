@@ -59,6 +59,9 @@ func (p Plan) Validate() error {
 		p.Service.Validate(),
 		checkNames("--only", p.Only),
 		checkNames("--accept", p.Accept),
+		experiment.ErrorIf(slices.ContainsFunc(p.Accept, func(name string) bool { return cause(name) == "not-idempotent" }),
+			"--accept: not-idempotent ends the search, so it cannot be accepted; set --repeatable, or leave the repeated "+
+				"effect out of --state"),
 		experiment.ErrorIf(p.Budget <= 0, "--budget %v: must be positive", p.Budget),
 	)
 }
@@ -76,8 +79,7 @@ func Faults() (names []string) {
 func checkNames(flag string, names []string) error {
 	for _, name := range names {
 		cause, harm, hasHarm := strings.Cut(name, "/")
-		isHarm := slices.ContainsFunc(verdict.Harms, func(known string) bool { return strings.HasPrefix(harm, known) })
-		isFinding := slices.Contains(verdict.CauseNames(), cause) && (isHarm || !hasHarm)
+		isFinding := slices.Contains(verdict.CauseNames(), cause) && (verdict.IsHarm(harm) || !hasHarm)
 		if !isFinding && !slices.Contains(Faults(), name) {
 			return fmt.Errorf("%s: unknown name %q: give a finding as the output names it, such as "+
 				"holder-killed/charged-twice, or one of the faults %s", flag, name, strings.Join(Faults(), ", "))

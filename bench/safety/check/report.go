@@ -140,6 +140,6 @@ func merge(findings []results.Finding, f results.Finding) []results.Finding {
 // suspectCalls returns the calls to the provider that were not counted, but might have moved money.
 func (s *search) suspectCalls() []string {
 	return slices.DeleteFunc(s.runner.Gateway.Ignored(), func(call string) bool {
-		return strings.HasPrefix(call, "GET ") || strings.HasPrefix(call, "POST /v1/payment_intents")
+		return strings.HasPrefix(call, "GET ") || call == "POST /v1/payment_intents"
 	})
 }

@@ -80,7 +80,7 @@ func (s *search) run(ctx context.Context) (err error) {
 	faults := s.faults()
 	for i, f := range faults {
 		if s.over() {
-			return err
+			break
 		}
 		var likely []task
 		for _, t := range s.tasks(f) {
@@ -141,7 +141,7 @@ func (s *search) over() bool {
 	}
 	findings := s.findings()
 	return !slices.ContainsFunc(s.replays(), func(name string) bool {
-		return !slices.ContainsFunc(findings, func(f results.Finding) bool { return f.Name == name || cause(f.Name) == name })
+		return !slices.ContainsFunc(findings, func(f results.Finding) bool { return strings.HasPrefix(f.Name, name) })
 	})
 }
 
@@ -163,13 +163,19 @@ func (s *search) estimate(faults []schedule.Fault) (n int) {
 func (s *search) tasks(f schedule.Fault) (tasks []task) {
 	plan := f.Plan(s.known())
 	if plan.Schedules == nil && plan.Obstacle == "" {
-		return nil
+		if f.Summary == "" || !slices.Contains(s.plan.Only, f.Name) {
+			return nil
+		}
+		plan.Obstacle = "it applies to no step of the request"
 	}
 	c := s.check(f)
 	c.Schedules += len(plan.Schedules)
 	if plan.Obstacle != "" {
 		c.Inconclusive, c.Reason = len(plan.Schedules), plan.Obstacle
 		return nil
+	}
+	if plan.Omission != "" {
+		c.Schedules, c.Inconclusive, c.Reason = c.Schedules+1, c.Inconclusive+1, plan.Omission
 	}
 	c.NotReached += len(plan.Schedules)
 	for _, planned := range plan.Schedules {
@@ -190,7 +196,7 @@ func (s *search) check(f schedule.Fault) *results.Check {
 func (s *search) play(ctx context.Context, tasks []task, later int) error {
 	for i, t := range tasks {
 		c, start := s.check(t.fault), time.Now()
-		if s.over() {
+		if s.over() || s.known().Superseded(t.fault, t.schedule) {
 			c.Schedules, c.NotReached = c.Schedules-1, c.NotReached-1
 			continue
 		}

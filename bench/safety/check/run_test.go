@@ -63,6 +63,8 @@ func shop(t *testing.T, traits string, only ...string) Plan {
 			p.Repeatable = true
 		case "recovery":
 			p.Recovery = 5 * time.Second
+		case "outbox":
+			p.Settle = 500 * time.Millisecond
 		case "sentinel":
 			p.Topology = env.TopologySentinel
 		}
@@ -92,6 +94,8 @@ func run(ctx context.Context, t *testing.T, p Plan, progress func(experiment.Pro
 
 func silent(experiment.Progress) {}
 
+var checksum = regexp.MustCompile(`-[0-9a-f]{4}$`)
+
 // expect runs a plan, and compares its findings with their causes. A check that has a doubt counts as a finding, with
 // a question mark after its name. So an empty want means that every schedule was ok.
 func expect(t *testing.T, p Plan, want ...string) *results.CheckReport {
@@ -102,7 +106,7 @@ func expect(t *testing.T, p Plan, want ...string) *results.CheckReport {
 	}
 	var got []string
 	for _, f := range report.Findings {
-		line := f.Name
+		line := checksum.ReplaceAllString(f.Name, "")
 		for _, cause := range f.Causes[1:] {
 			line += " " + cause.Name
 		}
@@ -158,7 +162,7 @@ func TestRun_Bugs(t *testing.T) {
 		{"no-paid-check", "", "not-idempotent/charged-twice no-key"},
 
 		// Two buyers of the last seat.
-		{"two-buyers no-provider refuses-paid lock-per-card", "lock-keys-differ", "lock-keys-differ/wrong-state-be0d"},
+		{"two-buyers no-provider refuses-paid lock-per-card", "lock-keys-differ", "lock-keys-differ/wrong-state"},
 		{"two-buyers no-provider refuses-paid conditional no-lock", "race", ""},
 
 		// Leases.
@@ -176,6 +180,7 @@ func TestRun_Bugs(t *testing.T) {
 		{"conditional random-key", "holder-killed", "holder-killed/charged-twice keys-differ"},
 		{"job", "holder-killed", "holder-killed/charged-twice no-key"},
 		{"paid-first", "holder-killed", "holder-killed/not-done not-resumed; holder-killed/not-paid recorded-before-payment"},
+		{"no-provider conditional busy-is-duplicate", "holder-killed", "busy-taken-for-done/not-done"},
 		{"no-provider setnx-then-expire", "holder-killed", "lock-never-expires/stuck"},
 		{"no-lease key", "holder-killed", "lock-never-expires/stuck; lock-never-expires/not-recorded"},
 		{"queue no-lock", "holder-killed", "holder-killed?"},
@@ -202,6 +207,7 @@ func TestRun_Bugs(t *testing.T) {
 			"lock-lost unreachable holder-killed",
 			"released-before-commit; release-without-owner-check; ignored-redis-error; lease-too-long",
 		},
+		{"outbox", "race", "race?"},
 		// The second request never gets to the lock, which therefore has not been tested.
 		{"rate-limit polls ignore-result", "race", "race?"},
 	} {
@@ -282,7 +288,7 @@ func TestRun_ServiceErrors(t *testing.T) {
 		"no state":   {func(p *Plan) { p.Start, p.State = p.Start+"no-provider", "" }, "--state must give", ""},
 		"protocol": {func(p *Plan) {
 			p.Start = "LOCKCOST_LEDGER=postgres://u@$LOCKCOST_LEDGER_HOST:$LOCKCOST_LEDGER_PORT ./shop"
-		}, "expected the protocol of MySQL", ""},
+		}, "not speak the protocol of MySQL", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

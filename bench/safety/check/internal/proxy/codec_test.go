@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/DataDog/go-sqllexer"
+	"github.com/jackc/pgx/v5/pgproto3"
 
 	"lockcost/bench/safety/check/internal/trace"
 )
@@ -49,6 +50,38 @@ func TestStatements_Operations(t *testing.T) {
 	a, b := commit("UPDATE a SET n = 1 WHERE id = 'x'"), commit("UPDATE a SET n = 22 WHERE id = 'y'")
 	if other := commit("DELETE FROM jobs"); a != b || a == other {
 		t.Errorf("got %q, %q and %q, want only the first two to be equal", a, b, other)
+	}
+}
+
+// A write must not be overlooked because another statement of its query has changed nothing.
+func TestCodecs_SeveralStatements(t *testing.T) {
+	encode := func(m pgproto3.Message) string {
+		data, _ := m.Encode(nil)
+		return string(data)
+	}
+	complete := func(tag string) string { return encode(&pgproto3.CommandComplete{CommandTag: []byte(tag)}) }
+	const sql = "INSERT INTO a VALUES (1); DELETE FROM b"
+	for name, test := range map[string]struct {
+		codec   codec
+		query   string
+		replies []string
+	}{
+		"PostgreSQL": {newPostgresCodec(), encode(&pgproto3.Query{String: sql}), []string{
+			complete("INSERT 0 1"), complete("DELETE 0"), encode(&pgproto3.ReadyForQuery{TxStatus: 'I'}),
+		}},
+		"MySQL": {&mysqlCodec{greeted: true, loggingIn: true}, "\x00\x00\x00\x00\x03" + sql, []string{
+			"\x05\x00\x00\x01\x00\x01\x00\x0a\x00", "\x05\x00\x00\x02\x00\x00\x00\x02\x00",
+		}},
+	} {
+		if _, err := test.codec.request([]byte(test.query)); err != nil {
+			t.Fatal(err)
+		}
+		for i, frame := range test.replies {
+			if _, reply := test.codec.reply([]byte(frame)); (reply != nil) != (i == len(test.replies)-1) ||
+				reply != nil && (reply.Empty || reply.InTransaction) {
+				t.Errorf("%s: got %+v after frame %d, want a committed write after the last", name, reply, i)
+			}
+		}
 	}
 }
 

@@ -14,7 +14,9 @@ import (
 // MySQL starts a proxy for MySQL or MariaDB.
 func MySQL(upstream string, i Interceptor) (*Proxy, error) {
 	const protocol = "the protocol of MySQL, without TLS (for PostgreSQL, set --ledger postgres)"
-	return (&Proxy{upstream: upstream, protocol: protocol, newCodec: newMySQLCodec, interceptor: i}).start()
+	return (&Proxy{
+		upstream: upstream, server: trace.Database, protocol: protocol, newCodec: newMySQLCodec, interceptor: i,
+	}).start()
 }
 
 // The parts of the protocol that are needed to find statements. The libraries for it implement a whole client or
@@ -35,10 +37,12 @@ const (
 	lastPrepared = 1<<32 - 1 // the ID with which MariaDB's clients execute a statement before they know its ID
 
 	okPacket    = 0x00
+	fileRequest = 0xfb
 	errorPacket = 0xff
 
 	statusInTransaction = 1 << 0
 	statusAutocommit    = 1 << 1
+	statusMoreResults   = 1 << 3
 
 	clientCompress        = 1 << 5
 	clientSSL             = 1 << 11
@@ -50,6 +54,8 @@ type mysqlCodec struct {
 	statements
 	greeted, loggingIn bool
 	awaited            bool
+	continued          bool   // the reply has had an OK packet, and the result of another statement follows
+	uploading          bool   // the client is sending a file for LOAD DATA LOCAL
 	preparing          string // the statement whose ID is awaited
 	prepared           map[uint32]string
 	inTransaction      bool
@@ -77,6 +83,10 @@ func (c *mysqlCodec) request(packet []byte) (request, error) {
 		return r, errProtocol
 	}
 	c.loggingIn = true
+	if c.uploading { // the sequence numbers of a large file wrap around
+		c.uploading = len(payload) > 0
+		return r, nil
+	}
 	if sequence != 0 || len(payload) == 0 || len(payload) == maxPayload {
 		return r, nil
 	}
@@ -94,30 +104,36 @@ func (c *mysqlCodec) request(packet []byte) (request, error) {
 	return r, nil
 }
 
-// reply takes the first packet of a reply for the whole. The server sends it once the statement has taken effect.
+// reply takes the first packet of a result for the whole. The server sends it once the statement has taken effect.
 func (c *mysqlCodec) reply(packet []byte) ([]byte, *trace.Reply) {
 	sequence, payload := packet[3], packet[headerSize:]
 	if !c.greeted {
 		c.greeted = true
 		hideCapabilities(payload, clientSSL|clientCompress|clientZstd|clientQueryAttributes)
 	}
-	if !c.awaited || sequence != 1 || len(payload) == 0 {
+	if !c.awaited || sequence != 1 && !c.continued || len(payload) == 0 {
 		return packet, nil
 	}
 	var reply trace.Reply
 	switch body := payload[1:]; {
 	case payload[0] == errorPacket:
 		reply.Error = oneLine(string(body[min(len(body), len("12#HY000")):]))
+	case payload[0] == fileRequest:
+		c.uploading = true
 	case payload[0] != okPacket: // a result set
 	case c.preparing != "" && len(body) >= 4:
 		c.prepared[binary.LittleEndian.Uint32(body)], c.prepared[lastPrepared] = c.preparing, c.preparing
 	case len(body) > 0:
-		reply.Empty = body[0] == 0
+		reply.Empty = body[0] == 0 && !c.continued
 		if status := skipInteger(skipInteger(body)); len(status) > 0 { // after the affected rows and the last ID
 			c.inTransaction = status[0]&statusInTransaction != 0 || status[0]&statusAutocommit == 0
+			if status[0]&statusMoreResults != 0 {
+				c.continued = true
+				return packet, nil
+			}
 		}
 	}
-	c.awaited, c.preparing, reply.InTransaction = false, "", c.inTransaction
+	c.awaited, c.continued, c.preparing, reply.InTransaction = false, false, "", c.inTransaction
 	return packet, c.replied(&reply)
 }
 

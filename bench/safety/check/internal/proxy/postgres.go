@@ -16,7 +16,9 @@ import (
 // Postgres starts a proxy for PostgreSQL.
 func Postgres(upstream string, i Interceptor) (*Proxy, error) {
 	const protocol = "the protocol of PostgreSQL, without TLS"
-	return (&Proxy{upstream: upstream, protocol: protocol, newCodec: newPostgresCodec, interceptor: i}).start()
+	return (&Proxy{
+		upstream: upstream, server: trace.Database, protocol: protocol, newCodec: newPostgresCodec, interceptor: i,
+	}).start()
 }
 
 // postgresCodec makes one step of all messages up to a Sync, because they form one round trip and, outside
@@ -30,7 +32,12 @@ type postgresCodec struct {
 
 	awaited       *trace.Reply // collects the reply; nil if none is awaited
 	flushed       bool         // the request has ended with Flush, so no ReadyForQuery follows
+	changed       bool         // a statement of the request may have changed a row
+	skipping      bool         // after an error, the server ignores all messages up to the next Sync
 	inTransaction bool
+
+	last   string // the SQL of the latest request, which a COPY completes with CopyDone
+	simple bool   // it was a Query, which needs no Sync
 }
 
 func newPostgresCodec() codec {
@@ -75,13 +82,15 @@ func (c *postgresCodec) request(message []byte) (request, error) {
 		return request{}, errProtocol
 	}
 	c.batch = append(c.batch, message...)
-	if strings.IndexByte("PBDEC", kind) >= 0 { // Parse, Bind, Describe, Execute and Close
+	// Parse, Bind, Describe, Execute, Close, and CopyDone after an Execute.
+	if strings.IndexByte("PBDEC", kind) >= 0 || kind == 'c' && !c.simple {
 		return request{}, nil
 	}
-	r := request{data: c.batch, step: c.step(strings.Join(c.executed, "; "))}
+	r := request{data: c.batch}
 	c.flushed = kind == 'H'
-	if r.awaited = kind == 'Q' || kind == 'S' || c.flushed && c.executed != nil; r.awaited {
-		c.awaited = new(trace.Reply)
+	if r.awaited = strings.IndexByte("QSc", kind) >= 0 || c.flushed && c.executed != nil && !c.skipping; r.awaited {
+		c.last, c.simple = strings.Join(c.executed, "; "), kind == 'Q'
+		r.step, c.awaited, c.changed = c.step(c.last), new(trace.Reply), false
 	}
 	c.batch, c.executed = nil, nil
 	return r, nil
@@ -106,6 +115,8 @@ func (c *postgresCodec) note(kind byte, body []byte) (err error) {
 		var m pgproto3.Execute
 		err = m.Decode(body)
 		c.executed = append(c.executed, c.portals[m.Portal])
+	case 'c':
+		c.executed = append(c.executed, c.last)
 	}
 	return err
 }
@@ -115,6 +126,7 @@ func (c *postgresCodec) reply(message []byte) ([]byte, *trace.Reply) {
 	if kind == 'Z' { // ReadyForQuery
 		c.inTransaction = string(body) != "I"
 	}
+	c.skipping = kind == 'E' || c.skipping && kind != 'Z'
 	if reply == nil {
 		return message, nil
 	}
@@ -125,9 +137,13 @@ func (c *postgresCodec) reply(message []byte) ([]byte, *trace.Reply) {
 		reply.Error = oneLine(m.Message)
 	case 'C':
 		tag := pgconn.NewCommandTag(strings.TrimSuffix(string(body), "\x00"))
-		reply.Empty = (tag.Insert() || tag.Update() || tag.Delete()) && tag.RowsAffected() == 0
+		noRows := (tag.Insert() || tag.Update() || tag.Delete()) && tag.RowsAffected() == 0
+		c.changed = c.changed || !noRows && tag.String() != "BEGIN"
+		reply.Empty = !c.changed
+	case 'G': // CopyInResponse: it is the client's turn, and the step takes effect with its CopyDone
+		reply.Void = true
 	}
-	// After CopyInResponse, it is the client's turn. The others are the messages with which an Execute can end.
+	// After a Flush, the reply ends with the message that ends the Execute.
 	if kind != 'Z' && kind != 'G' && (!c.flushed || strings.IndexByte("CEIs", kind) < 0) {
 		return message, nil
 	}

@@ -14,9 +14,8 @@ import (
 // declines returns true.
 func Provider(gateway *provider.Gateway, i Interceptor, declines func() bool) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		i.Connected()
 		body, err := io.ReadAll(r.Body) // now, because the client may give up while the step is held
-		if err != nil {
+		if err != nil || !i.Accept(trace.Provider) {
 			panic(http.ErrAbortHandler)
 		}
 		step := trace.Step{

@@ -17,8 +17,8 @@ import (
 
 // Interceptor observes and steers the steps of one instance. Its methods are called concurrently.
 type Interceptor interface {
-	// Connected is called for each new connection.
-	Connected()
+	// Accept is called for each new connection. If it returns false, the connection is closed.
+	Accept(trace.Server) bool
 	// Intercept is called before a step is sent to its server, and holds the step for as long as it blocks. If it
 	// returns nil, the step is not sent and its connection is closed. Otherwise the step is sent even if its client
 	// has given up in the meantime.
@@ -64,12 +64,13 @@ type request struct {
 }
 
 // errProtocol is the error of a codec for data that is not in its protocol.
-var errProtocol = errors.New("something else")
+var errProtocol = errors.New("unknown protocol")
 
 // Proxy is a proxy for Redis or for a database, on a port of the loopback interface.
 type Proxy struct {
 	listener    net.Listener
-	protocol    string // completes "the service has sent something else than"
+	server      trace.Server // "" for a Sentinel
+	protocol    string       // completes "the service does not speak"
 	newCodec    func() codec
 	interceptor Interceptor
 	track       Tracker
@@ -127,8 +128,9 @@ func (p *Proxy) serve(client net.Conn) {
 	p.clients[client] = true
 	s := &session{proxy: p, codec: p.newCodec(), client: client, upstream: p.upstream}
 	p.mu.Unlock()
-	p.interceptor.Connected()
-	p.check(s.run())
+	if p.interceptor.Accept(p.server) {
+		p.check(s.run())
+	}
 	_ = client.Close()
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -138,7 +140,7 @@ func (p *Proxy) serve(client net.Conn) {
 // check reports a protocol error. All other errors only mean that a connection has ended.
 func (p *Proxy) check(err error) {
 	if errors.Is(err, errProtocol) {
-		p.interceptor.Fail(fmt.Errorf("lockcost expected %s, but the service has sent %w", p.protocol, err))
+		p.interceptor.Fail(fmt.Errorf("the service does not speak %s", p.protocol))
 	}
 }
 
@@ -182,13 +184,13 @@ func (s *session) run() (err error) {
 	return err
 }
 
-// frames reads ahead from a connection, so that its end is noticed while a step is in progress.
+// frames reads ahead from a connection, so that its end is noticed while a step is in progress. Like Redis, it sets no
+// limit, because a client may write a whole pipeline before it reads any reply.
 func (s *session) frames(
 	conn net.Conn, read func(*bufio.Reader) ([]byte, error), done <-chan struct{},
 ) (_ <-chan []byte, ended <-chan struct{}) {
-	frames, end := make(chan []byte, 256), make(chan struct{})
+	in, out, end := make(chan []byte), make(chan []byte), make(chan struct{})
 	go func() {
-		defer close(frames)
 		defer close(end)
 		for r := bufio.NewReader(conn); ; {
 			frame, err := read(r)
@@ -197,13 +199,36 @@ func (s *session) frames(
 				return
 			}
 			select {
-			case frames <- frame:
+			case in <- frame:
 			case <-done:
 				return
 			}
 		}
 	}()
-	return frames, end
+	go relay(in, out, end, done)
+	return out, end
+}
+
+// relay queues frames from in for out. It closes out when ended is closed and the queue is empty.
+func relay(in <-chan []byte, out chan<- []byte, ended, done <-chan struct{}) {
+	defer close(out)
+	for queue := [][]byte(nil); ended != nil || len(queue) > 0; {
+		var ready chan<- []byte
+		var next []byte
+		if len(queue) > 0 {
+			ready, next = out, queue[0]
+		}
+		select {
+		case frame := <-in:
+			queue = append(queue, frame)
+		case ready <- next:
+			queue = queue[1:]
+		case <-ended:
+			ended = nil
+		case <-done:
+			return
+		}
+	}
 }
 
 // forward handles a frame from the client, up to the delivery of its reply.

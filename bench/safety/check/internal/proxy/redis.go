@@ -44,7 +44,9 @@ const redisProtocol = "the protocol of Redis, without TLS"
 // Redis starts a proxy for a Redis node.
 func Redis(upstream string, i Interceptor, track Tracker, ports *Ports) (*Proxy, error) {
 	newCodec := func() codec { return &redisCodec{ports: ports} }
-	return (&Proxy{upstream: upstream, protocol: redisProtocol, newCodec: newCodec, interceptor: i, track: track}).start()
+	return (&Proxy{
+		upstream: upstream, server: trace.Redis, protocol: redisProtocol, newCodec: newCodec, interceptor: i, track: track,
+	}).start()
 }
 
 // Sentinel starts a proxy for a Sentinel. Its commands are not steps.
@@ -67,6 +69,7 @@ type redisCodec struct {
 
 	command    string       // the command whose reply is awaited
 	subscribed bool         // the client has used SUBSCRIBE
+	pushes     bool         // its messages are marked as such, as in RESP3
 	queued     []trace.Step // the commands since MULTI; nil outside a transaction
 }
 
@@ -136,7 +139,8 @@ func (c *redisCodec) reply(frame []byte) ([]byte, *trace.Reply) {
 		v.rewrite(c.ports.translate)
 		frame = v.encode(nil)
 	}
-	if v.kind == '>' || c.subscribed && len(v.items) >= 3 && pubSub.MatchString(v.items[0].text) {
+	c.pushes = c.pushes || v.kind == '>'
+	if v.kind == '>' || c.subscribed && !c.pushes && len(v.items) >= 3 && pubSub.MatchString(v.items[0].text) {
 		return frame, nil
 	}
 	reply := &trace.Reply{Empty: v.null || v.kind == '_' || c.command == "SETNX" && v.text == "0"}

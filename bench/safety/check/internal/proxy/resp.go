@@ -24,11 +24,16 @@ const (
 	aggregateKinds = "*~>%"
 )
 
-func readValue(r *bufio.Reader) (v value, err error) {
+// maxDepth is the limit for the nesting of values.
+const maxDepth = 100
+
+func readValue(r *bufio.Reader) (value, error) { return readNested(r, 0) }
+
+func readNested(r *bufio.Reader, depth int) (v value, err error) {
 	if v.kind, err = r.ReadByte(); err != nil {
 		return v, err
 	}
-	if !strings.ContainsRune(simpleKinds+bulkKinds+aggregateKinds, rune(v.kind)) {
+	if depth > maxDepth || !strings.ContainsRune(simpleKinds+bulkKinds+aggregateKinds, rune(v.kind)) {
 		return v, errProtocol
 	}
 	line, err := r.ReadString('\n')
@@ -53,7 +58,7 @@ func readValue(r *bufio.Reader) (v value, err error) {
 		n *= 2
 	}
 	for range n {
-		item, err := readValue(r)
+		item, err := readNested(r, depth+1)
 		if err != nil {
 			return v, err
 		}

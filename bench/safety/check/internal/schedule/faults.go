@@ -25,13 +25,16 @@ type Plan struct {
 	Schedules []Schedule
 	// Obstacle says why there are no schedules, or why they cannot give a result and should not be played.
 	Obstacle string
+	// Omission says why a schedule that is needed cannot be planned. It counts as an inconclusive one.
+	Omission string
 }
 
 // The names of the faults whose results others build on.
 const (
-	Repeat   = "repeat"
-	race     = "race"
-	lockLost = "lock-lost"
+	Repeat       = "repeat"
+	race         = "race"
+	sameInstance = "same-instance"
+	lockLost     = "lock-lost"
 )
 
 // Faults returns the faults in the order of the search. The likeliest and the quickest come first. A second entry
@@ -40,7 +43,7 @@ func Faults() []Fault {
 	return []Fault{
 		{Repeat, "the request is sent again afterwards", planRepeat, playRepeat},
 		{race, "a second request runs while the first is held", planRace, playRace},
-		{"same-instance", "both requests go to one instance", planSameInstance, playSameInstance},
+		{sameInstance, "both requests go to one instance", planSameInstance, playSameInstance},
 		{lockLost, "the lock is lost, and a second request runs", planLockLost, playLockLost},
 		{race, "", planSecondRound, playRace},
 		{lockLost, "", planForeignRelease, playLockLost},
@@ -65,7 +68,7 @@ var typicalCauses = map[string]string{
 	"reply-lost":       "own-key-taken-for-duplicate",
 	"unreachable":      "ignored-redis-error record-needs-redis",
 	"decline":          "key-reused-after-decline decline-ignored decline-is-final",
-	"holder-killed":    "lock-never-expires lease-too-long",
+	"holder-killed":    "lock-never-expires lease-too-long busy-taken-for-done",
 	"slow-step":        "lease-ended",
 	"planned-failover": "lost-in-failover",
 }
@@ -120,6 +123,20 @@ func (k Known) survivesRace(s Schedule) bool {
 	})
 }
 
+// Superseded reports whether a schedule has become needless since it was planned.
+func (k Known) Superseded(f Fault, s Schedule) bool {
+	if f.Name == sameInstance { // it is not known which request has made a step, so the cause would be less precise
+		return k.raceFails()
+	}
+	return f.Name == lockLost && !k.survivesRace(s)
+}
+
+const raceFails = "a race fails even without this fault"
+
+func (k Known) raceFails() bool {
+	return slices.ContainsFunc(k.Results, func(r Result) bool { return r.Fault == race && r.Harm != "" })
+}
+
 // critical returns the schedule in which a lost lock has done harm. If none has, it returns the one that holds the
 // first request before its first write under the lock. ok is false if there is no such step.
 func (k Known) critical() (_ Schedule, ok bool) {
@@ -161,7 +178,12 @@ func planRace(k Known) Plan {
 			all = append(all, s)
 		}
 	}
-	return Plan{Schedules: all}
+	p := Plan{Schedules: all}
+	if k.Profile.PollerWrite != "" {
+		p.Omission = "a poller does a part of the work with a statement that it also sends when idle, and that lockcost " +
+			"cannot hold: " + k.Profile.PollerWrite + ". Check one pass of the poller as a job, without --start"
+	}
+	return p
 }
 
 // planSecondRound holds the second request of each harmless race too, before each step that it has made there. The
@@ -194,13 +216,19 @@ func planSameInstance(k Known) Plan {
 	if k.Start == "" {
 		return Plan{Obstacle: "each request is a process of its own"}
 	}
-	return Plan{Schedules: k.each(k.survivesRace)}
+	if k.raceFails() {
+		return Plan{Obstacle: raceFails}
+	}
+	return Plan{Schedules: k.each(always)}
 }
 
 func planLockLost(k Known) Plan {
 	all := k.each(func(s Schedule) bool { return s.At.Locked && k.survivesRace(s) })
 	if !slices.ContainsFunc(k.Profile.Locks, func(l verdict.Lock) bool { return l.Released }) {
 		return Plan{Obstacle: "the request takes and releases no lock in Redis"}
+	}
+	if all == nil {
+		return Plan{Obstacle: raceFails}
 	}
 	return Plan{Schedules: all}
 }
@@ -277,6 +305,8 @@ func planSlowStep(k Known) Plan {
 		return r.Result != results.CheckOK && r.Result != results.CheckWarning
 	}):
 		return Plan{Obstacle: "losing the lock has done no harm at any step"}
+	case !k.survivesRace(s):
+		return Plan{Obstacle: raceFails}
 	case lease > verdict.Patience:
 		return Plan{Obstacle: "the lease is longer than a minute"}
 	}
@@ -291,6 +321,9 @@ func planFailover(k Known) Plan {
 	s, ok := k.critical()
 	if !ok { // Redis is written last, so it fails over between two requests
 		s = Schedule{First: writes[0].First, Second: writes[0].Second}
+	}
+	if !k.survivesRace(s) {
+		return Plan{Obstacle: raceFails}
 	}
 	return Plan{Schedules: []Schedule{s}}
 }

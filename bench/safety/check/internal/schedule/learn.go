@@ -20,7 +20,9 @@ import (
 func (r *Runner) Learn(ctx context.Context) error {
 	r.Profile = verdict.Profile{Repeatable: r.Repeatable, RecoveryKnown: r.Recovery > 0}
 	r.settle = cmp.Or(r.Settle, minSettle)
-	for _, learn := range []func(context.Context) error{r.learnIdle, r.warmUpAll, r.learnSteps, r.learnOutcomes} {
+	for _, learn := range []func(context.Context) error{
+		r.learnIdle, r.warmUpAll, r.learnSteps, r.learnOutcomes, r.learnBusyAnswer,
+	} {
 		err := learn(ctx)
 		if ctx.Err() != nil && !errors.Is(err, context.Cause(ctx)) {
 			return context.Cause(ctx)
@@ -64,8 +66,9 @@ func (r *Runner) learnIdle(ctx context.Context) error {
 		return time.Since(t.start.Add(lastNew.At)) >= idleWindow
 	})
 	log, idle := t.run().Log, map[string]bool{}
+	r.idleWrites = map[string]bool{}
 	for _, e := range log.After(lastNew.Index).Steps() {
-		idle[e.Shape] = true
+		idle[e.Shape], r.idleWrites[e.Shape] = true, r.idleWrites[e.Shape] || e.Wrote()
 		r.idlePeriod = max(r.idlePeriod, min(idleWindow, e.At-log.Before(e.Index).Like(e.Shape).Last().At))
 	}
 	r.Profile.Idle = idle
@@ -143,6 +146,9 @@ func (r *Runner) learnSteps(ctx context.Context) error {
 		p.Serial = append(p.Serial, verdict.SerialOf(first[i]))
 	}
 	p.MarkUnlikely()
+	p.PollerWrite = second[0].Log.Where(func(e trace.Event) bool {
+		return p.Idle[e.Shape] && e.Wrote() && !r.idleWrites[e.Shape]
+	}).Last().Step.Text
 	if p.Steps[0] == nil {
 		return &service.OutputError{Message: "the request makes no step that the idle service does not make too; " +
 			"if the service runs the job by itself, leave out --start, and give a command that runs it once in --request"}
@@ -157,15 +163,19 @@ func (r *Runner) learnSteps(ctx context.Context) error {
 // learnAsynchronous holds the last write of a request, and sees whether the request is answered all the same.
 func (r *Runner) learnAsynchronous(ctx context.Context, run trace.Run) error {
 	defer r.learnTimes(run.Log)
+	if r.Start == "" {
+		return nil
+	}
 	p := verdict.Profile{Locks: verdict.FindLocks(run)}
 	steps := p.StepsOf(run)
 	writes := slices.DeleteFunc(slices.Clone(steps), func(s verdict.Step) bool {
 		return !s.Event.Durable() || s.Event.Step.Server == trace.Redis
 	})
 	if len(writes) == 0 { // the data is in Redis
-		writes = slices.DeleteFunc(steps, func(s verdict.Step) bool { return !p.Writes(run).Like(s.Shape).Any() })
+		made := p.Writes(run)
+		writes = slices.DeleteFunc(steps, func(s verdict.Step) bool { return !made.Like(s.Shape).Any() })
 	}
-	if len(writes) == 0 || r.Start == "" {
+	if len(writes) == 0 {
 		return nil
 	}
 	t, err := r.begin(ctx, r.A)
@@ -179,6 +189,27 @@ func (r *Runner) learnAsynchronous(ctx context.Context, run trace.Run) error {
 	}
 	t.heal()
 	return cmp.Or(t.awaitIdle(ctx, 2*r.longestGap), t.close(ctx))
+}
+
+// learnBusyAnswer finds out whether the service reports success for a request that finds the lock taken. A job may
+// do that, because it will run again anyway.
+func (r *Runner) learnBusyAnswer(ctx context.Context) error {
+	steps, c := r.Profile.Steps[0], r.Commands()[0]
+	i := slices.IndexFunc(steps, func(s verdict.Step) bool { return s.Locked })
+	if i < 0 || r.Start == "" || r.Profile.Asynchronous {
+		return nil
+	}
+	t, err := r.begin(ctx, r.A)
+	if err != nil {
+		return err
+	}
+	defer t.abandon()
+	if _, _, err := t.reach(ctx, Schedule{First: c, At: steps[i]}, false); err == nil {
+		second, _ := t.contend(ctx, r.B, c) // the races will report any doubt
+		r.acknowledgesBusy = t.now(func() bool { return second.answered && second.err == nil })
+	}
+	t.heal()
+	return cmp.Or(t.awaitIdle(ctx, 0), t.close(ctx))
 }
 
 // compare returns an error if two serial runs of a request differ.

@@ -115,7 +115,9 @@ func playUnreachable(ctx context.Context, t *trial, s Schedule) error {
 		return err
 	}
 	t.expectBackgroundRetry(s)
-	t.disrupt(disruption{instance: b.instance, unreachable: s.At.Event.Step.Server})
+	// A client such as ioredis gives up only if it cannot reconnect. It may then take a while to try again.
+	t.disrupt(disruption{instance: b.instance, unreachable: s.At.Event.Step.Server, refuses: s.Until != nil})
+	t.stale = t.stale || s.Until != nil
 	if s.Until == nil {
 		t.release(b)
 		t.wait(ctx, maxOutage, func() bool { return t.finished(r) })
@@ -124,7 +126,7 @@ func playUnreachable(ctx context.Context, t *trial, s Schedule) error {
 	unlocked := t.breakAt(breakpoint{Position: s.Until.Position, except: t.Other(b.instance)})
 	t.release(b)
 	decided := func() bool { return unlocked.instance != nil || t.finished(r) }
-	err = t.await(ctx, "the Redis client did not give up", decided)
+	err = t.await(ctx, "the Redis client, which may need a timeout for its commands, did not give up", decided)
 	if t.reached(unlocked) {
 		_, err = t.contend(ctx, t.Other(b.instance), s.Second)
 	}

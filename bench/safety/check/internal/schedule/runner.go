@@ -46,8 +46,11 @@ type Runner struct {
 	idlePeriod time.Duration // the longest interval between its steps in the background
 	longestGap time.Duration // the longest time without a step during a serial request
 
-	stale         bool // the instances may have lost their connections
-	renewsNoLocks bool // a lock that a request has left behind was not renewed
+	idleWrites map[string]bool // the shapes of the steps in the background that change rows, such as a heartbeat
+
+	acknowledgesBusy bool // a request that finds the lock taken is answered as done
+	stale            bool // the instances may have lost their connections
+	renewsNoLocks    bool // a lock that a request has left behind was not renewed
 }
 
 // Play runs a schedule, and judges it. If the schedule does not happen as planned, it gets a second attempt, because
@@ -130,6 +133,7 @@ type ending struct {
 	killed     *service.Instance
 	failedOver bool
 	noRetry    bool
+	retries    int // how many rounds of retries there have been
 	// retryWith returns the command for the nth retry, from 0. If it is nil, a retry repeats its request.
 	retryWith func(n int) service.Command
 	// linger is how long the service must be idle before its state is read, if that is longer than usual.
@@ -150,7 +154,7 @@ func (t *trial) conclude(ctx context.Context) (trace.Run, error) {
 		return trace.Run{}, err
 	}
 	for n, deadline := 0, time.Now().Add(patience); ; n++ {
-		if err := t.retry(ctx, n); err != nil {
+		if err := t.retry(ctx); err != nil {
 			return trace.Run{}, err
 		}
 		run, err := t.outcome(ctx)
@@ -160,8 +164,13 @@ func (t *trial) conclude(ctx context.Context) (trace.Run, error) {
 		if t.run().Log.Of(trace.KeptAlive).Any() {
 			return run, err
 		}
-		if err := cmp.Or(poll.Sleep(ctx, retryInterval), t.remove(ctx, t.shortLived(), trace.LeaseEnded)); err != nil {
+		if err := poll.Sleep(ctx, retryInterval); err != nil {
 			return run, err
+		}
+		if t.pending() != nil { // a rate limit or a marker may be what refuses the retries
+			if err := t.remove(ctx, t.shortLived(), trace.LeaseEnded); err != nil {
+				return run, err
+			}
 		}
 	}
 }
@@ -185,6 +194,12 @@ func (t *trial) recover(ctx context.Context) (patience time.Duration, err error)
 	if in := t.survivor(); !in.Running() { // it has crashed, and its supervisor would restart it
 		t.stale, patience = true, max(patience, t.StartTimeout)
 		if err := in.Start(); err != nil {
+			return 0, err
+		}
+	}
+	// A real retry can come before the lease has ended. That matters only if it is then told that the work is done.
+	if t.acknowledgesBusy && len(t.locks()) > 0 {
+		if err := t.retry(ctx); err != nil {
 			return 0, err
 		}
 	}
@@ -228,29 +243,36 @@ func (t *trial) renewed(ctx context.Context, lock trace.Change, since trace.Even
 	return !t.renewsNoLocks
 }
 
-// retry sends each request again whose caller has not been told that it is done.
-func (t *trial) retry(ctx context.Context, n int) error {
+// pending returns the requests whose callers would ask again. Each caller that has seen a failure gets one retry.
+// After that, one success is enough, because they all ask for the same effect.
+func (t *trial) pending() (commands []service.Command) {
 	if t.noRetry || t.Repeatable {
 		return nil
 	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
 	for _, c := range t.Commands() {
-		// Each caller gets one retry. After that, one success is enough, because they all ask for the same effect.
-		pending := t.now(func() bool {
-			own := slices.DeleteFunc(slices.Clone(t.requests), func(r *request) bool { return r.command.Number != c.Number })
-			failed := slices.ContainsFunc(own, func(r *request) bool { return r.err != nil })
-			return failed && (n == 0 || own[len(own)-1].err != nil)
-		})
-		if !pending {
-			continue
+		own := slices.DeleteFunc(slices.Clone(t.requests), func(r *request) bool { return r.command.Number != c.Number })
+		failed := slices.ContainsFunc(own, func(r *request) bool { return r.err != nil })
+		if failed && (t.retries == 0 || own[len(own)-1].err != nil) {
+			commands = append(commands, c)
 		}
+	}
+	return commands
+}
+
+// retry sends each pending request once.
+func (t *trial) retry(ctx context.Context) error {
+	for _, c := range t.pending() {
 		if t.retryWith != nil {
-			c = t.retryWith(n)
+			c = t.retryWith(t.retries)
 		}
 		t.send(t.survivor(), c, true)
 		if err := t.awaitIdle(ctx, 0); err != nil {
 			return err
 		}
 	}
+	t.retries++
 	return nil
 }
 

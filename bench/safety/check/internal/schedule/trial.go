@@ -64,6 +64,7 @@ type breakpoint struct {
 type disruption struct {
 	instance    *service.Instance
 	unreachable trace.Server // the instance's steps do not arrive at this server
+	refuses     bool         // and neither do its new connections
 	lostShape   string       // the instance gets no reply to steps with this shape,
 	lostReplies int          // this many more times
 	declines    bool         // the provider declines all new payments
@@ -169,14 +170,22 @@ func (t *trial) heal() {
 	}
 }
 
+// Accept implements service.Observer.
+func (t *trial) Accept(in *service.Instance, server trace.Server) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	d := t.disruption
+	return !d.refuses || d.instance != in || d.unreachable != server
+}
+
 // Intercept implements service.Observer.
 func (t *trial) Intercept(in *service.Instance, step trace.Step) proxy.Exchange {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	x := &exchange{trial: t, instance: in, event: trace.Event{
 		Instance: in.Name, Request: t.attribute(in), Step: step, Shape: step.Shape(t.id),
-		Background: t.profile.Background(step, t.id) || t.readsState.Load(),
 	}}
+	x.event.Background = t.profile.Background(step, t.id) || t.polls(x.event.Shape) || t.readsState.Load()
 	if !x.event.Background {
 		t.inFlight, t.active = append(t.inFlight, x), time.Now()
 		t.stopAtBreakpoint(x)
@@ -190,6 +199,14 @@ func (t *trial) Intercept(in *service.Instance, step trace.Step) proxy.Exchange 
 	}
 	x.sent = time.Now()
 	return x
+}
+
+// polls reports whether a step that no serial run has keeps coming without writing a row. BullMQ, for example, looks
+// for stalled jobs only while it has a job. The caller must hold t.mu.
+func (t *trial) polls(shape string) bool {
+	earlier := t.log.Like(shape)
+	return t.profile.Steps[0] != nil && t.profile.Count(shape) == 0 && len(earlier) > spins &&
+		!earlier.Where(trace.Event.Wrote).Any()
 }
 
 // stopAtBreakpoint holds a step if a breakpoint says so. The caller must hold t.mu.
@@ -237,7 +254,7 @@ func (x *exchange) Executed(reply trace.Reply) {
 	}
 	e.Kind, e.Reply = trace.Executed, reply
 	e.Background = e.Background && !e.Paid()
-	if !e.Background || len(reply.Changes) > 0 { // the keys that it has changed may be locks
+	if !e.Background || len(reply.Changes) > 0 || e.Wrote() {
 		t.append(*e)
 	}
 }

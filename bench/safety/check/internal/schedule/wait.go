@@ -123,12 +123,15 @@ func (t *trial) awaitStop(ctx context.Context, r *request, silence time.Duration
 // contend sends the second request to an instance, and lets it run until it stops. It verifies that the request has
 // got far enough to meet the first.
 func (t *trial) contend(ctx context.Context, in *service.Instance, c service.Command) (*request, error) {
+	before := t.OutsideSteps()
 	r := t.send(in, c, false)
 	if err := t.awaitStop(ctx, r, silentAfter); err != nil {
 		return r, err
 	}
 	met := t.now(func() bool {
-		return slices.ContainsFunc(t.inFlight, func(x *exchange) bool { return x.event.Request == r.number }) ||
+		// A queue may drop the job as a duplicate, or keep it until the first is done.
+		enqueued := t.profile.Asynchronous && r.answered && r.err == nil && t.OutsideSteps() > before
+		return enqueued || slices.ContainsFunc(t.inFlight, func(x *exchange) bool { return x.event.Request == r.number }) ||
 			t.profile.Arrived(trace.Run{ID: t.id, Log: t.log}, r.number)
 	})
 	if !met {

@@ -17,7 +17,8 @@ import (
 
 // Observer observes and steers the steps of both instances. Its methods are called concurrently.
 type Observer interface {
-	// Intercept is like the method of proxy.Interceptor.
+	// Accept and Intercept are like the methods of proxy.Interceptor.
+	Accept(*Instance, trace.Server) bool
 	Intercept(*Instance, trace.Step) proxy.Exchange
 	// Declines reports whether the provider declines a new payment.
 	Declines() bool
@@ -32,12 +33,13 @@ type Service struct {
 	Redis   *replicaset.Set
 	Gateway *provider.Gateway
 
-	outside  *network   // for the commands that are not part of an instance
-	networks []*network // all three
-	tag      *child.Tag // marks the processes of those commands
-	observer atomic.Pointer[Observer]
-	fail     func(error)
-	things   int // how often Create was called
+	outside      *network   // for the commands that are not part of an instance
+	networks     []*network // all three
+	tag          *child.Tag // marks the processes of those commands
+	observer     atomic.Pointer[Observer]
+	fail         func(error)
+	outsideSteps atomic.Int64
+	things       int // how often Create was called
 }
 
 // New sets up everything that the instances talk to, but does not start them. It calls fail if the service sends
@@ -89,6 +91,9 @@ func (s *Service) redirect(primary string) {
 		n.endpoint.Redirect(primary)
 	}
 }
+
+// OutsideSteps returns how many steps the commands outside the instances have made, such as one that enqueues a job.
+func (s *Service) OutsideSteps() int64 { return s.outsideSteps.Load() }
 
 // Other returns the instance that is not the given one.
 func (s *Service) Other(in *Instance) *Instance {
@@ -173,13 +178,18 @@ func (i interceptor) observer() Observer {
 	return i.service.currentObserver()
 }
 
-func (i interceptor) Connected() {
+func (i interceptor) Accept(server trace.Server) bool {
 	if i.instance != nil {
 		i.instance.connected.Store(true)
 	}
+	o := i.observer()
+	return o == nil || o.Accept(i.instance, server)
 }
 
 func (i interceptor) Intercept(step trace.Step) proxy.Exchange {
+	if i.instance == nil {
+		i.service.outsideSteps.Add(1)
+	}
 	if o := i.observer(); o != nil {
 		return o.Intercept(i.instance, step)
 	}

@@ -34,15 +34,18 @@ func with(c results.Cause, args ...any) results.Cause {
 var (
 	notIdempotent = bug("not-idempotent",
 		"The request takes effect again when it is repeated, even without any concurrency. Check whether it has been "+
-			"done, and stop if it has. If each repetition is meant to count, as with a deposit, set --repeatable.")
+			"done, and stop if it has. If each repetition is meant to count, as with a deposit, set --repeatable. "+
+			"The search ends here, because every other schedule would fail for the same reason.")
 	noLock = bug("no-lock",
 		"Nothing keeps a second request out between the read and the write, and no lock was seen in Redis. Lock the "+
-			"row with SELECT … FOR UPDATE, or let a unique key or a conditional UPDATE refuse the second write.")
+			"row with SELECT … FOR UPDATE, or let a unique key or a conditional UPDATE refuse the second write. "+
+			"For data in Redis, read and write in one script.")
 	outsideLock = bug("outside-lock",
 		"The lock does not cover all steps that must run together. Take it before the first read, in every request "+
-			"that changes this data, and release it after the last write.")
+			"that changes this data, and release it after the last write. With a lock in the database, a read "+
+			"from an earlier snapshot is outside the lock too.")
 	sameInstance = bug("same-instance",
-		"Two requests to the same instance got past each other, although requests to different instances do not. Give "+
+		"Two requests to the same instance get past each other. If those to different instances do not, give "+
 			"each request its own lock owner and its own database connection.")
 	releasedBeforeCommit = bug("released-before-commit",
 		"The lock is released before the commit. Release it after the transaction.")
@@ -68,6 +71,9 @@ var (
 	lockNotReleased = bug("lock-not-released",
 		"A request has ended without releasing the lock, so the next one has to wait for the whole lease. Release it on "+
 			"every path, even if the caller has gone.")
+	busyTakenForDone = bug("busy-taken-for-done",
+		"A retry finds the lock taken and reports success, although the holder has failed. Answer with an error while "+
+			"the lock is taken, so that the caller asks again.")
 	ownKeyTakenForDuplicate = bug("own-key-taken-for-duplicate",
 		"The client sent a command again after its reply was lost, and found its own key. The service took that for a "+
 			"duplicate, and reported success. Report success only for work that is recorded as done.")
@@ -127,6 +133,9 @@ var (
 		"No retry finishes the work. That happens if a marker or a status is written before the work, and apart from "+
 			"it. Write both in one transaction, or let a retry resume. If the service does that by itself after a "+
 			"while, set --recovery.")
+	jobNotRetried = guard("job-not-retried",
+		"The caller was told that the work will be done, but nothing runs it again after it has failed. Store the job "+
+			"before you answer, and let the queue retry it.")
 	recordedBeforePayment = guard("recorded-before-payment",
 		"The payment is recorded before it is made. Record it afterwards, and send an idempotency key.")
 	noKey = guard("no-key",

@@ -3,6 +3,7 @@ package verdict
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"lockcost/bench/safety/check/internal/trace"
@@ -25,7 +26,7 @@ func (e evidence) causes(harm string) []results.Cause {
 		main = cmp.Or(e.repeatedSerially(), e.releasedEarly(), e.withoutLock(), e.lockFlaw(), e.needsRedis())
 	}
 	if !excess(harm) {
-		main = cmp.Or(e.stuckLock(), e.declineFlaw(harm), e.refusedByOwnKey(harm), main)
+		main = cmp.Or(e.stuckLock(), e.declineFlaw(harm), e.refusedByOwnKey(harm), e.acknowledgedBusy(), main)
 	}
 	causes := []results.Cause{cmp.Or(main, e.fault(), e.race())}
 	for _, c := range append(e.bugs(), e.key(harm), e.guard(harm, causes[0])) {
@@ -96,7 +97,7 @@ func (e evidence) race() results.Cause {
 	switch {
 	case e.sameInstance():
 		return sameInstance
-	case e.Locks == nil:
+	case e.Locks == nil && !e.Log.Where(func(s trace.Event) bool { return s.Step.Kind == trace.Query }).Any():
 		return noLock
 	}
 	for _, t := range e.held {
@@ -187,7 +188,8 @@ func (e evidence) lockFlaw() (none results.Cause) {
 			shared := slices.ContainsFunc(e.held, func(t tenure) bool {
 				return t.taken.Request == b.taken.Request && t.key == a.key
 			})
-			if a.taken.Request != b.taken.Request && a.covers(b.taken) && a.taken.Shape == b.taken.Shape && !shared &&
+			if a.taken.Request != b.taken.Request && a.covers(b.taken) && !shared &&
+				a.taken.Step.Operation == b.taken.Step.Operation &&
 				e.fault().Name == "" {
 				return lockKeysDiffer(a.key, b.key)
 			}
@@ -270,6 +272,17 @@ func (e evidence) refusedByOwnKey(harm string) (none results.Cause) {
 	return none
 }
 
+// acknowledgedBusy finds a retry that has found the lock taken, and was answered as done.
+func (e evidence) acknowledgedBusy() (none results.Cause) {
+	sent := e.Log.Of(trace.Sent).Last()
+	own := e.Log.By(sent.Request)
+	tried := own.Steps().Where(func(s trace.Event) bool { return e.onLock(s.Step, e.ID) })
+	if sent.Retry && own.Of(trace.Answered).Last().Done && tried.Any() && !tried.Where(holds).Any() {
+		return busyTakenForDone
+	}
+	return none
+}
+
 // calls returns the calls to the provider that could have moved money.
 func (e evidence) calls() trace.Log {
 	return e.Log.Where(func(c trace.Event) bool { return c.Reply.Call.Outcome != "" })
@@ -311,13 +324,20 @@ func (e evidence) key(harm string) (none results.Cause) {
 
 // guard returns the safeguard that is missing in the database, for a harm that a correct lock cannot prevent.
 func (e evidence) guard(harm string, main results.Cause) (none results.Cause) {
+	sent := e.Log.Of(trace.Sent)
+	concurrent := len(sent) > 1 && !sent[1].Retry
+	usesDatabase := slices.ContainsFunc(e.Steps[0], func(s Step) bool { return s.Event.Step.Server == trace.Database })
 	switch {
 	case main.Kind != results.CauseLimit || harm == chargedTwice || main == hangUp:
 		return none
-	case e.Log.Of(trace.Lost, trace.FailedOver, trace.Expired, trace.Slow).Any() || excess(harm):
-		return noConditionalWrite
+	case e.Repeatable || !usesDatabase:
+		return none
 	case harm == notPaid:
 		return recordedBeforePayment
+	case harm == notDone && e.Asynchronous:
+		return jobNotRetried
+	case excess(harm) || strings.HasPrefix(harm, wrongState) && concurrent:
+		return noConditionalWrite
 	}
 	return notResumed
 }

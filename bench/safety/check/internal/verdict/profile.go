@@ -18,6 +18,9 @@ type Profile struct {
 	Serial []Serial
 	// Idle holds the shapes of the steps that the service makes without a request.
 	Idle map[string]bool
+	// PollerWrite is a statement among those that changes rows only after a request, or "" if there is none. No schedule
+	// can hold it, because only its reply tells that it belongs to the request.
+	PollerWrite string
 	// Repeated holds the shapes of the writes that a request makes even if it has been done before, such as those to
 	// an audit log.
 	Repeated map[string]bool

@@ -77,9 +77,7 @@ func (p *Profile) describe(run trace.Run, e trace.Event) string {
 	case trace.FailedOver:
 		return "The new primary does not have " + key
 	case trace.LeaseEnded:
-		if p.Lock(e.Key, run.ID) != nil {
-			return "The lease of " + key + " ends"
-		}
+		return key + " expires before the next retry"
 	case trace.LeftOver:
 		return "No request is running, but " + key + " still exists"
 	case trace.KeptAlive:

@@ -3,6 +3,7 @@ package verdict
 import (
 	"fmt"
 	"hash/crc32"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -44,7 +45,7 @@ type Verdict struct {
 // The kinds of harm. The name of a finding contains its harm, so that accepting one does not accept another.
 const (
 	chargedTwice  = "charged-twice"
-	doneTwice     = "done-twice"
+	doneTwice     = "done-twice" // followed by a checksum of the state
 	bothSucceeded = "both-succeeded"
 	notRecorded   = "not-recorded"
 	notPaid       = "not-paid"
@@ -53,12 +54,16 @@ const (
 	wrongState    = "wrong-state" // followed by a checksum of the state
 )
 
-// Harms lists the kinds of harm. A name may also begin with the last one.
-var Harms = []string{chargedTwice, doneTwice, bothSucceeded, notRecorded, notPaid, notDone, stuck, wrongState}
+var harmName = regexp.MustCompile("^(" + strings.Join([]string{
+	chargedTwice, doneTwice, bothSucceeded, notRecorded, notPaid, notDone, stuck, wrongState,
+}, "|") + ")(-[0-9a-f]{4})?$")
+
+// IsHarm reports whether name is that of a harm, with or without a checksum.
+func IsHarm(name string) bool { return harmName.MatchString(name) }
 
 // excess reports whether a harm is one that no waiting can undo.
 func excess(harm string) bool {
-	return harm == chargedTwice || harm == doneTwice || harm == bothSucceeded
+	return harm == chargedTwice || harm == bothSucceeded || strings.HasPrefix(harm, doneTwice)
 }
 
 // Judge returns the verdict on a run. Harm counts even if the schedule did not happen as planned.
@@ -120,8 +125,9 @@ func (p *Profile) harm(run trace.Run) (name, reason string) {
 	some := func(match func(Serial) bool) bool { return slices.ContainsFunc(candidates, match) }
 	same := func(s Serial) bool { return s.State == run.State && s.Payments == payments }
 	untouched := slices.ContainsFunc(p.Serial, func(s Serial) bool { return s.Sent == [2]int{} && s.State == run.State })
+	equivalent := func(s Serial) bool { return same(s) && s.Done[0] >= done[0] && s.Done[1] >= done[1] }
 	switch {
-	case some(func(s Serial) bool { return same(s) && s.Done[0] >= done[0] && s.Done[1] >= done[1] }):
+	case some(equivalent) && !p.grantedTwice(run):
 		return "", ""
 	case !some(func(s Serial) bool { return s.Payments >= payments }):
 		if payments == 2 {
@@ -139,10 +145,26 @@ func (p *Profile) harm(run trace.Run) (name, reason string) {
 	case some(func(s Serial) bool { return s.State == run.State && s.Payments > payments }):
 		return notPaid, "recorded, but never paid"
 	case p.wroteTwice(run):
-		return doneTwice, difference(run.State, candidates)
+		return doneTwice + checksum(run.State), difference(run.State, candidates)
 	}
-	return fmt.Sprintf("%s-%04x", wrongState, uint16(crc32.ChecksumIEEE([]byte(run.State)))),
-		difference(run.State, candidates)
+	return wrongState + checksum(run.State), difference(run.State, candidates)
+}
+
+// checksum tells wrong states apart, because only the user knows which of them is worse.
+func checksum(state string) string {
+	return fmt.Sprintf("-%04x", uint16(crc32.ChecksumIEEE([]byte(state))))
+}
+
+// grantedTwice reports whether a request has succeeded twice in a plain race, although its serial repetition is
+// refused, as with a token for one use. After a fault, a second success may be the right answer to a retry.
+func (p *Profile) grantedTwice(run trace.Run) bool {
+	done := SerialOf(run).Done
+	if run.Log.Interrupted() || run.Log.Of(trace.Lost, trace.Expired, trace.LeaseEnded).Any() {
+		return false
+	}
+	return slices.ContainsFunc(p.Serial, func(s Serial) bool {
+		return s.Sent[0] == 2 && s.Done[0] == 1 && done[0] > 1 || s.Sent[1] == 2 && s.Done[1] == 1 && done[1] > 1
+	})
 }
 
 // wroteTwice reports whether repetitions of one request have made a write for good that a serial repetition omits.
@@ -171,24 +193,21 @@ func (p *Profile) Writes(run trace.Run) trace.Log {
 	})
 }
 
-// difference describes how a state differs from those of serial runs.
+// difference describes how a state differs from those of serial runs. Of a long state it shows one line.
 func difference(state string, candidates []Serial) string {
-	got, where := state, "the state"
 	var wanted []string
 	for _, s := range candidates {
-		want := s.State
-		if len(candidates) == 1 || strings.Contains(state+want, "\n") {
-			var line int
-			if line, got, want = FirstDifference(state, want); line > 0 {
-				where, wanted = fmt.Sprintf("line %d of the state", line), nil
-			}
+		if line, got, want := FirstDifference(state, s.State); line > 0 && max(len(state), len(s.State)) > stateWidth {
+			return fmt.Sprintf("line %d of the state is %s, but %s after a serial run", line, show(got), show(want))
 		}
-		if want = show(want); !slices.Contains(wanted, want) {
+		if want := show(s.State); !slices.Contains(wanted, want) {
 			wanted = append(wanted, want)
 		}
 	}
-	return fmt.Sprintf("%s is %s, but %s after a serial run", where, show(got), strings.Join(wanted, " or "))
+	return fmt.Sprintf("the state is %s, but %s after a serial run", show(state), strings.Join(wanted, " or "))
 }
+
+const stateWidth = 200
 
 // FirstDifference returns the first line in which two states differ. Its number is 0 if both have only one line.
 func FirstDifference(a, b string) (number int, lineA, lineB string) {
@@ -211,7 +230,7 @@ func show(state string) string {
 	if state == "" {
 		return "empty"
 	}
-	return "'" + shorten(trace.Printable(strings.ReplaceAll(state, "\t", " ")), 200) + "'"
+	return "'" + shorten(trace.Printable(strings.NewReplacer("\t", " ", "\n", "; ").Replace(state)), stateWidth) + "'"
 }
 
 // Arrived reports whether a request has got far enough to meet another. One that a rate limit has refused, or that

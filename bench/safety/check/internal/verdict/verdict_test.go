@@ -103,6 +103,9 @@ func TestJudge(t *testing.T) {
 			Serial{Sent: [2]int{1, 1}, Done: [2]int{1, 0}, State: "100"},
 			Serial{Sent: [2]int{1, 1}, Done: [2]int{0, 1}, State: "bob"})
 	}
+	refusesRepeats := func(p *Profile) {
+		p.Serial = append(p.Serial, Serial{Sent: [2]int{2}, Done: [2]int{1}, State: "100"})
+	}
 	asynchronous := func(p *Profile) { p.Asynchronous = true }
 	for name, test := range map[string]struct {
 		steps, script, state string
@@ -155,7 +158,7 @@ func TestJudge(t *testing.T) {
 			locked, "sent forever killed fails B retry refused fails", "0", nil, "stuck lock-never-expires",
 		},
 		"a caller that was told done does not retry": {
-			locked, "sent lock killed fails B retry refused done", "0", nil, "not-done holder-killed not-resumed",
+			locked, "sent lock killed fails B retry refused done", "0", nil, "not-done busy-taken-for-done",
 		},
 		"a hang-up may leave nothing": {locked, "sent lock hangs fails unlock", "0", nil, "ok"},
 		"but not a half":              {paying, "sent lock read pay hangs fails unlock", "0", nil, "not-recorded hang-up"},
@@ -165,12 +168,15 @@ func TestJudge(t *testing.T) {
 		},
 		"two deposits": {work, "sent read held B sent" + work + "done A write commit done", "200", repeatable, "ok"},
 		"a lost update": {
-			work, "sent read held B sent" + work + "done A write commit done", "100", repeatable, "wrong-state-50ea no-lock",
+			work, "sent read held B sent" + work + "done A write commit done", "100", repeatable, "wrong-state no-lock",
 		},
 		"a deposit with an unknown result": {work, "sent" + work + "killed fails", "100", repeatable, "ok"},
 		"either buyer may win":             {work, "sent held B other" + work + "done A read fails", "bob", lastSeat, "ok"},
 		"but not both": {
 			work, "sent read held B other" + work + "done A write commit done", "100", lastSeat, "both-succeeded no-lock",
+		},
+		"a token for one use": {
+			work, "sent read held B sent" + work + "done A write commit done", "100", refusesRepeats, "both-succeeded no-lock",
 		},
 		"a worker may still resume": {locked, "sent done lock killed", "0", asynchronous, "inconclusive"},
 	} {
@@ -179,7 +185,7 @@ func TestJudge(t *testing.T) {
 			test.change(p)
 		}
 		v := p.Judge(parse(test.script, test.state))
-		got, causes := cmp.Or(v.Harm, string(v.Result)), v.Causes
+		got, causes := cmp.Or(strings.TrimSuffix(v.Harm, checksum(test.state)), string(v.Result)), v.Causes
 		if causes == nil {
 			causes = v.Bugs
 		}
@@ -189,6 +195,15 @@ func TestJudge(t *testing.T) {
 		if got != test.want {
 			t.Errorf("%s: got %q, want %q", name, got, test.want)
 		}
+	}
+}
+
+// Accepting a second receipt must not accept a second credit.
+func TestJudge_NamesTellStatesApart(t *testing.T) {
+	const script = "sent read held B sent" + work + "done A write commit done"
+	p := profileOf(work)
+	if a, b := p.Judge(parse(script, "100 receipt")), p.Judge(parse(script, "200 receipt")); a.Harm == b.Harm {
+		t.Errorf("both states have the harm %s", a.Harm)
 	}
 }
 
@@ -231,6 +246,7 @@ func TestFindLocks(t *testing.T) {
 }
 
 func TestDifference(t *testing.T) {
+	long := strings.Repeat("a\n", 300)
 	for _, test := range []struct {
 		state  string
 		serial []Serial
@@ -238,7 +254,8 @@ func TestDifference(t *testing.T) {
 	}{
 		{"200", []Serial{{State: "100"}}, "the state is 200, but 100 after a serial run"},
 		{"", []Serial{{State: "alice"}, {State: "bob"}}, "the state is empty, but 'alice' or 'bob' after a serial run"},
-		{"a\nb\nb", []Serial{{State: "a\nb"}}, "line 3 of the state is 'b', but empty after a serial run"},
+		{"a\nb", []Serial{{State: "a"}}, "the state is 'a; b', but 'a' after a serial run"},
+		{long + "b", []Serial{{State: long}}, "line 301 of the state is 'b', but empty after a serial run"},
 	} {
 		if got := difference(test.state, test.serial); got != test.want {
 			t.Errorf("got %q, want %q", got, test.want)
