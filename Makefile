@@ -147,12 +147,12 @@ test-deps: versions
 		gcc=gcc /usr/include/stdlib.h=libc6-dev nutcracker=nutcracker haproxy=haproxy \
 		pgbouncer=pgbouncer pgpool=pgpool2
 
-# The long tests of RACE run only under the race detector. Most of those of TIMED compare times, so they run without
-# it, and only the short ones run again with it.
+# The long tests of RACE run only under the race detector. Those of TIMED depend on times, so they run without it,
+# and only the short ones run again with it.
 RACE = $(addprefix lockcost/,bench/review bench/safety/drill bench/safety/failover workloads/clients \
 	workloads/ledger workloads/lock/etcd workloads/lock/internal/session workloads/lock/redis \
 	workloads/lock/zookeeper workloads/pool)
-TIMED = ./bench/cost ./bench/load ./env/proxy
+TIMED = ./bench/safety/check/... ./bench/cost ./bench/load ./env/proxy
 
 DOCKER = $(shell docker version >/dev/null 2>&1 && echo yes)
 

@@ -60,7 +60,7 @@ only: reply-lost/charged-twice
 		t.Errorf("got %+v and %v, want one accepted finding", report, err)
 	}
 
-	check(exitFailed, "--create must print only the ID", "--create", `echo '{"id":7}'`, "--start-timeout", "1ms")
+	check(exitFailed, "--create must print only the ID", "--create", `echo '{"id":7}'`, "--timeout", "1s")
 }
 
 func TestCheckOutcome(t *testing.T) {

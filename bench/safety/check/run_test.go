@@ -311,7 +311,7 @@ func TestRun_Cancel(t *testing.T) {
 	t.Parallel()
 	p, pids := shop(t, "", "repeat", "slow-step"), filepath.Join(t.TempDir(), "pids")
 	p.Start = fmt.Sprintf("setsid sleep 300 & echo $! >>%[1]s; ./shop & echo $! >>%[1]s; wait", pids)
-	p.Setup += "; setsid sh -c 'sleep 300 >/dev/null 2>&1 & echo $!' >>" + pids // a daemon
+	p.Setup += "; setsid env -i sh -c 'sleep 300 >/dev/null 2>&1 & echo $!' >>" + pids // a daemon
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	report, err := run(ctx, t, p, func(p experiment.Progress) {

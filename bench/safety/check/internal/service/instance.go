@@ -67,7 +67,8 @@ func (in *Instance) Start() (err error) {
 	}
 	in.connected.Store(false)
 	s, output := in.service, in.writer()
-	if in.process, err = startProcess(s.Start, s.Dir, in.network.environ(in, "", in.tag), output, output); err != nil {
+	in.process, err = startProcess(in.tag.Apply(s.Start), s.Dir, in.network.environ(in, ""), output, output)
+	if err != nil {
 		in.process = nil
 		return fmt.Errorf("--start: %w", err)
 	}
@@ -115,9 +116,9 @@ func (in *Instance) Listens() bool {
 func (in *Instance) Send(ctx context.Context, c Command, id string) (stdout string, err error) {
 	s := in.service
 	if s.Start != "" {
-		return runCommand(ctx, c.Flag, c.Text, s.Dir, s.outside.environ(in, id, s.tag))
+		return runCommand(ctx, c.Flag, s.tag.Apply(c.Text), s.Dir, s.outside.environ(in, id))
 	}
-	stdout, err = runCommand(ctx, c.Flag, c.Text, s.Dir, in.network.environ(in, id, s.tag))
+	stdout, err = runCommand(ctx, c.Flag, s.tag.Apply(c.Text), s.Dir, in.network.environ(in, id))
 	if in.log != nil {
 		output := stdout
 		if failed, ok := errors.AsType[*OutputError](err); ok {

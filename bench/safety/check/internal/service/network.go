@@ -8,7 +8,6 @@ import (
 
 	"lockcost/bench/safety/check/internal/proxy"
 	"lockcost/env"
-	"lockcost/env/child"
 	"lockcost/env/database"
 )
 
@@ -92,10 +91,10 @@ func (n *network) proxyLedger(dsn string, i interceptor) (string, error) {
 }
 
 // environ returns the environment of a command that uses this network, and the port of the instance. id may be "".
-func (n *network) environ(in *Instance, id string, tag *child.Tag) []string {
+func (n *network) environ(in *Instance, id string) []string {
 	variables := maps.Clone(n.variables)
 	variables["PORT"], variables["ID"] = in.port, id
-	return append(env.WithVariables(os.Environ(), variables), tag.Variable)
+	return env.WithVariables(os.Environ(), variables)
 }
 
 func (n *network) close() {

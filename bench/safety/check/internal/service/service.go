@@ -110,7 +110,7 @@ func (s *Service) SetUp(ctx context.Context) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, s.StartTimeout)
 	defer cancel()
-	_, err := runCommand(ctx, "--setup", s.Setup, s.Dir, s.outside.environ(s.A, "", s.tag))
+	_, err := runCommand(ctx, "--setup", s.tag.Apply(s.Setup), s.Dir, s.outside.environ(s.A, ""))
 	return err
 }
 
@@ -121,7 +121,7 @@ func (s *Service) run(ctx context.Context, in *Instance, flag, command, id strin
 	}
 	ctx, cancel := context.WithTimeout(ctx, s.Timeout)
 	defer cancel()
-	return runCommand(ctx, flag, command, s.Dir, s.outside.environ(in, id, s.tag))
+	return runCommand(ctx, flag, s.tag.Apply(command), s.Dir, s.outside.environ(in, id))
 }
 
 var (
