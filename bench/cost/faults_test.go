@@ -135,6 +135,7 @@ func testMeasureServerStall(t *testing.T, times *envtest.Times) {
 
 // The test re-executes itself, and the child gets SIGSTOP for 200 ms while it measures.
 func TestMeasure_DriverStall(t *testing.T) {
+	envtest.SkipUnderRace(t) // a skip of the child would count as a missing server
 	if os.Getenv("LOCKCOST_TEST_FROZEN") != "" {
 		envtest.Retry(t, testMeasureDriverStall)
 		return

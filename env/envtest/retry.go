@@ -22,9 +22,7 @@ import (
 // which slows down one side of each comparison.
 func Retry(t *testing.T, test func(*testing.T, *Times)) {
 	t.Helper()
-	if raceEnabled() {
-		t.Skip("timing is not judged under the race detector")
-	}
+	SkipUnderRace(t)
 	const attempts = 3
 	for n := 1; ; n++ {
 		var times Times
@@ -46,9 +44,13 @@ func Retry(t *testing.T, test func(*testing.T, *Times)) {
 	}
 }
 
-func raceEnabled() bool {
+// SkipUnderRace skips a test that compares times if the race detector is on. Retry does that by itself.
+func SkipUnderRace(t *testing.T) {
+	t.Helper()
 	info, ok := debug.ReadBuildInfo()
-	return ok && slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"})
+	if ok && slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"}) {
+		t.Skip("timing is not judged under the race detector")
+	}
 }
 
 // Times collects the comparisons of times that fail in one attempt of Retry. It is safe for concurrent use.
