@@ -119,6 +119,9 @@ func TestRun_KeepsStallOfRedis(t *testing.T) {
 				if !slices.ContainsFunc(setnx.Runs, inRound(1)) {
 					t.Error("the round with the stall was discarded")
 				}
+				if !setnx.Disturbed() { // otherwise the warning is about the machine
+					checkWarning(t, record, `^(A server|Something) stalled during the acquire`)
+				}
 			})
 		})
 	}

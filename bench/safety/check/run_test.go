@@ -179,7 +179,10 @@ func TestRun_Bugs(t *testing.T) {
 		// Crashes.
 		{"conditional random-key", "holder-killed", "holder-killed/charged-twice keys-differ"},
 		{"job", "holder-killed", "holder-killed/charged-twice no-key"},
-		{"paid-first", "holder-killed", "holder-killed/not-done not-resumed; holder-killed/not-paid recorded-before-payment"},
+		{
+			"paid-first", "holder-killed",
+			"holder-killed/not-done not-resumed; holder-killed/not-paid recorded-without-payment",
+		},
 		{"no-provider conditional busy-is-duplicate", "holder-killed", "busy-taken-for-done/not-done"},
 		{"no-provider setnx-then-expire", "holder-killed", "lock-never-expires/stuck"},
 		{"no-lease key", "holder-killed", "lock-never-expires/stuck; lock-never-expires/not-recorded"},
@@ -191,6 +194,7 @@ func TestRun_Bugs(t *testing.T) {
 		{"cache-before-commit", "record-needs-redis", "record-needs-redis/charged-twice no-key"},
 		{"no-provider busy-is-duplicate", "reply-lost", "own-key-taken-for-duplicate/not-done"},
 		{"key processing", "reply-lost", "reply-lost/stuck not-resumed; reply-lost/not-recorded not-resumed"},
+		{"conditional key persistent ignore-decline", "unreachable", "unreachable/not-paid recorded-without-payment"},
 		{"retries-later", "reply-lost", "reply-lost/charged-twice no-key"},
 		{"key conditional request-context", "hang-up", "hang-up/not-recorded lock-not-released"},
 

@@ -187,7 +187,7 @@ func (r *Runner) learnAsynchronous(ctx context.Context, run trace.Run) error {
 		done := func() bool { return request.answered && request.err == nil }
 		r.Profile.Asynchronous = t.wait(ctx, minAsynchronousSettle, done)
 	}
-	t.heal()
+	t.endFaults()
 	return cmp.Or(t.awaitIdle(ctx, 2*r.longestGap), t.close(ctx))
 }
 
@@ -208,7 +208,7 @@ func (r *Runner) learnBusyAnswer(ctx context.Context) error {
 		second, _ := t.contend(ctx, r.B, c) // the races will report any doubt
 		r.acknowledgesBusy = t.now(func() bool { return second.answered && second.err == nil })
 	}
-	t.heal()
+	t.endFaults()
 	return cmp.Or(t.awaitIdle(ctx, 0), t.close(ctx))
 }
 

@@ -73,9 +73,6 @@ func playLockLost(ctx context.Context, t *trial, s Schedule) error {
 	return t.overtake(ctx, s, b, first)
 }
 
-// maxOutage ends an outage for a client that never gives up.
-const maxOutage = 3 * time.Second
-
 // backgroundRetry is how long lockcost waits for a service to repeat a failed payment by itself. Without that wait,
 // the payment would be counted for the next trial.
 const backgroundRetry = 1500 * time.Millisecond
@@ -93,22 +90,24 @@ func playReplyLost(ctx context.Context, t *trial, s Schedule) error {
 	}
 	// A Redis client sends a command again, and what it then finds is the point. Stripe's libraries hide a few lost
 	// replies by themselves, so there the point is what the service does when they give up.
-	replies, outage := 1, maxOutage
+	replies := 1
 	if s.At.Event.Step.Server == trace.Provider {
-		replies, outage = 10, t.Timeout
+		replies = 10
 	}
 	t.expectBackgroundRetry(s)
 	t.disrupt(disruption{instance: b.instance, lostShape: s.At.Shape, lostReplies: replies})
 	t.release(b)
-	t.wait(ctx, outage, func() bool { return t.finished(r) })
+	if err := t.await(ctx, "the request did not end", func() bool { return t.finished(r) }); err != nil {
+		return err
+	}
 	if !t.run().Log.Where(func(e trace.Event) bool { return e.ReplyLost }).Any() {
 		return doubtf("the server did not reply to %s", s.At.Event.Step.Text)
 	}
 	return nil
 }
 
-// playUnreachable keeps a server away from one instance. If that makes the acquire fail, the outage lasts until the
-// service has decided what to do. Should it go on without the lock, a second request then meets it.
+// playUnreachable keeps a server away from one instance until the request has decided what to do without it. If it goes
+// on without its lock, a second request meets it.
 func playUnreachable(ctx context.Context, t *trial, s Schedule) error {
 	b, r, err := t.reach(ctx, s, false)
 	if err != nil {
@@ -116,17 +115,16 @@ func playUnreachable(ctx context.Context, t *trial, s Schedule) error {
 	}
 	t.expectBackgroundRetry(s)
 	// A client such as ioredis gives up only if it cannot reconnect. It may then take a while to try again.
-	t.disrupt(disruption{instance: b.instance, unreachable: s.At.Event.Step.Server, refuses: s.Until != nil})
-	t.stale = t.stale || s.Until != nil
-	if s.Until == nil {
-		t.release(b)
-		t.wait(ctx, maxOutage, func() bool { return t.finished(r) })
-		return nil
+	server := s.At.Event.Step.Server
+	t.disrupt(disruption{instance: b.instance, unreachable: server, refuses: server == trace.Redis})
+	t.stale = t.stale || server == trace.Redis
+	unlocked := new(breakpoint) // never reached, unless the schedule names a step
+	if s.Until != nil {
+		unlocked = t.breakAt(breakpoint{Position: s.Until.Position, except: t.Other(b.instance)})
 	}
-	unlocked := t.breakAt(breakpoint{Position: s.Until.Position, except: t.Other(b.instance)})
 	t.release(b)
 	decided := func() bool { return unlocked.instance != nil || t.finished(r) }
-	err = t.await(ctx, "the Redis client, which may need a timeout for its commands, did not give up", decided)
+	err = t.await(ctx, "the client, which may need a timeout for its commands, did not give up", decided)
 	if t.reached(unlocked) {
 		_, err = t.contend(ctx, t.Other(b.instance), s.Second)
 	}
@@ -150,7 +148,7 @@ func playHangUp(ctx context.Context, t *trial, s Schedule) error {
 		return err
 	}
 	// No answer will tell when the request is over. Its last step does, unless it ends early.
-	t.heal()
+	t.endFaults()
 	steps := t.profile.Steps[s.First.Number]
 	last := steps[len(steps)-1]
 	return t.await(ctx, "the service did not become idle", func() bool {
@@ -199,7 +197,8 @@ func playKill(ctx context.Context, t *trial, s Schedule) error {
 	}
 	b.instance.Kill()
 	t.release(b)
-	if !t.wait(ctx, maxOutage, b.instance.Disconnected) {
+	const closing = 3 * time.Second
+	if !t.wait(ctx, closing, b.instance.Disconnected) {
 		return doubtf("SIGKILL did not close the connections of %s. Is the service a child of --start?", b.instance.Name)
 	}
 	return nil

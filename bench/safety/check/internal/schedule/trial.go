@@ -162,8 +162,8 @@ func (t *trial) disrupt(d disruption) {
 	t.disruption = d
 }
 
-// heal ends all faults but those of Redis itself.
-func (t *trial) heal() {
+// endFaults releases all held steps and ends the disruption. It does not restore Redis after a failover.
+func (t *trial) endFaults() {
 	t.disrupt(disruption{})
 	for _, b := range slices.Clone(t.breakpoints) { // only this goroutine changes the slice
 		t.release(b)

@@ -167,7 +167,7 @@ type Run struct {
 	ID    string // what the user's create command has printed
 	Log   Log
 	State string // what the user's state command has printed at the end
-	// Doubt says why the schedule may not have happened as planned. It is "" if it has.
+	// Doubt is the reason why the run proves nothing, such as a step that was not reached. It is "" if there is none.
 	Doubt string
 	// Unfinished reports that the service never became idle, so that State is not final.
 	Unfinished bool

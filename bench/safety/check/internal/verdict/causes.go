@@ -136,8 +136,9 @@ var (
 	jobNotRetried = guard("job-not-retried",
 		"The caller was told that the work will be done, but nothing runs it again after it has failed. Store the job "+
 			"before you answer, and let the queue retry it.")
-	recordedBeforePayment = guard("recorded-before-payment",
-		"The payment is recorded before it is made. Record it afterwards, and send an idempotency key.")
+	recordedWithoutPayment = guard("recorded-without-payment",
+		"The payment is recorded before it is made, or although it has failed. Record it only once it has succeeded, "+
+			"and send an idempotency key.")
 	noKey = guard("no-key",
 		"The provider gets no idempotency key. Send one that is derived from the order.")
 	keysDiffer = guard("keys-differ",

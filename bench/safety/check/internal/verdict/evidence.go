@@ -333,7 +333,7 @@ func (e evidence) guard(harm string, main results.Cause) (none results.Cause) {
 	case e.Repeatable || !usesDatabase:
 		return none
 	case harm == notPaid:
-		return recordedBeforePayment
+		return recordedWithoutPayment
 	case harm == notDone && e.Asynchronous:
 		return jobNotRetried
 	case excess(harm) || strings.HasPrefix(harm, wrongState) && concurrent:

@@ -38,7 +38,7 @@ type Verdict struct {
 	Reason string // describes the harm, or says why the run is inconclusive
 	// Causes is not empty if the run has failed, and then begins with the cause that names the finding.
 	Causes []results.Cause
-	// Bugs are the mistakes in the lock code that the run has shown, whether or not they have done harm.
+	// Bugs are the mistakes in the lock code that a run without harm has shown.
 	Bugs []results.Cause
 }
 
@@ -76,7 +76,7 @@ func (p *Profile) Judge(run trace.Run) Verdict {
 	case harm != "" && !excess(harm) && p.Asynchronous && !p.RecoveryKnown && run.Log.Interrupted():
 		return Verdict{Result: results.CheckInconclusive, Reason: "the work was still unfinished. " + SetRecovery}
 	case harm != "":
-		return Verdict{Result: results.CheckFailed, Harm: harm, Reason: reason, Causes: e.causes(harm), Bugs: e.bugs()}
+		return Verdict{Result: results.CheckFailed, Harm: harm, Reason: reason, Causes: e.causes(harm)}
 	case run.Doubt != "":
 		return Verdict{Result: results.CheckInconclusive, Reason: run.Doubt}
 	}

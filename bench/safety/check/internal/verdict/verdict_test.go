@@ -164,7 +164,7 @@ func TestJudge(t *testing.T) {
 		"but not a half":              {paying, "sent lock read pay hangs fails unlock", "0", nil, "not-recorded hang-up"},
 		"recorded, but not paid": {
 			paying, "sent lock read write commit killed fails ended B retry lock read unlock done", "100", nil,
-			"not-paid holder-killed recorded-before-payment",
+			"not-paid holder-killed recorded-without-payment",
 		},
 		"two deposits": {work, "sent read held B sent" + work + "done A write commit done", "200", repeatable, "ok"},
 		"a lost update": {

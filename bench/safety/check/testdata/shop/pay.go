@@ -123,7 +123,12 @@ func charge(ctx context.Context, tx *sql.Tx, order, card string) error {
 		must(db.Exec(one("INSERT INTO charges SELECT id FROM orders WHERE id = ?"), order))
 		return callProvider(ctx, order, card)
 	}
-	if err := callProvider(ctx, order, card); err != nil && !has("ignore-decline") {
+	err := callProvider(ctx, order, card)
+	for start := time.Now(); err != nil && has("persistent") && time.Since(start) < 4*time.Second; {
+		time.Sleep(500 * time.Millisecond)
+		err = callProvider(ctx, order, card)
+	}
+	if err != nil && !has("ignore-decline") {
 		return err
 	}
 	if has("slow-batch") {
