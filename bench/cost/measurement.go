@@ -63,12 +63,13 @@ func (m *measurement) run(ctx context.Context) ([]results.Run, error) {
 	}
 
 	stopSeeding := m.data.SeedInBackground(ctx)
-	endNoise := monitor.WatchNoise(m.stack, m.synced)
+	endNoise := monitor.WatchNoise(ctx, m.stack, m.synced)
 	recordings, err := load.Interleave(ctx, plan, jobs)
-	var noise results.Noise
+	var paused time.Duration
 	if len(recordings) > 0 {
-		noise = endNoise(recordings[0].Paused)
+		paused = recordings[0].Paused
 	}
+	noise := endNoise(paused)
 	stopSeeding()
 
 	cleanup, cancel := context.WithTimeout(context.WithoutCancel(ctx), dataset.CleanupTimeout)

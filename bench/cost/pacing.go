@@ -41,9 +41,9 @@ func choosePacing(ctx context.Context, s servers) (driver results.Driver, err er
 	}
 	// Spinning suffers more than sleeping from a passing disturbance, which must not decide for the whole run.
 	for range pacingAttempts {
-		endNoise := monitor.WatchNoise(s.stack, false)
+		endNoise := monitor.WatchNoise(ctx, s.stack, false)
 		driver, err = comparePacing(ctx, s, conditions, plan)
-		if err != nil || driver.Spins || analysis.Disturbance(results.Run{Noise: endNoise(0)}) == "" {
+		if noise := endNoise(0); err != nil || driver.Spins || analysis.Disturbance(results.Run{Noise: noise}) == "" {
 			break
 		}
 	}

@@ -25,7 +25,7 @@ func TestMeasure_SessionLost(t *testing.T) {
 			}
 			run := measureWithFault(t, stack, plan, duringRun, func() {
 				if lose {
-					pause(t, stack, node, 2*ttl)
+					pauseNode(t, stack, node, 2*ttl)
 				}
 			})
 			if anyHasPrefix(run.Warnings, "sessions lost: ") != lose {
@@ -35,7 +35,7 @@ func TestMeasure_SessionLost(t *testing.T) {
 	}
 }
 
-func pause(t *testing.T, stack *env.Stack, node string, d time.Duration) {
+func pauseNode(t *testing.T, stack *env.Stack, node string, d time.Duration) {
 	t.Helper()
 	if err := stack.Faults.Pause(node); err != nil {
 		t.Fatal(err)

@@ -1,10 +1,12 @@
 package monitor
 
 import (
+	"context"
 	"os"
 	"slices"
 	"time"
 
+	"lockcost/bench/cost/internal/pause"
 	"lockcost/env"
 	"lockcost/env/placement"
 	"lockcost/env/usage"
@@ -14,12 +16,13 @@ import (
 // RepeatEnv is the name of an environment variable. If its value is "off", WatchNoise reports no noise.
 const RepeatEnv = "LOCKCOST_REPEAT"
 
-// WatchNoise starts watching what else this machine does. The returned function ends that, and takes the time for
-// which the driver was paused meanwhile. synced says whether a server syncs to disk in every job.
+// WatchNoise starts watching what else this machine does. The caller must end that with the returned function, which
+// takes the time for which the driver was paused meanwhile. synced says whether a server syncs to disk in every job.
 //
 // Whatever the servers may have caused themselves is left out, because a round with noise is discarded, and their
 // stalls would be discarded with it.
-func WatchNoise(stack *env.Stack, synced bool) (end func(driverPaused time.Duration) results.Noise) {
+func WatchNoise(ctx context.Context, stack *env.Stack, synced bool,
+) (end func(driverPaused time.Duration) results.Noise) {
 	if os.Getenv(RepeatEnv) == "off" {
 		return func(time.Duration) results.Noise { return results.Noise{} }
 	}
@@ -41,9 +44,15 @@ func WatchNoise(stack *env.Stack, synced bool) (end func(driverPaused time.Durat
 	}
 	place := placement.Current()
 	cpus := slices.Concat(place.Driver, place.Pin())
+	var pauses *pause.Detector
+	if place.Pinned && !synced { // on the driver's CPUs, the detector would itself be noise
+		pauses, _ = pause.Start(ctx, place.Servers) // without it, there is still the kernel's count of steal
+	}
+	start = time.Now()
 	before := usage.ReadMachine(cpus, servers)
 	return func(paused time.Duration) results.Noise {
 		noise, after := driverOnly(paused), usage.ReadMachine(cpus, servers)
+		serversPaused := pauses.Stop()
 		noise.CPUs, noise.OthersHidden = len(cpus), !after.Complete
 		capacity := float64(noise.WindowNS) * float64(max(len(cpus), 1))
 		noise.OtherProcessesRatio = float64(after.OtherCPUTime(before)) / capacity
@@ -55,7 +64,7 @@ func WatchNoise(stack *env.Stack, synced bool) (end func(driverPaused time.Durat
 			noise.DriverPauseRatio = 0
 			return noise
 		}
-		noise.StealRatio = float64(after.Steal(before)) / capacity
+		noise.StealRatio = float64(max(after.Steal(before), serversPaused)) / capacity
 		noise.OtherWritesBytes = after.OtherWrites(before)
 		return noise
 	}
