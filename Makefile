@@ -121,16 +121,17 @@ $(EXAMPLES)/python/.venv/installed: $(EXAMPLES)/python/requirements.txt
 	$(@D)/bin/python -m pip install -q --disable-pip-version-check -r $<
 	@touch $@
 
-# Debian's mirror has some of these suites, and Ubuntu's has the others. A version that is
-# in neither is skipped, except in CI.
+# Debian's mirror has the first of these stable suites, and Ubuntu's has the others. No stable suite has the newest
+# servers, so those are pinned builds from conda-forge. A version that cannot be had is skipped, except in CI.
 SERVERS := $${XDG_CACHE_HOME:-$$HOME/.cache}/lockcost/servers
 SUITES  := trixie,questing,resolute
-NEWEST  := forky,sid,resolute
+CONDA    = [ -d "$(SERVERS)/$(1)/bin" ] || micromamba create -q -y -c conda-forge -p "$(SERVERS)/$(1)" $(2)
 
-versions: ## newer Redis and Valkey, unpacked into the cache directory
+versions: ## newer Redis and Valkey, in the cache directory; the newest need micromamba
 	@sh env/unpack.sh "$(SERVERS)/valkey-8" $(SUITES) valkey-tools valkey-server || [ -z "$$CI" ]
 	@sh env/unpack.sh "$(SERVERS)/redis-8" $(SUITES) redis-tools redis-server || [ -z "$$CI" ]
-	@sh env/unpack.sh "$(SERVERS)/valkey-9" $(NEWEST) valkey-tools valkey-server || [ -z "$$CI" ]
+	@$(call CONDA,valkey-9,valkey-server=9.1.0) || [ -z "$$CI" ]
+	@$(call CONDA,redis-8.8,redis-server=8.8.0) || [ -z "$$CI" ]
 
 image: ## an image with the servers, for --env container without a registry
 	@sh env/deps.sh debootstrap=debootstrap

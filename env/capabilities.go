@@ -17,13 +17,14 @@ type Command string
 // The optional commands.
 const (
 	CmdConfig Command = "CONFIG GET"
+	CmdEval   Command = "EVAL"
 	CmdHello  Command = "HELLO"
 	CmdInfo   Command = "INFO"
 	CmdScript Command = "SCRIPT LOAD"
 	CmdWait   Command = "WAIT"
 )
 
-// probeCalls holds a harmless invocation of each optional command.
+// probeCalls holds a harmless invocation of each optional command that needs no key.
 var probeCalls = map[Command][]any{
 	CmdConfig: {"config", "get", "appendonly"},
 	CmdHello:  {"hello", 2},
@@ -69,6 +70,11 @@ func reasonFor(err error) Reason {
 		return Unknown
 	}
 	return Rejected
+}
+
+// IsKeyDenied reports whether err means that the ACL allows a command, but not its key.
+func IsKeyDenied(err error) bool {
+	return redis.IsPermissionError(err) && strings.Contains(err.Error(), "permissions to access")
 }
 
 // IsDisconnect reports whether err means that the peer closed the connection.

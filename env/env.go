@@ -112,6 +112,9 @@ func (s *Stack) SharesDriverCPUs() bool {
 
 // isLocal reports whether an address belongs to this machine, or to one of its containers.
 func isLocal(addr string) bool {
+	if IsSocket(addr) {
+		return true
+	}
 	host, _, _ := net.SplitHostPort(addr)
 	ips, _ := net.LookupIP(host)
 	interfaces, _ := net.Interfaces()

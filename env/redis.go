@@ -19,13 +19,15 @@ const adminTimeout = 3 * time.Second
 
 // Redis holds the addresses and credentials of a Redis deployment.
 type Redis struct {
-	Primary    string
+	Primary    string // host:port, or the absolute path of a Unix socket
 	Replicas   []string
 	Sentinels  []string
 	MasterName string // the Sentinels' name for the primary
 	Username   string
 	Password   string
 	DB         int
+	// KeyPrefix goes in front of the names of all keys that lockcost writes.
+	KeyPrefix string
 	// PasswordFile, if set, takes the place of Password. It is read for each new connection.
 	PasswordFile string
 	// TLS is nil for plaintext. Without a ServerName, the dialed host is verified.
@@ -99,6 +101,9 @@ func (r Redis) Options(addr string) *redis.Options {
 	return o
 }
 
+// IsSocket reports whether the address of a Redis server is the path of a Unix socket.
+func IsSocket(addr string) bool { return strings.HasPrefix(addr, "/") }
+
 // SentinelOptions is Options for one of the stack's Sentinels.
 func (r Redis) SentinelOptions(addr string) *redis.Options {
 	return Redis{Username: r.SentinelUsername, Password: r.SentinelPassword, TLS: r.TLS}.Options(addr)
@@ -161,6 +166,12 @@ func Probe(ctx context.Context, r Redis) (Unavailable, error) {
 			return nil, refusal
 		}
 	}
+	// The script has a key because a proxy routes by it. Redis may refuse that key, or redirect it to another node.
+	if refusal := call("eval", "return 1", 1, r.KeyPrefix+"lockcost:probe"); refusal != nil {
+		if reason := reasonFor(refusal); reason == Unknown || reason == Denied && !IsKeyDenied(refusal) {
+			r.Unavailable[CmdEval] = reason
+		}
+	}
 	if len(r.Unavailable) == 0 {
 		return nil, nil
 	}
@@ -194,27 +205,4 @@ func (r Redis) Addrs() []string {
 		addrs = append(append(addrs, s.Primary), s.Replicas...)
 	}
 	return addrs
-}
-
-// clockSamples is the number of TIME commands that ClockOffset sends. It uses the one with the lowest RTT.
-const clockSamples = 20
-
-// ClockOffset returns how far the local clock is ahead of the primary's. The uncertainty
-// is half the RTT.
-func ClockOffset(ctx context.Context, r Redis) (offset, uncertainty time.Duration, err error) {
-	client := r.Client(r.Primary)
-	defer client.Close()
-	for i := range clockSamples {
-		start := time.Now()
-		serverTime, err := client.Time(ctx).Result()
-		half := time.Since(start) / 2
-		if err != nil {
-			return 0, 0, fmt.Errorf("TIME on %s: %w", r.Primary, err)
-		}
-		if i == 0 || half < uncertainty {
-			offset = start.Add(half).Sub(serverTime)
-			uncertainty = half
-		}
-	}
-	return offset, uncertainty + time.Microsecond, nil // TIME counts microseconds
 }

@@ -21,7 +21,7 @@ import (
 
 // Schema names the layout of run.json. It gets a new number when a change breaks
 // existing readers.
-const Schema = "lockcost/run/v5"
+const Schema = "lockcost/run/v6"
 
 // Record is the content of run.json: the record of one `lockcost run`. All times
 // are in nanoseconds.
@@ -87,13 +87,11 @@ type Plan struct {
 	Replicas    *int   `json:"replicas"` // nil if the server does not report them
 	Sentinels   int    `json:"sentinels"`
 	Durability  string `json:"durability"` // relaxed or strict; "": the servers' own defaults
-	// In a sharded run, several drivers share the load, and RatePerS is their total rate. Shards is the number of
-	// drivers. Shard is the number of the driver that wrote this record, or 0 in a merged record. All drivers
-	// start their first warm-up at StartAt, and each later one GapNS after the previous measured window has ended.
-	Shard   int       `json:"shard,omitempty"` // from 1
-	Shards  int       `json:"shards,omitempty"`
-	StartAt time.Time `json:"start_at,omitzero"`
-	GapNS   int64     `json:"gap_ns,omitempty"`
+	// In a distributed run, several drivers share the load, and RatePerS is their total rate. Driver is the number of
+	// the one that wrote this record, from 1, or 0 in a merged record. RunID is random, and the same for all of them.
+	Driver  int    `json:"driver,omitempty"`
+	Drivers int    `json:"drivers,omitempty"`
+	RunID   string `json:"run_id,omitempty"`
 	// NotRun lists the skipped paths, each with the reason.
 	NotRun []string `json:"not_run,omitempty"`
 }
@@ -116,13 +114,16 @@ type Environment struct {
 	Clients     []Client  `json:"clients,omitempty"` // the lock libraries and custom clients on Redis
 	// TLS says how the certificates of Redis were checked; "" for plaintext.
 	TLS string `json:"tls,omitempty"`
+	// ReleaseCommand is the command with which some paths released their locks in place of a script, such as DELEX.
+	ReleaseCommand string `json:"release_command,omitempty"`
 	// Unavailable lists the optional commands that the Redis endpoint lacks.
 	Unavailable []UnavailableCommand `json:"unavailable_commands,omitempty"`
 	// ClusterShards is the number of primaries of a Redis Cluster, and 0 for other topologies.
 	// Plan.Replicas then counts the replicas of one shard.
 	ClusterShards int      `json:"cluster_shards,omitempty"`
 	Notes         []string `json:"notes,omitempty"` // caveats
-	// Incidents lists the failovers of the ledger, and anything that could not be removed from the servers.
+	// Incidents lists the failovers of the ledger, a driver that has failed, and anything that could not be removed
+	// from the servers.
 	Incidents []string `json:"incidents,omitempty"`
 }
 

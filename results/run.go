@@ -62,7 +62,6 @@ type Run struct {
 	CPUNS      map[string]float64 `json:"cpu_ns_per_op,omitempty"`
 	Work       Work               `json:"work_per_op,omitzero"`
 	Contention *Contention        `json:"contention,omitempty"` // only with hot keys
-	Clock      *Clock             `json:"clock,omitempty"`      // only with several drivers
 }
 
 // Work is the mean number of round trips and commits of an operation. A count is nil if it

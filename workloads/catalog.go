@@ -27,10 +27,10 @@ func Catalog() []Path {
 		name: "key", values: []string{"charge", "marker"}, help: "the unique key is on the charge, or on a marker row",
 	}
 	return append(all,
-		pair("fencing", setnx, "token", tokenOption(), poolOption, pollOption),
-		pair("idempotent", setnx, "unique", key, poolOption, pollOption),
-		pair("conditional", setnx, "conditional", poolOption, pollOption),
-		pair("combined", find("setnx-wait"), "token+unique", tokenOption(), poolOption, pollOption),
+		pair("fencing", setnx, "token", tokenOption(), releaseOption, poolOption, pollOption),
+		pair("idempotent", setnx, "unique", key, releaseOption, poolOption, pollOption),
+		pair("conditional", setnx, "conditional", releaseOption, poolOption, pollOption),
+		pair("combined", find("setnx-wait"), "token+unique", tokenOption(), releaseOption, poolOption, pollOption),
 		pair("optimistic", none, "version"),
 		pair("row-lock", none, "row-lock"),
 	)
@@ -65,7 +65,7 @@ func locks() []Path {
 			options: []option{
 				{name: "form", values: []string{"command", "script"},
 					help: "one command, or SETNX and PEXPIRE in a script"},
-				poolOption, pollOption,
+				releaseOption, poolOption, pollOption,
 			},
 			service: Redis, tokens: true,
 			locker: newSetNX,
@@ -87,7 +87,7 @@ func locks() []Path {
 			Summary: "setnx, granted once enough replicas acknowledge (WAIT), else rolled back",
 			options: []option{
 				{name: "round-trips", values: []string{"1", "2"}, help: "SET and WAIT pipelined, or sequential"},
-				poolOption, pollOption,
+				releaseOption, poolOption, pollOption,
 			},
 			service: Redis, waitsForReplicas: true, tokens: true,
 			locker: newSetNXWait,
@@ -95,7 +95,7 @@ func locks() []Path {
 		{
 			Name: "waitaof", Kind: KindReplicated,
 			Summary: "setnx, granted once primary and replicas have fsynced (WAITAOF, Redis 7.2)",
-			options: []option{poolOption, pollOption},
+			options: []option{releaseOption, poolOption, pollOption},
 			service: Redis, waitsForReplicas: true, needsFsync: true,
 			locker: func(p lockerDeps) (lock.Locker, error) {
 				return redis.NewWaitAOF(p.redis, redis.WaitOptions{Replicas: p.WaitReplicas, Timeout: p.WaitTimeout})

@@ -19,11 +19,13 @@ import (
 // StaleAfter is how long after its last heartbeat a measurement counts as killed.
 const StaleAfter = time.Minute
 
-// ownedKey matches the Redis keys of a namespace and captures its ID.
-var ownedKey = regexp.MustCompile(`^(?:` + redissonTokenPrefix + `\{?)?lockcost:([0-9a-f]{8}):`)
+// ownedKeys returns a pattern that matches the Redis keys of a namespace below the user's prefix, and captures its ID.
+func ownedKeys(prefix string) *regexp.Regexp {
+	return regexp.MustCompile(`^(?:` + redissonTokenPrefix + `\{?)?` + regexp.QuoteMeta(prefix) + `lockcost:([0-9a-f]{8}):`)
+}
 
 // ValidID reports whether id has the form of a namespace ID.
-func ValidID(id string) bool { return len(id) == 8 && ownedKey.MatchString("lockcost:"+id+":") }
+func ValidID(id string) bool { return len(id) == 8 && ownedKeys("").MatchString("lockcost:"+id+":") }
 
 // State says whether the measurement that owns a namespace is still running, judging by its heartbeat.
 type State string
@@ -55,14 +57,14 @@ func Clean(ctx context.Context, stack *env.Stack, ids []string, dryRun bool) ([]
 		return nil, err
 	}
 	defer client.Close()
-	all, err := client.Scan(ctx, "*lockcost:*")
+	all, err := client.Scan(ctx, "*"+stack.Redis.KeyPrefix+"lockcost:*")
 	if err != nil {
 		return nil, err
 	}
 	slices.Sort(all)
-	keys := map[string][]string{}
+	keys, owned := map[string][]string{}, ownedKeys(stack.Redis.KeyPrefix)
 	for _, key := range slices.Compact(all) {
-		if m := ownedKey.FindStringSubmatch(key); m != nil {
+		if m := owned.FindStringSubmatch(key); m != nil {
 			keys[m[1]] = append(keys[m[1]], key)
 		}
 	}

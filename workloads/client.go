@@ -86,6 +86,13 @@ func (p Path) openClient(ctx context.Context, stack *env.Stack, s Settings) (*cl
 	if err := p.CheckCluster(); err != nil && stack.Redis.IsCluster() {
 		return nil, err
 	}
+	if p.service == Redis && env.IsSocket(stack.Redis.Primary) {
+		return nil, lock.Unsupportedf("a lock library needs TCP, but --redis is a Unix socket: give its host:port")
+	}
+	if p.service == Redis && p.client.Language != "" && !stack.Redis.Supports(env.CmdEval) {
+		return nil, lock.Unsupportedf("it needs %s, which this endpoint lacks (%s)",
+			env.CmdEval, stack.Redis.Unavailable[env.CmdEval])
+	}
 	if err := p.checkScriptCache(stack.Redis); err != nil {
 		return nil, err
 	}

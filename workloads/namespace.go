@@ -51,7 +51,7 @@ func NewNamespace(stack *env.Stack, id string, paths []Path) *Namespace {
 }
 
 // KeyPrefix returns the value for Settings.Prefix.
-func (n *Namespace) KeyPrefix() string { return "lockcost:" + n.ID + ":" }
+func (n *Namespace) KeyPrefix() string { return n.stack.Redis.KeyPrefix + "lockcost:" + n.ID + ":" }
 
 // TablePrefix returns the value for Settings.Tables.
 func (n *Namespace) TablePrefix() string { return "lockcost_" + n.ID + "_" }
@@ -121,7 +121,7 @@ func (n *Namespace) register(ctx context.Context, stores []string) error {
 	if err != nil {
 		return err
 	}
-	err = redis.Check(ctx, client, redis.Requirements{Prefix: n.KeyPrefix()})
+	err = redis.Check(ctx, client, redis.Requirements{Prefix: n.KeyPrefix(), Scriptless: true})
 	if err := errors.Join(err, client.Close()); err != nil {
 		return err
 	}

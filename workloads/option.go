@@ -50,6 +50,11 @@ var poolOption = option{
 	},
 }
 
+var releaseOption = option{
+	name: "release", values: []string{"script", "command"},
+	help: "a script, or DELEX on Redis 8.4 and DELIFEQ on Valkey 9",
+}
+
 var pollOption = option{
 	name: "poll", syntax: "TIME[-TIME]", help: "time between attempts on a held lock, fixed or as a range",
 	parse: func(value string) (string, error) {

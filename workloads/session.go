@@ -24,6 +24,8 @@ type Session struct {
 	// there are none, or if all operations share one.
 	PoolSize       int
 	LedgerPoolSize int
+	// ReleaseCommand is the command that releases the lock in place of a script, or "".
+	ReleaseCommand string
 
 	connections
 	provider      *provider.Client // nil without Settings.Provider
@@ -33,6 +35,7 @@ type Session struct {
 	adapter       *clients.Adapter // nil for a built-in locker
 	sharedAdapter bool             // the adapter outlives the session
 	sharedRedis   bool
+	scriptless    bool // lockcost itself runs no script for the path
 	ownsDB        bool
 }
 
@@ -88,6 +91,9 @@ func (p Path) open(ctx context.Context, stack *env.Stack, s Settings, session *S
 	if err != nil {
 		return err
 	}
+	if err := p.chooseRelease(ctx, stack.Redis, s, session); err != nil {
+		return err
+	}
 	session.watchdog, _ = session.Locker.(*redis.Watchdog)
 	switch {
 	case s.AcquireTimeout == 0:
@@ -108,6 +114,23 @@ func (p Path) open(ctx context.Context, stack *env.Stack, s Settings, session *S
 		session.Locker = lock.WithMinter(session.Locker, session.db)
 	}
 	return nil
+}
+
+// chooseRelease makes a plain Redis lock release with a command if the path asks for that, or if Redis runs no scripts
+// and the path does not insist on one.
+func (p Path) chooseRelease(ctx context.Context, r env.Redis, s Settings, session *Session) (err error) {
+	locker, plain := session.Locker.(*redis.Locker)
+	switch chosen := p.chosen[releaseOption.name]; {
+	case !plain:
+	case chosen == "command":
+		session.ReleaseCommand, err = locker.ReleaseWithCommand(ctx, s.Prefix)
+	case chosen == "" && !r.Supports(env.CmdEval):
+		if session.ReleaseCommand, err = locker.ReleaseWithCommand(ctx, s.Prefix); err != nil {
+			return fmt.Errorf("this endpoint lacks %s (%s); %w", env.CmdEval, r.Unavailable[env.CmdEval], err)
+		}
+	}
+	session.scriptless = p.Control || p.client != nil || plain && !locker.UsesScripts()
+	return err
 }
 
 // LibraryOnRedis reports whether the lock is taken by a library on Redis. Only the servers can count the requests
@@ -168,7 +191,7 @@ func (p Path) Check(ctx context.Context, session *Session, s Settings) error {
 	if session.redis != nil {
 		needs := redis.Requirements{
 			Path: p.Label(), Prefix: s.Prefix,
-			Tokens: p.countsInRedis(), WaitAOF: p.needsFsync,
+			Tokens: p.countsInRedis(), WaitAOF: p.needsFsync, Scriptless: session.scriptless,
 		}
 		if p.waitsForReplicas && p.client == nil {
 			needs.Replicas = s.WaitReplicas

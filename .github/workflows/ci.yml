@@ -22,5 +22,6 @@ jobs:
         with:
           go-version-file: go.mod
           cache: false # the script checks that a bare machine works
+      - uses: mamba-org/setup-micromamba@v2 # for the newest Redis and Valkey
       # Real-time priorities and debootstrap need root.
       - run: sudo env "PATH=$PATH" .ci/run

@@ -50,7 +50,7 @@ func (p Plan) Check() error {
 		p.checkPathNeeds(),
 		p.checkNodes(),
 		p.checkNetworks(),
-		p.checkShard(),
+		p.checkShare(),
 	)
 	if err != nil {
 		return err
@@ -150,16 +150,16 @@ func (p Plan) checkNetworks() error {
 	return nil
 }
 
-// checkShard checks the flags for several drivers.
-func (p Plan) checkShard() error {
-	s := p.Shard
+// checkShare checks the flags for several drivers.
+func (p Plan) checkShare() error {
+	s := p.Share
 	if s.Count == 0 {
 		return nil
 	}
 	return cmp.Or(
-		experiment.ErrorIf(s.Count < 0 || s.Count > load.MaxShards || s.Number < 1 || s.Number > s.Count,
-			"--shard %d/%d: want I/N with 1 <= I <= N <= %d", s.Number, s.Count, load.MaxShards),
-		experiment.ErrorIf(s.Gap != 0 && s.Gap < 2*startupTime, "--gap %v: must be at least %v", s.Gap, 2*startupTime),
+		experiment.ErrorIf(s.Count < 0 || s.Count > load.MaxDrivers || s.Number < 1 || s.Number > s.Count,
+			"--driver %d/%d: want I/N with 1 <= I <= N <= %d", s.Number, s.Count, load.MaxDrivers),
+		experiment.ErrorIf(s.StartTimeout <= 0, "--start-timeout %v: must be positive", s.StartTimeout),
 	)
 }
 
@@ -182,7 +182,7 @@ func (p Plan) checkHotKeys() error {
 		experiment.ErrorIf(!(p.HotShare > 0 && p.HotShare <= 1), "--hot-share: must be above 0%%"),
 		experiment.ErrorIf(p.Arrivals != load.Poisson, "--arrivals %s: with --keys they are random; "+
 			"evenly spaced jobs would never wait", p.Arrivals),
-		experiment.ErrorIf(p.Shard.Count > 0, "--keys: not with --shard, since one driver must see all waiters"),
+		experiment.ErrorIf(p.Share.Count > 0, "--keys: not with --driver, since one driver must see all waiters"),
 		experiment.ErrorIf(slices.ContainsFunc(p.Paths, func(path workloads.Path) bool { return path.Control }),
 			"--keys: ping and null take no lock; remove them from --paths"),
 		experiment.ErrorIf(p.Utilizations != nil && rate > maxDerivedRate,

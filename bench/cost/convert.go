@@ -1,7 +1,6 @@
 package cost
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
@@ -75,11 +74,7 @@ func (p Plan) record() results.Plan {
 	if p.Utilizations != nil {
 		plan.RatePerS, plan.Workers = 0, p.Workers
 	}
-	if p.Shard.Count > 0 {
-		plan.Shard, plan.Shards = p.Shard.Number, p.Shard.Count
-		plan.StartAt = p.Shard.StartAt.UTC()
-		plan.GapNS = int64(cmp.Or(p.Shard.Gap, p.DefaultGap()))
-	}
+	plan.Driver, plan.Drivers, plan.RunID = p.Share.Number, p.Share.Count, p.Share.id
 	for _, path := range p.measured() {
 		plan.Paths = append(plan.Paths, path.Label())
 	}

@@ -83,7 +83,7 @@ func (m *measurement) run(ctx context.Context) ([]results.Run, error) {
 	// After Ctrl-C, fewer slots have run than planned, and only those have keys to remove.
 	m.data.Slots = recordings[0].Slots
 	if endCount != nil {
-		endCount(cleanup, &runs[0], recordings[0].Slots, max(plan.Shard.Count, 1))
+		endCount(cleanup, &runs[0], recordings[0].Slots, max(plan.Share.Count, 1))
 	}
 	err = errors.Join(err, m.logs.Close())
 	if runs[0].Interrupted && !slices.ContainsFunc(runs, func(r results.Run) bool { return r.Offered > 0 }) {

@@ -60,7 +60,7 @@ func comparePacing(ctx context.Context, s servers, conditions results.Conditions
 	defer reference.Close()
 	plan.Rate = min(plan.Rate, pacingRate)
 	plan.Arrivals = load.Constant
-	plan.Shard = load.Shard{}
+	plan.Share = load.Share{}
 	plan.Stages = plan.Stages[:1]
 	all := plan
 	all.Warmup, all.Duration = 0, 2*pacingTrials*(pacingWarmup+pacingWindow)

@@ -16,7 +16,7 @@
 //     It also calibrates the driver (pacing.go) and warms up servers and lock libraries (warmup.go).
 //   - The type servers (servers.go) connects paths to the servers. Its pools are sized in pools.go, and
 //     services.go works out how durable a lock is.
-//   - A Plan (plan.go, check.go, network.go, shard.go, convert.go) says what to measure.
+//   - A Plan (plan.go, check.go, network.go, distributed.go, convert.go) says what to measure.
 //   - The internal packages do not depend on Plan. Package job times one job, dataset provides its keys and
 //     orders, monitor watches the servers, and intervallog writes the logs.
 package cost
@@ -91,7 +91,7 @@ type Plan struct {
 	// At least one path must remain.
 	SkipUnsupported bool
 	Skipped         []string // paths that the caller has already skipped, each with the reason
-	Shard           Shard    // this driver's part, if several drivers share the load
+	Share           Share    // this driver's part, if several drivers share the load
 }
 
 // DefaultPlan returns the defaults of `lockcost run`, without paths.
@@ -107,7 +107,7 @@ func DefaultPlan() Plan {
 // the number needed if every operation runs until its timeout, so that the workers are never the bottleneck.
 func (p Plan) workers(rate float64) int {
 	timeout := max(p.OpTimeout, p.WaitTimeout) + p.AcquireTimeout
-	need := 2 * rate / float64(max(p.Shard.Count, 1)) * (timeout + p.Hold).Seconds()
+	need := 2 * rate / float64(max(p.Share.Count, 1)) * (timeout + p.Hold).Seconds()
 	return cmp.Or(p.Workers, int(min(max(math.Ceil(need), minWorkers), maxWorkers)))
 }
 
@@ -126,7 +126,7 @@ func (p Plan) DefaultDuration() time.Duration {
 	if p.Keys > 0 {
 		return p.hotDuration()
 	}
-	if p.Shard.Count > 0 || !(p.Rate > LowRate) {
+	if p.Share.Count > 0 || !(p.Rate > LowRate) {
 		return maxDuration
 	}
 	return max(DefaultPlan().Duration, time.Duration(roundSamples/p.Rate*float64(time.Second)).Round(time.Millisecond))
@@ -174,7 +174,7 @@ func (p Plan) load(s Schedule) load.Plan {
 		Rate: s.RatePerS, Arrivals: p.Arrivals, Seed: p.Seed + uint64(s.Round),
 		Warmup: warmup, Duration: s.Duration * time.Duration(len(s.Paths)), Slice: p.slice(s.Conditions),
 		Workers: p.workers(s.RatePerS), Timeout: p.OpTimeout + p.AcquireTimeout, Hold: p.Hold,
-		Stages: job.Stages, Classify: job.Classify, Shard: p.Shard.toLoad(),
+		Stages: job.Stages, Classify: job.Classify, Share: p.Share.toLoad(),
 	}
 }
 

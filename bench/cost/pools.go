@@ -24,7 +24,7 @@ const (
 
 // inFlight returns how many of this driver's jobs are, on average, in a step of duration d at the same time.
 func (p Plan) inFlight(c results.Conditions, d time.Duration) int {
-	return int(c.RatePerS / float64(max(p.Shard.Count, 1)) * d.Seconds())
+	return int(c.RatePerS / float64(max(p.Share.Count, 1)) * d.Seconds())
 }
 
 // poolLoad holds everything besides the schedule that determines how many connections are needed.
@@ -41,7 +41,7 @@ func (l poolLoad) demands(c results.Conditions, paths []workloads.Path) map[env.
 	for _, service := range workloads.Services() {
 		if service.Limit != nil && l.plan.Uses(service) { // each lock holder occupies a connection
 			need := minSpare + l.plan.inFlight(c, l.plan.Hold*3/2)
-			all[env.Kind(service.Name)] = workloads.Demand{Need: need, Clients: l.plan.Shard.Count}
+			all[env.Kind(service.Name)] = workloads.Demand{Need: need, Clients: l.plan.Share.Count}
 		}
 	}
 	if c.Effect == results.EffectCharge {
@@ -60,7 +60,7 @@ func (l poolLoad) redisDemand(c results.Conditions, paths []workloads.Path) work
 	return workloads.Demand{
 		Need:    minSpare + l.plan.inFlight(c, 2*busy),
 		Want:    spareConnections + l.plan.inFlight(c, 2*busy+stall),
-		Clients: l.plan.Shard.Count, Paths: l.plan.Paths,
+		Clients: l.plan.Share.Count, Paths: l.plan.Paths,
 	}
 }
 
@@ -68,7 +68,7 @@ func (l poolLoad) ledgerDemand(c results.Conditions) workloads.Demand {
 	// A much larger pool lets a short stall turn into a lasting overload: with 128 busy
 	// threads on one CPU, MariaDB did a third fewer jobs than with a few.
 	const perCPU, maxActive = 24, 128
-	active := maxActive / max(l.plan.Shard.Count, 1)
+	active := maxActive / max(l.plan.Share.Count, 1)
 	if l.stack.Owned {
 		active = min(perCPU*cmp.Or(len(l.stack.Pinned), runtime.NumCPU()), maxActive)
 	}
@@ -77,5 +77,5 @@ func (l poolLoad) ledgerDemand(c results.Conditions) workloads.Demand {
 		busy += l.plan.Hold * 3 / 2
 	}
 	n := l.plan.inFlight(c, busy)
-	return workloads.Demand{Need: minSpare + n, Want: max(active, minSpare) + n, Clients: l.plan.Shard.Count}
+	return workloads.Demand{Need: minSpare + n, Want: max(active, minSpare) + n, Clients: l.plan.Share.Count}
 }

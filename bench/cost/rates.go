@@ -106,7 +106,7 @@ func planRates(ctx context.Context, t *Testbed, c results.Conditions) (rates []f
 // be lowered, or if the jobs would delay each other's acquires, they are preceded by entries that measure only the
 // acquire, at the planned rate and without the ledger.
 func planComparisons(ctx context.Context, t *Testbed, c results.Conditions) ([]results.Path, error) {
-	if t.plan.Shard.Count > 0 { // the drivers do not communicate, so they cannot agree on a lower rate
+	if t.plan.Share.Count > 0 { // all drivers must follow the same plan
 		return t.Entries(c), nil
 	}
 	jobs, err := chooseRate(ctx, t, c)

@@ -38,7 +38,7 @@ func (p Plan) isolated(path workloads.Path, entry results.Path) bool {
 		path.Synced() || // needs different Redis settings than the other paths
 		analysis.Saturated(entry) || // would leave a backlog for the next path
 		p.Keys > 0 || // would contend for the next path's locks
-		p.Shard.Count > 0 || // clock skew between drivers would mix short slices
+		p.Share.Count > 0 || // drivers start within an RTT of each other, which would mix short slices
 		p.slice(entry.Conditions) > p.duration(entry.Conditions)
 }
 
@@ -118,7 +118,7 @@ func (p Plan) remaining(c results.Comparison, budget int) int {
 	switch {
 	case c.Superseded():
 		return 0
-	case p.Shard.Count > 0: // the drivers do not communicate, so they cannot agree on repeating a round
+	case p.Share.Count > 0: // all drivers must follow the same plan
 		return planned
 	}
 	missing := analysis.SelectRounds(c, p.Rounds)
@@ -139,6 +139,9 @@ func (r *rounds) progress() experiment.Progress {
 	p := experiment.Progress{Step: "measuring", Unit: "rounds"}
 	for i, c := range results.Comparisons(r.record.Paths) {
 		each := plan.Warmup + time.Duration(len(c.Paths))*plan.duration(c.Conditions)
+		if plan.Share.Count > 0 { // each path has a schedule of its own
+			each = time.Duration(len(c.Paths)) * (startDelay + plan.Warmup + plan.duration(c.Conditions))
+		}
 		if r.measured > 0 {
 			each = time.Since(r.start) / time.Duration(r.measured)
 		}
@@ -183,7 +186,7 @@ func (r *rounds) round(ctx context.Context, c results.Comparison, progress exper
 		for i, run := range runs {
 			group[i].Runs = append(group[i].Runs, run)
 		}
-		if t.plan.Shard.Count == 0 {
+		if t.plan.Share.Count == 0 {
 			analysis.SelectRounds(c, t.plan.Rounds)
 		}
 		if err = errors.Join(err, r.save()); err != nil || ctx.Err() != nil {

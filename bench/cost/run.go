@@ -1,6 +1,7 @@
 package cost
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,7 +10,9 @@ import (
 	"time"
 
 	"lockcost/bench/internal/experiment"
+	"lockcost/bench/load"
 	"lockcost/env"
+	"lockcost/env/placement"
 	"lockcost/results"
 	"lockcost/results/analysis"
 	"lockcost/results/store"
@@ -28,11 +31,15 @@ func Run(
 	if previous != nil {
 		plan.Seed = previous.Plan.Seed
 	}
+	if plan.needsAllCPUs(stack) {
+		placement.Unpin()
+	}
 	t, err := NewTestbed(ctx, plan, stack, func(step string) { watch(experiment.Progress{Step: step}) })
 	if err != nil {
 		return previous, err
 	}
 	defer func() {
+		plan.Share.stop(cmp.Or(ctx.Err(), err))
 		err = errors.Join(err, t.Close(ctx))
 		if t.Report(&record.Anomalies, &record.Environment) && record.Count() > 0 {
 			err = errors.Join(err, dir.Save(record))
@@ -60,13 +67,16 @@ func Run(
 	if err := save(); err != nil {
 		return record, err
 	}
-	if plan.Shard.Count > 0 {
-		at := plan.Shard.StartAt.Format(time.TimeOnly)
-		watch(experiment.Progress{Step: "waiting for the other drivers, to begin at " + at})
-	}
 	err = (&rounds{testbed: t, record: record, logDir: dir.Name(), save: save, watch: watch}).measure(ctx)
 	record.Interrupted = err != nil || ctx.Err() != nil
 	return record, errors.Join(err, save())
+}
+
+// needsAllCPUs reports whether the driver should give up its pinning. That keeps it apart from servers on this machine,
+// and lets it spin at low rates. Several drivers on one machine would all choose the same CPUs.
+func (p Plan) needsAllCPUs(stack *env.Stack) bool {
+	schedule := p.load(Schedule{Conditions: p.Conditions(results.Network{})})
+	return p.Share.Count > 0 || !stack.Owned && !stack.SharesDriverCPUs() && !load.Spins(schedule)
 }
 
 func newRecord(ctx context.Context, t *Testbed) (*results.Record, error) {

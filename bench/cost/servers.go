@@ -1,10 +1,13 @@
 package cost
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"lockcost/bench/cost/internal/dataset"
@@ -31,12 +34,14 @@ type servers struct {
 	// replicaWait is how long an acquire with WAIT and its release took on the user's servers, as measured by
 	// check. It is 0 if that was not measured.
 	replicaWait time.Duration
+	// releaseCommand is the command with which some path releases its lock in place of a script, or "".
+	releaseCommand string
 }
 
 // newNamespace returns a namespace for the plan. A sharedID of "" makes it private to this driver.
 func newNamespace(ctx context.Context, plan Plan, stack *env.Stack, sharedID string) (*dataset.Namespace, error) {
 	return dataset.NewNamespace(ctx, stack, dataset.Options{
-		Paths: plan.withControl(), TTL: plan.TTL, Ledger: plan.Ledger, SharedID: sharedID, Driver: plan.Shard.Number,
+		Paths: plan.withControl(), TTL: plan.TTL, Ledger: plan.Ledger, SharedID: sharedID, Driver: plan.Share.Number,
 	})
 }
 
@@ -174,8 +179,9 @@ const firstAckTimeout = 3 * time.Second
 // check verifies that the servers have what the path needs, and does one operation, so that
 // a path that cannot work is refused before any load.
 func (s *servers) check(ctx context.Context, path workloads.Path) error {
+	waitTimeout := s.plan.WaitTimeout
 	if path.Synced() {
-		defer func(timeout time.Duration) { s.plan.WaitTimeout = timeout }(s.plan.WaitTimeout)
+		defer func() { s.plan.WaitTimeout = waitTimeout }()
 		// Without load, a replica reports what it has synced only once a second.
 		s.plan.WaitTimeout = max(s.plan.WaitTimeout, firstAckTimeout)
 	}
@@ -193,6 +199,7 @@ func (s *servers) check(ctx context.Context, path workloads.Path) error {
 	if err := path.Check(ctx, open.paths[0], s.settings(conditions)); err != nil {
 		return err
 	}
+	s.releaseCommand = cmp.Or(s.releaseCommand, open.paths[0].ReleaseCommand)
 	data := s.namespace.Allocate(load.Plan{Rate: 1, Duration: time.Second}, conditions.Effect)
 	t := job.Task{Dataset: data, Session: open.paths[0]}
 	if err := t.Seed(ctx); err != nil {
@@ -210,6 +217,9 @@ func (s *servers) check(ctx context.Context, path workloads.Path) error {
 		}
 	}
 	switch {
+	case errors.Is(err, lock.ErrUnreplicated) && path.Synced():
+		return lock.Unsupportedf("path %s: %v; set appendonly yes and appendfsync always on the primary and its replicas",
+			path.Label(), err)
 	case errors.Is(err, lock.ErrUnreplicated) && !s.stack.Redis.Supports(env.CmdInfo):
 		return lock.Unsupportedf("%s needs replicas, but fewer than %d acknowledged a lock within --wait-timeout %v",
 			path.Label(), s.plan.WaitReplicas, s.plan.WaitTimeout)
@@ -219,8 +229,40 @@ func (s *servers) check(ctx context.Context, path workloads.Path) error {
 		return fmt.Errorf("path %s: %w: it expired before one job was done; raise --ttl %v", path.Label(), err, s.plan.TTL)
 	case err != nil:
 		return fmt.Errorf("path %s: %w", path.Label(), err)
-	case path.WaitsForReplicas() && !path.Synced() && path.Client() == nil && !s.stack.Owned:
+	case path.Synced() && !s.stack.Owned:
+		return s.checkSyncs(ctx, path, t.Session.Locker, waitTimeout)
+	case path.WaitsForReplicas() && path.Client() == nil && !s.stack.Owned:
 		s.replicaWait = env.MinRTT(func() error { return lock.Probe(ctx, t.Session.Locker, t.Key(0)) })
+	}
+	return nil
+}
+
+// checkSyncs verifies that the user's servers sync most locks to disk within the timeout. It tries that for a second
+// instead of reading appendfsync, because the replicas' setting counts too, and CONFIG is often blocked.
+func (s *servers) checkSyncs(ctx context.Context, path workloads.Path, locker lock.Locker, timeout time.Duration) error {
+	// A replica reports a sync only when the next lock asks for it, so the locks must follow each other closely.
+	rate := max(3, min(s.plan.Rate, max(50, 4/timeout.Seconds()), 500))
+	data := s.namespace.Allocate(load.Plan{Rate: rate, Duration: time.Second}, results.EffectNone)
+	var slow atomic.Int64
+	var wg sync.WaitGroup
+	for slot := range data.Slots {
+		wg.Go(func() {
+			start := time.Now()
+			lease, err := locker.TryLock(ctx, data.Key(slot), s.plan.TTL)
+			if err != nil || time.Since(start) > timeout {
+				slow.Add(1)
+			}
+			if err == nil {
+				_ = lease.Unlock(ctx)
+			}
+		})
+		time.Sleep(time.Duration(float64(time.Second) / rate))
+	}
+	wg.Wait()
+	if 3*slow.Load() > data.Slots {
+		return lock.Unsupportedf("%s: %d of %d locks were not on disk within --wait-timeout %v; set appendfsync always on "+
+			"the primary and its replicas, or measure everysec with --wait-timeout 2500ms --op-timeout 3s",
+			path.Label(), slow.Load(), data.Slots, timeout)
 	}
 	return nil
 }

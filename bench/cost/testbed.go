@@ -1,16 +1,13 @@
 package cost
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
-	"time"
 
 	"lockcost/bench/cost/internal/monitor"
 	"lockcost/bench/internal/experiment"
-	"lockcost/bench/internal/poll"
 	"lockcost/env"
 	"lockcost/env/usage"
 	"lockcost/results"
@@ -34,8 +31,7 @@ type Testbed struct {
 	meter          *usage.Meter
 	primary        *monitor.Primary
 	anomalies      []results.Anomaly
-	shardSchedule  *shardSchedule // nil for a single driver
-	disturbedSolos int            // see maxDisturbedSolos
+	disturbedSolos int // see maxDisturbedSolos
 }
 
 // NewTestbed prepares the stack for the plan. It calls watch before steps that take long.
@@ -106,7 +102,7 @@ func (t *Testbed) prepare(ctx context.Context, watch func(step string)) (err err
 	if t.Driver, err = choosePacing(ctx, t.servers); err != nil {
 		return err
 	}
-	if t.plan.Shard.Count > 0 { // other drivers may be measuring already, and a warm-up would disturb them
+	if t.plan.Share.Count > 0 { // the warm-up would send the whole rate from each driver
 		return t.join(ctx)
 	}
 	notes, err := warmUp(ctx, t.servers, t.Paths, watch)
@@ -121,6 +117,7 @@ func (t *Testbed) describe(ctx context.Context) (err error) {
 	if t.Environment, err = experiment.Describe(ctx, t.stack); err != nil {
 		return err
 	}
+	t.Environment.ReleaseCommand = t.releaseCommand
 	t.Environment.Clients = experiment.Clients(t.Paths)
 	t.Environment.Placement.RedisPriority = string(prioritizeRedis(t.stack))
 	if unguarded := t.plan.UnguardedNote(); unguarded != "" {
@@ -130,45 +127,19 @@ func (t *Testbed) describe(ctx context.Context) (err error) {
 }
 
 // join replaces the driver's private namespace, in which it checked the servers, with the one that all drivers
-// share. Every driver removes the whole shared namespace when it ends. It does so even if it is interrupted,
-// because without its share of the load the other drivers' results are useless anyway.
+// share. Every driver removes the whole shared namespace when it ends.
 func (t *Testbed) join(ctx context.Context) error {
-	// Every run reads the clock offset. If that does not work, fail before any load.
-	if _, _, err := env.ClockOffset(ctx, t.stack.Redis); err != nil {
-		return err
-	}
-	id, err := t.plan.sharedID()
-	if err != nil {
-		return err
-	}
-	shared, err := newNamespace(ctx, t.plan, t.stack, id)
+	shared, err := newNamespace(ctx, t.plan, t.stack, t.plan.Share.id)
 	if err != nil {
 		return err
 	}
 	private := t.namespace
 	t.namespace = shared
-	if err := errors.Join(private.Remove(ctx), shared.Register(ctx)); err != nil {
-		return err
-	}
-	// The processes of the lock libraries must restart for the new namespace. Opening the paths does that now,
-	// because there is no time for it between runs.
-	if t.plan.hasClients() {
-		open, err := t.open(ctx, t.plan.Conditions(results.Network{}), t.Paths...)
-		if err != nil {
-			return err
-		}
-		open.close()
-	}
-	t.shardSchedule = &shardSchedule{next: t.plan.Shard.StartAt, gap: cmp.Or(t.plan.Shard.Gap, t.plan.DefaultGap())}
-	return nil
+	return errors.Join(private.Remove(ctx), shared.Register(ctx))
 }
 
-// Close removes lockcost's keys and tables, and nothing else. If other drivers share them,
-// it first waits until their last schedule has ended.
+// Close removes lockcost's keys and tables, and nothing else.
 func (t *Testbed) Close(ctx context.Context) error {
-	if t.shardSchedule != nil {
-		_ = poll.Sleep(ctx, time.Until(t.shardSchedule.next))
-	}
 	err := t.namespace.Remove(ctx)
 	if err != nil {
 		t.namespace.Incidents = append(t.namespace.Incidents, err.Error())
@@ -249,13 +220,9 @@ func (t *Testbed) Measure(ctx context.Context, s Schedule, watch func(experiment
 	defer func() { err = t.primary.Explain(ctx, err) }()
 	plan := t.plan.load(s)
 	plan.Sleep = !t.Driver.Spins || t.stack.SharesDriverCPUs()
-	plan.Start = t.shardSchedule.reserve(plan)
 	data := t.namespace.Allocate(plan, s.Effect)
 	if s.Hot {
 		t.namespace.Heat(data, t.plan.Keys, t.plan.HotShare, t.plan.AcquireTimeout)
-	}
-	if run := missedRun(plan, s.Round); run != nil {
-		return []results.Run{*run}, nil
 	}
 
 	open, err := t.reopen(ctx, s.Conditions, s.Paths...)
@@ -266,16 +233,12 @@ func (t *Testbed) Measure(ctx context.Context, s Schedule, watch func(experiment
 	if err := data.Seed(ctx); err != nil {
 		return nil, err
 	}
+	if data.Plan.Start, err = t.plan.Share.awaitStart(ctx); err != nil {
+		return nil, err
+	}
 	logs, err := openLogs(s)
 	if err != nil {
 		return nil, err
-	}
-	clock, err := awaitShards(ctx, t.stack, plan.Start)
-	if err != nil {
-		return nil, err
-	}
-	if run := missedRun(plan, s.Round); run != nil {
-		return []results.Run{*run}, nil
 	}
 
 	m := measurement{
@@ -288,7 +251,6 @@ func (t *Testbed) Measure(ctx context.Context, s Schedule, watch func(experiment
 	judged.RatePerS = s.RatePerS
 	judged.DurationNS = int64(s.Duration)
 	for i := range runs {
-		runs[i].Clock = clock
 		analysis.SetVerdicts(&runs[i], toPath(s.Paths[i]), judged)
 	}
 	return runs, err

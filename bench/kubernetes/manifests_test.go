@@ -1,12 +1,9 @@
 package kubernetes
 
 import (
-	"bytes"
-	"errors"
 	"fmt"
 	"os"
-	"reflect"
-	"strings"
+	"slices"
 	"testing"
 
 	batch "k8s.io/api/batch/v1"
@@ -14,85 +11,61 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// violations lists missing required fields, which decoding accepts.
-func violations(object reflect.Value, path string) []string {
-	var found []string
-	switch object.Kind() {
-	case reflect.Pointer:
-		if !object.IsNil() {
-			return violations(object.Elem(), path)
-		}
-	case reflect.Slice:
-		for i := range object.Len() {
-			found = append(found, violations(object.Index(i), fmt.Sprintf("%s[%d]", path, i))...)
-		}
-	case reflect.Struct:
-		for i := range object.NumField() {
-			name, options, _ := strings.Cut(object.Type().Field(i).Tag.Get("json"), ",")
-			inside := strings.TrimSuffix(path+"."+name, ".") // embedded structs are inlined
-			// Optional fields are tagged omitempty.
-			if name != "" && object.Field(i).IsZero() && !strings.Contains(options, "omit") {
-				found = append(found, inside+" is missing")
-			}
-			found = append(found, violations(object.Field(i), inside)...)
-		}
-	}
-	return found
-}
-
-// validate checks a manifest against the Kubernetes API types. The API server enforces
-// further rules.
-func validate(manifest []byte) error {
-	var errs []error
-	for document := range bytes.SplitSeq(manifest, []byte("\n---\n")) {
-		var kind struct{ APIVersion, Kind string }
-		if err := yaml.Unmarshal(document, &kind); err != nil {
-			return err
-		}
-		var object any
-		switch kind.APIVersion + " " + kind.Kind {
-		case "batch/v1 Job":
-			object = &batch.Job{}
-		case "v1 PersistentVolumeClaim":
-			object = &core.PersistentVolumeClaim{}
-		default:
-			return fmt.Errorf("unexpected kind %s %s", kind.APIVersion, kind.Kind)
-		}
-		errs = append(errs, yaml.UnmarshalStrict(document, object))
-		for _, violation := range violations(reflect.ValueOf(object), kind.Kind) {
-			errs = append(errs, errors.New(violation))
-		}
-	}
-	return errors.Join(errs...)
-}
-
-func TestManifests_Valid(t *testing.T) {
-	for _, name := range []string{"load.yaml", "merge.yaml"} {
-		if err := validate(read(t, name)); err != nil {
-			t.Errorf("%s: %v", name, err)
-		}
-	}
-}
-
-func TestValidate_InvalidManifests(t *testing.T) {
-	manifest := string(read(t, "load.yaml"))
-	for _, c := range []struct{ old, new, want string }{
-		{"- topologyKey: kubernetes.io/hostname\n            labelSelector:", "- labelSelector:", "topologyKey is missing"},
-		{"- name: lockcost\n        image:", "- image:", "Job.spec.template.spec.containers[0].name is missing"},
-		{"parallelism:", "parallel:", `unknown field "parallel"`},
-	} {
-		err := validate([]byte(strings.Replace(manifest, c.old, c.new, 1)))
-		if err == nil || !strings.Contains(err.Error(), c.want) {
-			t.Errorf("with %q instead of %q: got %v, want %s", c.new, c.old, err, c.want)
-		}
-	}
-}
-
-func read(t *testing.T, name string) []byte {
+// read decodes a manifest, and fails if it has a field that the Kubernetes API does not.
+func read[T any](t *testing.T, name string) (object T) {
 	t.Helper()
 	text, err := os.ReadFile(name)
-	if err != nil {
-		t.Fatal(err)
+	if err == nil {
+		err = yaml.UnmarshalStrict(text, &object)
 	}
-	return text
+	if err != nil {
+		t.Fatalf("%s: %v", name, err)
+	}
+	return object
+}
+
+func is(value *bool, want bool) bool { return value != nil && *value == want }
+
+// The rules are those of https://kubernetes.io/docs/concepts/security/pod-security-standards/#restricted, and what
+// clusters commonly require besides.
+func TestManifests_Restricted(t *testing.T) {
+	claim := read[core.PersistentVolumeClaim](t, "volume.yaml")
+	for name, pod := range map[string]core.PodSpec{
+		"job.yaml":  read[batch.Job](t, "job.yaml").Spec.Template.Spec,
+		"copy.yaml": read[core.Pod](t, "copy.yaml").Spec,
+	} {
+		if len(pod.Containers) != 1 || len(pod.InitContainers) != 0 || len(pod.Volumes) != 1 {
+			t.Fatalf("%s: want one container and one volume", name)
+		}
+		c, volume := pod.Containers[0], pod.Volumes[0].PersistentVolumeClaim
+		s, capabilities := c.SecurityContext, c.SecurityContext.Capabilities
+		for rule, ok := range map[string]bool{
+			"no root":                      is(pod.SecurityContext.RunAsNonRoot, true) && *pod.SecurityContext.RunAsUser != 0,
+			"the default seccomp profile":  pod.SecurityContext.SeccompProfile.Type == core.SeccompProfileTypeRuntimeDefault,
+			"no privilege escalation":      is(s.AllowPrivilegeEscalation, false) && s.Privileged == nil,
+			"no capabilities":              slices.Contains(capabilities.Drop, "ALL") && capabilities.Add == nil,
+			"a read-only root file system": is(s.ReadOnlyRootFilesystem, true),
+			"no namespace of the host":     !pod.HostNetwork && !pod.HostPID && !pod.HostIPC,
+			"no token for the API":         is(pod.AutomountServiceAccountToken, false),
+			"only the volume of results":   volume != nil && volume.ClaimName == claim.Name,
+			"requests for CPU and memory":  !c.Resources.Requests.Cpu().IsZero() && !c.Resources.Requests.Memory().IsZero(),
+			"no values in variables":       !slices.ContainsFunc(c.Env, func(v core.EnvVar) bool { return v.Value != "" }),
+		} {
+			if !ok {
+				t.Errorf("%s: want %s", name, rule)
+			}
+		}
+	}
+}
+
+func TestJob_StartsAllDriversOnce(t *testing.T) {
+	job := read[batch.Job](t, "job.yaml").Spec
+	if *job.CompletionMode != batch.IndexedCompletion || *job.Completions != *job.Parallelism ||
+		*job.BackoffLimitPerIndex != 0 {
+		t.Errorf("got %+v, want an Indexed Job with full parallelism and no restarts", job)
+	}
+	args := job.Template.Spec.Containers[0].Args
+	if want := fmt.Sprintf("--driver=job/%d", *job.Completions); !slices.Contains(args, want) {
+		t.Errorf("got the arguments %q, want %s among them", args, want)
+	}
 }

@@ -23,7 +23,7 @@ type backlog struct {
 // newBacklog returns a backlog whose minLag is at least two gaps between arrivals, so that a single overdue
 // operation does not count as a burst.
 func newBacklog(p Plan) backlog {
-	return backlog{minLag: max(minBacklogLag, time.Duration(2/p.shardRate()*float64(time.Second)))}
+	return backlog{minLag: max(minBacklogLag, time.Duration(2/p.ownRate()*float64(time.Second)))}
 }
 
 // includes reports whether an operation that starts now with this lag belongs to the backlog. A lag of at least

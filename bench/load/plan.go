@@ -37,9 +37,9 @@ type Plan struct {
 	// a single turn.
 	Slice time.Duration
 
-	// Shard selects this driver's arrivals if several share the schedule. Rate and Seed apply
+	// Share selects this driver's arrivals if several share the schedule. Rate and Seed apply
 	// to the whole schedule.
-	Shard Shard
+	Share Share
 	// Start is the wall-clock start of the schedule; zero means now. If it has passed, the
 	// schedule does not shift, and the first operations are late.
 	Start time.Time
@@ -70,8 +70,8 @@ type Plan struct {
 	NewTimer func(*timer.Clock) (timer.Timer, error)
 }
 
-// shardRate is this driver's part of the rate.
-func (p Plan) shardRate() float64 { return p.Rate / float64(p.Shard.stride()) }
+// ownRate is this driver's part of the rate.
+func (p Plan) ownRate() float64 { return p.Rate / float64(p.Share.stride()) }
 
 // Check validates the plan. Its errors name fields by their command-line flags.
 func (p Plan) Check() error {
@@ -93,5 +93,5 @@ func (p Plan) Check() error {
 	case len(p.Stages) > MaxStages:
 		return fmt.Errorf("%d stages: at most %d", len(p.Stages), MaxStages)
 	}
-	return p.Shard.check()
+	return p.Share.check()
 }

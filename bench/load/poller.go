@@ -49,7 +49,7 @@ type poller struct {
 // Spins reports whether the driver can busy-poll at the plan's rate. That takes a CPU that
 // no server shares.
 func Spins(p Plan) bool {
-	return p.shardRate() <= maxPollRate && placement.Current().Pinned && os.Getenv(PollEnv) != "off"
+	return p.ownRate() <= maxPollRate && placement.Current().Pinned && os.Getenv(PollEnv) != "off"
 }
 
 // start polls until stop is called.

@@ -24,10 +24,10 @@ func newSchedule(p Plan) schedule {
 			rate:   p.Rate,
 			random: rand.New(rand.NewPCG(p.Seed, 0x9e3779b97f4a7c15)),
 			end:    p.Warmup + p.Duration,
-			shard:  p.Shard,
+			share:  p.Share,
 		}
 	}
-	c := &constant{rateMilli: rateMilli(p.Rate), shard: p.Shard}
+	c := &constant{rateMilli: rateMilli(p.Rate), share: p.Share}
 	c.slots = c.countBefore(p.Warmup + p.Duration)
 	return c
 }
@@ -37,21 +37,21 @@ func newSchedule(p Plan) schedule {
 type constant struct {
 	rateMilli uint64 // arrivals per 1000 s
 	slots     int64  // number of slots in the whole schedule
-	shard     Shard
-	claimed   atomic.Int64 // number of slots that this shard has claimed
+	share     Share
+	claimed   atomic.Int64 // number of slots that this share has claimed
 }
 
 func rateMilli(rate float64) uint64 { return uint64(math.Round(rate * 1000)) }
 
 func (c *constant) next() (int64, time.Duration, bool) {
-	slot := c.shard.Slot(c.claimed.Add(1) - 1)
+	slot := c.share.Slot(c.claimed.Add(1) - 1)
 	if slot >= c.slots {
 		return 0, 0, false
 	}
 	return slot, c.intendedStart(slot), true
 }
 
-func (c *constant) taken() int64 { return min(c.claimed.Load(), c.shard.countBelow(c.slots)) }
+func (c *constant) taken() int64 { return min(c.claimed.Load(), c.share.countBelow(c.slots)) }
 
 // intendedStart returns slot × 10¹² / rateMilli. It calculates with 128 bits, because the
 // product overflows 64 bits after a few hours.
@@ -75,7 +75,7 @@ func (c *constant) countBefore(t time.Duration) int64 {
 // poisson is a schedule with random gaps between slots. It draws the gaps of the whole schedule in order, even
 // if only some slots belong to this driver, so that all drivers with the same seed get the same times.
 type poisson struct {
-	shard  Shard
+	share  Share
 	mu     sync.Mutex
 	random *rand.Rand
 	rate   float64
@@ -96,7 +96,7 @@ func (p *poisson) next() (int64, time.Duration, bool) {
 			return 0, 0, false
 		}
 		p.slot++
-		if p.shard.contains(p.slot - 1) {
+		if p.share.contains(p.slot - 1) {
 			return p.slot - 1, intended, true
 		}
 	}
@@ -105,15 +105,15 @@ func (p *poisson) next() (int64, time.Duration, bool) {
 func (p *poisson) taken() int64 {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.shard.countBelow(p.slot)
+	return p.share.countBelow(p.slot)
 }
 
-// Slots returns the number of arrivals in this shard, including the
+// Slots returns the number of arrivals in this share, including the
 // warm-up.
 func Slots(p Plan) int64 {
 	s := newSchedule(p)
 	if c, ok := s.(*constant); ok {
-		return p.Shard.countBelow(c.slots)
+		return p.Share.countBelow(c.slots)
 	}
 	for {
 		if _, _, ok := s.next(); !ok {

@@ -21,17 +21,18 @@ type addressFormat struct {
 	scheme, tlsScheme string // empty if unsupported
 	port              string // the default port
 	databases         bool   // the URL path may be a database number
+	socket            bool   // unix:// is accepted
 	passwordFile      bool   // there is a password file, so an address with a user needs no password
 }
 
 var (
-	redisFormat    = addressFormat{scheme: "redis", tlsScheme: "rediss", port: "6379", databases: true}
+	redisFormat    = addressFormat{scheme: "redis", tlsScheme: "rediss", port: "6379", databases: true, socket: true}
 	sentinelFormat = addressFormat{scheme: "redis", tlsScheme: "rediss", port: "26379", databases: true}
 )
 
 // endpoint is a parsed address.
 type endpoint struct {
-	addr               string // host:port
+	addr               string // host:port, or the path of a Unix socket
 	username, password string
 	db                 int
 	tls, plain         bool // from the URL; both false for host:port
@@ -44,7 +45,14 @@ func (f addressFormat) parse(s string) (e endpoint, err error) {
 		want = fmt.Errorf("want host:port, or %s://user:password@host:port with the password percent-encoded", f.scheme)
 	}
 	scheme, rest, isURL := strings.Cut(s, "://")
+	if f.scheme == "redis" {
+		scheme = strings.Replace(scheme, "valkey", "redis", 1)
+	}
 	switch {
+	case isURL && scheme == "unix":
+		return f.parseSocket(s)
+	case env.IsSocket(s) && f.socket:
+		return e, errors.New("write a Unix socket as unix:///path")
 	case s == "" || s[0] == ':':
 		return e, errors.New("missing host: want host:port")
 	case !isURL && strings.ContainsAny(s, "@/"):
@@ -64,11 +72,8 @@ func (f addressFormat) parse(s string) (e endpoint, err error) {
 		return e, want
 	}
 	e = endpoint{username: u.User.Username(), tls: scheme == f.tlsScheme, plain: scheme == f.scheme}
-	var hasPassword bool
-	if e.password, hasPassword = u.User.Password(); e.username != "" && !hasPassword && !f.passwordFile {
-		// redis-cli reads a lone name as the password, and go-redis as the user.
-		return endpoint{}, fmt.Errorf("missing colon before the @: want %[1]s://:password@host:port, "+
-			"or %[1]s://user:password@host:port", scheme)
+	if e.password, err = f.password(u.User, scheme+"://%s@host:port"); err != nil {
+		return endpoint{}, err
 	}
 	if path := strings.Trim(u.Path, "/"); path != "" {
 		if e.db, err = strconv.Atoi(path); err != nil || e.db < 0 || !f.databases {
@@ -77,6 +82,37 @@ func (f addressFormat) parse(s string) (e endpoint, err error) {
 	}
 	e.addr, err = withPort(u.Host, f.port)
 	return e, err
+}
+
+// parseSocket parses unix://user:password@/path?db=N, in which only the path is required.
+func (f addressFormat) parseSocket(s string) (e endpoint, err error) {
+	if !f.socket {
+		return e, errors.New("this server needs TCP: want host:port")
+	}
+	want := errors.New("want unix:///path, or unix://user:password@/path?db=N with the password percent-encoded")
+	u, err := url.Parse(s)
+	if err != nil || u.Host != "" || u.Fragment != "" || !env.IsSocket(u.Path) || strings.Contains(u.Path, "@") {
+		return e, want
+	}
+	e = endpoint{addr: u.Path, username: u.User.Username(), plain: true}
+	if u.RawQuery != "" {
+		number, found := strings.CutPrefix(u.RawQuery, "db=")
+		if e.db, err = strconv.Atoi(number); err != nil || !found || e.db < 0 {
+			return endpoint{}, want
+		}
+	}
+	e.password, err = f.password(u.User, "unix://%s@/path")
+	return e, err
+}
+
+// password returns the password of a URL. example is such a URL, with %s in place of the credentials.
+func (f addressFormat) password(user *url.Userinfo, example string) (string, error) {
+	password, given := user.Password()
+	if user.Username() != "" && !given && !f.passwordFile {
+		// redis-cli reads a lone name as the password, and go-redis as the user.
+		return "", fmt.Errorf("missing colon before the @: want "+example+", or "+example, ":password", "user:password")
+	}
+	return password, nil
 }
 
 var errUnescaped = errors.New("the user and password must be percent-encoded: " +

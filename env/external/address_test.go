@@ -4,6 +4,8 @@ import (
 	"net/url"
 	"strings"
 	"testing"
+
+	"lockcost/env"
 )
 
 // An accepted address can be dialed, and its host:port parses to itself.
@@ -17,6 +19,9 @@ func FuzzParseAddress(f *testing.F) {
 	f.Fuzz(func(t *testing.T, s string) {
 		e, err := redisFormat.parse(s)
 		if err != nil {
+			return
+		}
+		if env.IsSocket(e.addr) {
 			return
 		}
 		if !isHostPort(e.addr) || e.db < 0 {
@@ -40,7 +45,8 @@ func FuzzParsePassword(f *testing.F) {
 		if e, err := redisFormat.parse(encoded); err != nil || e.password != password {
 			t.Errorf("parse(%q) = %+v, %v; want password %q", encoded, e, err, password)
 		}
-		for _, raw := range []string{"redis://user:" + password + "@host", "user:" + password + "@host"} {
+		for _, raw := range []string{"redis://user:" + password + "@host", "user:" + password + "@host",
+			"unix://user:" + password + "@/path"} {
 			e, err := redisFormat.parse(raw)
 			if strings.Contains(e.addr, marker) || err != nil && strings.Contains(err.Error(), marker) {
 				t.Errorf("parse(%q) leaks the password: %q, %v", raw, e.addr, err)

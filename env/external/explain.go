@@ -31,12 +31,19 @@ var errorReplies = []struct{ contains, advice string }{
 // replyTimeout limits the wait for a server's first reply.
 const replyTimeout = 3 * time.Second
 
+func network(addr string) string {
+	if env.IsSocket(addr) {
+		return "unix"
+	}
+	return "tcp"
+}
+
 // checkDial connects and completes the TLS handshake, if any. It bypasses go-redis, which
 // would log each failure.
 func checkDial(ctx context.Context, server string, o *redis.Options) error {
 	ctx, cancel := context.WithTimeout(ctx, o.DialTimeout)
 	defer cancel()
-	c, err := (&net.Dialer{}).DialContext(ctx, "tcp", o.Addr)
+	c, err := (&net.Dialer{}).DialContext(ctx, network(o.Addr), o.Addr)
 	if err != nil {
 		return explainNetwork(server, err, nil)
 	}
@@ -77,7 +84,7 @@ func closeReason(ctx context.Context, o *redis.Options, err error) error {
 	if !env.IsDisconnect(err) || o.TLSConfig != nil {
 		return err
 	}
-	c, dialErr := (&net.Dialer{Timeout: time.Second}).DialContext(ctx, "tcp", o.Addr)
+	c, dialErr := (&net.Dialer{Timeout: time.Second}).DialContext(ctx, network(o.Addr), o.Addr)
 	if dialErr != nil {
 		return err
 	}

@@ -11,6 +11,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"regexp"
 	"strings"
 
 	"lockcost/env"
@@ -21,7 +22,8 @@ import (
 const DefaultMasterName = "mymaster"
 
 // Provider finds a stack at given addresses. An address is host:port, a URL
-// redis://user:password@host:port/db, or rediss:// for TLS.
+// redis://user:password@host:port/db, or rediss:// for TLS. Valkey's valkey:// and valkeys:// mean the same. A Redis
+// server can also be unix:///path.
 type Provider struct {
 	// Redis is the primary, or any node of a Redis Cluster. With Sentinels it supplies only
 	// the credentials, and may be "".
@@ -48,6 +50,8 @@ type Provider struct {
 	// NATMap replaces addresses that Sentinels or a cluster announce but that are unreachable from here. Each
 	// entry is ANNOUNCED=DIAL, both host:port.
 	NATMap []string
+	// KeyPrefix becomes env.Redis.KeyPrefix.
+	KeyPrefix string
 	// MaxConnections limits the pooled connections to each server; 0 for a third of the free ones.
 	MaxConnections int
 }
@@ -59,9 +63,15 @@ func (p Provider) Check() error {
 	if p.MaxConnections < 0 {
 		return fmt.Errorf("--max-connections %d: must not be negative", p.MaxConnections)
 	}
+	if !validKeyPrefix.MatchString(p.KeyPrefix) {
+		return fmt.Errorf("--key-prefix %q: want letters, digits and the characters : / . _ -, as in team:", p.KeyPrefix)
+	}
 	_, err := p.parse()
 	return err
 }
+
+// validKeyPrefix leaves out the characters of patterns, and braces, with which all keys would be in one hash slot.
+var validKeyPrefix = regexp.MustCompile(`^[\w:/.-]*$`)
 
 // parse returns a stack with the given addresses and no nodes.
 func (p Provider) parse() (s *env.Stack, err error) {
@@ -256,6 +266,8 @@ func (p Provider) redis(tlsConfig *tls.Config) (r env.Redis, redlockNodes []stri
 		return r, nil, err
 	}
 	switch {
+	case env.IsSocket(r.Primary) && len(p.Sentinels) > 0:
+		return r, nil, errors.New("--sentinel needs TCP, because Sentinels announce host:port: remove the Unix socket")
 	case p.PasswordFile != "" && data.Password != "":
 		return r, nil, errors.New("--redis-password-file is set: remove the password from the address of Redis")
 	case p.Redis != "" && data.Password != password:
@@ -267,7 +279,7 @@ func (p Provider) redis(tlsConfig *tls.Config) (r env.Redis, redlockNodes []stri
 		r.MasterName = cmp.Or(p.MasterName, DefaultMasterName)
 	}
 	r.Username, r.Password, r.PasswordFile = data.Username, data.Password, p.PasswordFile
-	r.DB = data.db
+	r.DB, r.KeyPrefix = data.db, p.KeyPrefix
 	r.TLS, r.TLSOptions = data.TLS, p.TLS
 	r.SentinelUsername, r.SentinelPassword = sentinels.Username, sentinels.Password
 	_, _, err = r.Credentials(context.Background())

@@ -37,11 +37,7 @@ func ConfigureThread(cpus []int, policy Policy) error {
 		cpus = append(slices.Clone(p.Driver), p.Servers...)
 	}
 	if len(cpus) > 0 {
-		var set unix.CPUSet
-		for _, c := range cpus {
-			set.Set(c)
-		}
-		if err := unix.SchedSetaffinity(0, &set); err != nil {
+		if err := unix.SchedSetaffinity(0, cpuSet(cpus)); err != nil {
 			return fmt.Errorf("sched_setaffinity to CPU %s: %w", Format(cpus), err)
 		}
 	}
@@ -58,6 +54,22 @@ func ConfigureThread(cpus []int, policy Policy) error {
 		return setScheduler(unix.SCHED_NORMAL, 0)
 	}
 	return nil
+}
+
+func cpuSet(cpus []int) *unix.CPUSet {
+	var set unix.CPUSet
+	for _, c := range cpus {
+		set.Set(c)
+	}
+	return &set
+}
+
+// setProcessAffinity sets the affinity of all threads of this process, and reports whether that succeeded.
+func setProcessAffinity(cpus []int) bool {
+	set := func(thread int) error { return unix.SchedSetaffinity(thread, cpuSet(cpus)) }
+	self := []int{os.Getpid()}
+	eachThread(self, set)
+	return eachThread(self, set) // again, for a thread that one of the others has started meanwhile
 }
 
 // setScheduler sets the calling thread's scheduling policy (sched(7)).

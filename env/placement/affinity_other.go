@@ -25,3 +25,5 @@ func hasHighPriority() bool { return false }
 
 // Prioritize does nothing on this system.
 func Prioritize(first, others []int) PriorityMode { return "" }
+
+func setProcessAffinity([]int) bool { return false }

@@ -19,6 +19,8 @@ const (
 	PinEnv = "LOCKCOST_PIN"
 	// placementEnv passes "driver CPUs/server CPUs" to the re-executed process.
 	placementEnv = "LOCKCOST_PLACED"
+	// unpinned is the value of placementEnv after Unpin.
+	unpinned = "all"
 )
 
 // Placement is the assignment of CPUs to the driver and the servers.
@@ -96,6 +98,14 @@ func Enter() error {
 	return nil
 }
 
+// Unpin gives this process all the CPUs that it had before Enter. It does nothing if the process is not pinned.
+func Unpin() {
+	if p := Current(); p.Pinned && setProcessAffinity(slices.Concat(p.Driver, p.Servers)) {
+		_ = os.Setenv(placementEnv, unpinned)
+		runtime.SetDefaultGOMAXPROCS()
+	}
+}
+
 // Current returns the placement that is in effect.
 func Current() Placement {
 	cpus, err := Allowed()
@@ -107,6 +117,8 @@ func Current() Placement {
 	switch servers, err := Parse(rest); {
 	case os.Getenv(PinEnv) == "off":
 		p.Note += PinEnv + "=off"
+	case driver == unpinned:
+		p.HighPriority, p.Note = hasHighPriority(), ""
 	case err == nil && driver == Format(cpus):
 		p = Placement{Pinned: true, Driver: cpus, Servers: servers, HighPriority: hasHighPriority()}
 		if !p.HighPriority {

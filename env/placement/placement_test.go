@@ -23,6 +23,9 @@ func TestMain(m *testing.M) {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}
+	if slices.Contains(os.Args, "unpin") {
+		Unpin()
+	}
 	report := output{Current(), os.Args[1:], runtime.GOMAXPROCS(0)}
 	if err := json.NewEncoder(os.Stdout).Encode(report); err != nil {
 		os.Exit(1)
@@ -77,6 +80,13 @@ func TestEnter_PinsAllThreads(t *testing.T) {
 	}
 	if out.Procs > len(driver) {
 		t.Errorf("GOMAXPROCS is %d on %d CPUs", out.Procs, len(driver))
+	}
+}
+
+func TestUnpin(t *testing.T) {
+	cpus := mustAllowed(t)
+	if out := run(t, "unpin"); out.Pinned || !slices.Equal(out.Driver, cpus) || out.Procs < min(len(cpus), 2) {
+		t.Errorf("got %+v, want all of the CPUs %v", out, cpus)
 	}
 }
 

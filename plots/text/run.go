@@ -31,8 +31,8 @@ func runHeader(r *results.Record) Section {
 	plan := r.Plan
 	lead := []string{fmt.Sprintf("%s: %s arrivals for %v per path and round",
 		r.StartedAt.UTC().Format(timeLayout), plan.Arrivals, time.Duration(plan.DurationNS))}
-	if drivers := plan.Drivers(); drivers != "" {
-		lead = append(lead, "Sharded: "+drivers)
+	if drivers := plan.Distribution(); drivers != "" {
+		lead = append(lead, "Distributed: "+drivers)
 	}
 	lead = append(lead, JoinNonEmpty("; ", r.Environment.Topology, r.Environment.TLS, Durability(r.Plan, r.Paths)))
 	if r.Interrupted {

@@ -65,7 +65,7 @@ func Headline(r *results.Record) string {
 	if r.Plan.CallsProvider {
 		parts = append(parts, "every job calls the payment provider")
 	}
-	parts = append(parts, r.Environment.TLS, planned+contention(r.Plan), r.Plan.Drivers())
+	parts = append(parts, r.Environment.TLS, planned+contention(r.Plan), r.Plan.Distribution())
 	if r.Environment.CPUs > 0 {
 		parts = append(parts, units.Count(r.Environment.CPUs, "CPU"))
 	}

@@ -28,7 +28,7 @@ func Warnings(r *results.Record) []string {
 	return nonEmpty([]string{
 		errorNote(paths), problemNote(r), abortedNote(r), failoverNote(r), lowerRate,
 		utilizationNote(r, paths), rttNote(paths), stalls, cmp.Or(Disturbed(r), Excluded(r)), discardedNote(r),
-		notRunNote(r.Plan), unavailableNote(r.Environment),
+		notRunNote(r.Plan), unavailableNote(r.Environment), releaseNote(r),
 	})
 }
 
@@ -207,6 +207,18 @@ func notRunNote(plan results.Plan) string {
 		return fmt.Sprintf("Not run: %s; --details says why.", units.Count(n, "path"))
 	}
 	return "Not run: " + strings.Join(plan.NotRun, ". ") + "."
+}
+
+// releaseNote says which locks were released without a script.
+func releaseNote(r *results.Record) string {
+	e := r.Environment
+	switch {
+	case e.ReleaseCommand == "":
+		return ""
+	case slices.ContainsFunc(e.Unavailable, func(u results.UnavailableCommand) bool { return u.Command == "EVAL" }):
+		return "The locks were released with " + e.ReleaseCommand + " instead of a script."
+	}
+	return "On this server, release=command is " + e.ReleaseCommand + "."
 }
 
 // unavailableNote names the commands that Redis lacks, grouped by reason.

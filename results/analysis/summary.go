@@ -37,6 +37,9 @@ func pool(path results.Path) (map[results.SpanName]map[results.Percentile]result
 	runs := path.Usable()
 	summary := map[results.SpanName]map[results.Percentile]results.Latency{}
 	for _, span := range results.PooledSpans {
+		if mostlyFailed(runs, span) {
+			continue
+		}
 		observed, adjusted, err := hlog.MergeRuns(runs, span)
 		if err != nil {
 			return nil, err
@@ -66,6 +69,18 @@ func pool(path results.Path) (map[results.SpanName]map[results.Percentile]result
 	return summary, nil
 }
 
+// mostlyFailed reports whether more than half of the operations have no sample in a span because they failed or were
+// not replicated. The rest are then the lucky ones, and their latency is not the path's.
+func mostlyFailed(runs []results.Run, span results.SpanName) bool {
+	var missing, completed int64
+	for _, run := range runs {
+		failed, timedOut := run.FailedIn(span) // timeouts do have a sample
+		missing += failed - timedOut + run.Unreplicated
+		completed += run.Completed
+	}
+	return 2*missing > completed
+}
+
 // censored reports whether a pooled percentile of ns is only a lower bound.
 func censored(runs []results.Run, span results.SpanName, ns int64) bool {
 	behind := 0
@@ -83,7 +98,7 @@ func censored(runs []results.Run, span results.SpanName, ns int64) bool {
 func costs(p, base *results.Path) map[results.SpanName]map[results.Percentile]results.Cost {
 	all := map[results.SpanName]map[results.Percentile]results.Cost{}
 	for _, span := range results.Metrics {
-		if !p.Measures(span) || !base.Measures(span) {
+		if !p.Measures(span) || !base.Measures(span) || mostlyFailed(p.Usable(), span) || mostlyFailed(base.Usable(), span) {
 			continue
 		}
 		if span == results.SpanJob && Queued(*p)+Queued(*base) != "" {

@@ -129,7 +129,7 @@ func targetRate(r results.Run, plan results.Plan) float64 {
 	if (plan.Arrivals == "poisson" || r.Interleaved > 1) && plan.DurationNS > 0 {
 		return float64(r.Offered) / (float64(plan.DurationNS) / 1e9)
 	}
-	return plan.ShardRate()
+	return plan.DriverRate()
 }
 
 // checkTimeouts checks for operations that never started or timed out. They indicate
@@ -153,7 +153,7 @@ func (c *classifier) checkTimeouts() {
 // timeout plus the hold time.
 func (c *classifier) checkWorkers() {
 	seconds := float64(c.plan.OpTimeoutNS+c.plan.HoldNS) / 1e9
-	needed := math.Ceil(c.plan.ShardRate() * seconds)
+	needed := math.Ceil(c.plan.DriverRate() * seconds)
 	stats := c.run.Driver
 	c.saturatedIf(stats.Queued > 0 && float64(stats.Workers) < needed,
 		"workers: %d, but rate × (timeout + hold) needs %.0f; %d operations were queued",

@@ -9,23 +9,23 @@ import (
 	"lockcost/results/hlog"
 )
 
-// mergeLogs merges the shards' interval logs of path i. Intervals align because all
+// mergeLogs merges the drivers' interval logs of path i. Intervals align because all
 // drivers start at the same time.
-func (s Shards) mergeLogs(i int) (sum []hlog.Interval, err error) {
+func (d Drivers) mergeLogs(i int) (sum []hlog.Interval, err error) {
 	type second struct {
 		run     int
 		startNS int64
 		span    results.SpanName
 	}
 	position := map[second]int{}
-	for n, shard := range s {
-		path := shard.Paths[i]
-		intervals, err := hlog.Read(path, shard.dir)
+	for n, driver := range d {
+		path := driver.Paths[i]
+		intervals, err := hlog.Read(path, driver.dir)
 		if err == nil {
 			err = checkComplete(path, intervals)
 		}
 		if err != nil {
-			return nil, fmt.Errorf("shard %d, %s: %w", n+1, shard.dir, err)
+			return nil, fmt.Errorf("driver %d, %s: %w", n+1, driver.dir, err)
 		}
 		for _, i := range intervals {
 			key := second{i.Round, i.StartNS, i.Span}

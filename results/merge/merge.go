@@ -1,4 +1,4 @@
-// Package merge combines the records of a sharded run.
+// Package merge combines the records of a distributed run.
 package merge
 
 import (
@@ -11,12 +11,12 @@ import (
 	"lockcost/results/store"
 )
 
-// Merge sums the shards' counts and histograms and saves the result in dst, as if one driver had generated the
+// Merge sums the drivers' counts and histograms and saves the result in dst, as if one driver had generated the
 // load.
 //
-// If it fails, Merge removes the logs that it wrote.
-func (s Shards) Merge(dst *store.Dir[results.Record]) (_ *results.Record, err error) {
-	first := s[0].Record
+// The record is marked as interrupted if rounds are missing. If it fails, Merge removes the logs that it wrote.
+func (d Drivers) Merge(dst *store.Dir[results.Record]) (_ *results.Record, err error) {
+	first := d[0].Record
 	defer func() {
 		for _, p := range first.Paths {
 			if err != nil {
@@ -25,10 +25,10 @@ func (s Shards) Merge(dst *store.Dir[results.Record]) (_ *results.Record, err er
 		}
 	}()
 	merged := &results.Record{Schema: results.Schema, StartedAt: first.StartedAt, EndedAt: first.EndedAt,
-		Driver: first.Driver, Plan: first.Plan, Environment: s.environment()}
-	merged.Plan.Shard = 0
-	merged.Plan.Workers *= len(s)
-	for _, r := range s {
+		Driver: first.Driver, Plan: first.Plan, Environment: d.environment()}
+	merged.Plan.Driver = 0
+	merged.Plan.Workers *= len(d)
+	for _, r := range d {
 		merged.Anomalies = append(merged.Anomalies, r.Anomalies...)
 		if r.StartedAt.Before(merged.StartedAt) {
 			merged.StartedAt = r.StartedAt
@@ -38,13 +38,14 @@ func (s Shards) Merge(dst *store.Dir[results.Record]) (_ *results.Record, err er
 		}
 	}
 	for i := range first.Paths {
-		path, err := s.mergePath(i, merged, dst.Name())
+		path, err := d.mergePath(i, merged, dst.Name())
 		if err != nil {
 			return nil, err
 		}
 		merged.Paths = append(merged.Paths, path)
+		merged.Interrupted = merged.Interrupted || len(path.Runs) < merged.Plan.Rounds
 	}
-	// The drivers cannot agree on repeating a round, but a disturbed one can still be left out.
+	// The drivers do not repeat a round, but a disturbed one can still be left out.
 	for _, c := range results.Comparisons(merged.Paths) {
 		analysis.SelectRounds(c, merged.Plan.Rounds)
 	}
@@ -55,16 +56,16 @@ func (s Shards) Merge(dst *store.Dir[results.Record]) (_ *results.Record, err er
 }
 
 // mergePath merges the runs of path i and writes its interval log into dir.
-func (s Shards) mergePath(i int, merged *results.Record, dir string) (results.Path, error) {
-	path := s[0].Paths[i]
-	log, err := s.mergeLogs(i)
+func (d Drivers) mergePath(i int, merged *results.Record, dir string) (results.Path, error) {
+	path := d[0].Paths[i]
+	log, err := d.mergeLogs(i)
 	if err != nil {
 		return path, err
 	}
 	path.Runs = nil
-	for n := range merged.Plan.Rounds {
-		runs := make([]results.Run, len(s))
-		for j, r := range s {
+	for n := range d[0].Paths[i].Runs {
+		runs := make([]results.Run, len(d))
+		for j, r := range d {
 			runs[j] = r.Paths[i].Runs[n]
 		}
 		intervals := slices.DeleteFunc(slices.Clone(log), func(i hlog.Interval) bool { return i.Round != runs[0].Round })
@@ -82,16 +83,22 @@ func (s Shards) mergePath(i int, merged *results.Record, dir string) (results.Pa
 }
 
 // environment returns the environment of the first driver, with the notes and incidents of all.
-func (s Shards) environment() results.Environment {
-	e := s[0].Environment
+func (d Drivers) environment() results.Environment {
+	e := d[0].Environment
 	e.Notes, e.Incidents = nil, nil
-	for _, r := range s {
-		e.Incidents = append(e.Incidents, r.Environment.Incidents...)
-		for _, note := range r.Environment.Notes {
-			if !slices.Contains(e.Notes, note) {
-				e.Notes = append(e.Notes, note)
-			}
-		}
+	for _, r := range d {
+		e.Incidents = appendNew(e.Incidents, r.Environment.Incidents)
+		e.Notes = appendNew(e.Notes, r.Environment.Notes)
 	}
 	return e
+}
+
+// appendNew appends those of the values that list does not have yet.
+func appendNew(list, values []string) []string {
+	for _, value := range values {
+		if !slices.Contains(list, value) {
+			list = append(list, value)
+		}
+	}
+	return list
 }

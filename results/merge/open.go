@@ -1,10 +1,8 @@
 package merge
 
 import (
-	"cmp"
-	"errors"
 	"fmt"
-	"maps"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -12,114 +10,87 @@ import (
 	"lockcost/results/store"
 )
 
-// Shards holds the records of a sharded run, ordered by shard number.
-type Shards []shard
+// Drivers holds the records of a distributed run, ordered by the number of their driver.
+type Drivers []driver
 
-// shard is the directory of one driver.
-type shard struct {
+// driver is the directory of one driver.
+type driver struct {
 	dir string
 	*results.Record
 }
 
-// Open loads the shard directories, given in any order. It fails if a shard is missing,
-// incomplete or duplicated, or if their settings differ.
-func Open(dirs []string) (Shards, error) {
-	if len(dirs) == 0 {
-		return nil, errors.New("no shard directories given")
-	}
-	var all Shards
-	found := map[int]string{} // directories by number
-	for _, dir := range dirs {
-		r, err := loadShard(dir)
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, shard{dir, r})
-		number := r.Plan.Shard
-		total := all[0].Plan.Shards
-		if r.Plan.Shards != total {
-			return nil, fmt.Errorf("%s is one of %d shards, and %s one of %d: they belong to different runs",
-				dirs[0], total, dir, r.Plan.Shards)
-		}
-		if found[number] != "" {
-			return nil, fmt.Errorf("shard %d of %d is given twice: %s and %s", number, total, found[number], dir)
-		}
-		found[number] = dir
-	}
-	var missing []string
-	for number := 1; number <= all[0].Plan.Shards; number++ {
-		if found[number] == "" {
-			missing = append(missing, fmt.Sprint(number))
-		}
-	}
-	if missing != nil {
-		return nil, fmt.Errorf("want %d shards, missing: %s", all[0].Plan.Shards, strings.Join(missing, ", "))
-	}
-	slices.SortFunc(all, func(a, b shard) int { return a.Plan.Shard - b.Plan.Shard })
-	return all, all.checkConsistent()
+// DriverDir returns the directory of a driver, numbered from 1, within that of its run.
+func DriverDir(run string, number int) string {
+	return filepath.Join(run, fmt.Sprint("driver-", number))
 }
 
-// maxShards is a sanity limit for corrupt records.
-const maxShards = 100_000
+// Present reports whether the directory of a run has a record of each of count drivers.
+func Present(run string, count int) bool { return missing(run, count) == nil }
 
-// loadShard reads the record of one driver. It fails if the record is incomplete.
-func loadShard(dir string) (*results.Record, error) {
-	r, err := store.Runs.Load(dir)
-	switch {
-	case err != nil:
+func missing(run string, count int) (names []string) {
+	for number := 1; number <= count; number++ {
+		if dir := DriverDir(run, number); !store.Runs.ExistsIn(dir) {
+			names = append(names, filepath.Base(dir))
+		}
+	}
+	return names
+}
+
+// maxDrivers is a sanity limit for corrupt records.
+const maxDrivers = 100_000
+
+// Open loads the records of all drivers from the directory of a run. It fails if one is missing or belongs to another
+// run, or if there is no round that they have all completed.
+func Open(run string) (Drivers, error) {
+	if store.Runs.ExistsIn(run) {
+		return nil, fmt.Errorf("%s already holds a run: view it with lockcost plot", run)
+	}
+	first, err := store.Runs.Load(DriverDir(run, 1))
+	if err != nil {
 		return nil, err
-	case r.Plan.Shards == 0:
-		return nil, fmt.Errorf("%s is not sharded: see lockcost run --shard", dir)
-	case r.Plan.Shard == 0:
-		return nil, fmt.Errorf("%s is already merged", dir)
-	case r.Plan.Shard < 1 || r.Plan.Shard > r.Plan.Shards || r.Plan.Shards > maxShards:
-		return nil, fmt.Errorf("%s is corrupt: shard %d of %d", dir, r.Plan.Shard, r.Plan.Shards)
-	case r.Interrupted:
-		return nil, fmt.Errorf("%s was interrupted: rerun all shards", dir)
 	}
-	for _, p := range r.Paths {
-		if len(p.Runs) < r.Plan.Rounds {
-			return nil, fmt.Errorf("%s is incomplete: %d of %d runs of %s; its driver is still running or was killed",
-				dir, len(p.Runs), r.Plan.Rounds, p.Label())
+	count := first.Plan.Drivers
+	if count < 1 || count > maxDrivers {
+		return nil, fmt.Errorf("%s is not from lockcost run --driver", DriverDir(run, 1))
+	}
+	if names := missing(run, count); names != nil {
+		return nil, fmt.Errorf("the run has %d drivers, but %s lacks the results of %s", count, run, strings.Join(names, ", "))
+	}
+	var all Drivers
+	for number := 1; number <= count; number++ {
+		dir := DriverDir(run, number)
+		r, err := store.Runs.Load(dir)
+		switch {
+		case err != nil:
+			return nil, err
+		case r.Plan.RunID != first.Plan.RunID:
+			return nil, fmt.Errorf("%s and %s belong to different runs", all[0].dir, dir)
+		case r.Plan.Driver != number:
+			return nil, fmt.Errorf("%s holds the results of driver %d", dir, r.Plan.Driver)
+		case !slices.EqualFunc(r.Paths, first.Paths, func(a, b results.Path) bool { return a.Label() == b.Label() }):
+			return nil, fmt.Errorf("%s and %s have measured different paths", all[0].dir, dir)
 		}
+		all = append(all, driver{dir, r})
 	}
-	return r, nil
+	if all.truncate(); all[0].Count() == 0 {
+		return nil, fmt.Errorf("%s has no round that all drivers completed", run)
+	}
+	return all, nil
 }
 
-// checkConsistent returns an error if the shards' settings differ.
-func (s Shards) checkConsistent() error {
-	first := sharedSettings(s[0].Record)
-	for _, shard := range s[1:] {
-		other := sharedSettings(shard.Record)
-		var differences []string
-		for _, key := range slices.Sorted(maps.Keys(first)) {
-			if a, b := first[key], other[key]; a != b {
-				differences = append(differences, fmt.Sprintf("%s: %.60s and %.60s", key, cmp.Or(a, "none"), cmp.Or(b, "none")))
+// truncate drops the runs that any driver has not completed, because they had only a part of the load.
+func (d Drivers) truncate() {
+	for i := range d[0].Paths {
+		completed := len(d[0].Paths[i].Runs)
+		for _, r := range d {
+			runs := r.Paths[i].Runs
+			if n := slices.IndexFunc(runs, func(run results.Run) bool { return run.Interrupted }); n >= 0 {
+				runs = runs[:n]
 			}
+			completed = min(completed, len(runs))
 		}
-		if differences != nil {
-			return fmt.Errorf("%s and %s belong to different runs: %s", s[0].dir, shard.dir, strings.Join(differences, "; "))
+		for _, r := range d {
+			r.Paths[i].Runs = r.Paths[i].Runs[:completed]
 		}
 	}
-	return nil
-}
-
-// sharedSettings returns what must be the same for all drivers, by name: the plan, the
-// program and the servers.
-func sharedSettings(r *results.Record) map[string]string {
-	labels := make([]string, len(r.Paths))
-	for i, p := range r.Paths {
-		labels[i] = p.Label()
-	}
-	common := map[string]string{
-		"measured paths":      strings.Join(labels, ", "), // paths are merged by their position
-		"version of lockcost": r.Environment.Lockcost,
-		"architecture":        r.Environment.Arch, // the last digit of random arrival times depends on it
-	}
-	maps.Copy(common, r.Plan.Settings())
-	delete(common, "shard")
-	for _, server := range r.Environment.Servers {
-		common[server.Name] = server.Address
-	}
-	return common
 }

@@ -15,8 +15,8 @@ func mergeRuns(runs []results.Run, log []hlog.Interval) (results.Run, error) {
 	sum := results.Run{
 		Round: runs[0].Round, Interleaved: 1, StartedAt: runs[0].StartedAt,
 		Errors: map[string]int64{}, Spans: map[results.SpanName]results.Span{},
-		Failovers: runs[0].Failovers, Clock: clockSkew(runs),
-		CPUNS: runs[0].CPUNS, Work: runs[0].Work, // each driver has measured the servers' total
+		Failovers: runs[0].Failovers,
+		CPUNS:     runs[0].CPUNS, Work: runs[0].Work, // each driver has measured the servers' total
 	}
 	for i, run := range runs {
 		if run.StartedAt.Before(sum.StartedAt) {
@@ -40,7 +40,7 @@ func mergeRuns(runs []results.Run, log []hlog.Interval) (results.Run, error) {
 			sum.Errors[kind] += n
 		}
 		for _, warning := range run.Warnings {
-			sum.Warnings = append(sum.Warnings, fmt.Sprintf("%s (shard %d)", warning, i+1))
+			sum.Warnings = append(sum.Warnings, fmt.Sprintf("%s (driver %d)", warning, i+1))
 		}
 		mergeDriverStats(&sum.Driver, run.Driver)
 	}

@@ -10,6 +10,10 @@ import (
 	"lockcost/env"
 )
 
+// TopologyReplicated is the topology of a file that lists a primary and its replicas, and has the library ask them
+// which is which. It suits any servers but a cluster.
+const TopologyReplicated env.Topology = "replicated"
+
 // Description is what an adapter has found in a configuration file.
 type Description struct {
 	// Topology is the kind of servers that the file is for; "" if it does not say.

@@ -19,6 +19,9 @@ func describe(t *testing.T, library, text string) (clients.Description, error) {
 	catalog := clients.Catalog()
 	c := catalog[slices.IndexFunc(catalog, func(c clients.Client) bool { return c.Name == library })]
 	c.Config = filepath.Join(t.TempDir(), "settings")
+	if text == springProperties {
+		c.Config += ".properties"
+	}
 	if err := os.WriteFile(c.Config, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -52,9 +55,26 @@ spring:
           retryInterval: ${OUR_INTERVAL:500}
 `
 
+const springSentinelFile = `spring:
+  data.redis:
+    host: localhost
+    connect-timeout: ${OUR_TIMEOUT:2s}
+    sentinel:
+      master: theirs
+      nodes: [a:26379, b:26379]
+    lettuce.pool.max-active: 8
+`
+
+const springProperties = `# Redis
+server.port=8080
+spring.redis.cluster.nodes = a:6379,b:6379
+spring.redis.timeout=500
+`
+
 func TestDescribe(t *testing.T) {
 	envtest.Long(t)
 	const replaced = "lockcost replaces these settings with those of its own servers: "
+	const starter = "Redisson's starter takes Spring's properties as: "
 	const ownWait = "Ignored, because lockcost decides how long to wait for a lock: "
 	for _, c := range []struct {
 		name, library, text string
@@ -74,6 +94,14 @@ func TestDescribe(t *testing.T) {
 		{"Spring", "redisson", springFile, env.TopologyEndpoint, []string{
 			replaced + "address (line 8).", "Translated for Redisson 4: retryInterval (line 9) to retryDelay.",
 		}},
+		{"replicated", "redisson", "replicatedServersConfig:\n  nodeAddresses: [redis://a:6379]\n  scanInterval: 1000\n",
+			clients.TopologyReplicated, []string{replaced + "nodeAddresses (line 2)."}},
+		{"Spring's Sentinels", "redisson", springSentinelFile, env.TopologySentinel, []string{
+			starter + "sentinelServersConfig.", replaced + "host (line 3), sentinel.master (line 6), sentinel.nodes (line 7).",
+			"Ignored: lettuce.pool.maxactive (line 8).",
+		}},
+		{"Spring's properties", "redisson", springProperties, env.TopologyCluster,
+			[]string{starter + "clusterServersConfig.", replaced + "cluster.nodes (line 3)."}},
 		{"redis-py", "redis-py", `{"client": {"host": "theirs", "socket_timeout": 1}}`, env.TopologyEndpoint,
 			[]string{replaced + "host."}},
 		{"node-redlock", "node-redlock", `{"client": {"sentinels": [], "name": "theirs"}}`, env.TopologySentinel,
@@ -103,7 +131,8 @@ func TestDescribe_Mistakes(t *testing.T) {
 		{"redisson", "threads: 2\nretryInterval: 1\n", "line 2: retryInterval belongs under singleServerConfig"},
 		{"redisson", "singleServerConfig:\n  retryAttempts: 1\n  timeout: secret\n", "line 3: timeout has a value that"},
 		{"redisson", "threads: 2\npassword: secret: x\n", "line 2: not valid YAML"},
-		{"redisson", "replicatedServersConfig: {}\n", "line 1: replicatedServersConfig is not a mode that lockcost"},
+		{"redisson", "masterSlaveServersConfig: {}\n", "line 1: masterSlaveServersConfig is not a mode that lockcost"},
+		{"redisson", "spring.redis.timeout: secret\n", "must be a duration"},
 		{"redisson", "spring.redis.redisson.file: classpath:ours.yaml\n", "pass that file"},
 		{"redis-py", "{\n\"client\": secret}", "line 2"},
 		{"redis-py", `{"lock": {"timeuot": 1}}`, "timeuot"},
@@ -125,10 +154,11 @@ func TestDescription_CheckServers(t *testing.T) {
 	sentinel := env.Redis{Primary: "a:1", Sentinels: []string{"b:1"}}
 	cluster := env.Redis{}.WithShards([]env.Shard{{Primary: "a:1"}})
 	for topology, want := range map[env.Topology][3]bool{
-		"":                   {true, true, true},
-		env.TopologyEndpoint: {true, true, false},
-		env.TopologySentinel: {false, true, false},
-		env.TopologyCluster:  {false, false, true},
+		"":                         {true, true, true},
+		env.TopologyEndpoint:       {true, true, false},
+		env.TopologySentinel:       {false, true, false},
+		clients.TopologyReplicated: {true, true, false},
+		env.TopologyCluster:        {false, false, true},
 	} {
 		for i, r := range []env.Redis{single, sentinel, cluster} {
 			if err := (clients.Description{Topology: topology}).CheckServers(r); (err == nil) != want[i] {

@@ -117,6 +117,9 @@ func (f *clientFlags) selectTopology(c *cobra.Command, servers *serverFlags) err
 	if want == env.TopologyEndpoint && !slices.Contains(offered, want) {
 		want = env.TopologySentinel // without faults, the primary's own address is enough
 	}
+	if want == clients.TopologyReplicated {
+		want = env.TopologySentinel // something has to promote a replica, although the library does not ask it
+	}
 	switch {
 	case want == "" || want == servers.topology:
 	case !slices.Contains(offered, want):

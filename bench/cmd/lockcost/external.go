@@ -35,8 +35,9 @@ func (f *externalFlags) flags(c *cobra.Command) {
 	group(c, "Your own servers", func(set *pflag.FlagSet) {
 		f.set = set
 		s := &f.servers
-		set.StringVar(&s.Redis, "redis", "", "Redis `address`: host:port or redis[s]://user:password@host:port/db")
+		set.StringVar(&s.Redis, "redis", "", "Redis `address`: host:port, redis[s]://user:password@host:port/db or unix:///path")
 		set.StringVar(&s.PasswordFile, "redis-password-file", "", "`file` with the password, read for each new connection")
+		set.StringVar(&s.KeyPrefix, "key-prefix", "", "`prefix` for all keys that lockcost writes, such as team:")
 		set.StringVar(&f.ledger, "ledger", "",
 			"database `URL` (postgres://… or mysql://…); \"postgres\" or \"mysql\" starts one, and \"none\" measures only "+
 				"the locks")

@@ -121,7 +121,17 @@ func flagError(_ *cobra.Command, err error) error {
 	if invalid, ok := errors.AsType[*pflag.InvalidValueError](err); ok && sensitive(invalid.GetFlag()) {
 		err = fmt.Errorf("invalid value for --%s: %w", invalid.GetFlag().Name, invalid.Unwrap())
 	}
+	if unknown, ok := errors.AsType[*pflag.NotExistError](err); ok && formerFlags[unknown.GetSpecifiedName()] != "" {
+		err = fmt.Errorf("--%s is gone: %s", unknown.GetSpecifiedName(), formerFlags[unknown.GetSpecifiedName()])
+	}
 	return usage(err)
+}
+
+// formerFlags says what to do about each flag that an earlier version had.
+var formerFlags = map[string]string{
+	"shard":    "use --driver",
+	"start-at": "the drivers wait for each other",
+	"gap":      "the drivers wait for each other",
 }
 
 // attemptTimeoutFlag defines --attempt-timeout, which takes the place of --op-timeout in commands that prolong

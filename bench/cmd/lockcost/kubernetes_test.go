@@ -6,161 +6,136 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
-	"sync"
+	"syscall"
 	"testing"
 	"time"
 
-	"github.com/google/go-cmp/cmp"
 	batch "k8s.io/api/batch/v1"
-	core "k8s.io/api/core/v1"
 	"sigs.k8s.io/yaml"
 
 	"lockcost/env"
 	"lockcost/env/envtest"
-	"lockcost/env/placement"
+	"lockcost/results/merge"
 	"lockcost/results/store"
 )
 
-const manifests = "../../kubernetes/"
+// pod is a local process that runs the command of the Kubernetes Job.
+type pod struct {
+	*exec.Cmd
+	output bytes.Buffer
+}
 
-// job reads the Job, which is the last document of a manifest.
-func job(t *testing.T, name string) batch.Job {
+// cluster runs the pods of a Job with three drivers.
+type cluster struct {
+	*deployment
+	program string
+	run     string // the directory of the run
+}
+
+const podRate = 300
+
+func newCluster(t *testing.T) cluster {
 	t.Helper()
-	text := must(os.ReadFile(manifests + name))(t)
-	documents := bytes.Split(text, []byte("\n---\n"))
-	var found batch.Job
-	if err := yaml.Unmarshal(documents[len(documents)-1], &found); err != nil {
-		t.Fatalf("%s: %v", name, err)
-	}
-	pod := found.Spec.Template.Spec
-	if found.APIVersion != "batch/v1" || len(pod.Containers) != 1 || pod.RestartPolicy != core.RestartPolicyNever {
-		t.Fatalf("%s: %s, %d containers, restart policy %q", name, found.APIVersion, len(pod.Containers), pod.RestartPolicy)
-	}
-	for _, mount := range pod.Containers[0].VolumeMounts {
-		if len(pod.Volumes) != 1 || mount.Name != pod.Volumes[0].Name {
-			t.Errorf("%s: no volume %s", name, mount.Name)
-		}
-	}
-	return found
-}
-
-// arguments returns the container's arguments with old, new pairs substituted.
-func arguments(j batch.Job, values ...string) []string {
-	var args []string
-	for _, arg := range j.Spec.Template.Spec.Containers[0].Args {
-		args = append(args, strings.NewReplacer(values...).Replace(arg))
-	}
-	return args
-}
-
-// The commands of the manifests run as local processes against one stack.
-func TestManifests_RunAndMerge(t *testing.T) {
 	envtest.Long(t)
-	loadJob, mergeJob := job(t, "load.yaml"), job(t, "merge.yaml")
-	d := deploy(t, env.Spec{})
-	program, stack := build(t), d.stack
+	return cluster{deploy(t, env.Spec{}), build(t), filepath.Join(t.TempDir(), "peak")}
+}
 
-	const rate, seconds = 300, 1
-	extra := []string{"--ledger=" + stack.Ledger, fmt.Sprint("--rate=", rate), fmt.Sprint("--duration=", seconds, "s"),
-		"--rounds=1", "--warmup=100ms", "--gap=3s", "--paths=setnx", "--quiet"}
-	var volume string
-	for lead := 10 * time.Second; ; lead *= 2 { // a busy machine may need longer to prepare
-		volume = t.TempDir()
-		at := time.Now().Add(lead).UTC().Format(time.RFC3339)
-		var drivers sync.WaitGroup
-		for index := range int(*loadJob.Spec.Completions) {
-			args := arguments(loadJob, "START_AT", at, "$(JOB_COMPLETION_INDEX)", fmt.Sprint(index), "/results", volume)
-			c := exec.CommandContext(t.Context(), program, append(args, extra...)...)
-			// Drivers that were pinned to the same CPU would keep each other waiting.
-			c.Env = append(os.Environ(), "LOCKCOST_REDIS="+stack.Redis.Primary, fmt.Sprint(jobIndex, "=", index),
-				placement.PinEnv+"=off")
-			drivers.Go(func() {
-				if out, err := c.CombinedOutput(); err != nil {
-					t.Errorf("driver %d: %v\n%s", index, err, out)
-				}
-			})
-		}
-		drivers.Wait()
-		if t.Failed() {
-			return
-		}
-		if lead > time.Minute || !missed(t, filepath.Join(volume, "load")) {
-			break
-		}
+// start starts the pod with an index, from 0, with more flags.
+func (c cluster) start(t *testing.T, index int, flags ...string) *pod {
+	t.Helper()
+	var job batch.Job
+	must(0, yaml.Unmarshal(must(os.ReadFile("../../kubernetes/job.yaml"))(t), &job))(t)
+	args := job.Spec.Template.Spec.Containers[0].Args
+	args[slices.Index(args, "--out=/results/$(RUN)")] = "--out=" + c.run
+	args = append(args, fmt.Sprint("--rate=", podRate), "--duration=1s", "--warmup=100ms", "--paths=setnx", "--quiet")
+	p := &pod{Cmd: exec.CommandContext(t.Context(), c.program, append(args, flags...)...)}
+	p.Env = append(os.Environ(), fmt.Sprint(jobIndex, "=", index),
+		"LOCKCOST_REDIS="+c.stack.Redis.Primary, "LOCKCOST_LEDGER="+c.stack.Ledger)
+	p.Stdout, p.Stderr = &p.output, &p.output
+	must(0, p.Start())(t)
+	return p
+}
+
+// wait waits for the pod, which must print want and exit with one of the statuses.
+func (p *pod) wait(t *testing.T, want string, statuses ...int) {
+	t.Helper()
+	_ = p.Wait()
+	if got := p.ProcessState.ExitCode(); !slices.Contains(statuses, got) || !strings.Contains(p.output.String(), want) {
+		t.Errorf("got status %d, want %v and %q:\n%s", got, statuses, want, &p.output)
 	}
-	d.checkContents(t, d.before)
+}
 
-	table, _ := callDone(t, arguments(mergeJob, "/results", volume)...)
-	merged := filepath.Join(volume, "load", "merged")
-	record := must(store.Runs.Load(merged))(t)
+func TestJob_WaitsForLateDriverAndMerges(t *testing.T) {
+	c := newCluster(t)
+	pods := []*pod{c.start(t, 0, "--rounds=1"), c.start(t, 2, "--rounds=1")}
+	time.Sleep(3 * time.Second)
+	pods = append(pods, c.start(t, 1, "--rounds=1"))
+	summaries := 0
+	for _, p := range pods {
+		p.wait(t, "The results of this driver are saved", exitOK, exitInconclusive) // too few samples for a P99
+		summaries += strings.Count(p.output.String(), "3 drivers")
+	}
+	c.checkContents(t, c.before)
+	record := must(store.Runs.Load(c.run))(t)
+	if summaries != 1 || record.Interrupted || record.Anomalies != nil || record.Count() != 2 {
+		t.Errorf("got %d summaries, interrupted %v, anomalies %v and %d runs; want one summary of two complete runs",
+			summaries, record.Interrupted, record.Anomalies, record.Count())
+	}
 	for _, p := range record.Paths {
 		for _, r := range p.Runs {
-			if r.Offered != rate*seconds || r.Offered != r.Completed+r.Expired {
-				t.Errorf("%s: got %d offered, %d completed, %d expired; want %v offered, each completed or expired",
-					p.Label(), r.Offered, r.Completed, r.Expired, rate*seconds)
-			}
-			if r.Held > 0 {
-				t.Errorf("%d of %d acquires found the lock held, want each driver to have its own keys", r.Held, r.Offered)
-			}
-			if r.Clock == nil || r.Clock.OffsetNS > int64(time.Second) {
-				t.Errorf("%s: got clock %+v, want an offset under 1s", p.Label(), r.Clock)
-			}
-			if r.AuditFailure != "" {
-				t.Errorf("%s: got audit failure %q, want none", p.Label(), r.AuditFailure)
+			if r.Offered != podRate || r.Offered != r.Completed+r.Expired || r.Held > 0 || r.AuditFailure != "" {
+				t.Errorf("%s: got %d offered, %d completed, %d expired, %d held, audit %q; want %d jobs with their own keys",
+					p.Label(), r.Offered, r.Completed, r.Expired, r.Held, r.AuditFailure, podRate)
 			}
 		}
 	}
-	if record.Anomalies != nil {
-		t.Errorf("got anomalies %v, want none", record.Anomalies)
-	}
-	checkPlot(t, merged, table)
+	c.start(t, 0).wait(t, "give each run a new name", exitUsage)
 }
 
-// missed reports whether a driver missed the start of a slice.
-func missed(t *testing.T, load string) bool {
-	t.Helper()
-	dirs, _ := filepath.Glob(filepath.Join(load, "*"))
-	for _, dir := range dirs {
-		record := must(store.Runs.Load(dir))(t)
-		for _, p := range record.Paths {
-			for _, r := range p.Runs {
-				if r.Offered == 0 {
-					return true
+func TestJob_MissingDriver(t *testing.T) {
+	c := newCluster(t)
+	for _, p := range []*pod{c.start(t, 0, "--start-timeout=5s"), c.start(t, 1, "--start-timeout=5s")} {
+		p.wait(t, "driver 3 of 3 did not join", exitFailed)
+	}
+	if stats := must(c.redis[0].Info(t.Context(), "commandstats").Result())(t); strings.Contains(stats, "cmdstat_evalsha:") {
+		t.Errorf("a lock was taken:\n%s", stats)
+	}
+	c.checkContents(t, c.before)
+}
+
+func TestJob_LostDriver(t *testing.T) {
+	for signal, want := range map[syscall.Signal]string{
+		syscall.SIGTERM: "driver 2 of 3 was interrupted", syscall.SIGKILL: "driver 2 of 3 has stopped responding",
+	} {
+		t.Run(signal.String(), func(t *testing.T) {
+			c := newCluster(t)
+			pods := []*pod{c.start(t, 0), c.start(t, 1), c.start(t, 2)}
+			envtest.Eventually(t, "the first run", func() error {
+				for number := 1; number <= len(pods); number++ {
+					if r, err := store.Runs.Load(merge.DriverDir(c.run, number)); err != nil || len(r.Paths[0].Runs) == 0 ||
+						r.Paths[0].Runs[0].Interrupted {
+						return fmt.Errorf("driver %d has not completed it", number)
+					}
+				}
+				return nil
+			})
+			must(0, pods[1].Process.Signal(signal))(t)
+			pods[0].wait(t, want, exitInconclusive)
+			pods[2].wait(t, want, exitInconclusive)
+			pods[1].wait(t, "", exitInterrupted, -1)
+			record := must(store.Runs.Load(c.run))(t)
+			if !record.Interrupted || !strings.Contains(strings.Join(record.Environment.Incidents, ";"), want) {
+				t.Errorf("got interrupted %v and incidents %q, want %q", record.Interrupted, record.Environment.Incidents, want)
+			}
+			for _, p := range record.Paths {
+				for _, r := range p.Runs {
+					if r.Offered != podRate {
+						t.Errorf("%s: the merged record has a run with %d of %d jobs", p.Label(), r.Offered, podRate)
+					}
 				}
 			}
-		}
-	}
-	return false
-}
-
-func TestManifests_Consistent(t *testing.T) {
-	load, merge := job(t, "load.yaml").Spec, job(t, "merge.yaml")
-	if load.CompletionMode == nil || *load.CompletionMode != batch.IndexedCompletion ||
-		*load.Completions != *load.Parallelism {
-		t.Errorf("got %+v, want an Indexed Job with full parallelism", load)
-	}
-	// An untagged image is pulled on every start, and one without a registry comes from Docker
-	// Hub.
-	image := load.Template.Spec.Containers[0].Image
-	if !regexp.MustCompile(`^[^/]*\.[^/]*/.*:`).MatchString(image) {
-		t.Errorf("image %s: want a registry and a tag", image)
-	}
-	if other := merge.Spec.Template.Spec.Containers[0].Image; other != image {
-		t.Errorf("the load job uses image %s, the merge job %s", image, other)
-	}
-	args := load.Template.Spec.Containers[0].Args
-	if want := fmt.Sprintf("--shard=job/%d", *load.Completions); !slices.Contains(args, want) {
-		t.Errorf("the load job has the arguments %q, want %s among them", args, want)
-	}
-	var want []string
-	for index := range *load.Completions {
-		want = append(want, fmt.Sprintf("/results/load/%d", index))
-	}
-	got := slices.DeleteFunc(arguments(merge), func(arg string) bool { return !strings.HasPrefix(arg, "/results/load/") })
-	if diff := cmp.Diff(want, got); diff != "" {
-		t.Errorf("directories of the merge job (-want +got):\n%s", diff)
+		})
 	}
 }

@@ -14,53 +14,54 @@ import (
 	"lockcost/results/store"
 )
 
-type mergeFlags struct {
-	output
-	details bool
-}
-
 func newMerge() *cobra.Command {
-	f := &mergeFlags{}
+	var o output
+	var details bool
 	c := &cobra.Command{
-		Use:   "merge DIR... --out DIR",
-		Short: "Combine the results of a sharded run",
-		Long: `Merge combines the directories that "lockcost run --shard" wrote on each machine into one run. It
-adds the histograms and never averages percentiles. It rejects missing, incomplete or duplicate
-shards, and shards with different plans, servers or lockcost versions.`,
-		Example: `  # on two machines, with the same time on both
-  lockcost run --redis 10.0.0.5:6379 --paths setnx,setnx-wait --rate 40000 \
-      --shard 1/2 --start-at 2026-01-31T12:00:00Z --out shard-1
-  lockcost run --redis 10.0.0.5:6379 --paths setnx,setnx-wait --rate 40000 \
-      --shard 2/2 --start-at 2026-01-31T12:00:00Z --out shard-2
+		Use:   "merge DIR",
+		Short: "Combine the results of several drivers",
+		Long: `Merge combines the directories DIR/driver-1, DIR/driver-2 and so on, which "lockcost run --driver"
+wrote, into one run in DIR. Drivers that share a file system do this by themselves. Merge adds the
+histograms and never averages percentiles. It rejects a missing driver and one of another run. If
+the run ended early, it keeps the rounds that all drivers completed, and exits with status 3.`,
+		Example: `  # on two machines
+  lockcost run --redis 10.0.0.5:6379 --rate 40000 --driver 1/2 --out results/peak
+  lockcost run --redis 10.0.0.5:6379 --rate 40000 --driver 2/2 --out results/peak
 
-  # on one of them, once both directories are there
-  lockcost merge shard-1 shard-2 --out results/together
-  lockcost plot results/together`,
-		RunE: f.run,
+  # on the first, after copying results/peak/driver-2 to it
+  lockcost merge results/peak`,
+		RunE: func(c *cobra.Command, args []string) error {
+			if len(args) != 1 {
+				return usage(errors.New("want one directory, the --out of the run"))
+			}
+			return mergeRun(c, &o, args[0], details)
+		},
 	}
-	f.output.flags(c)
-	detailsFlag(c, &f.details)
-	c.Flags().StringVar(&f.out, "out", "", "new `directory` for the merged run (required)")
+	o.flags(c)
+	detailsFlag(c, &details)
 	return c
 }
 
-func (f *mergeFlags) run(c *cobra.Command, dirs []string) error {
-	if f.out == "" {
-		return usage(errors.New("--out is required"))
-	}
-	shards, err := merge.Open(dirs)
+// mergeRun merges the records of the drivers in dir, and prints the summary.
+func mergeRun(c *cobra.Command, o *output, dir string, details bool) error {
+	drivers, err := merge.Open(dir)
 	if err != nil {
 		return usage(err)
 	}
-	out, err := store.Runs.Create(f.out)
+	out, err := store.Runs.Create(dir)
 	if err != nil {
 		return usage(err)
 	}
-	record, err := shards.Merge(out)
+	defer out.Close()
+	record, err := drivers.Merge(out)
 	if err != nil {
 		return errors.Join(err, out.Discard())
 	}
-	err = f.print(c, record, func(w io.Writer) error { return writeRun(w, record, f.details) })
-	fmt.Fprintf(c.ErrOrStderr(), "Results saved to %s. Plot them with: %s plot %s\n", f.out, c.Root().CommandPath(), f.out)
-	return violation(text.Anomalies(record.Anomalies), cmp.Or(err, inconclusive(analysis.Problems(record.Paths))))
+	err = o.print(c, record, func(w io.Writer) error { return writeRun(w, record, details) })
+	fmt.Fprintf(c.ErrOrStderr(), "Results saved to %s. Plot them with: %s plot %s\n", dir, c.Root().CommandPath(), dir)
+	problem := analysis.Problems(record.Paths)
+	if record.Interrupted {
+		problem = "the run is incomplete"
+	}
+	return violation(text.Anomalies(record.Anomalies), cmp.Or(err, inconclusive(problem)))
 }

@@ -33,7 +33,7 @@ type runFlags struct {
 	external         externalFlags
 	sloArgs          []string
 	slos             []results.SLO
-	shard            string
+	driver           string
 	details          bool
 }
 
@@ -75,7 +75,7 @@ A round in which other work disturbed this machine is repeated, unless LOCKCOST_
 			"`list` of target utilizations of each hot key, used instead of --rate (default 50%,80%)")
 	})
 	c.Flag("acquire-timeout").Usage = "how long to wait for a held lock (default 1s with --keys, else one attempt)"
-	group(c, "Multiple drivers", f.shardFlags)
+	group(c, "Multiple drivers", f.driverFlags)
 	group(c, groupStarted, func(set *pflag.FlagSet) {
 		set.BoolVar(&plan.LedgerSync, "ledger-sync", false,
 			"also measure with a ledger that fsyncs every commit, using the first RTTs and a rate that the disk can sustain")
@@ -147,7 +147,7 @@ func (f *runFlags) check(c *cobra.Command) (err error) {
 	if err := f.checkServers(c); err != nil {
 		return err
 	}
-	if err := f.checkShard(time.Now()); err != nil {
+	if err := f.checkDriver(c); err != nil {
 		return err
 	}
 	if !c.Flags().Changed("duration") {
@@ -156,7 +156,9 @@ func (f *runFlags) check(c *cobra.Command) (err error) {
 	if !c.Flags().Changed("rounds") {
 		p.Rounds = p.DefaultRounds()
 	}
-	p.Seed = seedOrRandom(p.Seed)
+	if f.driver == "" { // several drivers agree on a seed later
+		p.Seed = seedOrRandom(p.Seed)
+	}
 	if f.slos, err = parseSLOs(f.sloArgs); err != nil {
 		return err
 	}
@@ -188,17 +190,20 @@ func (f *runFlags) hotDefaults(given func(flag string) bool) error {
 }
 
 func (f *runFlags) run(c *cobra.Command, _ []string) error {
+	if f.driver != "" {
+		return f.runDriver(c)
+	}
 	m, err := begin(c, &f.output, store.Runs, func(c *cobra.Command) error {
 		if err := f.check(c); err != nil {
 			return err
+		}
+		if f.driver != "" { // it was restored from the record
+			return errors.New("a run with several drivers cannot be resumed: start a new one")
 		}
 		return checkSLOs(f.slos, f.plan)
 	})
 	if err != nil {
 		return err
-	}
-	if f.shard != "" {
-		m.next = "When all drivers are done, combine their results with: lockcost merge"
 	}
 	var record *results.Record
 	stack, err := f.start(c, f.plan.Spec(), m.show)
@@ -218,9 +223,6 @@ func (f *runFlags) run(c *cobra.Command, _ []string) error {
 			return err
 		},
 		problems: func(r *results.Record) string {
-			if r.Plan.Shard > 0 {
-				return "" // lockcost merge judges the shards together
-			}
 			// If the rate had to be lowered on the user's servers, that reveals a limit of their ledger and is
 			// reported. On servers that lockcost started, it only reflects this machine.
 			if r.Plan.Env == envExternal {

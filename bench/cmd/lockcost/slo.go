@@ -30,7 +30,7 @@ func checkSLOs(slos []results.SLO, p *cost.Plan) error {
 		// Whatever the SLO's percentile, a run with too few samples for a P99 is inconclusive.
 		need := max(results.MinSamples(slo.Percentile), results.MinSamples(results.P99))
 		if err := cmp.Or(
-			experiment.ErrorIf(p.Shard.Count > 0, "--slo cannot be used with --shard: one driver sees only part of the load"),
+			experiment.ErrorIf(p.Share.Count > 0, "--slo cannot be used with --driver: one driver sees only part of the load"),
 			experiment.ErrorIf(slo.Span == results.SpanJob && !p.Ledger, "--slo %s: needs a ledger", slo),
 			experiment.ErrorIf(slo.Span == results.SpanJob && p.LedgerSync && p.Rate > cost.MaxSyncedRate && p.Keys == 0,
 				"--slo %s: --ledger-sync measures at a lower rate; use --durability strict to sync at --rate", slo),

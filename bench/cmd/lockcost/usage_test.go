@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 	"unicode/utf8"
 
 	"lockcost/results/resultstest"
@@ -41,13 +40,12 @@ func wantUsageError(t *testing.T, want string, args ...string) {
 }
 
 // Each "$ lockcost" line of usage.golden must fail with the message below it, before
-// anything starts. SOON stands for a time in the near future.
+// anything starts.
 func TestUsageErrors(t *testing.T) {
 	transcript, err := os.ReadFile("testdata/usage.golden")
 	if err != nil {
 		t.Fatal(err)
 	}
-	soon := time.Now().Add(time.Hour).UTC().Format(time.RFC3339)
 	var got strings.Builder
 	t.Run("commands", func(t *testing.T) {
 		t.Chdir(t.TempDir())
@@ -56,7 +54,7 @@ func TestUsageErrors(t *testing.T) {
 			if !ok {
 				continue
 			}
-			status, _, stderr := call(t, strings.Fields(strings.ReplaceAll(args, "SOON", soon))...)
+			status, _, stderr := call(t, strings.Fields(args)...)
 			if status != exitUsage || strings.Contains(stderr, "secret") {
 				t.Errorf("lockcost%s: got status %d and %q, want status 2 and no password", args, status, stderr)
 			}

@@ -42,5 +42,8 @@ func (v Version) Program(t testing.TB) string {
 	return path
 }
 
-// NewestValkey returns Valkey 9, which make test-deps unpacks too.
+// NewestValkey returns Valkey 9, which make test-deps installs too.
 func NewestValkey() Version { return Version{"valkey-9", "valkey-server"} }
+
+// NewestRedis returns Redis 8.8, which make test-deps installs too.
+func NewestRedis() Version { return Version{"redis-8.8", "redis-server"} }

@@ -1,6 +1,7 @@
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
@@ -72,8 +73,17 @@ final class Redisson implements Adapter.Library {
 		String sentinels = config.isSingleConfig() ? null : env.get("LOCKCOST_SENTINEL");
 		String cluster = env.get("LOCKCOST_CLUSTER");
 		int database = Integer.parseInt(env.get("LOCKCOST_DB"));
-		// Each of the three fails if the file has another mode.
-		if (cluster != null) {
+		// Each branch fails if the file has another mode.
+		if (file != null && file.mode != null && file.mode.topology().equals("replicated")) {
+			sentinels = null;
+			var nodes = new ArrayList<>(List.of(env.get("LOCKCOST_REDIS")));
+			for (String replica : env.getOrDefault("LOCKCOST_REPLICAS", "").split(",")) {
+				if (!replica.isEmpty()) {
+					nodes.add(Adapter.via().getOrDefault(replica, replica));
+				}
+			}
+			config.useReplicatedServers().setDatabase(database).setNodeAddresses(urls(String.join(",", nodes)));
+		} else if (cluster != null) {
 			config.useClusterServers().setNatMap(Adapter.via()).setNodeAddresses(urls(cluster));
 		} else if (sentinels == null) {
 			config.useSingleServer().setAddress(url(env.get("LOCKCOST_REDIS"))).setDatabase(database);

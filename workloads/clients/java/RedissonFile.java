@@ -9,14 +9,17 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 import org.redisson.config.ClusterServersConfig;
 import org.redisson.config.Config;
 import org.redisson.config.ConfigSupport;
+import org.redisson.config.ReplicatedServersConfig;
 import org.redisson.config.SentinelServersConfig;
 import org.redisson.config.SingleServerConfig;
 import org.yaml.snakeyaml.DumperOptions;
@@ -48,11 +51,14 @@ final class RedissonFile {
 	private static final List<Mode> MODES = List.of(
 		new Mode("singleServerConfig", "endpoint", SingleServerConfig.class),
 		new Mode("sentinelServersConfig", "sentinel", SentinelServersConfig.class),
+		new Mode("replicatedServersConfig", "replicated", ReplicatedServersConfig.class),
 		new Mode("clusterServersConfig", "cluster", ClusterServersConfig.class));
 
 	/** The settings that describe the team's own servers. */
 	private static final Pattern REPLACED = Pattern.compile("address|(sentinel|node)Addresses|masterName|database|natMap(per)?"
 		+ "|username|password|sentinel(Username|Password)|credentialsResolver|ssl[A-Z]\\w*");
+
+	private static final String REPLACED_NOTE = "lockcost replaces these settings with those of its own servers";
 
 	private static final Set<String> IGNORED = Set.of(
 		// A lock stores no objects, and lockcost has to find it under its name.
@@ -72,7 +78,8 @@ final class RedissonFile {
 
 	RedissonFile(String name) throws IOException, Invalid {
 		var kept = new ArrayList<NodeTuple>();
-		for (NodeTuple setting : settings(new String(Files.readAllBytes(Path.of(name)), StandardCharsets.UTF_8))) {
+		String text = new String(Files.readAllBytes(Path.of(name)), StandardCharsets.UTF_8);
+		for (NodeTuple setting : settings(name.endsWith(".properties") ? propertiesToYaml(text) : text)) {
 			if (key(setting).matches("\\w+Servers?Config")) {
 				kept.add(servers(setting));
 			} else {
@@ -100,8 +107,8 @@ final class RedissonFile {
 		return changes.entrySet().stream().map(e -> e.getKey() + ": " + String.join(", ", e.getValue()) + ".").toList();
 	}
 
-	/** Returns the top-level settings of Redisson's own file, or of the block in Spring's application.yml. */
-	private static List<NodeTuple> settings(String text) throws Invalid {
+	/** Returns the top-level settings of Redisson's own file, or those that Spring's application.yml stands for. */
+	private List<NodeTuple> settings(String text) throws Invalid {
 		var all = new ArrayList<NodeTuple>();
 		try {
 			for (Node document : YAML.composeAll(new StringReader(text))) {
@@ -116,16 +123,84 @@ final class RedissonFile {
 		} catch (YAMLException e) {
 			throw new Invalid("not valid YAML: " + e.getMessage());
 		}
-		return all.stream().anyMatch(setting -> key(setting).matches("spring(\\..*)?")) ? springBlock(all) : all;
+		return all.stream().anyMatch(setting -> key(setting).matches("spring(\\..*)?")) ? spring(all) : all;
 	}
 
-	private static List<NodeTuple> springBlock(List<NodeTuple> application) throws Invalid {
-		var found = new ArrayList<NodeTuple>();
-		findSpringKeys(application, "", found);
-		if (found.isEmpty()) {
-			throw new Invalid("this Spring file has no spring.redis.redisson.config: pass a file in Redisson's own format. "
-				+ "For spring.redis.host, that is the one line singleServerConfig: {}");
+	/** Rewrites each line key=value of a properties file that is about Redis as YAML, and blanks the others. */
+	private static String propertiesToYaml(String text) {
+		var yaml = new StringBuilder();
+		for (String line : text.lines().toList()) {
+			String[] pair = line.strip().split("\\s*[=:]\\s*", 2);
+			if (pair.length == 2 && pair[0].startsWith("spring.")) {
+				yaml.append("'" + pair[0].replace("'", "''") + "': '" + pair[1].replace("'", "''") + "'");
+			}
+			yaml.append("\n");
 		}
+		return yaml.toString().isBlank() ? "spring: {}" : yaml.toString();
+	}
+
+	/** One of Spring's properties for Redis. Its name lacks the prefix, and is in lower case without dashes. */
+	private record Property(String name, NodeTuple setting) {}
+
+	private static void findProperties(List<NodeTuple> settings, String prefix, List<Property> found) {
+		for (NodeTuple setting : settings) {
+			String path = prefix + key(setting).toLowerCase(Locale.ROOT).replaceAll("[-_]", "");
+			String name = path.replaceFirst("^spring\\.(data\\.)?redis\\.", "");
+			if (setting.getValueNode() instanceof MappingNode inner && !name.equals("redisson.config")) {
+				findProperties(inner.getValue(), path + ".", found);
+			} else if (!name.equals(path)) {
+				found.add(new Property(name, setting));
+			}
+		}
+	}
+
+	/** Returns the settings that Redisson's Spring Boot starter would use: its own block, or else Spring's properties. */
+	private List<NodeTuple> spring(List<NodeTuple> application) throws Invalid {
+		var properties = new ArrayList<Property>();
+		findProperties(application, "", properties);
+		if (properties.isEmpty()) {
+			throw new Invalid("this Spring file has nothing under spring.data.redis or spring.redis: pass the file of the "
+				+ "profile that has");
+		}
+		var blocks = properties.stream().filter(p -> p.name.matches("redisson\\.(config|file)")).map(Property::setting).toList();
+		return blocks.isEmpty() ? List.of(springServers(properties)) : springBlock(blocks);
+	}
+
+	/** Returns the section for the mode that Spring's properties select. As in the starter, Sentinel comes first. */
+	private NodeTuple springServers(List<Property> properties) throws Invalid {
+		Property decisive = Stream.of("sentinel.", "cluster.", "")
+			.flatMap(kind -> properties.stream().filter(p -> p.name.startsWith(kind))).findFirst().orElseThrow();
+		String section = decisive.name.startsWith("sentinel.") ? "sentinelServersConfig"
+			: decisive.name.startsWith("cluster.") ? "clusterServersConfig" : "singleServerConfig";
+		note("Redisson's starter takes Spring's properties as", section);
+		var settings = new LinkedHashMap<String, NodeTuple>(); // a later profile overrides an earlier one
+		for (Property p : properties) {
+			String where = p.name + " (line " + line(p.setting) + ")";
+			if (p.name.matches("(connect)?timeout")) {
+				String key = p.name.equals("timeout") ? "timeout" : "connectTimeout";
+				settings.put(key, successor(p.setting, key, compose(String.valueOf(springMillis(p.setting)))));
+			} else if (p.name.matches("host|port|url|database|username|password|ssl.*|sentinel\\..*|cluster\\.nodes.*")) {
+				note(REPLACED_NOTE, where);
+			} else {
+				note("Ignored", where);
+			}
+		}
+		return successor(decisive.setting, section, mapping(List.copyOf(settings.values())));
+	}
+
+	/** Parses a duration as Spring writes it: 2000, 500ms, 2s, 1m or PT2S, or a variable with one of these as its default. */
+	private static long springMillis(NodeTuple setting) throws Invalid {
+		String text = setting.getValueNode() instanceof ScalarNode s ? s.getValue().toUpperCase(Locale.ROOT) : "";
+		text = text.replaceFirst("^\\$\\{[^:]+:(.*)}$", "$1");
+		try {
+			return text.matches("\\d+(MS)?") ? Long.parseLong(text.replace("MS", ""))
+				: Duration.parse(text.startsWith("P") ? text : "PT" + text).toMillis();
+		} catch (RuntimeException e) {
+			throw new Invalid(setting, "must be a duration, such as 2s");
+		}
+	}
+
+	private List<NodeTuple> springBlock(List<NodeTuple> found) throws Invalid {
 		NodeTuple block = found.get(0);
 		if (found.size() > 1) {
 			throw new Invalid(found.get(1), "configures Redisson again, after line " + line(block) + ": pass only the one to test");
@@ -136,17 +211,6 @@ final class RedissonFile {
 		// Spring writes a default as ${name:value}, and Redisson as ${name:-value}.
 		String settings = text.getValue().replaceAll("(\\$\\{[\\w.]+):(?!-)", "$1:-");
 		return settings("\n".repeat(text.getStartMark().getLine() + 1) + settings); // keeps the line numbers
-	}
-
-	private static void findSpringKeys(List<NodeTuple> settings, String prefix, List<NodeTuple> found) {
-		for (NodeTuple setting : settings) {
-			String path = prefix + key(setting);
-			if (path.matches("spring\\.(data\\.)?redis\\.redisson\\.(config|file)")) {
-				found.add(setting);
-			} else if (setting.getValueNode() instanceof MappingNode inner) {
-				findSpringKeys(inner.getValue(), path + ".", found);
-			}
-		}
 	}
 
 	/** Sets the mode, and returns its section with the settings adapted. */
@@ -178,7 +242,7 @@ final class RedissonFile {
 			throw new Invalid(setting, misplaced(key(adapted)));
 		}
 		if (REPLACED.matcher(key).matches()) {
-			note("lockcost replaces these settings with those of its own servers", where);
+			note(REPLACED_NOTE, where);
 			return Optional.empty();
 		}
 		if (namesMissingClass(setting.getValueNode())) {

@@ -23,7 +23,9 @@ type Requirements struct {
 	Tokens   bool   // the path mints tokens in Redis
 	// WaitAOF is set if the path uses WAITAOF instead of WAIT.
 	WaitAOF bool
-	Prefix  string // key prefix
+	// Scriptless is set if the path can do without scripts.
+	Scriptless bool
+	Prefix     string // key prefix
 }
 
 // Check verifies that every primary meets a path's requirements. Its error is one line
@@ -75,6 +77,8 @@ func (c *Client) checkExclusion(ctx context.Context, n *node, key string) error 
 // check verifies one primary, which must own key.
 func (n *node) check(ctx context.Context, needs Requirements, key string, clustered bool) error {
 	switch u := n.unavailable; {
+	case !needs.Scriptless && u[env.CmdEval] != "":
+		return n.lacks(needs, string(env.CmdEval), u[env.CmdEval])
 	case needs.WaitAOF && u[env.CmdInfo] != "": // checkAOF needs INFO
 		return n.lacks(needs, string(env.CmdInfo), u[env.CmdInfo])
 	case !needs.WaitAOF && needs.Replicas > 0 && u[env.CmdWait] != "":
@@ -195,10 +199,12 @@ func (n *node) probes(ctx context.Context, needs Requirements, key string, setta
 	if n.unavailable[env.CmdScript] == "" {
 		cmds = append(cmds, redis.NewCmd(ctx, "script", "load", releaseScript.source))
 	}
-	cmds = append(cmds,
-		redis.NewCmd(ctx, "eval", releaseScript.source, 1, key, ""),
-		redis.NewCmd(ctx, "evalsha", releaseScript.sha, 1, key, ""),
-	)
+	if n.unavailable[env.CmdEval] == "" {
+		cmds = append(cmds,
+			redis.NewCmd(ctx, "eval", releaseScript.source, 1, key, ""),
+			redis.NewCmd(ctx, "evalsha", releaseScript.sha, 1, key, ""),
+		)
+	}
 	switch { // with 0 replicas, neither command waits
 	case needs.WaitAOF:
 		cmds = append(cmds, redis.NewCmd(ctx, "waitaof", 0, 0, 1))
@@ -228,10 +234,8 @@ func (n *node) probeError(cmds []redis.Cmder, needs Requirements) error {
 		case slotMoved(err): // Redis checks the ACL before it redirects
 		case !redis.IsPermissionError(err):
 			failed = cmp.Or(failed, n.commandError(cmd, needs))
-		case strings.Contains(err.Error(), "key"):
-			shared, _, _ := strings.Cut(needs.Prefix, ":") // the part of the prefix that all runs share
-			return fmt.Errorf("user %s may not use keys %s* on %s; try ACL SETUSER %s ~%s:*",
-				n.user, needs.Prefix, n.name, n.user, shared)
+		case env.IsKeyDenied(err):
+			return n.keyError()
 		default:
 			denied = append(denied, aclName(cmd))
 		}
@@ -270,10 +274,18 @@ func (n *node) commandError(cmd redis.Cmder, needs Requirements) error {
 
 // explainACL replaces a NOPERM error with one that names the missing permission.
 func (n *node) explainACL(err error, command string) error {
-	if redis.IsPermissionError(err) {
+	switch {
+	case env.IsKeyDenied(err):
+		return n.keyError()
+	case redis.IsPermissionError(err):
 		return n.permissionError(command)
 	}
 	return err
+}
+
+func (n *node) keyError() error {
+	return fmt.Errorf("user %s may not use the keys %slockcost:* on %s; set --key-prefix to a prefix that it may use, "+
+		"or try ACL SETUSER %[1]s ~%[2]slockcost:*", n.user, n.keyPrefix, n.name)
 }
 
 func (n *node) permissionError(commands ...string) error {

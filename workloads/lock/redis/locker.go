@@ -20,6 +20,7 @@ type Locker struct {
 	script  *script      // writes the lock; nil for a plain SET
 	counter string       // the script's fencing counter, without hash tag; "" for none
 	wait    *waitCommand // nil if the primary's reply is enough
+	release release      // the zero value is the script
 }
 
 var _ lock.Locker = (*Locker)(nil)
@@ -55,7 +56,7 @@ func (l *Locker) TryLock(ctx context.Context, key string, ttl time.Duration) (lo
 		return nil, err
 	}
 	defer c.leave()
-	granted := &lease{client: c, key: key, owner: c.newOwner()}
+	granted := &lease{client: c, release: l.release, key: key, owner: c.newOwner()}
 	written, err := l.write(ctx, key, granted.owner, ttlMS)
 	if errors.Is(err, redis.Nil) {
 		return nil, lock.ErrHeld
@@ -71,7 +72,7 @@ func (l *Locker) TryLock(ctx context.Context, key string, ttl time.Duration) (lo
 		return granted, nil
 	}
 	if l.mayBeWritten(written.Err()) {
-		if rollbackErr := c.rollback(ctx, key, granted.owner); rollbackErr != nil {
+		if rollbackErr := granted.rollback(ctx); rollbackErr != nil {
 			err = lock.WithCleanupError(err, fmt.Errorf("rollback failed, %s may remain until it expires: %w", key, rollbackErr))
 		}
 	}
@@ -93,6 +94,7 @@ func (l *Locker) mayBeWritten(err error) bool {
 type lease struct {
 	lock.BareLease
 	client     *Client
+	release    release
 	key, owner string
 	token      uint64
 }
@@ -116,12 +118,12 @@ func (l *lease) Unlock(ctx context.Context) error {
 		return classify(fmt.Errorf("unlocking %s: %w", l.key, err))
 	}
 	defer c.leave()
-	deleted, err := c.release(ctx, l.key, l.owner)
+	deleted, err := l.release.run(ctx, c, l.key, l.owner)
 	if err == nil && !deleted {
 		return lock.ErrLost
 	}
 	if err != nil && indeterminate(err) {
-		retryErr := c.rollback(ctx, l.key, l.owner)
+		retryErr := l.rollback(ctx)
 		if retryErr == nil {
 			return nil
 		}
@@ -133,26 +135,13 @@ func (l *lease) Unlock(ctx context.Context) error {
 	return nil
 }
 
-// releaseScript is a compare-and-delete. A plain DEL could delete the next holder's lock.
-var releaseScript = newScript(`
-if redis.call('GET', KEYS[1]) == ARGV[1] then
-	return redis.call('DEL', KEYS[1])
-end
-return 0`)
-
-// release runs releaseScript and reports whether owner held the lock.
-func (c *Client) release(ctx context.Context, key, owner string) (bool, error) {
-	cmd, err := c.eval(ctx, key, nil, releaseScript, 1, key, owner)
-	return cmd.Val() == int64(1), err
-}
-
-// rollback deletes key if owner holds it, even if ctx is done. It retries until the server
+// rollback deletes the key if it has our owner value, even if ctx is done. It retries until the server
 // replies or the ResolveTimeout elapses.
-func (c *Client) rollback(ctx context.Context, key, owner string) error {
-	ctx, cancel := c.cleanupContext(ctx)
+func (l *lease) rollback(ctx context.Context) error {
+	ctx, cancel := l.client.cleanupContext(ctx)
 	defer cancel()
 	for backoff := 5 * time.Millisecond; ; backoff = min(2*backoff, 100*time.Millisecond) {
-		_, err := c.release(ctx, key, owner)
+		_, err := l.release.run(ctx, l.client, l.key, l.owner)
 		if err == nil || replyCode(err) != "" || errors.Is(err, redis.ErrClosed) {
 			return err
 		}

@@ -54,8 +54,7 @@ type Config struct {
 // node is a connection pool to one server.
 type node struct {
 	*redis.Client
-	name string // for error messages
-	user string // the ACL user, for error messages
+	name, user, keyPrefix string // for error messages
 
 	unavailable env.Unavailable
 }
@@ -67,6 +66,7 @@ func newNode(config Config, name string) *node {
 		Client:      client,
 		unavailable: config.Unavailable,
 		name:        name,
+		keyPrefix:   config.KeyPrefix,
 		user:        cmp.Or(config.Username, "default"),
 	}
 }

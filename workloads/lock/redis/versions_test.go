@@ -118,7 +118,8 @@ func TestCheck_MissingPermission(t *testing.T) {
 			noPermission, "SCRIPT LOAD, EVAL, EVALSHA", s.Redis.Primary, "+script|load +eval +evalsha")
 		client = must(s.openAs(t, "~other:* "+minimalACL))(t)
 		wantError(t, prepareAndCheck(t, client, redis.Requirements{Path: "setnx", Prefix: prefix}),
-			"user app may not use keys %s* on %s; try ACL SETUSER app ~lockcost:*", prefix, s.Redis.Primary)
+			"user app may not use the keys lockcost:* on %s; set --key-prefix to a prefix that it may use, "+
+				"or try ACL SETUSER app ~lockcost:*", s.Redis.Primary)
 		s.wantOnlyVolatileKeys(t, "without permissions")
 	})
 }

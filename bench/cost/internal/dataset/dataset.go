@@ -85,7 +85,7 @@ func (d *Dataset) Key(slot int64) string {
 }
 
 // Order returns the ID of the slot's order.
-func (d *Dataset) Order(slot int64) int64 { return d.firstOrder + d.Plan.Shard.Nth(slot) }
+func (d *Dataset) Order(slot int64) int64 { return d.firstOrder + d.Plan.Share.Nth(slot) }
 
 // HasOrders reports whether the jobs charge orders in a ledger.
 func (d *Dataset) HasOrders() bool { return d.tables != nil }
@@ -99,7 +99,7 @@ func (d *Dataset) liveKeys() iter.Seq[string] {
 		}
 		hot := map[int64]bool{}
 		for i := max(0, d.Slots-live); i < d.Slots; i++ {
-			slot := d.Plan.Shard.Slot(i)
+			slot := d.Plan.Share.Slot(i)
 			n := d.HotKey(slot)
 			if !hot[n] && !yield(d.Key(slot)) {
 				return
@@ -121,7 +121,7 @@ const (
 
 // arrivalsWithin returns how many of this driver's operations start within t.
 func (d *Dataset) arrivalsWithin(t time.Duration) int64 {
-	return int64(d.Plan.Rate / float64(max(d.Plan.Shard.Count, 1)) * t.Seconds())
+	return int64(d.Plan.Rate / float64(max(d.Plan.Share.Count, 1)) * t.Seconds())
 }
 
 func (d *Dataset) initialOrders() int64 {

@@ -50,17 +50,17 @@ func TestDataset_SeedAhead(t *testing.T) {
 	}
 }
 
-func TestDataset_ShardsDoNotOverlap(t *testing.T) {
+func TestDataset_DriversDoNotOverlap(t *testing.T) {
 	const drivers, slots = 3, 200
 	keys, orders := map[string]bool{}, map[int64]bool{}
 	for index := range drivers {
 		d := &Dataset{
-			prefix: "k:", Slots: slots, Plan: load.Plan{Shard: load.Shard{Index: index, Count: drivers}},
-			firstOrder: int64(index+1) * shardOrderStride,
+			prefix: "k:", Slots: slots, Plan: load.Plan{Share: load.Share{Index: index, Count: drivers}},
+			firstOrder: int64(index+1) * driverOrderStride,
 		}
 		removed := slices.Collect(d.liveKeys())
 		for n := range int64(slots) {
-			slot := d.Plan.Shard.Slot(n)
+			slot := d.Plan.Share.Slot(n)
 			keys[d.Key(slot)], orders[d.Order(slot)] = true, true
 			if !slices.Contains(removed, d.Key(slot)) {
 				t.Errorf("%s is not removed", d.Key(slot))

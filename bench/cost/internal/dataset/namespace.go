@@ -25,9 +25,9 @@ type Options struct {
 	Driver   int
 }
 
-// shardOrderStride is the distance between the ranges of order IDs that different drivers use in shared tables.
+// driverOrderStride is the distance between the ranges of order IDs that different drivers use in shared tables.
 // Each driver's range begins at its number times this value.
-const shardOrderStride = 1 << 40
+const driverOrderStride = 1 << 40
 
 // Namespace holds the lock keys and ledger tables of a measurement. It gives each schedule a Dataset, which
 // has its own key prefix and its own range of orders.
@@ -45,7 +45,7 @@ type Namespace struct {
 func NewNamespace(ctx context.Context, stack *env.Stack, o Options) (*Namespace, error) {
 	n := &Namespace{Namespace: workloads.NewNamespace(stack, o.SharedID, o.Paths), options: o}
 	if o.SharedID != "" {
-		n.nextOrder = int64(o.Driver) * shardOrderStride
+		n.nextOrder = int64(o.Driver) * driverOrderStride
 	}
 	if o.Ledger {
 		if err := n.CreateTables(ctx, o.SharedID != ""); err != nil {

@@ -6,9 +6,9 @@ import (
 	"time"
 )
 
-// For random schedules, every slot belongs to exactly one shard and keeps its intended
+// For random schedules, every slot belongs to exactly one share and keeps its intended
 // start.
-func TestShard_PartitionsSchedule(t *testing.T) {
+func TestShare_PartitionsSchedule(t *testing.T) {
 	const seed = 1
 	random := rand.New(rand.NewPCG(seed, 0))
 	for range 2000 {
@@ -19,15 +19,15 @@ func TestShard_PartitionsSchedule(t *testing.T) {
 		var warmup, all int64
 		for index := range count {
 			part := whole
-			part.Shard = Shard{Index: index, Count: count}
+			part.Share = Share{Index: index, Count: count}
 			s, claimed := newSchedule(part), int64(0)
 			for slot, intended, ok := s.next(); ok; slot, intended, ok = s.next() {
 				if slot >= int64(len(starts)) || intended != starts[slot] {
-					t.Fatalf("%+v: slot %d starts at %v in shard %d of %d, unlike in the full schedule of %d slots",
+					t.Fatalf("%+v: slot %d starts at %v in share %d of %d, unlike in the full schedule of %d slots",
 						whole, slot, intended, index, count, len(starts))
 				}
-				if part.Shard.Nth(slot) != claimed {
-					t.Fatalf("slot %d is number %d of part %d of %d, not %d", slot, claimed, index, count, part.Shard.Nth(slot))
+				if part.Share.Nth(slot) != claimed {
+					t.Fatalf("slot %d is number %d of part %d of %d, not %d", slot, claimed, index, count, part.Share.Nth(slot))
 				}
 				seen[slot]++
 				claimed++
@@ -65,13 +65,13 @@ func randomPlan(random *rand.Rand) Plan {
 	return p
 }
 
-func TestShard_SynchronizedStart(t *testing.T) {
+func TestShare_SynchronizedStart(t *testing.T) {
 	for _, in := range []time.Duration{300 * time.Millisecond, -100 * time.Millisecond} {
 		// a late driver must not shift the schedule
 		start := time.Now().Add(in)
 		plan := Plan{
 			Rate: 200, Warmup: 200 * time.Millisecond, Duration: 200 * time.Millisecond, Workers: 4, Timeout: time.Second,
-			Start: start, Shard: Shard{Index: 1, Count: 2},
+			Start: start, Share: Share{Index: 1, Count: 2},
 		}
 		recording := mustRun(t, plan, noop)
 		if off := recording.WindowStart.Sub(start.Add(plan.Warmup)).Abs(); off > time.Microsecond {

@@ -1,0 +1,114 @@
+package cost
+
+import (
+	"cmp"
+	"context"
+	"encoding/binary"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"runtime"
+	"time"
+
+	"lockcost/bench/cost/internal/drivers"
+	"lockcost/bench/internal/experiment"
+	"lockcost/bench/internal/poll"
+	"lockcost/bench/load"
+	"lockcost/env"
+	"lockcost/results"
+	"lockcost/results/store"
+	"lockcost/results/units"
+)
+
+// Share is one driver's part in a distributed run, in which several processes generate one load. The zero Share is
+// the whole load.
+type Share struct {
+	Number, Count int    // Number starts at 1
+	Name          string // of the run; its drivers find each other by it
+	// StartTimeout is how long to wait for the other drivers to start.
+	StartTimeout time.Duration
+
+	id    string         // eight hex digits that identify the run; set by RunDriver
+	group *drivers.Group // likewise
+}
+
+// ErrIncomplete is matched by the error of RunDriver if any driver of the run has failed or is missing.
+var ErrIncomplete = drivers.ErrIncomplete
+
+// RunDriver is Run for one driver of a distributed run. It sends no load until all drivers have joined, and stops
+// within seconds if one of them fails. last reports whether all others have ended and saved their records.
+func RunDriver(ctx context.Context, plan Plan, stack *env.Stack, dir *store.Dir[results.Record],
+	watch func(experiment.Progress),
+) (record *results.Record, last bool, err error) {
+	share := &plan.Share
+	settings := plan.record().Settings()
+	delete(settings, "driver")
+	settings["version of lockcost"] = experiment.Revision()
+	settings["architecture"] = runtime.GOARCH // the last digit of random arrival times depends on it
+	watch(experiment.Progress{Step: "waiting for the other drivers of " + share.Name})
+	share.group, err = drivers.Join(ctx, drivers.Options{
+		Redis: stack.Redis, Name: share.Name, Number: share.Number, Count: share.Count, Settings: settings,
+		StartTimeout: share.StartTimeout,
+	})
+	if err != nil {
+		return nil, false, err
+	}
+	id := share.group.ID()
+	share.id = hex.EncodeToString(id[:4])
+	plan.Seed = cmp.Or(plan.Seed, binary.BigEndian.Uint64(id[4:]))
+
+	watched, cancel := share.group.Watch(ctx)
+	defer cancel()
+	record, err = Run(watched, plan, stack, dir, nil, watch)
+	if errors.Is(err, context.Canceled) {
+		err = nil // Stop returns the reason
+	}
+	failure := share.group.Stop(cmp.Or(ctx.Err(), err))
+	if failure != nil && record != nil && record.Count() > 0 {
+		record.Environment.Incidents = append(record.Environment.Incidents, failure.Error())
+		failure = errors.Join(failure, dir.Save(record))
+	}
+	if err != nil && !errors.Is(failure, err) { // for example, the cleanup has failed after another driver did
+		failure = errors.Join(failure, err)
+	}
+	return record, share.group.Leave(), failure
+}
+
+// stop waits until no other driver uses the keys and tables any more. err is why this driver has ended early, if it
+// has.
+func (s Share) stop(err error) {
+	if s.group != nil {
+		_ = s.group.Stop(err) // RunDriver reports it
+	}
+}
+
+const (
+	// startDelay is the time from when the last driver is ready for a schedule until all of them start it.
+	startDelay = 2 * time.Second
+	// startupTime is how long a driver may need to read the servers' counters and start its workers.
+	startupTime = time.Second
+)
+
+// awaitStart waits until all drivers are ready for the next schedule, and until it is nearly time to start it. It
+// returns the start time, which is zero for a single driver, because that starts as soon as it is ready.
+func (s Share) awaitStart(ctx context.Context) (time.Time, error) {
+	if s.group == nil {
+		return time.Time{}, nil
+	}
+	ready, err := s.group.Ready(ctx)
+	start := ready.Add(startDelay)
+	if err == nil {
+		err = poll.Sleep(ctx, time.Until(start.Add(-startupTime)))
+	}
+	if late := time.Since(start); err == nil && late > 0 {
+		err = fmt.Errorf("it was stalled, and missed the common start of a round by %s", units.Duration(int64(late)))
+	}
+	return start, err
+}
+
+func (s Share) toLoad() load.Share {
+	if s.Count == 0 {
+		return load.Share{}
+	}
+	return load.Share{Index: s.Number - 1, Count: s.Count}
+}
