@@ -9,6 +9,8 @@ import (
 
 	"github.com/redis/go-redis/v9"
 	"golang.org/x/sync/errgroup"
+
+	"lockcost/env/poll"
 )
 
 // aofTimeout bounds the initial AOF rewrite.
@@ -64,7 +66,7 @@ func setAOF(ctx context.Context, c *redis.Client, on bool) error {
 	if err != nil {
 		return err
 	}
-	return Poll(ctx, func() error {
+	return poll.Until(ctx, poll.NoTimeout, func() error {
 		info, err := ReadInfo(ctx, c, "persistence")
 		return cmp.Or(err, CheckFields(info, want))
 	})

@@ -6,7 +6,6 @@ import (
 	"net"
 	"regexp"
 	"strings"
-	"time"
 
 	"github.com/redis/go-redis/v9"
 )
@@ -61,26 +60,4 @@ func CheckFields(got, want map[string]string) error {
 		}
 	}
 	return nil
-}
-
-// Poll calls check every 10 ms until it returns nil. If ctx ends first, the error wraps its
-// cause and the last error of check.
-func Poll(ctx context.Context, check func() error) error {
-	tick := time.NewTicker(10 * time.Millisecond)
-	defer tick.Stop()
-	var last error
-	for {
-		err := check()
-		if err == nil {
-			return nil
-		}
-		if last == nil || ctx.Err() == nil { // a canceled check says nothing about the server
-			last = err
-		}
-		select {
-		case <-ctx.Done():
-			return fmt.Errorf("%w: %w", context.Cause(ctx), last)
-		case <-tick.C:
-		}
-	}
 }

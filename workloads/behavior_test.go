@@ -11,6 +11,7 @@ import (
 
 	"lockcost/env"
 	"lockcost/env/envtest"
+	"lockcost/env/poll"
 	"lockcost/env/process/processtest"
 	"lockcost/workloads/clients"
 )
@@ -97,7 +98,7 @@ func TestObserve_OthersSendWait(t *testing.T) {
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
 	go func() {
-		for sleep(ctx, time.Millisecond) {
+		for poll.Sleep(ctx, time.Millisecond) == nil {
 			other.Wait(ctx, 0, time.Millisecond)
 		}
 	}()

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"lockcost/env"
+	"lockcost/env/poll"
 	"lockcost/workloads/lock"
 	"lockcost/workloads/lock/redis"
 )
@@ -115,7 +116,7 @@ func (p probe) waits(ctx context.Context, client lock.Locker) *bool {
 	}
 	// Redis counts the commands of all its clients. The WAITs are ours only if the count stops rising
 	// while we are idle.
-	idle, known := p.countWaits(ctx, func() bool { return sleep(ctx, time.Since(start)+probeMargin) })
+	idle, known := p.countWaits(ctx, func() bool { return poll.Sleep(ctx, time.Since(start)+probeMargin) == nil })
 	if !known || idle > 0 {
 		return nil
 	}
@@ -154,7 +155,7 @@ func (p probe) renews(ctx context.Context, client lock.Locker) *bool {
 	if found, _ := p.redis.Exists(ctx, p.key); !found || lease == nil || *lease == 0 || *lease > maxWatchedLease {
 		return nil
 	}
-	sleep(ctx, *lease+probeMargin)
+	_ = poll.Sleep(ctx, *lease+probeMargin)
 	found, err := p.redis.Exists(ctx, p.key)
 	if err != nil {
 		return nil
@@ -185,20 +186,10 @@ func (p probe) checksOwner(ctx context.Context, client, other lock.Locker) *bool
 	// Extend the second holder's lock, so that its expiry cannot be mistaken for a deletion.
 	extended, _ := p.redis.Do(ctx, p.key, "pexpire", p.key, (2 * probeTimeout).Milliseconds()).Bool()
 	p.release(ctx, first)
-	sleep(ctx, probeMargin)
+	_ = poll.Sleep(ctx, probeMargin)
 	found, err := p.redis.Exists(ctx, p.key)
 	if err != nil || !extended {
 		return nil
 	}
 	return &found
-}
-
-// sleep waits for d, and returns false if ctx ends first.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
-	}
 }

@@ -12,9 +12,9 @@ import (
 
 	"lockcost/bench/cost/internal/drivers"
 	"lockcost/bench/internal/experiment"
-	"lockcost/bench/internal/poll"
 	"lockcost/bench/load"
 	"lockcost/env"
+	"lockcost/env/poll"
 	"lockcost/results"
 	"lockcost/results/store"
 	"lockcost/results/units"

@@ -12,10 +12,10 @@ import (
 
 	"lockcost/bench/cost/internal/dataset"
 	"lockcost/bench/cost/internal/job"
-	"lockcost/bench/internal/poll"
 	"lockcost/bench/load"
 	"lockcost/env"
 	"lockcost/env/placement"
+	"lockcost/env/poll"
 	"lockcost/results"
 	"lockcost/workloads"
 	"lockcost/workloads/ledger"

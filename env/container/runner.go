@@ -14,6 +14,7 @@ import (
 
 	"lockcost/env"
 	"lockcost/env/internal/assembly"
+	"lockcost/env/poll"
 
 	"github.com/containerd/errdefs"
 	"github.com/moby/moby/api/pkg/stdcopy"
@@ -131,10 +132,8 @@ func (u *runner) wait() int64 {
 				return 0
 			}
 		}
-		select {
-		case <-u.host.ctx.Done():
+		if poll.Sleep(u.host.ctx, reconnectDelay) != nil {
 			return 0
-		case <-time.After(reconnectDelay):
 		}
 	}
 }

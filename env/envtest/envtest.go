@@ -19,6 +19,7 @@ import (
 
 	"lockcost/env"
 	"lockcost/env/placement"
+	"lockcost/env/poll"
 
 	"github.com/redis/go-redis/v9"
 )
@@ -65,9 +66,7 @@ func Missing(t testing.TB, what any) {
 func Eventually(t testing.TB, what string, ok func() error) {
 	t.Helper()
 	// Do not use the test's context: cleanups call this function after it is canceled.
-	ctx, cancel := context.WithTimeout(context.Background(), Timeout)
-	defer cancel()
-	if err := env.Poll(ctx, ok); err != nil {
+	if err := poll.Until(context.Background(), Timeout, ok); err != nil {
 		t.Fatalf("%s: %v", what, err)
 	}
 }

@@ -7,6 +7,8 @@ import (
 	"errors"
 	"fmt"
 	"time"
+
+	"lockcost/env/poll"
 )
 
 // After an unacknowledged COMMIT, the outcome is polled every resolveInterval, until
@@ -170,10 +172,8 @@ func (d *DB) resolve(ctx context.Context, c charge) (charged bool, err error) {
 		if !isConnLost(err) && !isDeadlock(err) {
 			return false, err
 		}
-		select {
-		case <-ctx.Done():
+		if poll.Sleep(ctx, resolveInterval) != nil {
 			return false, err
-		case <-time.After(resolveInterval):
 		}
 	}
 }

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"math/rand/v2"
 	"time"
+
+	"lockcost/env/poll"
 )
 
 // Backoff returns the pause after a failed attempt, counted from 0: exponential from 1 to 64 ms,
@@ -62,10 +64,8 @@ func (p retryingLocker) TryLock(ctx context.Context, key string, ttl time.Durati
 		if !held || time.Now().Add(wait).After(until) {
 			return lease, err
 		}
-		select {
-		case <-ctx.Done():
+		if poll.Sleep(ctx, wait) != nil {
 			return nil, HeldUntil(context.Cause(ctx))
-		case <-time.After(wait):
 		}
 	}
 }

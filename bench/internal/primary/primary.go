@@ -16,8 +16,8 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"lockcost/bench/internal/poll"
 	"lockcost/env"
+	"lockcost/env/poll"
 	"lockcost/results"
 )
 

@@ -17,12 +17,12 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"lockcost/bench/internal/experiment"
-	"lockcost/bench/internal/poll"
 	"lockcost/bench/internal/primary"
 	"lockcost/bench/safety/history"
 	"lockcost/bench/safety/internal/check"
 	"lockcost/bench/safety/internal/traffic"
 	"lockcost/env"
+	"lockcost/env/poll"
 	"lockcost/results"
 	"lockcost/results/store"
 	"lockcost/workloads"

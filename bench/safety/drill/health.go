@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"lockcost/bench/internal/experiment"
-	"lockcost/bench/internal/poll"
 	"lockcost/bench/safety/internal/client"
+	"lockcost/env/poll"
 	"lockcost/results"
 )
 

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"time"
 
-	"lockcost/bench/internal/poll"
 	"lockcost/bench/safety/internal/topology"
 	"lockcost/env"
+	"lockcost/env/poll"
 	"lockcost/results"
 )
 

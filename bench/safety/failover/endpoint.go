@@ -5,8 +5,8 @@ import (
 	"errors"
 	"time"
 
-	"lockcost/bench/internal/poll"
 	"lockcost/env"
+	"lockcost/env/poll"
 	"lockcost/env/proxy"
 )
 

@@ -8,11 +8,11 @@ import (
 	"time"
 
 	"lockcost/bench/internal/experiment"
-	"lockcost/bench/internal/poll"
 	"lockcost/bench/safety/history"
 	"lockcost/bench/safety/internal/client"
 	"lockcost/bench/safety/internal/topology"
 	"lockcost/env"
+	"lockcost/env/poll"
 	"lockcost/results"
 )
 

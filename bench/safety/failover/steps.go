@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"lockcost/bench/internal/experiment"
-	"lockcost/bench/internal/poll"
 	"lockcost/bench/safety/internal/topology"
 	"lockcost/env"
+	"lockcost/env/poll"
 )
 
 // step is one action of a scenario. This file has the steps that work with any topology. Steps whose names

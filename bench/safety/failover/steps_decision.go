@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"lockcost/bench/internal/experiment"
-	"lockcost/bench/internal/poll"
 	"lockcost/bench/safety/internal/client"
 	"lockcost/bench/safety/internal/topology"
+	"lockcost/env/poll"
 )
 
 // A fault must last until the clients have reached a decision, that is, until they have granted or refused the

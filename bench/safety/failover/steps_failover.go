@@ -5,9 +5,9 @@ import (
 	"errors"
 	"time"
 
-	"lockcost/bench/internal/poll"
 	"lockcost/bench/safety/internal/topology"
 	"lockcost/env"
+	"lockcost/env/poll"
 )
 
 // maxFailover is how much longer than down-after a failover may take. That is

@@ -15,11 +15,11 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"lockcost/bench/internal/poll"
 	"lockcost/bench/safety/history"
 	"lockcost/bench/safety/internal/client"
 	"lockcost/bench/safety/internal/topology"
 	"lockcost/env"
+	"lockcost/env/poll"
 	"lockcost/workloads"
 )
 

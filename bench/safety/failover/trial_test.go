@@ -15,11 +15,11 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"lockcost/bench/internal/experiment"
-	"lockcost/bench/internal/poll"
 	"lockcost/bench/safety/history"
 	"lockcost/bench/safety/internal/check"
 	"lockcost/env"
 	"lockcost/env/envtest"
+	"lockcost/env/poll"
 	"lockcost/env/process"
 	"lockcost/env/process/processtest"
 	"lockcost/env/proxy"

@@ -10,6 +10,7 @@ import (
 
 	"lockcost/env"
 	"lockcost/env/child"
+	"lockcost/env/poll"
 
 	"golang.org/x/sync/errgroup"
 )
@@ -93,7 +94,7 @@ func (srv *server) await(ctx context.Context, ready func(context.Context) error)
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	go srv.onExit(ctx, cancel)
-	err := env.Poll(ctx, func() error { return ready(ctx) })
+	err := poll.Until(ctx, poll.NoTimeout, func() error { return ready(ctx) })
 	switch cause := context.Cause(ctx); {
 	case err == nil:
 		return nil

@@ -8,6 +8,7 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
+	"lockcost/env/poll"
 	"lockcost/workloads/lock"
 	"lockcost/workloads/lock/internal/session"
 )
@@ -53,7 +54,7 @@ func (s *lease) keepAlive(ttl time.Duration) {
 		case <-ticker.C:
 		}
 		for !s.renew(ttl) && !s.Expired() {
-			session.Sleep(s.Alive(), minBackoff)
+			_ = poll.Sleep(s.Alive(), minBackoff)
 		}
 	}
 }
@@ -73,7 +74,7 @@ func (s *lease) revoke(ttl time.Duration) {
 		if err == nil || leaseGone(err) {
 			return
 		}
-		session.Sleep(ctx, wait)
+		_ = poll.Sleep(ctx, wait)
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"lockcost/env/poll"
 	"lockcost/workloads/lock"
 )
 
@@ -145,10 +146,8 @@ func (l *lease) rollback(ctx context.Context) error {
 		if err == nil || replyCode(err) != "" || errors.Is(err, redis.ErrClosed) {
 			return err
 		}
-		select {
-		case <-ctx.Done():
+		if poll.Sleep(ctx, backoff) != nil {
 			return err
-		case <-time.After(backoff):
 		}
 	}
 }

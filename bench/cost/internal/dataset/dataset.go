@@ -11,8 +11,8 @@ import (
 	"sync"
 	"time"
 
-	"lockcost/bench/internal/poll"
 	"lockcost/bench/load"
+	"lockcost/env/poll"
 	"lockcost/results"
 	"lockcost/results/analysis"
 	"lockcost/workloads/ledger"

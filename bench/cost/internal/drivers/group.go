@@ -19,8 +19,8 @@ import (
 
 	"github.com/dustin/go-humanize/english"
 
-	"lockcost/bench/internal/poll"
 	"lockcost/env"
+	"lockcost/env/poll"
 	"lockcost/workloads/lock/redis"
 )
 

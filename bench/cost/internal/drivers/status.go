@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"lockcost/bench/internal/poll"
+	"lockcost/env/poll"
 )
 
 const (

@@ -8,9 +8,9 @@ import (
 	"sync"
 	"time"
 
-	"lockcost/bench/internal/poll"
 	"lockcost/bench/safety/internal/client"
 	"lockcost/env"
+	"lockcost/env/poll"
 	"lockcost/workloads/lock"
 )
 

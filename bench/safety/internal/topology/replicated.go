@@ -4,17 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"slices"
 	"strconv"
 	"sync"
 	"time"
 
-	"github.com/redis/go-redis/v9"
-
-	"lockcost/bench/internal/poll"
 	"lockcost/bench/internal/primary"
 	"lockcost/env"
+	"lockcost/env/poll"
 	"lockcost/workloads"
 )
 
@@ -152,24 +149,8 @@ func (r *Replicated) AwaitAgreement(ctx context.Context) error {
 	if r.redis.IsCluster() {
 		return poll.Until(ctx, SettleTimeout, func() error { return r.checkCluster(ctx) })
 	}
-	for _, addr := range r.redis.Sentinels {
-		c := redis.NewSentinelClient(r.redis.SentinelOptions(addr))
-		err := poll.Until(ctx, SettleTimeout, func() error {
-			at, err := c.GetMasterAddrByName(ctx, r.redis.MasterName).Result()
-			if err != nil {
-				return err
-			}
-			if reported := r.servers.nodeAt(net.JoinHostPort(at[0], at[1])); reported != r.primary {
-				return fmt.Errorf("reports %s as the primary, want %s", reported, r.primary)
-			}
-			return nil
-		})
-		_ = c.Close()
-		if err != nil {
-			return fmt.Errorf("the Sentinel on %s: %w", addr, err)
-		}
-	}
-	return nil
+	leads := func(addr string) bool { return r.servers.nodeAt(addr) == r.primary }
+	return r.redis.AwaitSentinels(ctx, SettleTimeout, leads)
 }
 
 // checkCluster checks that the other primaries assign ClusterSlot to the Leader, and that the Leader

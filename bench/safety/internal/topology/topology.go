@@ -10,7 +10,7 @@ import (
 	"fmt"
 	"time"
 
-	"lockcost/bench/internal/poll"
+	"lockcost/env/poll"
 	"lockcost/workloads"
 )
 

@@ -4,10 +4,10 @@ import (
 	"context"
 	"time"
 
-	"lockcost/bench/internal/poll"
 	"lockcost/bench/load"
 	"lockcost/bench/safety/history"
 	"lockcost/bench/safety/internal/client"
+	"lockcost/env/poll"
 )
 
 // Contests describes a steady load for a failover of unknown length. In each contest, one client locks a new

@@ -8,8 +8,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"lockcost/bench/internal/poll"
 	"lockcost/bench/load"
+	"lockcost/env/poll"
 )
 
 // maxDuration is how long a load can run. There has to be a limit, because its orders are created in advance.

@@ -7,8 +7,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"lockcost/bench/internal/poll"
 	"lockcost/bench/safety/history"
+	"lockcost/env/poll"
 )
 
 // retryBackoff is the pause between two rounds of retries.

@@ -6,9 +6,9 @@ import (
 	"sync"
 	"time"
 
-	"lockcost/bench/internal/poll"
 	"lockcost/bench/load"
 	"lockcost/bench/safety/history"
+	"lockcost/env/poll"
 	"lockcost/results"
 )
 

@@ -7,9 +7,9 @@ import (
 	"syscall"
 	"time"
 
-	"lockcost/bench/internal/poll"
 	"lockcost/bench/safety/history"
 	"lockcost/bench/safety/internal/client"
+	"lockcost/env/poll"
 )
 
 // Takeover is traffic that a scenario drives step by step: the first client, the

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"lockcost/env/poll"
 	"lockcost/workloads/lock"
 )
 
@@ -124,7 +125,7 @@ func (c *Client) wait(ctx context.Context, key string, e Entry) error {
 		case !c.MayHaveWritten(err): // a permanent error
 			return c.abandon(ctx, key, e, err, true)
 		default:
-			Sleep(ctx, retryInterval)
+			_ = poll.Sleep(ctx, retryInterval)
 		}
 	}
 }
@@ -210,7 +211,7 @@ func (c *Client) tryUndo(e Entry, backoff time.Duration) bool {
 		e.Expire(errSessionGone)
 	}
 	if err != nil {
-		Sleep(e.Alive(), backoff)
+		_ = poll.Sleep(e.Alive(), backoff)
 	}
 	return err == nil
 }

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"lockcost/env/poll"
 	"lockcost/workloads/lock"
 )
 
@@ -48,7 +49,7 @@ func (m *manager) run(ctx context.Context) {
 			m.lost.Add(1)
 		}
 		for backoff := minReopenBackoff; !m.replace(ctx); backoff = min(2*backoff, maxReopenBackoff) {
-			Sleep(ctx, backoff)
+			_ = poll.Sleep(ctx, backoff)
 			if ctx.Err() != nil {
 				return
 			}

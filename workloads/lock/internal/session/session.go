@@ -55,11 +55,3 @@ const (
 	// request's context is done.
 	ResolveTimeout = time.Second
 )
-
-// Sleep waits for d or until ctx is done.
-func Sleep(ctx context.Context, d time.Duration) {
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
-	}
-}

@@ -12,9 +12,9 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"lockcost/bench/internal/poll"
 	"lockcost/bench/safety/check/internal/trace"
 	"lockcost/env"
+	"lockcost/env/poll"
 )
 
 // serverTimeout bounds each wait for the servers.
@@ -116,10 +116,9 @@ func (s *Set) driveFailover(ctx context.Context, sentinel *redis.SentinelClient)
 
 // CompleteFailover must be called after Announce. It returns when clients can find only the new primary.
 func (s *Set) CompleteFailover(ctx context.Context) error {
-	for _, addr := range s.stack.Redis.Sentinels {
-		if err := s.awaitSentinel(ctx, addr); err != nil {
-			return err
-		}
+	promoted := func(addr string) bool { return addr == s.replica.addr }
+	if err := s.stack.Redis.AwaitSentinels(ctx, serverTimeout, promoted); err != nil {
+		return err
 	}
 	s.primary, s.replica = s.replica, s.primary
 	if len(s.stack.Redis.Sentinels) == 0 {
@@ -129,19 +128,6 @@ func (s *Set) CompleteFailover(ctx context.Context) error {
 		return nil
 	}
 	return s.demote(ctx)
-}
-
-// awaitSentinel waits until a Sentinel has switched to the replica.
-func (s *Set) awaitSentinel(ctx context.Context, addr string) error {
-	sentinel := redis.NewSentinelClient(s.stack.Redis.SentinelOptions(addr))
-	defer sentinel.Close()
-	return poll.Until(ctx, serverTimeout, func() error {
-		primary, err := sentinel.Master(ctx, s.stack.Redis.MasterName).Result()
-		if err == nil && net.JoinHostPort(primary["ip"], primary["port"]) != s.replica.addr {
-			err = fmt.Errorf("the Sentinel at %s has not switched to the new primary", addr)
-		}
-		return err
-	})
 }
 
 // demote makes the node in s.replica a replica, and disconnects its clients as Sentinel does.

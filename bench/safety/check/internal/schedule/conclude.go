@@ -6,11 +6,11 @@ import (
 	"slices"
 	"time"
 
-	"lockcost/bench/internal/poll"
 	"lockcost/bench/safety/check/internal/provider"
 	"lockcost/bench/safety/check/internal/service"
 	"lockcost/bench/safety/check/internal/trace"
 	"lockcost/bench/safety/check/internal/verdict"
+	"lockcost/env/poll"
 )
 
 // ending holds the options for conclude, which a fault sets while it is played.

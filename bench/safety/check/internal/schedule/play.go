@@ -6,9 +6,9 @@ import (
 	"errors"
 	"time"
 
-	"lockcost/bench/internal/poll"
 	"lockcost/bench/safety/check/internal/trace"
 	"lockcost/bench/safety/check/internal/verdict"
+	"lockcost/env/poll"
 	"lockcost/results/units"
 )
 

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"lockcost/bench/internal/poll"
 	"lockcost/bench/safety/check/internal/service"
 	"lockcost/bench/safety/check/internal/trace"
+	"lockcost/env/poll"
 )
 
 // doubt is the error for a schedule that has not happened as planned.

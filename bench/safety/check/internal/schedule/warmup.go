@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"time"
 
-	"lockcost/bench/internal/poll"
 	"lockcost/bench/safety/check/internal/service"
 	"lockcost/bench/safety/check/internal/trace"
+	"lockcost/env/poll"
 )
 
 // warmUpAll warms up each instance that is not running, or that may have lost its connections.

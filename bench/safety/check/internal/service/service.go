@@ -14,7 +14,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"lockcost/bench/internal/poll"
 	"lockcost/bench/safety/check/internal/httpsproxy"
 	"lockcost/bench/safety/check/internal/provider"
 	"lockcost/bench/safety/check/internal/proxy"
@@ -23,6 +22,7 @@ import (
 	"lockcost/bench/safety/internal/shell"
 	"lockcost/env"
 	"lockcost/env/child"
+	"lockcost/env/poll"
 )
 
 // Observer observes and steers the steps of both instances. Its methods are called concurrently.
