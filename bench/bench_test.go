@@ -192,7 +192,7 @@ func startBenchStack(ctx context.Context, plan cost.Plan) (*env.Stack, error) {
 		Redis: os.Getenv("LOCKCOST_REDIS"), MaxConnections: maxConnections,
 		Sentinels:  getenvList("LOCKCOST_SENTINEL"),
 		MasterName: os.Getenv("LOCKCOST_MASTER_NAME"), Ledger: os.Getenv("LOCKCOST_LEDGER"),
-		NATMap:       getenvList("LOCKCOST_VIA"),
+		NATMap:       getenvList("LOCKCOST_NAT_MAP"),
 		RedlockNodes: getenvList("LOCKCOST_REDLOCK"), Services: map[*env.Service][]string{},
 		TLS: env.TLSOptions{
 			CA: os.Getenv("LOCKCOST_TLS_CA"), Cert: os.Getenv("LOCKCOST_TLS_CERT"), Key: os.Getenv("LOCKCOST_TLS_KEY"),

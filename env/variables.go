@@ -33,7 +33,7 @@ func (r Redis) Variables() map[string]string {
 		"LOCKCOST_SENTINEL":            strings.Join(r.Sentinels, ","),
 		"LOCKCOST_MASTER_NAME":         r.MasterName,
 		"LOCKCOST_CLUSTER":             strings.Join(cluster, ","),
-		"LOCKCOST_VIA":                 strings.Join(natMap, ","),
+		"LOCKCOST_NAT_MAP":             strings.Join(natMap, ","),
 		"LOCKCOST_DB":                  strconv.Itoa(r.DB),
 		"LOCKCOST_USERNAME":            r.Username,
 		"LOCKCOST_PASSWORD":            r.Password,

@@ -3,7 +3,7 @@ package results
 import "time"
 
 // CapacitySchema names the layout of capacity.json.
-const CapacitySchema = "lockcost/capacity/v5"
+const CapacitySchema = "lockcost/capacity/v6"
 
 // Capacity is the content of capacity.json, the record of one `lockcost sweep`.
 // Points have the measurements. Limits are computed from them by
@@ -34,12 +34,12 @@ func (c *Capacity) Count() (n int) {
 
 // Search holds the settings of a sweep's search for the highest rate at which each path meets the SLOs.
 type Search struct {
-	SLOs     []SLO   `json:"slos"`
-	FromPerS float64 `json:"from_per_s"` // the first rate
-	MinPerS  float64 `json:"min_per_s"`
-	MaxPerS  float64 `json:"max_per_s"`
-	StepNS   int64   `json:"step_ns"` // minimum duration of a run that confirms a rate
-	Repeat   int     `json:"repeat"`  // number of such runs at each end of a range
+	SLOs       []SLO   `json:"slos"`
+	FromPerS   float64 `json:"from_per_s"` // the first rate
+	MinPerS    float64 `json:"min_per_s"`
+	MaxPerS    float64 `json:"max_per_s"`
+	DurationNS int64   `json:"duration_ns"` // minimum duration of a run that confirms a rate
+	Rounds     int     `json:"rounds"`      // number of such runs at each end of a range
 }
 
 // Point is one path at one rate. Its Runs are the long runs that confirm the rate. Discarded has both long runs and
@@ -62,7 +62,7 @@ type Limit struct {
 	// HighPerS is the lowest rate at which every run failed; nil if there is none.
 	HighPerS   *float64   `json:"high_per_s"`
 	Bottleneck Bottleneck `json:"bottleneck,omitempty"` // the bottleneck at HighPerS
-	// Confirmed is set if both ends have Search.Repeat long runs.
+	// Confirmed is set if both ends have Search.Rounds long runs.
 	Confirmed bool   `json:"confirmed"`
 	Steps     []Step `json:"steps"` // ordered by rate
 }

@@ -99,7 +99,7 @@ func (p Path) openClient(ctx context.Context, stack *env.Stack, s Settings) (*cl
 	custom := p.client.Language == ""
 	if custom && stack.Redis.IsCluster() && stack.Delayer != nil {
 		// The cluster nodes announce the addresses of their replication proxies. A client that ignores
-		// LOCKCOST_VIA would connect through them, and their RTT would be added to its latency
+		// LOCKCOST_NAT_MAP would connect through them, and their RTT would be added to its latency
 		// unnoticed.
 		return nil, lock.Unsupportedf("a custom client cannot run on a cluster with --replica-rtt or --client-rtt")
 	}

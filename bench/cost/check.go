@@ -35,7 +35,6 @@ func (p Plan) Check() error {
 	err := cmp.Or(
 		experiment.CheckPaths(p.Paths),
 		experiment.ErrorIf(p.Rounds < 1, "--rounds %d: must be at least 1", p.Rounds),
-		experiment.ErrorIf(p.Slice <= 0, "--slice %v: must be positive", p.Slice),
 		experiment.ErrorIf(p.TTL < time.Millisecond, "--ttl %v: must be at least 1ms, the resolution of PX", p.TTL),
 		p.checkHotKeys(),
 		experiment.ErrorIf(p.LedgerSync && !p.Ledger, "--ledger-sync: requires a ledger"),
@@ -43,7 +42,6 @@ func (p Plan) Check() error {
 		experiment.ErrorIf(p.LedgerSync && !slices.ContainsFunc(p.Paths, isSubject),
 			"--ledger-sync: requires a path other than ping and null"),
 		experiment.CheckWait(p.Paths, p.LockSettings, "--op-timeout"),
-		experiment.ErrorIf(p.Workers < 0, "--workers %d: must not be negative", p.Workers),
 		experiment.ErrorIf(p.AcquireTimeout < 0, "--acquire-timeout %v: must not be negative", p.AcquireTimeout),
 		experiment.ErrorIf(p.Hold > p.Warmup && p.Hold > shortHold,
 			"--warmup %v: must be at least --hold %v, to reach a steady state", p.Warmup, p.Hold),
@@ -98,11 +96,11 @@ func (p Plan) checkNodes() error {
 	}
 	redlock := workloads.RedlockNodes.Name
 	if invalid(redlock, 3, 9) {
-		return fmt.Errorf("--redlock-nodes %d: must be an odd number from 3 to 9", p.Nodes[redlock])
+		return fmt.Errorf("--nodes redlock=%d: must be an odd number from 3 to 9", p.Nodes[redlock])
 	}
 	for _, s := range workloads.Services() {
 		if invalid(s.Name, 1, s.MaxNodes) {
-			return fmt.Errorf("--%s-nodes %d: must be an odd number from 1 to %d", s.Name, p.Nodes[s.Name], s.MaxNodes)
+			return fmt.Errorf("--nodes %s=%d: must be an odd number from 1 to %d", s.Name, p.Nodes[s.Name], s.MaxNodes)
 		}
 	}
 	return nil
@@ -187,8 +185,6 @@ func (p Plan) checkHotKeys() error {
 			"--keys: ping and null take no lock; remove them from --paths"),
 		experiment.ErrorIf(p.Utilizations != nil && rate > maxDerivedRate,
 			"--keys %d: that utilization would take about %s jobs/s; set --rate instead", p.Keys, units.Rate(rate)),
-		experiment.ErrorIf(p.Workers > 0 && float64(p.Workers) < rate*(p.Hold+p.AcquireTimeout).Seconds(),
-			"--workers %d: with --keys every waiter needs one; remove the flag", p.Workers),
 		experiment.ErrorIf(rate*p.Duration.Seconds() > maxHotJobs,
 			"--duration %v: with --keys a round has at most %d jobs; raise --rounds instead", p.Duration, maxHotJobs),
 	)

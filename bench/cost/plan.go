@@ -39,8 +39,8 @@ import (
 
 // These bound the number of workers if the plan does not set it.
 const (
-	minWorkers = 64
-	maxWorkers = 4096
+	minWorkers        = 64
+	maxWaitingWorkers = 4096 // besides those that hold a lock
 )
 
 // Plan describes what to measure. Rates are per second.
@@ -107,8 +107,9 @@ func DefaultPlan() Plan {
 // the number needed if every operation runs until its timeout, so that the workers are never the bottleneck.
 func (p Plan) workers(rate float64) int {
 	timeout := max(p.OpTimeout, p.WaitTimeout) + p.AcquireTimeout
-	need := 2 * rate / float64(max(p.Share.Count, 1)) * (timeout + p.Hold).Seconds()
-	return cmp.Or(p.Workers, int(min(max(math.Ceil(need), minWorkers), maxWorkers)))
+	within := func(d time.Duration) float64 { return 2 * rate / float64(max(p.Share.Count, 1)) * d.Seconds() }
+	need := min(within(timeout+p.Hold), within(p.Hold)+maxWaitingWorkers)
+	return cmp.Or(p.Workers, int(min(max(math.Ceil(need), minWorkers), load.MaxWorkers)))
 }
 
 // LowRate is a rate, in jobs per second, that is too low to cause a queue on any machine that can run the

@@ -96,7 +96,7 @@ func TestStart_MissingImage(t *testing.T) {
 				containertest.SkipIfMissing(t, err)
 			}
 			for _, want := range []string{image, "connection refused", "env/container/image/build",
-				"--redis-image localhost/lockcost:bookworm"} {
+				"--image redis=localhost/lockcost:bookworm"} {
 				if !strings.Contains(err.Error(), want) {
 					t.Errorf("got %v, want it to contain %q", err, want)
 				}

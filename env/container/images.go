@@ -41,8 +41,8 @@ func (e *MissingImageError) Error() string {
 		return fmt.Sprintf("image %s not found: build it with env/container/image/build in the source tree", e.Image)
 	}
 	return fmt.Sprintf("image %s cannot be pulled (%s): env/container/image/build makes %[3]s from Debian packages; "+
-		"then pass --redis-image %[3]s, and likewise --ledger-image, --etcd-image and --zookeeper-image; "+
-		"for --postgres-image, build with --packages postgresql and another --tag", e.Image, e.Reason, local)
+		"then pass --image redis=%[3]s, and likewise for ledger, etcd and zookeeper; "+
+		"for postgres, build with --packages postgresql and another --tag", e.Image, e.Reason, local)
 }
 
 func (p Provider) image(k env.Kind, service *env.Service) string {

@@ -44,7 +44,7 @@ func checkReport() *results.CheckReport {
 				Findings: []string{"holder-killed/charged-twice"},
 			},
 			{
-				Name: "crash-unreplicated", Summary: "Redis crashes", Verdict: results.CheckInconclusive, Schedules: 1,
+				Name: "crash-disconnected", Summary: "Redis crashes", Verdict: results.CheckInconclusive, Schedules: 1,
 				Inconclusive: 1, Reason: "B did not reach the new primary", Timeline: timeline,
 			},
 		},

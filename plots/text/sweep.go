@@ -35,7 +35,7 @@ func WriteSweep(w io.Writer, c *results.Capacity) error {
 		notes = append(notes,
 			fmt.Sprintf("A range needs %s of at least %v at each end. All of them must pass at the lower rate and fail at "+
 				"the higher one.",
-				units.Count(c.Search.Repeat, "run"), time.Duration(c.Search.StepNS)))
+				units.Count(c.Search.Rounds, "run"), time.Duration(c.Search.DurationNS)))
 	}
 	if slices.ContainsFunc(c.Limits, func(l results.Limit) bool { return l.Bottleneck == results.BottleneckDriver }) {
 		notes = append(notes, "Where the driver (the load generator) is the bottleneck, the servers' own limit is unknown.")

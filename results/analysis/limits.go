@@ -37,13 +37,13 @@ func limit(c *results.Capacity, p results.Path, slo results.SLO) results.Limit {
 	lowConfirmed := AtMinRate(l.Steps, c.Search)
 	if low >= 0 {
 		l.LowPerS = new(l.Steps[low].RatePerS)
-		lowConfirmed = l.Steps[low].Runs >= c.Search.Repeat
+		lowConfirmed = l.Steps[low].Runs >= c.Search.Rounds
 	}
 	highConfirmed := l.Steps[len(l.Steps)-1].RatePerS >= c.Search.MaxPerS
 	if high < len(l.Steps) {
 		l.HighPerS = new(l.Steps[high].RatePerS)
 		l.Bottleneck = l.Steps[high].Bottleneck
-		highConfirmed = l.Steps[high].Runs >= c.Search.Repeat
+		highConfirmed = l.Steps[high].Runs >= c.Search.Rounds
 	}
 	l.Confirmed = lowConfirmed && highConfirmed
 	return l

@@ -19,7 +19,7 @@ func TestSummarizeSweep_Range(t *testing.T) {
 	lock := point(8000, 100)
 	lock.Effect = results.EffectNone
 	c := &results.Capacity{
-		Search: results.Search{SLOs: []results.SLO{p99of5ms}, MinPerS: 10, MaxPerS: 8000, Repeat: 2},
+		Search: results.Search{SLOs: []results.SLO{p99of5ms}, MinPerS: 10, MaxPerS: 8000, Rounds: 2},
 		Points: []results.Point{point(1600, 9000, 9000), point(1000, 100, 100), point(1300, 100, 9000), lock},
 	}
 	c.Points[0].Probes = point(1600, 100).Runs // overruled by the long runs

@@ -59,10 +59,10 @@ cluster: need-core-deps ## Redis Cluster (3 min)
 
 two-replicas: need-core-deps ## Sentinel with two replicas (1 min)
 	$(MEASURE) failover/two-replicas $(UNTIMED) --trials 2 --replicas 2 --paths setnx,setnx-wait,$(FIX) \
-		--scenario crash-steady,crash-unreplicated,partition,manual,wait-residual
+		--scenario crash-steady,crash-unreplicated,partition,planned-failover,wait-residual
 
 valkey-9: need-core-deps need-versions ## plain and coordinated failovers of Valkey 9 (20 s)
-	$(MEASURE) failover/valkey-9 $(UNTIMED) --trials 3 --paths setnx --scenario manual \
+	$(MEASURE) failover/valkey-9 $(UNTIMED) --trials 3 --paths setnx --scenario planned-failover \
 		--redis-server "$(SERVERS)/valkey-9/bin/valkey-server"
 
 waitaof: need-core-deps need-versions ## WAITAOF on Redis 8 (1 min)

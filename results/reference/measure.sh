@@ -45,8 +45,8 @@ measure() {
 	esac
 }
 
-# publish copies the record, its summary and its figures. The logs and histories stay in the run's
-# directory, which Git ignores.
+# publish copies the record, its summary, and the figures that a document shows. Everything else stays
+# in the run's directory, which Git ignores.
 publish() {
 	local dir=$1 run=$2 record file
 	record=$(echo "$run"/@(run|failover|review).json)
@@ -59,6 +59,7 @@ publish() {
 	done
 	rm -f "plots/reference/$dir"/*.svg
 	for file in "$run"/*.svg; do
+		git grep -qF "plots/reference/$dir/${file##*/}" -- '*.md' || continue
 		mkdir -p "plots/reference/$dir"
 		cp "$file" "plots/reference/$dir"
 	done

@@ -80,7 +80,7 @@ func Sweep() *results.Capacity {
 		Plan:        results.Plan{Paths: []string{"setnx", "fencing"}, Arrivals: "constant", Networks: []results.Network{{}}},
 		Search: results.Search{
 			SLOs:    []results.SLO{{Span: results.SpanAcquire, Percentile: results.P99, LimitNS: 5e6}},
-			MaxPerS: 64000, StepNS: 10e9, Repeat: 2,
+			MaxPerS: 64000, DurationNS: 10e9, Rounds: 2,
 		},
 	}
 	for _, name := range c.Plan.Paths {

@@ -116,7 +116,7 @@ func (c Client) environment(ctx context.Context, target Target) ([]string, error
 	set["LOCKCOST_ZOOKEEPER"] = strings.Join(target.ZooKeeper, ",")
 	set["LOCKCOST_PREFIX"] = target.Prefix
 	set["LOCKCOST_TTL_MS"] = strconv.FormatInt(target.TTL.Milliseconds(), 10)
-	set["LOCKCOST_CONFIG"] = c.Config
+	set["LOCKCOST_CLIENT_CONFIG"] = c.Config
 	if target.ForceTTL {
 		set["LOCKCOST_FORCE_TTL"] = "true"
 	}

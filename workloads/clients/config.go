@@ -39,7 +39,7 @@ func (c Client) Describe(ctx context.Context) (Description, error) {
 	cmd := exec.CommandContext(ctx, command[0], command[1:]...)
 	stderr := new(tailBuffer)
 	cmd.Dir, cmd.Stderr = dir, stderr
-	cmd.Env = append(inheritedEnv(), "LOCKCOST_CONFIG="+c.Config, "LOCKCOST_DESCRIBE=1")
+	cmd.Env = append(inheritedEnv(), "LOCKCOST_CLIENT_CONFIG="+c.Config, "LOCKCOST_DESCRIBE=1")
 	out, err := cmd.Output()
 	if err != nil {
 		return d, fmt.Errorf("the lock client %s could not read it: %w%s", c.Name, err, stderr)

@@ -17,7 +17,7 @@ java() {
 	# A class data sharing archive saves a quarter of the CPU time of each start, and fault trials start many JVMs.
 	# Redisson has loaded most of its classes when it fails to connect. Java also runs without the archive.
 	printf 'singleServerConfig: {address: "redis://127.0.0.1:1", retryAttempts: 0}\n' >archive.yaml
-	LOCKCOST_CONFIG=archive.yaml LOCKCOST_REDIS=127.0.0.1:1 LOCKCOST_DB=0 LOCKCOST_TTL_MS=1000 \
+	LOCKCOST_CLIENT_CONFIG=archive.yaml LOCKCOST_REDIS=127.0.0.1:1 LOCKCOST_DB=0 LOCKCOST_TTL_MS=1000 \
 		command java -XX:ArchiveClassesAtExit=classes.jsa -cp 'lib/*' Redisson </dev/null >/dev/null 2>&1 || :
 }
 

@@ -19,7 +19,7 @@ func TestRun_AllPathsOnHotKeys(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "run")
 	table, _ := callDone(t, "run", "--paths", "all,fencing:token=zookeeper,etcd:guard=token", "--keys", "2",
 		"--acquire-timeout", "500ms", "--rate", "20", "--rounds", "1", "--duration", "1s", "--warmup", "0s",
-		"--redlock-nodes", "3", "--out", dir, "--quiet")
+		"--nodes", "redlock=3", "--out", dir, "--quiet")
 	record := must(store.Runs.Load(dir))(t)
 	seen := map[string]bool{}
 	for _, p := range record.Paths {
@@ -63,7 +63,7 @@ func TestRun_WaitAOF(t *testing.T) {
 			continue
 		}
 		dir := filepath.Join(t.TempDir(), "run")
-		callDone(t, "run", "--paths", "setnx,waitaof", "--redis-server", v.Program(t), "--ledger", "none",
+		callDone(t, "run", "--paths", "setnx,waitaof", "--redis-server", v.Program(t), "--ledger-engine", "none",
 			"--rate", "100", "--rounds", "1", "--duration", "1s", "--warmup", "0s", "--out", dir, "--quiet")
 		record := must(store.Runs.Load(dir))(t)
 		for _, p := range record.Paths {

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -15,18 +14,16 @@ import (
 
 	"lockcost/bench/safety/check"
 	"lockcost/env"
-	"lockcost/env/process"
 	"lockcost/plots/text"
 	"lockcost/results"
 )
 
 type checkFlags struct {
 	output
-	plan      check.Plan
-	processes process.Provider
-	ledger    string
-	junit     string
-	details   bool
+	serverFlags
+	plan    check.Plan
+	junit   string
+	details bool
 }
 
 func newCheck() *cobra.Command {
@@ -75,10 +72,6 @@ Exit status: 0 no harm was found; 4 an outcome matches no serial run; 3 inconclu
 		set.DurationVar(&p.Recovery, "recovery", 0,
 			"how long the service may take to finish interrupted work by itself (default 2s, but unknown for a queue)")
 	})
-	for _, old := range formerCheckFlags {
-		c.Flags().String(old.name, "", "")
-		_ = c.Flags().MarkHidden(old.name) // it has just been defined
-	}
 	group(c, "Payments", func(set *pflag.FlagSet) {
 		set.StringVar(&p.PayOtherCard, "pay-other-card", "", "`command` like --request that pays with another card")
 		set.StringVar(&p.Webhook, "webhook", "", "URL `path` at which your service receives Stripe's webhooks")
@@ -91,47 +84,18 @@ Exit status: 0 no harm was found; 4 an outcome matches no serial run; 3 inconclu
 			"`name` of the header or field with the idempotency key (default Idempotency-Key)")
 	})
 	group(c, groupStarted, func(set *pflag.FlagSet) {
-		set.StringVar(&f.ledger, "ledger", "mysql", "database `engine`: mysql or postgres")
-		oneOf(set, "ledger", "mysql", "postgres")
-		set.StringVar((*string)(&p.Topology), "topology", string(p.Topology),
-			"Redis `topology`: endpoint (one address) or sentinel")
-		oneOf(set, "topology", string(env.TopologyEndpoint), string(env.TopologySentinel))
-		redisServerFlag(set, &f.processes)
+		f.topologyFlag(set, env.TopologyEndpoint, env.TopologySentinel)
+		f.programFlags(set)
 	})
 	return c
-}
-
-// formerCheckFlags says what to do about each flag of the time when check knew only payments.
-var formerCheckFlags = []struct{ name, advice string }{
-	{"pay", "rename pay to request, and let it fail unless the order is paid, as curl -f does"},
-	{"charges", "rename charges to state"},
-	{"lock-key", "remove lock-key"},
-	{"slow-payment", "remove slow-payment"},
-}
-
-// checkFormerFlags returns one error with all changes that an old configuration needs.
-func checkFormerFlags(c *cobra.Command) error {
-	var advice []string
-	for _, old := range formerCheckFlags {
-		if c.Flags().Changed(old.name) {
-			advice = append(advice, old.advice)
-		}
-	}
-	if advice == nil {
-		return nil
-	}
-	if c.Flags().Changed("only") || c.Flags().Changed("accept") {
-		advice = append(advice, "remove only and accept, whose names have changed")
-	}
-	advice = append(advice, "write $ID for $ORDER")
-	return fmt.Errorf("these settings are for an earlier version: %s", strings.Join(advice, "; "))
 }
 
 func (f *checkFlags) run(c *cobra.Command, _ []string) (err error) {
 	if c.Flags().Changed("config") {
 		f.plan.Dir = filepath.Dir(c.Flag("config").Value.String())
 	}
-	if err := cmp.Or(checkFormerFlags(c), f.plan.Validate()); err != nil {
+	f.plan.Topology = f.topology
+	if err := f.plan.Validate(); err != nil {
 		return usage(err)
 	}
 	var junit *os.File
@@ -143,7 +107,7 @@ func (f *checkFlags) run(c *cobra.Command, _ []string) (err error) {
 		}
 	}
 	progress := newProgress(c.ErrOrStderr(), f.quiet)
-	report, runErr := check.Run(c.Context(), f.plan, ledgerProvider{f.processes, ledgerEngines[f.ledger]}, progress.show)
+	report, runErr := check.Run(c.Context(), f.plan, f.provider(progress.show), progress.show)
 	progress.close()
 	if report != nil {
 		err = f.print(c, report, func(w io.Writer) error { return text.WriteCheck(w, report, f.details) })

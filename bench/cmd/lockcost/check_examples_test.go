@@ -39,7 +39,7 @@ func TestCheck_Examples(t *testing.T) {
 	})
 	t.Run("spring buggy", func(t *testing.T) {
 		t.Parallel()
-		checkExample(t, springExample(t), "", "race,planned-failover,crash-unreplicated",
+		checkExample(t, springExample(t), "", "race,planned-failover,crash-disconnected",
 			"released-before-commit/charged-twice", "lost-in-failover/charged-twice")
 	})
 	t.Run("python fixed", func(t *testing.T) {

@@ -40,7 +40,6 @@ its keys (lockcost:ID:...) and tables (lockcost_ID_...).`,
 	f.output.flags(c)
 	c.Flags().BoolVar(&f.dryRun, "dry-run", false, "list the runs without removing anything")
 	f.external.flags(c)
-	c.Flag("ledger").Usage = "ledger `URL` (postgres://… or mysql://…) [$LOCKCOST_LEDGER]"
 	return c
 }
 

@@ -98,7 +98,7 @@ func TestClientConfig_UsageErrors(t *testing.T) {
 		{"singleServerConfig: {}", "failover --paths redisson --topology sentinel", "needs --topology endpoint"},
 		{"singleServerConfig: {}", "drill --paths redisson --sentinel 192.0.2.1:1", "without --sentinel"},
 		{"clusterServersConfig: {}", "review --lock redisson", "which review does not have"},
-		{"sentinelServersConfig: {}", "run --paths redisson --sentinels 0 --ledger none", "needs Sentinels"},
+		{"sentinelServersConfig: {}", "run --paths redisson --nodes sentinel=0 --ledger-engine none", "needs Sentinels"},
 	} {
 		args := append(strings.Fields(c.args), "--client-config", redissonFile(t, c.text), "--out", t.TempDir())
 		var stderr strings.Builder

@@ -37,14 +37,19 @@ func loadSettings(c *cobra.Command) error {
 // applySettings sets each flag that no source of higher precedence has set.
 func applySettings(c *cobra.Command, settings []setting) error {
 	startsServers := c.Flags().Changed("env") && c.Flag("env").Value.String() != envExternal
+	choseEngine := c.Flags().Changed("ledger-engine")
 	// If a source of higher precedence has already set --redis or --sentinel, and these settings name a Redis
 	// too, they describe another deployment. Skip all of their redisAddressFlags in that case.
 	otherRedis := slices.ContainsFunc(settings, func(s setting) bool {
 		return s.flag.Changed && (s.flag.Name == "redis" || s.flag.Name == "sentinel")
 	})
 	for _, s := range settings {
+		if err := formerValueError(s.flag.Name, s.values[0]); err != nil {
+			return fmt.Errorf("%s: %w", s.origin, err)
+		}
 		if s.flag.Changed ||
-			startsServers && namesServer(s.flag, strings.Join(s.values, ",")) ||
+			startsServers && annotation(s.flag, keyVariable) != "" ||
+			s.flag.Name == "ledger" && choseEngine ||
 			otherRedis && slices.Contains(redisAddressFlags, s.flag.Name) {
 			continue
 		}
@@ -96,6 +101,8 @@ func readConfig(c *cobra.Command, path string) ([]setting, error) {
 		flag := c.Flags().Lookup(key)
 		values, ok := scalars(pair[1])
 		switch {
+		case flag == nil && formerFlagError(c, key) != nil:
+			return nil, fmt.Errorf("%s: %w", position, formerFlagError(c, key))
 		case flag == nil || key == "config" || strings.HasPrefix(key, "help"):
 			return nil, fmt.Errorf("%s: unknown key %q for lockcost %s", position, redact(key), c.Name())
 		case slices.ContainsFunc(settings, func(s setting) bool { return s.flag == flag }):

@@ -46,7 +46,7 @@ example because no failover was observed; 1 the baseline or the trigger failed.`
   lockcost drill --redis staging:6379 --paths redisson    # cause the failover yourself
 
   # try it on this machine
-  lockcost env --replicas 2 --sentinels 3 -- lockcost drill \
+  lockcost env --replicas 2 -- lockcost drill \
     --trigger 'redis-cli -u redis://${LOCKCOST_SENTINEL%%,*} sentinel failover mymaster'`,
 		Args: noArguments,
 		RunE: f.run,
@@ -56,29 +56,29 @@ example because no failover was observed; 1 the baseline or the trigger failed.`
 	group(c, groupCommon, func(set *pflag.FlagSet) {
 		set.StringVar(&p.Trigger, "trigger", "", "shell `command` that causes the failover; not saved with the results")
 		markSecret(set.Lookup("trigger"))
-		set.StringVar(&f.paths, "paths", defaultPaths, "`list` of paths, or all")
+		pathsFlag(set, &f.paths)
 		set.DurationVar(&p.Timeout, "timeout", p.Timeout, "maximum time from the trigger to the end")
 		f.outFlag(set)
 	})
 	f.external.flags(c)
 	c.Flag("out").Usage = "results `directory` to create (default results/<UTC time>)"
-	c.Flag("ledger").Usage = "ledger `URL` (postgres://… or mysql://…); needed to test the guards [$LOCKCOST_LEDGER]"
+	qualify(c.Flags(), "ledger", "; needed to test the guards")
 	c.Flag("redlock").Hidden = true
 	for _, service := range workloads.Services() {
 		c.Flag(service.Name).Hidden = true
 	}
 	group(c, groupLoad, func(set *pflag.FlagSet) {
-		set.Float64Var(&p.Rate, "rate", p.Rate, "jobs per second of each path")
-		set.DurationVar(&p.Baseline, "baseline", p.Baseline, "time under load before the trigger")
+		rateFlag(set, &p.Rate)
+		qualify(set, "rate", " of each path")
 		set.DurationVar(&p.Settle, "settle", p.Settle, "how long Redis must be healthy after the failover before the "+
 			"drill ends")
 		attemptTimeoutFlag(set, &p.OpTimeout)
 	})
 	group(c, groupLock, func(set *pflag.FlagSet) {
-		set.DurationVar(&p.Hold, "hold", p.Hold, "time for which each job holds its lock; an outage extends it")
-		set.DurationVar(&p.TTL, "ttl", p.TTL, "lock TTL; must outlast the outage")
-		set.IntVar(&p.WaitReplicas, "wait-replicas", p.WaitReplicas, "number of replicas that WAIT requires")
-		set.DurationVar(&p.WaitTimeout, "wait-timeout", p.WaitTimeout, "WAIT timeout in whole milliseconds")
+		leaseFlags(set, &p.Hold, &p.TTL)
+		qualify(set, "hold", "; an outage extends it")
+		qualify(set, "ttl", "; must outlast the outage")
+		waitFlags(set, &p.WaitReplicas, &p.WaitTimeout)
 		f.clients.flags(set)
 	})
 	return c
@@ -109,6 +109,7 @@ func (f *drillFlags) check(c *cobra.Command) (err error) {
 	if !c.Flags().Changed("settle") { // shorten the default, so that it fits a short --timeout
 		p.Settle = max(p.Hold, min(p.Settle, p.Timeout/2))
 	}
+	p.Baseline = max(2*p.Hold, min(p.Baseline, p.Settle))
 	if c.Flags().Changed("trigger") && strings.TrimSpace(p.Trigger) == "" {
 		return errors.New("--trigger is empty: omit it to cause the failover yourself")
 	}

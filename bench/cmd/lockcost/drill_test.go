@@ -35,7 +35,7 @@ func startDrill(t *testing.T, args ...string) *testDrill {
 	ctx, cancel := context.WithCancel(t.Context())
 	d := &testDrill{t: t, dir: t.TempDir(), interrupt: cancel, ready: make(chan struct{}), done: make(chan struct{})}
 	args = append([]string{
-		"drill", "--out", d.dir, "--paths=setnx", "--rate=100", "--hold=1s", "--baseline=2s", "--settle=1s",
+		"drill", "--out", d.dir, "--paths=setnx", "--rate=100", "--hold=1s", "--settle=1s",
 		"--timeout=1m", "--wait-timeout=500ms", "--attempt-timeout=2s",
 	}, args...)
 	go func() {
@@ -135,7 +135,7 @@ func TestDrill_CrashWithReplicationCut(t *testing.T) {
 		Replicas: 2, Sentinels: 1, Network: true, Ledger: true, DownAfter: 3 * time.Second,
 	})
 	d := startDrill(t, "--sentinel", s.Redis.Sentinels[0], "--ledger", s.Ledger,
-		"--paths=setnx,setnx-wait,idempotent", "--rate=33", "--hold=2s", "--baseline=4s", "--settle=2s")
+		"--paths=setnx,setnx-wait,idempotent", "--rate=33", "--hold=2s", "--settle=2s")
 	d.awaitReady()
 	must := func(err error) {
 		t.Helper()
@@ -343,7 +343,7 @@ func TestDrill_InterruptedAfterLosingLocks(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
 	addr := processtest.Redis(t)
-	d := startDrill(t, "--redis", addr, "--hold=2s", "--baseline=4s", "--settle=30s")
+	d := startDrill(t, "--redis", addr, "--hold=2s", "--settle=30s")
 	d.awaitReady()
 	redisDo(t, addr, "flushall")
 	time.Sleep(3 * time.Second) // until the holders have found their locks gone

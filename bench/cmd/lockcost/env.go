@@ -23,6 +23,7 @@ import (
 	"lockcost/env"
 	"lockcost/env/child"
 	"lockcost/env/placement"
+	"lockcost/results"
 	"lockcost/workloads"
 	"lockcost/workloads/lock"
 )
@@ -48,14 +49,13 @@ Without a command, env prints the variables and waits for Ctrl-C.`,
   lockcost env -- lockcost run          # run reads the variables
   lockcost env --replica-rtt 1ms -- sh -c 'redis-cli -u redis://$LOCKCOST_REDIS'
   lockcost env --topology cluster -- sh -c 'redis-cli -c -u redis://$LOCKCOST_REDIS'
-  lockcost env --redlock-nodes 5 --etcd-nodes 3`,
+  lockcost env --nodes redlock=5,etcd=3`,
 		RunE: f.run,
 	}
 	f.output.flags(c)
 	group(c, groupStarted, func(set *pflag.FlagSet) {
 		f.envFlag(set)
-		set.DurationVar(&f.replicaRTT, "replica-rtt", 0, "RTT to add between the primary and its replicas")
-		set.StringVar(&f.ledger, "ledger", "mysql", "ledger `engine`: mysql, postgres or none")
+		rttFlag(set, results.ReplicaRTT, &f.replicaRTT)
 		f.stackFlags(set, &f.spec.Durability, func(*lock.Service) int { return 0 })
 	})
 	return c
@@ -65,29 +65,29 @@ Without a command, env prints the variables and waits for Ctrl-C.`,
 const maxRTT = time.Second
 
 func (f *envFlags) check(c *cobra.Command, command []string) error {
-	nodes := values(f.nodes)
+	if err := f.serverFlags.check(); err != nil {
+		return err
+	}
 	f.spec = env.Spec{
-		Topology: f.topology, Replicas: f.replicas, Sentinels: f.sentinels, Ledger: f.ledger != noLedger,
-		RedlockNodes: nodes[workloads.RedlockNodes.Name], Services: env.Services{},
+		Topology: f.topology, Replicas: f.replicas, Sentinels: f.sentinels, Ledger: f.ledgerEngine != noLedger,
+		RedlockNodes: f.nodes[workloads.RedlockNodes.Name], Services: env.Services{},
 		Durability: f.spec.Durability, Delays: f.replicaRTT > 0, Pin: placement.Current().Pin(),
 	}
 	if err := cmp.Or(
-		f.serverFlags.check(c),
 		experiment.ErrorIf(f.replicaRTT < 0 || f.replicaRTT > maxRTT, "--replica-rtt %v: must be from 0 to %v",
 			f.replicaRTT, maxRTT),
 		experiment.ErrorIf(f.replicaRTT > 0 && f.spec.Replicas == 0, "--replica-rtt needs a replica, but --replicas is 0"),
-		experiment.ErrorIf(!isLedgerEngine(f.ledger) && f.ledger != noLedger, "--ledger: must be mysql, postgres or none"),
 	); err != nil {
 		return err
 	}
 	for _, s := range workloads.Services() {
-		f.spec.Services[s.Service] = nodes[s.Name]
-		if err := s.CheckCount(nodes[s.Name]); err != nil {
-			return fmt.Errorf("--%s-nodes: %w", s.Name, err)
+		f.spec.Services[s.Service] = f.nodes[s.Name]
+		if err := s.CheckCount(f.nodes[s.Name]); err != nil {
+			return fmt.Errorf("--nodes: %w", err)
 		}
 	}
 	if err := (env.Spec{RedlockNodes: f.spec.RedlockNodes}).Check(); err != nil {
-		return fmt.Errorf("--redlock-nodes: %w", err)
+		return fmt.Errorf("--nodes: %w", err)
 	}
 	if len(command) == 0 {
 		return nil

@@ -14,7 +14,7 @@ import (
 func TestEnv_Command(t *testing.T) {
 	needServers(t)
 	t.Setenv("LOCKCOST_ETCD", "of-another-stack:1")
-	status, stdout, stderr := call(t, "env", "--quiet", "--sentinels", "1", "--",
+	status, stdout, stderr := call(t, "env", "--quiet", "--nodes", "sentinel=1", "--",
 		"sh", "-c",
 		`redis-cli -u "redis://$LOCKCOST_REDIS" set key value; echo "$LOCKCOST_LEDGER ${LOCKCOST_ETCD-none}"; exit 7`)
 	if status != 7 || stderr != "" {
@@ -44,7 +44,7 @@ func TestEnv_Signals(t *testing.T) {
 			temp, file := t.TempDir(), filepath.Join(t.TempDir(), "started")
 			running := func() bool { _, err := os.Stat(file); return err == nil }
 			env, stderr := startUntil(t, temp, running,
-				program, "env", "--sentinels", "0", "--", "sh", "-c", `touch "$1"; exec tail -f "$1"`, "sh", file)
+				program, "env", "--nodes", "sentinel=0", "--", "sh", "-c", `touch "$1"; exec tail -f "$1"`, "sh", file)
 			pid := env.Process.Pid
 			if c.group {
 				pid = -pid
@@ -88,7 +88,7 @@ func TestEnv_NoCommand(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
 		out, errs := &cancelingWriter{word: word, cancel: cancel}, new(bytes.Buffer)
-		status := run(ctx, []string{"env", "--replicas", "0", "--sentinels", "0", "--ledger", "none", "--format", format},
+		status := run(ctx, []string{"env", "--replicas", "0", "--nodes", "sentinel=0", "--ledger-engine", "none", "--format", format},
 			out, errs)
 		if text := out.text.String(); status != exitOK || !strings.Contains(text, word) ||
 			strings.Contains(text, "LOCKCOST_LEDGER") {

@@ -14,9 +14,6 @@ import (
 	"lockcost/workloads"
 )
 
-// noLedger is the value of --ledger that measures the locks alone.
-const noLedger = "none"
-
 // redisAddressFlags together locate one replicated Redis. They are treated as a unit, so that the
 // password or --tls-skip-verify of one Redis is never applied to another.
 var redisAddressFlags = []string{"redis", "sentinel", "nat-map",
@@ -28,19 +25,17 @@ type externalFlags struct {
 	set      *pflag.FlagSet
 	servers  external.Provider
 	services map[*env.Service]*[]string
-	ledger   string
 }
 
 func (f *externalFlags) flags(c *cobra.Command) {
 	group(c, "Your own servers", func(set *pflag.FlagSet) {
 		f.set = set
 		s := &f.servers
-		set.StringVar(&s.Redis, "redis", "", "Redis `address`: host:port, redis[s]://user:password@host:port/db or unix:///path")
+		set.StringVar(&s.Redis, "redis", "",
+			"Redis `address`: host:port, redis[s]://user:password@host:port/db or unix:///path")
 		set.StringVar(&s.PasswordFile, "redis-password-file", "", "`file` with the password, read for each new connection")
 		set.StringVar(&s.KeyPrefix, "key-prefix", "", "`prefix` for all keys that lockcost writes, such as team:")
-		set.StringVar(&f.ledger, "ledger", "",
-			"database `URL` (postgres://… or mysql://…); \"postgres\" or \"mysql\" starts one, and \"none\" measures only "+
-				"the locks")
+		set.StringVar(&s.Ledger, "ledger", "", "database `URL`: postgres://… or mysql://…")
 		set.StringSliceVar(&s.Sentinels, "sentinel", nil, "`list` of Sentinel addresses")
 		set.StringVar(&s.MasterName, "master-name", external.DefaultMasterName, "Sentinel master `name`")
 		set.StringSliceVar(&s.NATMap, "nat-map", nil, "`list` of ANNOUNCED=REACHABLE address pairs, for servers behind NAT")
@@ -63,21 +58,16 @@ func (f *externalFlags) flags(c *cobra.Command) {
 
 // bindVariable ties a flag to the variable that `lockcost env` sets for it.
 func bindVariable(flag *pflag.Flag) {
-	name := "LOCKCOST_" + strings.ToUpper(strings.NewReplacer("nat-map", "via", "-", "_").Replace(flag.Name))
+	name := "LOCKCOST_" + strings.ToUpper(strings.ReplaceAll(flag.Name, "-", "_"))
 	annotate(flag, keyVariable, name)
 	flag.Usage += " [$" + name + "]"
-}
-
-// namesServer reports whether giving flag this value selects one of the user's own servers.
-func namesServer(flag *pflag.Flag, value string) bool {
-	return annotation(flag, keyVariable) != "" && (flag.Name != "ledger" || value != noLedger && !isLedgerEngine(value))
 }
 
 // named returns the first flag that refers to a user's server, spelled the way the user set it (see origin), or
 // "" if there is none.
 func (f *externalFlags) named() (first string) {
 	f.set.VisitAll(func(flag *pflag.Flag) {
-		if first == "" && flag.Changed && namesServer(flag, flag.Value.String()) {
+		if first == "" && flag.Changed {
 			first = origin(flag)
 		}
 	})
@@ -94,15 +84,10 @@ func (f *externalFlags) provider() (external.Provider, error) {
 		}
 		return p, err
 	}
-	if isLedgerEngine(f.ledger) {
-		return p, fmt.Errorf("--ledger %[1]s cannot be started next to your own Redis: "+
-			"use %[1]s://user:password@host:port/database", f.ledger)
-	}
-	if f.ledger != "" && f.ledger != noLedger {
-		if _, err := database.Parse(f.ledger); err != nil {
+	if p.Ledger != "" {
+		if _, err := database.Parse(p.Ledger); err != nil {
 			return p, fmt.Errorf("%s: %w", origin(f.set.Lookup("ledger")), err)
 		}
-		p.Ledger = f.ledger
 	}
 	p.Services = map[*env.Service][]string{}
 	for service, addrs := range f.services {
@@ -127,7 +112,7 @@ func (f *externalFlags) announce(c *cobra.Command, quiet bool) {
 	var servers []string
 	for _, name := range names {
 		flag := f.set.Lookup(name)
-		if value := strings.Join(safeValues(flag), ","); value != "" && namesServer(flag, value) {
+		if value := strings.Join(safeValues(flag), ","); value != "" {
 			servers = append(servers, fmt.Sprintf("%s (%s)", value, origin(flag)))
 		}
 	}

@@ -59,39 +59,39 @@ func (f *failoverFlags) flags(c *cobra.Command) {
 	group(c, groupCommon, func(set *pflag.FlagSet) {
 		set.StringVar(&f.scenarios, "scenario", "all", "`list` of scenarios; \"all\"; or \"core\", those needed for "+
 			"the table of what each fault can do")
-		set.StringVar(&f.paths, "paths", defaultPaths, "`list` of paths, or all")
+		pathsFlag(set, &f.paths)
 		set.IntVar(&p.Trials, "trials", p.Trials, "number of trials per scenario and path")
 		set.BoolVar(&p.Quick, "quick", false, "run one trial per scenario and path, unless --trials is set")
 		set.BoolVar(&p.Untimed, "untimed", false, "run all trials in parallel at a low rate, and do not measure latencies")
 		f.outFlag(set)
 	})
 	group(c, groupLoad, func(set *pflag.FlagSet) {
-		set.Float64Var(&p.Rate, "rate", p.Rate,
-			"maximum jobs per second of each path in timed scenarios")
+		rateFlag(set, &p.Rate)
+		qualify(set, "rate", " of each path in timed scenarios, at most")
 		attemptTimeoutFlag(set, &p.OpTimeout)
 		set.IntVar(&p.Parallel, "parallel", p.Parallel, "maximum number of concurrent untimed trials (default 7 per CPU)")
-		set.Uint64Var(&p.Seed, "seed", p.Seed, "seed for the order of trials (default random)")
+		seedFlag(set, &p.Seed)
 	})
 	group(c, groupLock, func(set *pflag.FlagSet) {
-		set.DurationVar(&p.Hold, "hold", p.Hold,
-			"time for which each job holds its lock; by default it outlasts the failover (--down-after + 2.1s), "+
-				"and a shorter time applies only to crash-steady")
-		set.DurationVar(&p.TTL, "ttl", p.TTL, "lock TTL, except in scenarios that test expiry")
-		set.DurationVar(&p.WaitTimeout, "wait-timeout", p.WaitTimeout,
-			"WAIT timeout in whole milliseconds; WAITAOF gets at least 2s in scenarios without load")
+		leaseFlags(set, &p.Hold, &p.TTL)
+		qualify(set, "hold", "; by default it outlasts the failover (--down-after + 2.1s), and a shorter time applies "+
+			"only to crash-steady")
+		qualify(set, "ttl", ", except in scenarios that test expiry")
+		waitFlags(set, nil, &p.WaitTimeout)
+		qualify(set, "wait-timeout", "; WAITAOF gets at least 2s in scenarios without load")
 		f.clients.flags(set)
 	})
 	group(c, groupStarted, func(set *pflag.FlagSet) {
 		f.envFlag(set)
-		f.topologyFlag(set, env.TopologyEndpoint, env.TopologyCluster)
-		set.IntVar(&p.Replicas, "replicas", p.Replicas, "number of replicas of each primary")
-		set.IntVar(&p.Sentinels, "sentinels", p.Sentinels, "number of Sentinels")
-		set.DurationVar(&p.DownAfter, "down-after", p.DownAfter,
-			"Sentinel's down-after time, or the node timeout of a cluster, for which the default is 1s")
-		set.DurationVar(&p.ReplicaRTT, "replica-rtt", 0, "RTT to add between primary and replica in crash-steady")
-		redisServerFlag(set, &f.processes)
-		set.StringVar(&f.ledger, "ledger", "mysql", "ledger `engine`: mysql or postgres")
-		f.imageFlags(set)
+		f.topologyFlag(set, env.TopologySentinel, env.TopologyEndpoint, env.TopologyCluster)
+		replicasFlag(set, &p.Replicas)
+		f.sentinels = p.Sentinels
+		f.nodesFlag(set)
+		downAfterFlag(set, &p.DownAfter)
+		qualify(set, "down-after", ", or the node timeout of a cluster, for which the default is 1s")
+		rttFlag(set, results.ReplicaRTT, &p.ReplicaRTT)
+		qualify(set, "replica-rtt", " in crash-steady")
+		f.programFlags(set)
 	})
 	annotate(c.Flag("trials"), keyAdjust, "true")
 	annotate(c.Flag("parallel"), keyAdjust, "true")
@@ -100,9 +100,6 @@ func (f *failoverFlags) flags(c *cobra.Command) {
 // check validates the flags and completes the plan.
 func (f *failoverFlags) check(c *cobra.Command) (err error) {
 	p := &f.plan
-	if !isLedgerEngine(f.ledger) {
-		return errors.New("--ledger: must be mysql or postgres")
-	}
 	if p.Paths, p.SkipUnsupported, err = f.clients.paths(f.paths); err != nil {
 		return err
 	}
@@ -112,10 +109,10 @@ func (f *failoverFlags) check(c *cobra.Command) (err error) {
 	if err := f.clients.selectTopology(c, &f.serverFlags); err != nil {
 		return err
 	}
-	if err := f.serverFlags.check(c); err != nil {
+	if err := f.serverFlags.check(); err != nil {
 		return err
 	}
-	p.Topology = f.topology
+	p.Topology, p.Sentinels = f.topology, f.sentinels
 	if p.Topology == env.TopologyCluster && !c.Flags().Changed("down-after") {
 		p.DownAfter = failover.DefaultNodeTimeout
 	}
@@ -140,7 +137,7 @@ func (f *failoverFlags) checkUnusedFlags(c *cobra.Command) error {
 	}{
 		{"down-after", redis, "paths on a replicated Redis"},
 		{"replicas", redis, "paths on a replicated Redis"},
-		{"sentinels", redis, "paths on a replicated Redis"},
+		{"nodes", redis, "paths on a replicated Redis"},
 		{"replica-rtt", redis && p.HasSteadyCrash(), "crash-steady"},
 		{
 			"wait-timeout", slices.ContainsFunc(p.Paths, workloads.Path.WaitsForReplicas),

@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"lockcost/plots/text"
+	"lockcost/results"
 )
 
 // Keys of flag annotations.
@@ -117,22 +118,66 @@ func redactArguments(message string, args []string) string {
 
 // flagError turns an error from parsing a flag into a usage error. If the flag's value may contain a password,
 // the message leaves it out.
-func flagError(_ *cobra.Command, err error) error {
+func flagError(c *cobra.Command, err error) error {
 	if invalid, ok := errors.AsType[*pflag.InvalidValueError](err); ok && sensitive(invalid.GetFlag()) {
 		err = fmt.Errorf("invalid value for --%s: %w", invalid.GetFlag().Name, invalid.Unwrap())
 	}
-	if unknown, ok := errors.AsType[*pflag.NotExistError](err); ok && formerFlags[unknown.GetSpecifiedName()] != "" {
-		err = fmt.Errorf("--%s is gone: %s", unknown.GetSpecifiedName(), formerFlags[unknown.GetSpecifiedName()])
+	if unknown, ok := errors.AsType[*pflag.NotExistError](err); ok {
+		err = cmp.Or(formerFlagError(c, unknown.GetSpecifiedName()), err)
 	}
 	return usage(err)
 }
 
-// formerFlags says what to do about each flag that an earlier version had.
-var formerFlags = map[string]string{
-	"shard":    "use --driver",
-	"start-at": "the drivers wait for each other",
-	"gap":      "the drivers wait for each other",
+const defaultPaths = "setnx,setnx-wait,fencing,idempotent"
+
+// pathsFlag defines --paths; see clientFlags.paths.
+func pathsFlag(set *pflag.FlagSet, paths *string) {
+	set.StringVar(paths, "paths", defaultPaths, "`list` of paths, or all")
 }
+
+// leaseFlags defines --hold and --ttl.
+func leaseFlags(set *pflag.FlagSet, hold, ttl *time.Duration) {
+	set.DurationVar(hold, "hold", *hold, "duration of the payment, during which the job holds its lock")
+	set.DurationVar(ttl, "ttl", *ttl, "lock TTL")
+}
+
+// waitFlags defines the arguments of WAIT. replicas is nil if the command chooses their number.
+func waitFlags(set *pflag.FlagSet, replicas *int, timeout *time.Duration) {
+	if replicas != nil {
+		set.IntVar(replicas, "wait-replicas", *replicas, "number of replicas that WAIT requires")
+	}
+	set.DurationVar(timeout, "wait-timeout", *timeout, "WAIT timeout in whole milliseconds")
+}
+
+func rateFlag(set *pflag.FlagSet, rate *float64) {
+	set.Float64Var(rate, "rate", *rate, "jobs per second")
+}
+
+func acquireTimeoutFlag(set *pflag.FlagSet, timeout *time.Duration) {
+	set.DurationVar(timeout, "acquire-timeout", *timeout, "how long to wait for a held lock")
+}
+
+func downAfterFlag(set *pflag.FlagSet, d *time.Duration) {
+	set.DurationVar(d, "down-after", *d, "Sentinel's down-after time")
+}
+
+func seedFlag(set *pflag.FlagSet, seed *uint64) {
+	set.Uint64Var(seed, "seed", 0, "seed for the order of the measurements and for random arrivals (default random)")
+}
+
+var hopEnds = map[results.Hop]string{
+	results.ReplicaRTT: "primary and replicas",
+	results.LedgerRTT:  "client and ledger",
+	results.ClientRTT:  "client and lock server",
+}
+
+// rttFlag defines the flag for the RTT of a hop, such as --replica-rtt.
+func rttFlag(set *pflag.FlagSet, hop results.Hop, rtt *time.Duration) {
+	set.DurationVar(rtt, string(hop), *rtt, "RTT to inject between "+hopEnds[hop])
+}
+
+// qualify appends to the help of a shared flag what is special about it in one command.
+func qualify(set *pflag.FlagSet, name, text string) { set.Lookup(name).Usage += text }
 
 // attemptTimeoutFlag defines --attempt-timeout, which takes the place of --op-timeout in commands that prolong
 // jobs on purpose. In those commands only the acquire can have a timeout, and not the whole job.
@@ -208,4 +253,20 @@ func hotKeyFlags(set *pflag.FlagSet, keys *int, share *float64) {
 	set.IntVar(keys, "keys", 0, "number of accounts whose locks the jobs compete for (by default, each order has "+
 		"its own lock)")
 	set.Var((*percentage)(share), "hot-share", "share of the jobs that lock one of the --keys accounts")
+}
+
+// assignments parses the values of a flag that each have the form NAME=VALUE, with one of the given names.
+func assignments(flag string, list, names []string) (map[string]string, error) {
+	all := map[string]string{}
+	for _, item := range list {
+		switch name, value, _ := strings.Cut(item, "="); {
+		case value == "" || !slices.Contains(names, name):
+			return nil, fmt.Errorf("%s %s: want NAME=VALUE, where NAME is %s", flag, item, text.List(names, "or"))
+		case all[name] != "":
+			return nil, fmt.Errorf("%s: %s is listed twice", flag, name)
+		default:
+			all[name] = value
+		}
+	}
+	return all, nil
 }

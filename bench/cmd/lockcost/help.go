@@ -34,10 +34,11 @@ func group(c *cobra.Command, heading string, define func(*pflag.FlagSet)) {
 var briefFlags = map[string][]string{
 	"review": {
 		"lock", "client-config", "guard", "effect", "rate", "hold", "slow-payments", "slow-hold", "duplicates",
-		"retries", "retry-delay", "ttl", "ledger", "topology", "kills-per-year", "planned-failovers-per-year",
+		"retries", "retry-delay", "ttl", "ledger-engine", "topology", "kills-per-year", "planned-failovers-per-year",
 	},
 	"check": {
-		"config", "setup", "start", "create", "request", "state", "webhook", "ledger", "only", "accept",
+		"config", "setup", "start", "create", "request", "state", "webhook", "ledger-engine", "only", "accept",
+		"budget", "details", "logs",
 	},
 	"run": {
 		"paths", "client-config", "rate", "hold", "client-rtt", "replica-rtt", "ledger-rtt", "redis", "ledger", "slo", "out",
@@ -46,7 +47,7 @@ var briefFlags = map[string][]string{
 	"sweep":    {"paths", "client-config", "slo", "start-rate", "max-rate", "hold", "redis", "ledger", "out"},
 	"failover": {"paths", "client-config", "scenario", "quick", "trials", "rate", "replicas", "topology", "out"},
 	"drill":    {"redis", "sentinel", "trigger", "paths", "client-config", "rate", "ledger", "timeout", "out"},
-	"env":      {"replicas", "sentinels", "topology", "ledger"},
+	"env":      {"replicas", "nodes", "topology", "ledger-engine"},
 	"clean":    {"redis", "sentinel", "ledger"},
 }
 

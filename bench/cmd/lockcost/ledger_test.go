@@ -203,7 +203,7 @@ func startRun(t *testing.T, args ...string) (wait func(statuses ...int) string) 
 	var stdout, stderr string
 	done := make(chan struct{})
 	args = append([]string{
-		"run", "--out", t.TempDir(), "--quiet", "--paths=setnx", "--rate=100", "--workers=16", "--op-timeout=5s",
+		"run", "--out", t.TempDir(), "--quiet", "--paths=setnx", "--rate=100", "--max-connections=16", "--op-timeout=5s",
 		"--ttl=30s", "--warmup=100ms", "--duration=500ms", "--rounds=5",
 	}, args...)
 	go func() {

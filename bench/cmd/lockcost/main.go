@@ -133,12 +133,12 @@ system was saturated; 4 wrong data, a lost lock or a missed SLO; 130 interrupted
 			if c.Flags().Changed("help-all") {
 				return pflag.ErrHelp
 			}
-			for _, name := range []string{placement.PinEnv, load.PollEnv} {
+			for _, name := range []string{placement.PinEnv, load.PollEnv, cost.RepeatEnv} {
 				if v := os.Getenv(name); v != "" && v != "on" && v != "off" {
 					return usage(fmt.Errorf("%s=%s in the environment: must be on, off or unset", name, v))
 				}
 			}
-			return usage(cmp.Or(loadSettings(c), checkChoices(c)))
+			return usage(cmp.Or(loadSettings(c), checkChoices(c), checkFormerSettings(c)))
 		},
 		RunE: func(c *cobra.Command, args []string) error {
 			if len(args) > 0 {

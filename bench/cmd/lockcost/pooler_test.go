@@ -63,7 +63,7 @@ func TestLedger_ReadsFromLaggingReplica(t *testing.T) {
 		checkNoTables(t, p.primary)
 		checkNoKeys(t, redis)
 	}
-	startRun(t, "--redis", redis, "--ledger", startPgpool(t, p, "off"), "--paths=fencing", "--workers=4",
+	startRun(t, "--redis", redis, "--ledger", startPgpool(t, p, "off"), "--paths=fencing", "--max-connections=4",
 		"--rounds=1")(exitOK, exitInconclusive)
 }
 
@@ -106,7 +106,7 @@ func TestRun_PgBouncer(t *testing.T) {
 			addr := processtest.Serve(t, "pgbouncer", "pgbouncer",
 				fmt.Sprintf(pgbouncerConfig, portOf(t, server), settings), "server.conf")
 			dsn := withAddr(t, server, addr)
-			args := []string{"--redis", redis, "--ledger", dsn, "--postgres", "postgres://lockcost:any@" + addr, "--workers=4"}
+			args := []string{"--redis", redis, "--ledger", dsn, "--postgres", "postgres://lockcost:any@" + addr, "--max-connections=4"}
 			paths := "--paths=fencing,postgres-advisory"
 			if name != "session" {
 				checkCleanPool(t, dsn) // this also opens all its sessions

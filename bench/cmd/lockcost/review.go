@@ -33,7 +33,7 @@ type reviewFlags struct {
 	clients             clientFlags
 	plan                review.Plan
 	lock, guard, effect string
-	providerKey         bool
+	providerKey         string
 	drillDir            string
 }
 
@@ -66,17 +66,18 @@ func (f *reviewFlags) flags(c *cobra.Command) {
 		set.StringVar(&f.guard, "guard", "none", "`guard` against a second charge in its database")
 		set.StringVar(&f.effect, "effect", "payment", "`kind` of job: payment, or database if it calls no provider")
 		oneOf(set, "effect", "payment", "database")
-		set.Float64Var(&p.RatePerS, "rate", p.RatePerS, "orders per second")
-		duration(set, &p.HoldNS, "hold", "time that a payment takes")
+		rateFlag(set, &p.RatePerS)
+		qualify(set, "rate", ", without duplicates and retries")
+		leaseFlags(set, (*time.Duration)(&p.HoldNS), (*time.Duration)(&p.TTLNS))
 		set.Var((*percentage)(&p.SlowRatio), "slow-payments", "share of payments that take --slow-hold")
 		duration(set, &p.SlowHoldNS, "slow-hold", "time that a slow payment takes")
 		set.Var((*percentage)(&p.DuplicateRatio), "duplicates", "share of orders that are requested twice")
 		duration(set, &p.DuplicateGapNS, "duplicate-gap", "time between these two requests")
 		set.IntVar(&p.Retries, "retries", p.Retries, "retries of an unfinished order, even if it is still running")
 		duration(set, &p.RetryDelayNS, "retry-delay", "time between retries")
-		set.IntVar(&p.Replicas, "replicas", p.Replicas, "number of Redis replicas")
-		duration(set, &p.ReplicaRTTNS, "replica-rtt", "RTT between primary and replicas")
-		duration(set, &p.LedgerRTTNS, "ledger-rtt", "RTT between client and database")
+		replicasFlag(set, &p.Replicas)
+		rttFlag(set, results.ReplicaRTT, (*time.Duration)(&p.ReplicaRTTNS))
+		rttFlag(set, results.LedgerRTT, (*time.Duration)(&p.LedgerRTTNS))
 		f.outFlag(set)
 	})
 	group(c, "How often things go wrong (set at least one to get yearly totals)", func(set *pflag.FlagSet) {
@@ -89,14 +90,14 @@ func (f *reviewFlags) flags(c *cobra.Command) {
 			"payments whose reply is lost despite the retries of the provider's library")
 	})
 	group(c, groupLock, func(set *pflag.FlagSet) {
-		set.BoolVar(&f.providerKey, "provider-key", false, "the service already sends the provider an idempotency key")
-		set.BoolVar(&p.NoProviderKeys, "no-provider-keys", false, "the provider does not support idempotency keys")
+		set.StringVar(&f.providerKey, "provider-key", "no",
+			"`whether` the service sends the provider an idempotency key: yes, no, or unsupported if the provider takes none")
+		oneOf(set, "provider-key", "yes", "no", "unsupported")
 		set.BoolVar(&p.InProcessRetries, "in-process-retries", false,
 			"an instance retries by itself after a failure, as with Spring Retry; otherwise a queue or a caller does")
-		duration(set, &p.TTLNS, "ttl", "lock TTL")
-		duration(set, &p.AcquireTimeoutNS, "acquire-timeout",
-			fmt.Sprintf("how long to wait for a held lock (default %v with a lock library, else one attempt)", libraryWait))
-		duration(set, &p.ClientRTTNS, "client-rtt", "RTT between client and Redis")
+		acquireTimeoutFlag(set, (*time.Duration)(&p.AcquireTimeoutNS))
+		qualify(set, "acquire-timeout", fmt.Sprintf(" (default %v with a lock library, else one attempt)", libraryWait))
+		rttFlag(set, results.ClientRTT, (*time.Duration)(&p.ClientRTTNS))
 		f.clients.flags(set)
 	})
 	group(c, groupLoad, func(set *pflag.FlagSet) {
@@ -106,12 +107,9 @@ func (f *reviewFlags) flags(c *cobra.Command) {
 	})
 	group(c, groupStarted, func(set *pflag.FlagSet) {
 		f.envFlag(set)
-		f.topologyFlag(set, env.TopologyEndpoint)
-		duration(set, &p.DownAfterNS, "down-after", "Sentinel's down-after time")
-		redisServerFlag(set, &f.processes)
-		set.StringVar(&f.ledger, "ledger", "mysql", "database `engine`: mysql or postgres")
-		oneOf(set, "ledger", "mysql", "postgres")
-		f.imageFlags(set)
+		f.topologyFlag(set, env.TopologySentinel, env.TopologyEndpoint)
+		downAfterFlag(set, (*time.Duration)(&p.DownAfterNS))
+		f.programFlags(set)
 	})
 	annotate(c.Flag("drill"), keyAdjust, "true")
 }
@@ -138,14 +136,9 @@ func loadDrill(dir string) (*results.Drill, error) {
 // check validates the flags and completes the plan.
 func (f *reviewFlags) check(c *cobra.Command) (err error) {
 	p := &f.plan
-	p.DatabaseOnly = f.effect == "database"
-	switch {
-	case p.DatabaseOnly && (f.providerKey || p.NoProviderKeys):
-		return errors.New("--effect database has no provider, so it takes neither --provider-key nor --no-provider-keys")
-	case f.providerKey && p.NoProviderKeys:
-		return errors.New("--provider-key contradicts --no-provider-keys")
-	case !isLedgerEngine(f.ledger):
-		return errors.New("--ledger: must be mysql or postgres")
+	p.DatabaseOnly, p.NoProviderKeys = f.effect == "database", f.providerKey == "unsupported"
+	if p.DatabaseOnly && f.providerKey != "no" {
+		return errors.New("--effect database has no provider, so it takes no --provider-key")
 	}
 	if p.Paths, err = f.paths(); err != nil {
 		return err
@@ -174,7 +167,7 @@ func (f *reviewFlags) check(c *cobra.Command) (err error) {
 		p.AcquireTimeoutNS = int64(libraryWait)
 	}
 	p.Drill, err = loadDrill(f.drillDir)
-	return cmp.Or(err, f.serverFlags.check(c), p.Validate())
+	return cmp.Or(err, f.serverFlags.check(), p.Validate())
 }
 
 // paths parses --lock and --guard, and returns the paths of review.Designs.
@@ -199,7 +192,7 @@ func (f *reviewFlags) paths() ([]workloads.Path, error) {
 	if err := review.CheckLock(locks[0]); err != nil {
 		return nil, fmt.Errorf("--lock %w", err)
 	}
-	return parse("--guard", review.Designs(f.lock, f.guard, f.providerKey, f.plan.Service)...)
+	return parse("--guard", review.Designs(f.lock, f.guard, f.providerKey == "yes", f.plan.Service)...)
 }
 
 func (f *reviewFlags) run(c *cobra.Command, _ []string) error {

@@ -37,7 +37,7 @@ func TestReview_InterruptedAndResumed(t *testing.T) {
 	defer cancel()
 	log := cancelOn{"3/4", cancel}
 	if status := run(ctx, []string{
-		"review", "--out", dir, "--ledger", "postgres", "--rate", "400", "--trials", "1", "--down-after", "1s",
+		"review", "--out", dir, "--ledger-engine", "postgres", "--rate", "400", "--trials", "1", "--down-after", "1s",
 		"--ttl", "10s", "--slow-hold", "12s",
 	}, log, log); status != exitInterrupted {
 		t.Fatalf("got status %d, want 130", status)

@@ -29,7 +29,7 @@ type runFlags struct {
 	clients          clientFlags
 	plan             *cost.Plan
 	paths            string
-	explicitTopology bool // --replicas or --sentinels is set
+	explicitTopology bool // the number of replicas or of Sentinels is set
 	external         externalFlags
 	sloArgs          []string
 	slos             []results.SLO
@@ -59,28 +59,27 @@ A round in which other work disturbed this machine is repeated, unless LOCKCOST_
 	}
 	f.output.flags(c)
 	group(c, groupCommon, func(set *pflag.FlagSet) {
-		set.Float64Var(&plan.Rate, "rate", plan.Rate,
-			fmt.Sprintf("jobs per second; the default is %d with lock libraries or --client", clientsRate))
+		rateFlag(set, &plan.Rate)
+		qualify(set, "rate", fmt.Sprintf("; the default is %d with lock libraries or --client", clientsRate))
 		set.IntVar(&plan.Rounds, "rounds", plan.Rounds, "number of rounds; a confidence interval needs at least 6")
 	})
 	f.flags(c)
 	group(c, groupLoad, func(set *pflag.FlagSet) {
 		set.DurationVar(&plan.Duration, "duration", plan.Duration,
 			"time for which each path is measured in a round; the default is longer if --rate is below 1000")
-		set.DurationVar(&plan.Slice, "slice", plan.Slice, "minimum length of a path's turn in a round")
 	})
 	group(c, "Hot keys (one long round of Poisson arrivals; --hold is 5ms unless set)", func(set *pflag.FlagSet) {
 		hotKeyFlags(set, &plan.Keys, &plan.HotShare)
 		set.Var((*percentages)(&plan.Utilizations), "utilization",
 			"`list` of target utilizations of each hot key, used instead of --rate (default 50%,80%)")
 	})
-	c.Flag("acquire-timeout").Usage = "how long to wait for a held lock (default 1s with --keys, else one attempt)"
+	qualify(c.Flags(), "acquire-timeout", ", or 1s with --keys")
 	group(c, "Multiple drivers", f.driverFlags)
 	group(c, groupStarted, func(set *pflag.FlagSet) {
 		set.BoolVar(&plan.LedgerSync, "ledger-sync", false,
 			"also measure with a ledger that fsyncs every commit, using the first RTTs and a rate that the disk can sustain")
 	})
-	c.Flag("durability").Usage += ", except that the ledger does not fsync"
+	qualify(c.Flags(), "durability", ", except that the ledger does not fsync")
 	detailsFlag(c, &f.details)
 	return c
 }
@@ -88,39 +87,35 @@ A round in which other work disturbed this machine is repeated, unless LOCKCOST_
 func (f *runFlags) flags(c *cobra.Command) {
 	p := f.plan
 	group(c, groupCommon, func(set *pflag.FlagSet) {
-		set.StringVar(&f.paths, "paths", defaultPaths, "`list` of paths, or all; the first is the baseline")
+		pathsFlag(set, &f.paths)
+		qualify(set, "paths", "; the first is the baseline")
 		set.StringSliceVar(&f.sloArgs, "slo", nil, "exit with status 4 if a path misses this `SLO`: p99=5ms, job:p99=20ms")
 		f.outFlag(set)
 	})
 	f.external.flags(c)
 	group(c, "Injected RTTs (with a list such as 0,1ms, each value is measured separately)", func(set *pflag.FlagSet) {
-		loopback := []time.Duration{0}
-		set.DurationSliceVar(&p.ReplicaRTTs, "replica-rtt", loopback, "`list` of RTTs to inject between primary and replicas")
-		set.DurationSliceVar(&p.LedgerRTTs, "ledger-rtt", loopback, "`list` of RTTs to inject between client and ledger")
-		set.DurationSliceVar(&p.ClientRTTs, "client-rtt", loopback, "`list` of RTTs to inject between client and lock server")
+		for _, hop := range results.Hops {
+			set.DurationSliceVar(p.RTTs(hop), string(hop), []time.Duration{0}, "`list` of RTTs to inject between "+hopEnds[hop])
+		}
 	})
 	group(c, groupLock, func(set *pflag.FlagSet) {
-		set.DurationVar(&p.TTL, "ttl", p.TTL, "lock TTL")
-		set.DurationVar(&p.Hold, "hold", p.Hold, "duration of the payment, during which the job holds its lock")
-		set.DurationVar(&p.AcquireTimeout, "acquire-timeout", p.AcquireTimeout,
-			"how long to wait for a held lock (default one attempt)")
-		set.IntVar(&p.WaitReplicas, "wait-replicas", p.WaitReplicas, "number of replicas that WAIT requires")
-		set.DurationVar(&p.WaitTimeout, "wait-timeout", p.WaitTimeout, "WAIT timeout in whole milliseconds")
+		leaseFlags(set, &p.Hold, &p.TTL)
+		acquireTimeoutFlag(set, &p.AcquireTimeout)
+		qualify(set, "acquire-timeout", "; the default is one attempt")
+		waitFlags(set, &p.WaitReplicas, &p.WaitTimeout)
 		f.clients.flags(set)
 	})
 	group(c, groupLoad, func(set *pflag.FlagSet) {
 		set.StringVar((*string)(&p.Arrivals), "arrivals", string(p.Arrivals), "arrival `process`: constant or poisson")
 		oneOf(set, "arrivals", "constant", "poisson")
-		set.IntVar(&p.Workers, "workers", p.Workers, "maximum number of jobs in flight (default 64 to 4096, depending "+
-			"on the rate and the timeout)")
 		set.DurationVar(&p.OpTimeout, "op-timeout", p.OpTimeout, "timeout of a job, in addition to --hold and "+
 			"--acquire-timeout")
 		set.DurationVar(&p.Warmup, "warmup", p.Warmup, "duration of the unmeasured load before each round")
-		set.Uint64Var(&p.Seed, "seed", p.Seed, "seed for the slice order and Poisson arrivals (default random)")
+		seedFlag(set, &p.Seed)
 	})
 	group(c, groupStarted, func(set *pflag.FlagSet) {
 		f.envFlag(set, envExternal)
-		set.Lookup("env").Usage += " (implied by --redis)"
+		qualify(set, "env", " (implied by --redis)")
 		f.stackFlags(set, &p.Durability, func(s *lock.Service) int { return s.Nodes })
 	})
 }
@@ -128,7 +123,6 @@ func (f *runFlags) flags(c *cobra.Command) {
 // check validates the flags and completes the plan.
 func (f *runFlags) check(c *cobra.Command) (err error) {
 	p := f.plan
-	p.Nodes = values(f.nodes)
 	if p.Keys > 0 {
 		if err := f.hotDefaults(c.Flags().Changed); err != nil {
 			return err
@@ -174,7 +168,7 @@ func (f *runFlags) hotDefaults(given func(flag string) bool) error {
 	if !given("rate") && !given("utilization") {
 		p.Utilizations = []float64{0.5, 0.8}
 	}
-	if !given("paths") && f.external.ledger != "none" {
+	if !given("paths") && f.ledgerEngine != noLedger {
 		f.paths = "setnx,row-lock,optimistic"
 	}
 	if !given("hold") {

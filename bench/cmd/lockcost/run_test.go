@@ -133,8 +133,8 @@ func TestRun_JSON(t *testing.T) {
 	needServers(t)
 	dir := filepath.Join(t.TempDir(), "run")
 	stdout, stderr := callDone(t, "run", "--out", dir, "--format", "json", "--paths", "setnx,fencing",
-		"--ledger", "none",
-		"--rate", "100", "--rounds", "1", "--duration", "500ms", "--warmup", "0s", "--sentinels", "0", "--replicas",
+		"--ledger-engine", "none",
+		"--rate", "100", "--rounds", "1", "--duration", "500ms", "--warmup", "0s", "--nodes", "sentinel=0", "--replicas",
 		"0", "--quiet")
 	var printed results.Record
 	if err := json.Unmarshal([]byte(stdout), &printed); err != nil {

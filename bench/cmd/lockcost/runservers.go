@@ -18,7 +18,6 @@ import (
 // checkServers decides between the user's servers and ones that lockcost starts, and
 // rejects flags that apply only to the other kind.
 func (f *runFlags) checkServers(c *cobra.Command) error {
-	f.ledger = f.external.ledger
 	named := f.external.named()
 	if named != "" && !c.Flags().Changed("env") {
 		f.env = envExternal
@@ -29,15 +28,16 @@ func (f *runFlags) checkServers(c *cobra.Command) error {
 	if err := f.clients.selectTopology(c, &f.serverFlags); err != nil {
 		return err
 	}
-	if err := f.serverFlags.check(c); err != nil {
+	if err := f.serverFlags.check(); err != nil {
 		return err
 	}
+	f.plan.Nodes = f.nodes
 	if f.env == envExternal {
 		return f.checkExternal(c)
 	}
 	p := f.plan
-	p.Ledger = f.external.ledger != noLedger
-	f.explicitTopology = firstSet(c, "replicas", "sentinels") != ""
+	p.Ledger = f.ledgerEngine != noLedger
+	f.explicitTopology = c.Flags().Changed("replicas") || f.sentinelsGiven
 	if err := f.skipUnsupported(nil); err != nil {
 		return err
 	}
@@ -71,7 +71,8 @@ func (f *runFlags) checkExternal(c *cobra.Command) error {
 	}
 	startedOnly := []string{"replica-rtt", "client-rtt"}
 	c.Flags().VisitAll(func(flag *pflag.Flag) {
-		if annotation(flag, keyGroup) == groupStarted && flag.Name != "env" {
+		harmless := flag.Name == "env" || flag.Name == "ledger-engine" && f.ledgerEngine == noLedger && servers.Ledger == ""
+		if annotation(flag, keyGroup) == groupStarted && !harmless {
 			startedOnly = append(startedOnly, flag.Name)
 		}
 	})

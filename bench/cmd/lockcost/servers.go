@@ -4,8 +4,11 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
 
-	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"lockcost/bench/internal/experiment"
@@ -25,37 +28,57 @@ const (
 	envExternal  = "external"
 )
 
-const defaultPaths = "setnx,setnx-wait,fencing,idempotent"
+// sentinelNodes is the name of the Sentinels in --nodes.
+const sentinelNodes = "sentinel"
 
 // serverFlags select how lockcost starts servers.
 type serverFlags struct {
-	env                 string
-	topology            env.Topology
-	topologies          []env.Topology // the topologies that the command supports
-	replicas, sentinels int
-	nodes               map[string]*int // by lock service name
-	processes           process.Provider
-	containers          container.Provider
-	images              map[string]*string // by lock service name
-	ledger              string             // the value of --ledger; see ledgerEngines
+	env        string
+	topology   env.Topology
+	topologies []env.Topology // the topologies that the command supports
+	replicas   int
+	processes  process.Provider
+	containers container.Provider
+	// ledgerEngine is a key of ledgerEngines, or noLedger.
+	ledgerEngine string
+
+	nodeArgs, imageArgs []string // check parses them into the fields below, and into containers
+	sentinels           int
+	sentinelsGiven      bool
+	nodes               map[string]int // by lock service name
 }
 
-// envFlag defines --env. It accepts process, container, and the values in more.
+// envFlag defines --env and --image. --env accepts process, container, and the values in more.
 func (s *serverFlags) envFlag(set *pflag.FlagSet, more ...string) {
 	providers := append([]string{envProcess, envContainer}, more...)
 	set.StringVar(&s.env, "env", envProcess, "server `provider`: "+text.List(providers, "or"))
 	oneOf(set, "env", providers...)
+	images := defaultImages()
+	var defaults []string
+	for _, name := range slices.Sorted(maps.Keys(images)) {
+		defaults = append(defaults, name+"="+images[name])
+	}
+	set.StringSliceVar(&s.imageArgs, "image", nil, "`list` of images for --env container, each as NAME=IMAGE (default "+
+		"$LOCKCOST_NAME_IMAGE, else "+strings.Join(defaults, ", ")+")")
+}
+
+func defaultImages() map[string]string {
+	images := map[string]string{"redis": container.DefaultRedisImage, "ledger": container.DefaultLedgerImage}
+	for _, service := range workloads.Services() {
+		images[service.Name] = service.Image
+	}
+	return images
 }
 
 var topologyHelp = map[env.Topology]string{
-	env.TopologySentinel: "one primary",
+	env.TopologySentinel: "one primary, which clients find through Sentinel",
 	env.TopologyEndpoint: "one address that follows the primary, as in a managed Redis",
 	env.TopologyCluster:  "three shards",
 }
 
-// topologyFlag defines --topology. It accepts sentinel and the values in more.
-func (s *serverFlags) topologyFlag(set *pflag.FlagSet, more ...env.Topology) {
-	s.topologies = append([]env.Topology{env.TopologySentinel}, more...)
+// topologyFlag defines --topology. The first of the supported topologies is the default.
+func (s *serverFlags) topologyFlag(set *pflag.FlagSet, supported ...env.Topology) {
+	s.topologies = supported
 	var names, help []string
 	for _, topology := range s.topologies {
 		names = append(names, string(topology))
@@ -67,89 +90,95 @@ func (s *serverFlags) topologyFlag(set *pflag.FlagSet, more ...env.Topology) {
 
 // stackFlags defines the flags that run, sweep and env share.
 func (s *serverFlags) stackFlags(set *pflag.FlagSet, durability *env.Durability, defaultNodes func(*lock.Service) int) {
-	s.topologyFlag(set, env.TopologyCluster)
-	set.IntVar(&s.replicas, "replicas", 1, "number of replicas of each primary")
-	set.IntVar(&s.sentinels, "sentinels", 3, "number of Sentinels")
-	s.nodes = map[string]*int{workloads.RedlockNodes.Name: set.Int("redlock-nodes", defaultNodes(workloads.RedlockNodes),
-		"number of Redlock nodes")}
+	s.topologyFlag(set, env.TopologySentinel, env.TopologyCluster)
+	s.replicas, s.sentinels = 1, 3
+	s.nodes = map[string]int{workloads.RedlockNodes.Name: defaultNodes(workloads.RedlockNodes)}
 	for _, service := range workloads.Services() {
 		if service.MaxNodes > 1 {
-			s.nodes[service.Name] = set.Int(service.Name+"-nodes", defaultNodes(service), "number of "+service.Title+" servers")
+			s.nodes[service.Name] = defaultNodes(service)
 		}
 	}
+	replicasFlag(set, &s.replicas)
+	s.nodesFlag(set)
 	set.StringVar((*string)(durability), "durability", "",
 		"fsync `mode` of all servers: relaxed (no write waits for fsync) or strict (every write does); "+
 			"by default each keeps its own setting")
 	oneOf(set, "durability", string(env.Relaxed), string(env.Strict))
-	redisServerFlag(set, &s.processes)
-	s.imageFlags(set)
+	s.programFlags(set, noLedger)
 }
 
-func redisServerFlag(set *pflag.FlagSet, p *process.Provider) {
-	set.StringVar(&p.RedisServer, "redis-server", "", "`path` of the Redis or Valkey binary (default redis-server)")
+func replicasFlag(set *pflag.FlagSet, replicas *int) {
+	set.IntVar(replicas, "replicas", *replicas, "number of replicas of each primary")
 }
 
-const imageHelp = "container `image` of %s (default $%s, else %s)"
-
-func (s *serverFlags) imageFlags(set *pflag.FlagSet) {
-	set.StringVar(&s.containers.RedisImage, "redis-image", "",
-		fmt.Sprintf(imageHelp, "Redis or Valkey", container.RedisImageVariable, container.DefaultRedisImage))
-	set.StringVar(&s.containers.LedgerImage, "ledger-image", "",
-		fmt.Sprintf(imageHelp, "MySQL or MariaDB", container.LedgerImageVariable, container.DefaultLedgerImage))
-	s.images = map[string]*string{}
-	for _, service := range workloads.Services() {
-		s.images[service.Name] = set.String(service.Name+"-image", "",
-			fmt.Sprintf(imageHelp, service.Title, service.Variable("_IMAGE"), service.Image))
+// nodesFlag defines --nodes for the Sentinels and the lock services in s.nodes. Their present numbers are the defaults.
+func (s *serverFlags) nodesFlag(set *pflag.FlagSet) {
+	defaults := fmt.Sprint(sentinelNodes, "=", s.sentinels)
+	for _, name := range slices.Sorted(maps.Keys(s.nodes)) {
+		defaults += fmt.Sprint(",", name, "=", s.nodes[name])
 	}
+	set.StringSliceVar(&s.nodeArgs, "nodes", nil, "`list` of how many servers to start (default "+defaults+")")
 }
 
-// values dereferences the values of a group of flags.
-func values[T any](flags map[string]*T) map[string]T {
-	all := map[string]T{}
-	for name, value := range flags {
-		all[name] = *value
-	}
-	return all
+// programFlags defines --redis-server and --ledger-engine, which accepts mysql, postgres, and the values in more.
+func (s *serverFlags) programFlags(set *pflag.FlagSet, more ...string) {
+	set.StringVar(&s.processes.RedisServer, "redis-server", "",
+		"`path` of the Redis or Valkey binary (default redis-server)")
+	engines := append(slices.Sorted(maps.Keys(ledgerEngines)), more...)
+	set.StringVar(&s.ledgerEngine, "ledger-engine", "mysql", "`database` to start: "+text.List(engines, "or"))
+	oneOf(set, "ledger-engine", engines...)
 }
 
-func (s *serverFlags) check(c *cobra.Command) error {
-	containerFlags := []string{"redis-image", "ledger-image"}
-	for name := range s.images {
-		containerFlags = append(containerFlags, name+"-image")
+func (s *serverFlags) parseNodes() error {
+	counts, err := assignments("--nodes", s.nodeArgs, append(slices.Sorted(maps.Keys(s.nodes)), sentinelNodes))
+	for name, count := range counts {
+		switch n, err := strconv.Atoi(count); {
+		case err != nil:
+			return fmt.Errorf("--nodes %s=%s: want a number", name, count)
+		case name == sentinelNodes:
+			s.sentinels, s.sentinelsGiven = n, true
+		default:
+			s.nodes[name] = n
+		}
 	}
-	name := firstSet(c, containerFlags...)
+	return err
+}
+
+func (s *serverFlags) check() error {
+	images, err := assignments("--image", s.imageArgs, slices.Sorted(maps.Keys(defaultImages())))
+	if err := cmp.Or(err, s.parseNodes()); err != nil {
+		return err
+	}
+	s.containers = container.Provider{RedisImage: images["redis"], LedgerImage: images["ledger"], ServiceImages: images}
 	return cmp.Or(
 		experiment.ErrorIf(s.replicas < 0 || s.replicas > env.MaxReplicas, "--replicas %d: must be from 0 to %d",
 			s.replicas, env.MaxReplicas),
-		experiment.ErrorIf(s.sentinels < 0 || s.sentinels > env.MaxSentinels, "--sentinels %d: must be from 0 to %d",
+		experiment.ErrorIf(s.sentinels < 0 || s.sentinels > env.MaxSentinels, "--nodes sentinel=%d: must be from 0 to %d",
 			s.sentinels, env.MaxSentinels),
-		experiment.ErrorIf(s.topology == env.TopologyCluster && c.Flags().Changed("sentinels"),
-			"--sentinels cannot be used with --topology cluster"),
-		experiment.ErrorIf(name != "" && s.env != envContainer, "--%s requires --env container", name),
-		experiment.ErrorIf(s.containers.LedgerImage != "" && ledgerEngines[s.ledger] != nil,
-			"--ledger-image is for MySQL: use --postgres-image"),
+		experiment.ErrorIf(s.topology == env.TopologyCluster && s.sentinelsGiven,
+			"--nodes sentinel cannot be used with --topology cluster"),
+		experiment.ErrorIf(len(images) > 0 && s.env != envContainer, "--image requires --env container"),
+		experiment.ErrorIf(s.containers.LedgerImage != "" && ledgerEngines[s.ledgerEngine] != nil,
+			"--image ledger is for MySQL: use --image postgres=IMAGE"),
 		experiment.ErrorIf(s.processes.RedisServer != "" && s.env != envProcess, "--redis-server requires --env process"),
 	)
 }
 
 // provider returns the provider that --env selects. The provider calls show to report slow steps.
 func (s *serverFlags) provider(show func(experiment.Progress)) env.Provider {
-	if s.env == envProcess {
-		return ledgerProvider{s.processes, ledgerEngines[s.ledger]}
+	if s.env != envContainer {
+		return ledgerProvider{s.processes, ledgerEngines[s.ledgerEngine]}
 	}
 	p := s.containers
-	p.ServiceImages = values(s.images)
 	p.Progress = func(step string) { show(experiment.Progress{Step: step}) }
-	return ledgerProvider{p, ledgerEngines[s.ledger]}
+	return ledgerProvider{p, ledgerEngines[s.ledgerEngine]}
 }
 
-// ledgerEngines maps the values of --ledger that start a server to env.Spec.LedgerService.
+// ledgerEngines maps the values of --ledger-engine that start a server to env.Spec.LedgerService.
 var ledgerEngines = map[string]*env.Service{"mysql": nil, "postgres": postgres.Servers}
 
-func isLedgerEngine(value string) bool {
-	_, ok := ledgerEngines[value]
-	return ok
-}
+// noLedger is the value of --ledger-engine that measures the locks alone.
+const noLedger = "none"
 
 // ledgerProvider starts every ledger with the chosen engine.
 type ledgerProvider struct {

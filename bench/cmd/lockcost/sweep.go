@@ -50,9 +50,8 @@ func (f *sweepFlags) flags(c *cobra.Command) {
 	group(c, groupCommon, func(set *pflag.FlagSet) {
 		set.Float64Var(&p.StartRate, "start-rate", p.StartRate, "first rate to try, per second")
 		set.Float64Var(&p.MaxRate, "max-rate", p.MaxRate, "highest rate to try")
-		set.Float64Var(&p.MinRate, "min-rate", p.MinRate, "lowest rate to try")
-		set.DurationVar(&p.Step, "step", p.Step, "duration of a confirming run; a probe takes a tenth as long")
-		set.IntVar(&p.Repeat, "repeat", p.Repeat, "number of confirming runs at each end of the range")
+		set.DurationVar(&p.ConfirmDuration, "duration", p.ConfirmDuration, "duration of a confirming run; a probe takes a tenth as long")
+		set.IntVar(&p.ConfirmRounds, "rounds", p.ConfirmRounds, "number of confirming runs at each end of the range")
 	})
 	c.Flag("slo").Usage = "latency `SLO` to meet; repeatable (default p99=5ms)"
 }

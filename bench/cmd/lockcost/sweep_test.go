@@ -19,8 +19,8 @@ import (
 
 // smallSweep returns the arguments of a minimal sweep.
 func smallSweep(dir string, more ...string) []string {
-	return append([]string{"sweep", "--out", dir, "--ledger", "none", "--start-rate", "200", "--max-rate", "400",
-		"--repeat", "1", "--step", "500ms",
+	return append([]string{"sweep", "--out", dir, "--ledger-engine", "none", "--start-rate", "200", "--max-rate", "400",
+		"--rounds", "1", "--duration", "500ms",
 		"--warmup", "100ms", "--slo", "p50=500ms"}, more...)
 }
 
@@ -65,7 +65,7 @@ func TestSweep_Resume(t *testing.T) {
 				}
 				return n
 			}
-			command := append([]string{program}, smallSweep(dir, "--paths", "setnx", "--repeat", "6")...)
+			command := append([]string{program}, smallSweep(dir, "--paths", "setnx", "--rounds", "6")...)
 			c, stderr := startUntil(t, temp, func() bool { return known() >= 3 }, command...)
 			wantUsageError(t, "is locked by another lockcost", smallSweep(dir)...)
 			_ = c.Process.Signal(signal)
@@ -81,7 +81,7 @@ func TestSweep_Resume(t *testing.T) {
 			if !before.Interrupted {
 				t.Error("Interrupted = false, want true")
 			}
-			wantUsageError(t, "--repeat was 6, now 5", smallSweep(dir, "--paths", "setnx", "--repeat", "5")...)
+			wantUsageError(t, "--rounds was 6, now 5", smallSweep(dir, "--paths", "setnx", "--rounds", "5")...)
 			callDone(t, "sweep", "--out", dir, "--quiet")
 			after := must(store.Sweeps.Load(dir))(t)
 			if after.Interrupted || !after.Limits[0].Confirmed {

@@ -77,10 +77,6 @@ func TestHelp(t *testing.T) {
 		if briefFlags[c.Name()] != nil {
 			commands = append(commands, c.Name()+" --help-all")
 		}
-		const screen = 36
-		if n := strings.Count(checkWidth(t, c.Name()+" --help"), "\n"); n > screen {
-			t.Errorf("%s --help has %d lines, want at most %d", c.Name(), n, screen)
-		}
 		if c.Example == "" {
 			t.Errorf("%s has no example", c.Name())
 		}

@@ -22,17 +22,17 @@ import (
 type Plan struct {
 	cost.Plan
 	SLOs []results.SLO
-	// StartRate, MaxRate and MinRate are the first, the highest and the lowest rate to try, per second.
-	StartRate, MaxRate, MinRate float64
-	// Step is the length of a run that confirms a rate; a probe takes a tenth of it. Both are
+	// StartRate and MaxRate are the first and the highest rate to try, per second.
+	StartRate, MaxRate float64
+	// ConfirmDuration is the length of a run that confirms a rate; a probe takes a tenth of it. Both are
 	// longer if the SLOs' percentiles need more samples.
-	Step   time.Duration
-	Repeat int // number of long runs that confirm the passing rate, and the failing one
+	ConfirmDuration time.Duration
+	ConfirmRounds   int // number of long runs that confirm the passing rate, and the failing one
 }
 
 // DefaultPlan returns the defaults of `lockcost sweep`. The caller adds paths and SLOs.
 func DefaultPlan() Plan {
-	p := Plan{Plan: cost.DefaultPlan(), StartRate: 500, MaxRate: 64000, MinRate: 10, Step: 10 * time.Second, Repeat: 2}
+	p := Plan{Plan: cost.DefaultPlan(), StartRate: 500, MaxRate: 64000, ConfirmDuration: 10 * time.Second, ConfirmRounds: 2}
 	p.Warmup = 300 * time.Millisecond
 	return p
 }
@@ -46,10 +46,9 @@ func (p Plan) Check() error {
 		experiment.ErrorIf(!(p.MaxRate >= p.StartRate && p.MaxRate <= load.MaxRate),
 			"--max-rate %v: must be from --start-rate %v to %d per second",
 			p.MaxRate, p.StartRate, load.MaxRate),
-		experiment.ErrorIf(!(p.MinRate >= 0.1 && p.MinRate <= p.StartRate),
-			"--min-rate %v: must be from 0.1 to --start-rate %v per second", p.MinRate, p.StartRate),
-		experiment.ErrorIf(p.Step < minStep || p.Step > 5*time.Minute, "--step %v: must be from 500ms to 5m", p.Step),
-		experiment.ErrorIf(p.Repeat < 1, "--repeat %d: must be at least 1", p.Repeat),
+		experiment.ErrorIf(p.ConfirmDuration < minDuration || p.ConfirmDuration > 5*time.Minute,
+			"--duration %v: must be from 500ms to 5m", p.ConfirmDuration),
+		experiment.ErrorIf(p.ConfirmRounds < 1, "--rounds %d: must be at least 1", p.ConfirmRounds),
 		experiment.ErrorIf(slices.ContainsFunc(p.Paths, isControl),
 			"--paths: the controls null and ping take no lock, so they have no capacity limit"),
 	)
@@ -69,24 +68,27 @@ func (p Plan) Check() error {
 	return cmp.Or(err, first.Check())
 }
 
-const minStep = 500 * time.Millisecond
+// minRate is the lowest rate that a sweep goes down to, per second.
+const minRate = 10
 
-// maxStep limits how far a run is lengthened to collect samples. At very low rates, a high percentile would
+const minDuration = 500 * time.Millisecond
+
+// maxDuration limits how far a run is lengthened to collect samples. At very low rates, a high percentile would
 // need a longer run, but is not worth the wait.
-const maxStep = 2 * time.Minute
+const maxDuration = 2 * time.Minute
 
 // sampleFactor is how many times the minimum number of samples for a percentile a run should collect.
 const sampleFactor = 2
 
 // runDuration returns the measured time of a probe or of a long run at a rate.
 func (p Plan) runDuration(rate float64, long bool) time.Duration {
-	length := p.Step
+	length := p.ConfirmDuration
 	if !long {
-		length = max(p.Step/10, minStep)
+		length = max(p.ConfirmDuration/10, minDuration)
 	}
 	for _, slo := range p.SLOs {
 		need := time.Duration(sampleFactor * float64(results.MinSamples(slo.Percentile)) / rate * float64(time.Second))
-		length = max(length, min(need, maxStep))
+		length = max(length, min(need, maxDuration))
 	}
 	return length
 }
@@ -94,7 +96,7 @@ func (p Plan) runDuration(rate float64, long bool) time.Duration {
 // search returns the plan in the form that is stored.
 func (p Plan) search() results.Search {
 	return results.Search{
-		SLOs: append([]results.SLO{}, p.SLOs...), FromPerS: p.StartRate, MinPerS: p.MinRate, MaxPerS: p.MaxRate,
-		StepNS: int64(p.Step), Repeat: p.Repeat,
+		SLOs: append([]results.SLO{}, p.SLOs...), FromPerS: p.StartRate, MinPerS: min(minRate, p.StartRate),
+		MaxPerS: p.MaxRate, DurationNS: int64(p.ConfirmDuration), Rounds: p.ConfirmRounds,
 	}
 }

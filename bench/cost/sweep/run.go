@@ -200,6 +200,6 @@ func (s *sweep) progress(targets []target) experiment.Progress {
 	}
 	p.Total = p.Done + remaining
 	// Probes, and long runs that overrule a probe, add about half to the time of the expected long runs.
-	p.Remaining = time.Duration(remaining) * (s.plan.Warmup + s.plan.Step) * 3 / 2
+	p.Remaining = time.Duration(remaining) * (s.plan.Warmup + s.plan.ConfirmDuration) * 3 / 2
 	return p
 }

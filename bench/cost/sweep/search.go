@@ -37,7 +37,7 @@ func next(steps []results.Step, s results.Search) (rate float64, long, ok bool) 
 		}
 	}
 	for _, i := range []int{low, high} {
-		if i >= 0 && i < len(steps) && steps[i].Runs < s.Repeat {
+		if i >= 0 && i < len(steps) && steps[i].Runs < s.Rounds {
 			return steps[i].RatePerS, true, true
 		}
 	}
@@ -61,7 +61,7 @@ func remainingRuns(steps []results.Step, s results.Search) int {
 	if _, _, ok := next(steps, s); !ok {
 		return 0
 	}
-	remaining := 2 * s.Repeat
+	remaining := 2 * s.Rounds
 	low, high := analysis.Bracket(steps)
 	for _, i := range []int{low, high} {
 		if i >= 0 && i < len(steps) {

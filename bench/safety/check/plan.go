@@ -77,8 +77,14 @@ func Faults() (names []string) {
 	return names
 }
 
+// formerFaults maps the names that faults had in earlier versions to their present ones.
+var formerFaults = map[string]string{"lost-reply": "reply-lost", "crash-unreplicated": "crash-disconnected"}
+
 func checkNames(flag string, names []string) error {
 	for _, name := range names {
+		if renamed := formerFaults[cause(name)]; renamed != "" {
+			return fmt.Errorf("%s: %s is now called %s", flag, cause(name), renamed)
+		}
 		cause, harm, hasHarm := strings.Cut(name, "/")
 		isFinding := slices.Contains(verdict.CauseNames(), cause) && (verdict.IsHarm(harm) || !hasHarm)
 		if !isFinding && !slices.Contains(Faults(), name) {

@@ -147,7 +147,7 @@ func expect(t *testing.T, p Plan, want ...string) *results.CheckReport {
 // A lock alone is not enough, and the causes say that it is not the lock's fault.
 func TestRun_CorrectLock(t *testing.T) {
 	t.Parallel()
-	report := expect(t, shop(t, "caches", "race", "lock-lost", "planned-failover", "crash-unreplicated"),
+	report := expect(t, shop(t, "caches", "race", "lock-lost", "planned-failover", "crash-disconnected"),
 		"lock-lost/charged-twice no-key", "lost-in-failover/charged-twice no-key")
 	want := &results.ServiceLock{Key: "lock:*", DB: 2, LeaseNS: int64(20 * time.Second)}
 	if diff := cmp.Diff(want, report.Lock); diff != "" {
@@ -191,7 +191,7 @@ func TestRun_Bugs(t *testing.T) {
 		{"short-lease renews", "slow-step", ""},
 		{"short-lease renews impatient", "slow-step", "slow-step/charged-twice no-key"},
 		{"job global-lock slow-batch no-provider", "slow-step", "lease-ended/done-twice no-conditional-write"},
-		{"sentinel no-provider", "planned-failover crash-unreplicated", "lost-in-failover/done-twice no-conditional-write"},
+		{"sentinel no-provider", "planned-failover crash-disconnected", "lost-in-failover/done-twice no-conditional-write"},
 
 		// Crashes.
 		{"conditional random-key", "holder-killed", "holder-killed/charged-twice keys-differ"},
@@ -293,9 +293,9 @@ func TestRun_Environment(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
 	p := shop(t, "sends-mail", "race")
-	p.Setup += "; echo PASSWORD=secret >> $LOCKCOST_ENV"
+	p.Setup += "; echo PASSWORD=secret >> $LOCKCOST_ENV_FILE"
 	p.Start = `[ "$PASSWORD" ] && ` + p.Start
-	p.Create += "; echo TOKEN=for-$ID >> $LOCKCOST_ENV"
+	p.Create += "; echo TOKEN=for-$ID >> $LOCKCOST_ENV_FILE"
 	p.Request = `[ "$TOKEN" = for-$ID ] && ` + p.Request
 	if diff := cmp.Diff([]string{"mail.example"}, expect(t, p).RefusedHosts); diff != "" {
 		t.Errorf("refused hosts (-want +got):\n%s", diff)
@@ -305,7 +305,7 @@ func TestRun_Environment(t *testing.T) {
 func TestRun_AnotherRedis(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
-	p := shop(t, "", "race", "planned-failover", "crash-unreplicated")
+	p := shop(t, "", "race", "planned-failover", "crash-disconnected")
 	p.Start = "LOCKCOST_REDIS=" + processtest.Start(t, env.Spec{}).Redis.Primary + " " + p.Start
 	for _, c := range expect(t, p, "race?").Checks[1:] {
 		if c.Verdict != results.CheckNotTested || !strings.Contains(c.Reason, "nothing to lockcost's Redis") {

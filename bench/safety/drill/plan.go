@@ -28,7 +28,7 @@ type Plan struct {
 
 	Rate     float64       // jobs per second of each path
 	Hold     time.Duration // how long a lock is held before the other client requests it
-	Baseline time.Duration // load before the trigger
+	Baseline time.Duration // load before the trigger; at least twice Hold
 	Settle   time.Duration // healthy period that ends the drill
 	Timeout  time.Duration // counted from the trigger
 }
@@ -65,7 +65,6 @@ func (p Plan) Validate() error {
 		experiment.ErrorIf(!(p.Rate >= minRate), "--rate %v: must be at least %d jobs per second", p.Rate, minRate),
 		experiment.ErrorIf(p.Hold < minHold,
 			"--hold %v: must be at least %v, so that locks span the failover", p.Hold, minHold),
-		experiment.ErrorIf(p.Baseline < 2*p.Hold, "--baseline %v: must be at least twice --hold %v", p.Baseline, p.Hold),
 		experiment.ErrorIf(p.Settle < p.Hold, "--settle %v: must be at least --hold %v", p.Settle, p.Hold),
 		experiment.ErrorIf(p.Timeout <= p.Settle, "--timeout %v: must exceed --settle %v", p.Timeout, p.Settle),
 		experiment.ErrorIf(p.Rate*float64(len(p.Paths))*(p.Baseline+p.Timeout).Seconds() > maxLocks,

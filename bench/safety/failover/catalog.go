@@ -126,8 +126,8 @@ func partitions() []Scenario {
 
 // plannedFailovers are the scenarios that an operator causes.
 func plannedFailovers() []Scenario {
-	manual := Scenario{
-		Name: "manual", Timed: true, Class: results.ClassPlannedFailover, Core: true,
+	plain := Scenario{
+		Name: "planned-failover", Timed: true, Class: results.ClassPlannedFailover, Core: true,
 		Summary: "SENTINEL FAILOVER under load",
 		Needs:   Needs{Replicas: 1, Hold: 2 * failoverMargin},
 		Fault:   []step{sentinelFailover()},
@@ -138,7 +138,7 @@ func plannedFailovers() []Scenario {
 			awaitAttempts, awaitReleases, awaitAgreement, awaitStragglers,
 		},
 	}
-	coordinated := manual
+	coordinated := plain
 	coordinated.Variant = "coordinated"
 	coordinated.Summary = "SENTINEL FAILOVER COORDINATED under load: the primary hands over (Valkey 9, down-after ≥ 5 s)"
 	coordinated.Class, coordinated.Core = "", false
@@ -147,7 +147,7 @@ func plannedFailovers() []Scenario {
 	// mistake that for a failure, and fail over again without coordination.
 	coordinated.Needs.DownAfter = stableNodeTimeout
 	coordinated.Fault = []step{sentinelFailover("COORDINATED")}
-	return []Scenario{manual, coordinated}
+	return []Scenario{plain, coordinated}
 }
 
 func valkey9(e results.Environment) error {

@@ -48,7 +48,7 @@ var expectations = map[string][]expectation{
 			nil},
 		{"partition", "setnx", events{results.DoubleGrant: some, results.RecordedTwice: some}, nil},
 		{"partition", "setnx-wait", unharmed, grantedNothing},
-		{"manual", "setnx-wait", unharmed, grantedNothing},
+		{"planned-failover", "setnx-wait", unharmed, grantedNothing},
 		{"paused-holder:before-read", "setnx", events{results.RecordedTwice: none}, nil},
 		{beforeWrite, "setnx-wait", lateCharge, nil},
 		{beforeWrite, "fencing", events{results.OutlivedLease: some, results.RecordedTwice: none,

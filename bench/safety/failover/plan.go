@@ -92,7 +92,7 @@ func (p Plan) Validate() error {
 			"--replicas %d: must be from 1 to %d", p.Replicas, env.MaxReplicas),
 		experiment.CheckWait(p.Paths, p.LockSettings, "--attempt-timeout"),
 		experiment.ErrorIf(p.Sentinels < 1 || p.Sentinels > env.MaxSentinels,
-			"--sentinels %d: must be from 1 to %d", p.Sentinels, env.MaxSentinels),
+			"--nodes sentinel=%d: must be from 1 to %d", p.Sentinels, env.MaxSentinels),
 		experiment.ErrorIf(p.Parallel < 0 || p.Parallel > 64,
 			"--parallel %d: must be from 1 to 64, or 0 for 7 per CPU", p.Parallel),
 	); err != nil {

@@ -60,7 +60,7 @@ func TestPlan_Invalid(t *testing.T) {
 		"--hold: only":      func(p *Plan) { p.Hold, p.Scenarios = time.Second, p.Scenarios[:1] },
 		"--ttl 4s":          func(p *Plan) { p.TTL = 4 * time.Second },
 		"--replicas 0":      func(p *Plan) { p.Replicas = 0 },
-		"--sentinels":       func(p *Plan) { p.Sentinels = 0 },
+		"--nodes sentinel":  func(p *Plan) { p.Sentinels = 0 },
 		"--wait-timeout":    func(p *Plan) { p.WaitTimeout = 500 * time.Microsecond },
 		"--attempt-timeout": func(p *Plan) { p.OpTimeout = 0 },
 		"--parallel":        func(p *Plan) { p.Parallel = -1 },
@@ -88,7 +88,7 @@ func TestPlan_DefaultDownAfterWithShortHold(t *testing.T) {
 
 func TestFind_NameAndVariant(t *testing.T) {
 	for name, want := range map[string]int{"crash-steady": 1, "paused-holder": 3,
-		"partition:min-replicas": 1, "manual": 2} {
+		"partition:min-replicas": 1, "planned-failover": 2} {
 		if found, err := Find(name, workloads.All()); err != nil || len(found) != want {
 			t.Errorf("%s: %d scenarios, want %d: %v", name, len(found), want, err)
 		}

@@ -66,10 +66,10 @@ func TestManual_TimesAndLostGrants(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
 	common := newShared(t, "")
-	stalled := newCell(t, "manual", "setnx")
+	stalled := newCell(t, "planned-failover", "setnx")
 	stalled.scenario.Needs.Network, stalled.scenario.Before = true, []step{stallReplication(replicas)}
 	for c, want := range map[*cell]events{
-		newCell(t, "manual", "setnx"): {results.LostCharge: none},
+		newCell(t, "planned-failover", "setnx"): {results.LostCharge: none},
 		stalled: {
 			results.LostGrant: some, results.DoubleGrant: some, results.RecordedTwice: some, results.LostCharge: none,
 		},
@@ -89,5 +89,5 @@ func TestManual_Coordinated(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
 	common := newShared(t, processtest.NewestValkey().Program(t))
-	mustRun(t, newCell(t, "manual:coordinated", "setnx"), common).expect(t, nothingLost)
+	mustRun(t, newCell(t, "planned-failover:coordinated", "setnx"), common).expect(t, nothingLost)
 }

@@ -36,7 +36,7 @@ func connection() rueidis.ClientOption {
 		}
 	}
 	natMap := map[string]string{}
-	for pair := range strings.SplitSeq(os.Getenv("LOCKCOST_VIA"), ",") {
+	for pair := range strings.SplitSeq(os.Getenv("LOCKCOST_NAT_MAP"), ",") {
 		announced, dialAddr, _ := strings.Cut(pair, "=")
 		natMap[announced] = dialAddr
 	}

@@ -74,14 +74,14 @@ final class Adapter {
 	}
 
 	/** Where to dial the servers that the Sentinels announce, by host:port. */
-	static Map<String, String> via() {
-		var via = new HashMap<String, String>();
-		for (String pair : System.getenv().getOrDefault("LOCKCOST_VIA", "").split(",")) {
+	static Map<String, String> natMap() {
+		var natMap = new HashMap<String, String>();
+		for (String pair : System.getenv().getOrDefault("LOCKCOST_NAT_MAP", "").split(",")) {
 			if (!pair.isEmpty()) {
-				via.put(pair.split("=")[0], pair.split("=")[1]);
+				natMap.put(pair.split("=")[0], pair.split("=")[1]);
 			}
 		}
-		return via;
+		return natMap;
 	}
 
 	static synchronized void send(String line) {

@@ -38,7 +38,7 @@ final class Redisson implements Adapter.Library {
 	public static void main(String[] options) throws Exception {
 		Adapter.exitOnFailure();
 		Map<String, String> env = System.getenv();
-		String name = env.get("LOCKCOST_CONFIG");
+		String name = env.get("LOCKCOST_CLIENT_CONFIG");
 		if (env.containsKey("LOCKCOST_DESCRIBE")) {
 			describe(name);
 			return;
@@ -79,17 +79,17 @@ final class Redisson implements Adapter.Library {
 			var nodes = new ArrayList<>(List.of(env.get("LOCKCOST_REDIS")));
 			for (String replica : env.getOrDefault("LOCKCOST_REPLICAS", "").split(",")) {
 				if (!replica.isEmpty()) {
-					nodes.add(Adapter.via().getOrDefault(replica, replica));
+					nodes.add(Adapter.natMap().getOrDefault(replica, replica));
 				}
 			}
 			config.useReplicatedServers().setDatabase(database).setNodeAddresses(urls(String.join(",", nodes)));
 		} else if (cluster != null) {
-			config.useClusterServers().setNatMap(Adapter.via()).setNodeAddresses(urls(cluster));
+			config.useClusterServers().setNatMap(Adapter.natMap()).setNodeAddresses(urls(cluster));
 		} else if (sentinels == null) {
 			config.useSingleServer().setAddress(url(env.get("LOCKCOST_REDIS"))).setDatabase(database);
 		} else {
 			config.useSentinelServers()
-				.setMasterName(env.get("LOCKCOST_MASTER_NAME")).setDatabase(database).setNatMap(Adapter.via())
+				.setMasterName(env.get("LOCKCOST_MASTER_NAME")).setDatabase(database).setNatMap(Adapter.natMap())
 				.setSentinelUsername(env.get("LOCKCOST_SENTINEL_USERNAME")).setSentinelPassword(env.get("LOCKCOST_SENTINEL_PASSWORD"))
 				.setSentinelAddresses(urls(sentinels));
 		}
@@ -121,7 +121,7 @@ final class Redisson implements Adapter.Library {
 	private static CredentialsResolver passwordFile(List<String> sentinels) throws Exception {
 		var known = new HashSet<InetSocketAddress>();
 		for (String sentinel : sentinels) {
-			var uri = new RedisURI(url(Adapter.via().getOrDefault(sentinel, sentinel)));
+			var uri = new RedisURI(url(Adapter.natMap().getOrDefault(sentinel, sentinel)));
 			for (InetAddress ip : InetAddress.getAllByName(uri.getHost())) {
 				known.add(new InetSocketAddress(ip, uri.getPort()));
 			}

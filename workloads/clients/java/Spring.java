@@ -39,9 +39,9 @@ final class Spring implements Adapter.Library {
 	public static void main(String[] options) throws Exception {
 		Adapter.exitOnFailure();
 		Map<String, String> env = System.getenv();
-		Map<String, String> via = Adapter.via();
+		Map<String, String> natMap = Adapter.natMap();
 		var addresses = MappingSocketAddressResolver.create((HostAndPort announced) -> {
-			String dialed = via.get(announced.getHostText() + ":" + announced.getPort());
+			String dialed = natMap.get(announced.getHostText() + ":" + announced.getPort());
 			return dialed == null ? announced : HostAndPort.parse(dialed);
 		});
 		var client = LettuceClientConfiguration.builder()

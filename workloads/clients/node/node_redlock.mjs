@@ -13,7 +13,7 @@ process.on("uncaughtException", (e) => {
 
 const env = process.env;
 const send = (...fields) => writeSync(1, fields.join(" ").replaceAll("\n", " ") + "\n"); // an error may have several lines
-const readConfig = () => JSON.parse(readFileSync(env.LOCKCOST_CONFIG, "utf8"));
+const readConfig = () => JSON.parse(readFileSync(env.LOCKCOST_CLIENT_CONFIG, "utf8"));
 
 function describe() {
 	let config;
@@ -45,10 +45,10 @@ if (env.LOCKCOST_DESCRIBE) {
 }
 
 const ttl = Number(env.LOCKCOST_TTL_MS);
-const config = env.LOCKCOST_CONFIG ? readConfig() : {};
+const config = env.LOCKCOST_CLIENT_CONFIG ? readConfig() : {};
 const oneAddress = config.client?.host && !config.client.sentinels;
 const address = (text) => ({ host: text.slice(0, text.lastIndexOf(":")), port: Number(text.slice(text.lastIndexOf(":") + 1)) });
-const via = Object.fromEntries((env.LOCKCOST_VIA ?? "").split(",").filter(Boolean).map((pair) => {
+const natMap = Object.fromEntries((env.LOCKCOST_NAT_MAP ?? "").split(",").filter(Boolean).map((pair) => {
 	const [announced, dialed] = pair.split("=");
 	return [announced, address(dialed)];
 }));
@@ -62,7 +62,7 @@ const client = new Redis({
 	...config.client,
 	path: undefined, keyPrefix: "", lazyConnect: true,
 	...(env.LOCKCOST_SENTINEL && !oneAddress
-		? { sentinels: env.LOCKCOST_SENTINEL.split(",").map(address), name: env.LOCKCOST_MASTER_NAME, natMap: via }
+		? { sentinels: env.LOCKCOST_SENTINEL.split(",").map(address), name: env.LOCKCOST_MASTER_NAME, natMap }
 		: { sentinels: undefined, ...address(env.LOCKCOST_REDIS) }), // not the team's own servers
 	db: Number(env.LOCKCOST_DB), username: env.LOCKCOST_USERNAME, password: env.LOCKCOST_PASSWORD,
 	sentinelUsername: env.LOCKCOST_SENTINEL_USERNAME, sentinelPassword: env.LOCKCOST_SENTINEL_PASSWORD,

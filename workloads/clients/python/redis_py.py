@@ -17,7 +17,7 @@ from redis.exceptions import LockNotOwnedError
 from redis.sentinel import Sentinel
 
 env = os.environ
-via = dict(pair.split("=") for pair in env.get("LOCKCOST_VIA", "").split(",") if pair)
+nat_map = dict(pair.split("=") for pair in env.get("LOCKCOST_NAT_MAP", "").split(",") if pair)
 sys.stdout = sys.stderr  # keep library output out of the protocol
 sys.excepthook = lambda kind, error, _: print(f"{kind.__name__}: {error}")
 
@@ -32,9 +32,9 @@ def address(text):
 
 
 def remap(announced):
-    """Applies the address map in LOCKCOST_VIA to a (host, port) pair."""
+    """Applies the address map in LOCKCOST_NAT_MAP to a (host, port) pair."""
     text = "%s:%s" % announced
-    return address(via.get(text, text))
+    return address(nat_map.get(text, text))
 
 
 class MappedSentinel(Sentinel):
@@ -66,9 +66,9 @@ def tls_options():
 
 def read_config():
     """Returns the team's own file, if there is one."""
-    if "LOCKCOST_CONFIG" not in env:
+    if "LOCKCOST_CLIENT_CONFIG" not in env:
         return {}
-    with open(env["LOCKCOST_CONFIG"]) as file:
+    with open(env["LOCKCOST_CLIENT_CONFIG"]) as file:
         return json.load(file)
 
 

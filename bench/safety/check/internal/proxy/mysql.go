@@ -13,7 +13,7 @@ import (
 
 // MySQL starts a proxy for MySQL or MariaDB.
 func MySQL(upstream string, i Interceptor) (*Proxy, error) {
-	const protocol = "the protocol of MySQL, without TLS (for PostgreSQL, set --ledger postgres)"
+	const protocol = "the protocol of MySQL, without TLS (for PostgreSQL, set --ledger-engine postgres)"
 	return (&Proxy{
 		upstream: upstream, server: trace.Database, protocol: protocol, newCodec: newMySQLCodec, interceptor: i,
 	}).start()

@@ -66,7 +66,7 @@ func Faults() []Fault {
 		{"keys-expired", "the instance is killed, and the retry takes a day", planKeysExpired, playKeysExpired},
 		{"slow-step", "a step takes longer than the lease", planSlowStep, playSlowStep},
 		{"planned-failover", "Redis fails over on request", planFailover, playPlannedFailover},
-		{"crash-unreplicated", "Redis crashes before it has replicated", planFailover, playCrash},
+		{"crash-disconnected", "Redis crashes while its replica is disconnected", planFailover, playCrash},
 		{race, "", planSecondRound(race), playRace},
 		{webhookRace, "", planSecondRound(webhookRace), playRace},
 		{webhookTwice, "", planSecondRound(webhookTwice), playWebhookTwice},

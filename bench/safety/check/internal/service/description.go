@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"net/url"
+	"regexp"
 	"strings"
 	"time"
 
@@ -57,11 +58,16 @@ func (d Description) scripts() []script {
 	}
 }
 
+var formerVariable = regexp.MustCompile(`\bLOCKCOST_ENV\b`)
+
 // Validate returns an error, in terms of the command's flags, if the service cannot be checked.
 func (d Description) Validate() error {
 	for _, s := range d.scripts() {
 		if err := shell.CheckSyntax(s.name, s.text); err != nil {
 			return err
+		}
+		if formerVariable.MatchString(s.text) {
+			return fmt.Errorf("%s: $LOCKCOST_ENV is now called $LOCKCOST_ENV_FILE", s.name)
 		}
 		if namesProject.MatchString(s.text) {
 			return fmt.Errorf("%s: do not name the Compose project; lockcost names it, to find its containers", s.name)

@@ -38,11 +38,11 @@ func (s *Service) environ(variables map[string]string, p project) []string {
 	all := s.shared()
 	for name := range all {
 		if _, reserved := variables[name]; reserved {
-			s.fail(&OutputError{Message: "$LOCKCOST_ENV sets " + name + ", which lockcost sets itself", Usage: true})
+			s.fail(&OutputError{Message: "$LOCKCOST_ENV_FILE sets " + name + ", which lockcost sets itself", Usage: true})
 		}
 	}
 	maps.Copy(all, variables)
-	all["LOCKCOST_ENV"] = filepath.Join(s.private, sharedFile)
+	all["LOCKCOST_ENV_FILE"] = filepath.Join(s.private, sharedFile)
 	all["LOCKCOST_COMPOSE_FILE"] = filepath.Join(s.private, composeFile)
 	all["COMPOSE_PROJECT_NAME"] = p.name
 	return env.WithVariables(os.Environ(), all)
@@ -50,10 +50,10 @@ func (s *Service) environ(variables map[string]string, p project) []string {
 
 var assignment = regexp.MustCompile(`^([A-Za-z_]\w*)=(.*)$`)
 
-// shared returns the variables that the commands have written to $LOCKCOST_ENV so far.
+// shared returns the variables that the commands have written to $LOCKCOST_ENV_FILE so far.
 func (s *Service) shared() map[string]string {
 	text, _ := os.ReadFile(filepath.Join(s.private, sharedFile)) // it exists once a command has written to it
-	if err := provider.RefuseLiveKey("$LOCKCOST_ENV", string(text)); err != nil {
+	if err := provider.RefuseLiveKey("$LOCKCOST_ENV_FILE", string(text)); err != nil {
 		s.fail(&OutputError{Message: err.Error(), Usage: true})
 		return map[string]string{}
 	}
@@ -62,7 +62,7 @@ func (s *Service) shared() map[string]string {
 		if match := assignment.FindStringSubmatch(strings.TrimSpace(line)); match != nil {
 			variables[match[1]] = match[2]
 		} else if strings.TrimSpace(line) != "" {
-			s.fail(&OutputError{Message: "each line in $LOCKCOST_ENV must be NAME=value, without export", Usage: true})
+			s.fail(&OutputError{Message: "each line in $LOCKCOST_ENV_FILE must be NAME=value, without export", Usage: true})
 		}
 	}
 	return variables
