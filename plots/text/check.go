@@ -29,7 +29,7 @@ func WriteCheck(w io.Writer, r *results.CheckReport, details bool) error {
 	lines := Wrap("", "", describeSteps(r.Steps)+" "+describeLock(r.Lock))
 	for i, step := range r.Steps {
 		if details {
-			lines = append(lines, fmt.Sprintf("%4d  %s", i+1, step.Text))
+			lines = append(lines, fmt.Sprintf("%4d  %.*s", i+1, width-len(checkIndent), step.Text))
 		}
 	}
 	lines = append(lines, "")

@@ -12,7 +12,6 @@ import (
 	"lockcost/bench/safety/check/internal/schedule"
 	"lockcost/bench/safety/check/internal/service"
 	"lockcost/env"
-	"lockcost/env/database"
 	"lockcost/results"
 )
 
@@ -39,24 +38,22 @@ func Run(
 	}
 	defer svc.Close()
 
-	progress(experiment.Progress{Step: "starting the service and recording serial runs"})
+	if plan.Setup != "" {
+		progress(experiment.Progress{Step: "running the setup command"})
+	}
 	s := &search{plan: plan, runner: &schedule.Runner{Service: svc}, progress: progress}
 	if err = svc.SetUp(ctx); err == nil {
+		progress(experiment.Progress{Step: "starting the service and recording serial runs"})
 		err = s.runner.Learn(ctx)
+	}
+	if err == nil { // only now, because the service may create its tables when it starts
+		s.runner.Profile.Schema, err = readSchema(ctx, stack.Ledger)
 	}
 	if err != nil {
 		return nil, preferCause(ctx, err)
 	}
 	err = s.run(ctx)
 	return s.report(err == nil), preferCause(ctx, err)
-}
-
-// useUnicode gives MariaDB the default character set of MySQL 8, which an application's schema may rely on.
-func useUnicode(ctx context.Context, dsn string) error {
-	if ledger, err := database.Parse(dsn); err != nil || ledger.Engine != database.MySQL {
-		return err
-	}
-	return env.ExecLedger(ctx, dsn, "ALTER DATABASE CHARACTER SET utf8mb4", "SET GLOBAL character_set_server = utf8mb4")
 }
 
 // preferCause returns the reason for a cancellation instead of an error that merely follows from it.

@@ -208,47 +208,6 @@ func planRace(k Known) Plan {
 	return p
 }
 
-// planSecondRound holds the second request of each harmless race too, before each step that it has made there. The
-// first steps of both are left out, since a request that has done nothing cannot overlap with another.
-func planSecondRound(fault string) func(Known) Plan {
-	return func(k Known) (p Plan) {
-		for _, r := range k.firstRound(fault) {
-			index := slices.IndexFunc(k.Profile.Steps[r.First.Number], func(s verdict.Step) bool {
-				return s.Position == r.At.Position
-			})
-			if r.Harm != "" || r.Run.Doubt != "" || index <= 0 || waitsForReplica(r.At) {
-				continue
-			}
-			for i, step := range k.overtaking(r) {
-				if i > 0 && !waitsForReplica(step) {
-					r.Schedule.Until = &step
-					p.Schedules = append(p.Schedules, r.Schedule)
-				}
-			}
-		}
-		return p
-	}
-}
-
-// waitsForReplica reports whether a step is a WAIT. Holding it is the same as holding the next step, and Redisson may
-// omit it after the failovers that precede a second round.
-func waitsForReplica(s verdict.Step) bool {
-	return s.Event.Step.Server == trace.Redis && strings.HasPrefix(s.Event.Step.Operation, "WAIT")
-}
-
-// overtaking returns the steps that the second request has made while the first was held.
-func (k Known) overtaking(r Result) []verdict.Step {
-	log := r.Run.Log.Before(r.Run.Log.Of(trace.Resumed)[0].Index)
-	log = log.By(log.Of(trace.Sent, trace.FollowedUp).Last().Request)
-	if r.Fault == webhookRace { // in a serial run, the webhooks find the request's work done, and make other steps
-		return k.Profile.StepsOf(trace.Run{ID: r.Run.ID, Log: log})
-	}
-	made := verdict.Positions(log.Steps())
-	return slices.DeleteFunc(slices.Clone(k.Profile.Steps[r.Second.Number]), func(s verdict.Step) bool {
-		return !slices.Contains(made, s.Position)
-	})
-}
-
 func planSameInstance(k Known) Plan {
 	if k.Start == "" {
 		return Plan{Obstacle: "each request is a process of its own"}

@@ -71,7 +71,8 @@ func playLockLost(ctx context.Context, t *trial, s Schedule) error {
 		return err
 	}
 	// Of several locks that are taken in the order of random IDs, any can be the first.
-	if !t.run().Log.Of(trace.Lost, trace.Expired).Any() && !s.At.Acquires {
+	// A step of another thread may also come after the release, so that there is no lock to lose.
+	if !t.run().Log.Of(trace.Lost, trace.Expired).Any() && !s.At.Acquires && !t.profile.Released(t.run()) {
 		return doubtf("the request held no lock before %s", s.At.Event.Step.Text)
 	}
 	return t.overtake(ctx, s, b, first)

@@ -12,7 +12,6 @@ import (
 	"strconv"
 	"strings"
 	"sync/atomic"
-	"time"
 
 	"lockcost/bench/safety/check/internal/httpsproxy"
 	"lockcost/bench/safety/check/internal/provider"
@@ -154,15 +153,10 @@ func (s *Service) SetUp(ctx context.Context) error {
 			return err
 		}
 	}
-	for deadline := time.Now().Add(s.Timeout); ; {
-		err := s.Gateway.DialStubs(ctx)
-		if err == nil {
-			return nil
-		}
-		if time.Now().After(deadline) || poll.Sleep(ctx, 100*time.Millisecond) != nil {
-			return &OutputError{Message: err.Error() + "; start it in the background in --setup, whose output --logs keeps"}
-		}
+	if err := poll.Until(ctx, s.Timeout, func() error { return s.Gateway.DialStubs(ctx) }); err != nil {
+		return &OutputError{Message: err.Error() + "; start it in the background in --setup, whose output --logs keeps"}
 	}
+	return nil
 }
 
 // runSetup does not send the command's HTTPS calls to the proxy, because it may have to download something.

@@ -16,6 +16,7 @@ type Profile struct {
 	Steps   [3][]Step // of the user's request, of the other request, and of the webhooks that follow the first
 	Locks   []Lock
 	Serial  []Serial
+	Schema  Schema
 	Initial string // the state of a thing that nothing has acted on
 	// CallProblem is why a call to the provider had no realistic reply even without a fault, or "" if all had one.
 	CallProblem string
@@ -200,6 +201,12 @@ func (p *Profile) Renews(run trace.Run, e trace.Event) bool {
 	key := e.Reply.Changes[0].Key
 	return p.Lock(key, run.ID) != nil &&
 		slices.ContainsFunc(run.Log.Before(e.Index).Keys(), func(c trace.Change) bool { return c.Key == key && c.TTL > 0 })
+}
+
+// Released reports whether the service has taken locks in a run, and has released them all.
+func (p *Profile) Released(run trace.Run) bool {
+	all := p.tenures(run)
+	return all != nil && !slices.ContainsFunc(all, func(t tenure) bool { return t.ended.Kind != trace.Executed })
 }
 
 // tenure is the time in which a key existed.
