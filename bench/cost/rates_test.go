@@ -23,6 +23,7 @@ func TestRun_JobAtLowerRate(t *testing.T) {
 	plan.Rounds = 1
 	plan.Ledger = true
 	plan.Workers = 12
+	plan.OpTimeout = 5 * time.Second // so that a stall of the machine costs no grant
 	plan.LedgerRTTs = []time.Duration{10 * time.Millisecond}
 	stack := processtest.Start(t, plan.Spec())
 	record, err := Run(t.Context(), plan, stack, newRunDir(t), nil, func(experiment.Progress) {})

@@ -3,6 +3,7 @@ package provider
 import (
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"os"
 	"strings"
@@ -101,15 +102,22 @@ func TestPay_KeyExpires(t *testing.T) {
 }
 
 func TestPay_ManyInProgress(t *testing.T) {
-	const payments, latency = 2000, 500 * time.Millisecond
+	const payments = 2000 // HTTP/2's usual limit is 250 streams
 	_, c := start(t, Options{})
-	began := time.Now()
+	ctx, cancel := context.WithTimeout(t.Context(), envtest.Timeout)
+	defer cancel()
 	var g errgroup.Group
 	for order := range int64(payments) {
-		g.Go(func() error { return c.Pay(t.Context(), Request{Order: order, Latency: latency}) })
+		g.Go(func() error { return c.Pay(ctx, Request{Order: order, Latency: time.Hour}) })
 	}
-	// HTTP/2's usual limit of 250 streams would make it 8 latencies.
-	if err := g.Wait(); err != nil || time.Since(began) < latency || time.Since(began) > 7*latency {
-		t.Errorf("got %v after %v, want all payments to take %v concurrently", err, time.Since(began), latency)
+	envtest.Eventually(t, "all payments are in progress", func() error {
+		if counts, err := c.payments(ctx, 0, payments); len(counts) != payments {
+			return fmt.Errorf("%d have arrived (%v)", len(counts), err)
+		}
+		return nil
+	})
+	cancel()
+	if err := g.Wait(); !errors.Is(err, context.Canceled) {
+		t.Errorf("got %v, want the payments to last until they are canceled", err)
 	}
 }

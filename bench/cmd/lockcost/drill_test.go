@@ -150,8 +150,9 @@ func TestDrill_CrashWithReplicationCut(t *testing.T) {
 		return slices.DeleteFunc(slices.Clone(keys), func(key string) bool { return slices.Contains(others, key) })
 	}
 	const listLocks = "keys *:order:*"
-	envtest.Eventually(t, "the replicas lack locks", func() error {
-		if len(without(redisDo(t, s.Redis.Primary, listLocks), redisDo(t, s.Redis.Replicas[0], listLocks))) < 20 {
+	envtest.Eventually(t, "the replicas lack locks, and have some that were released", func() error {
+		primary, replica := redisDo(t, s.Redis.Primary, listLocks), redisDo(t, s.Redis.Replicas[0], listLocks)
+		if len(without(primary, replica)) < 20 || len(without(replica, primary)) < 10 {
 			return errors.New("too few")
 		}
 		return nil

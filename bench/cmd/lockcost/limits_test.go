@@ -12,6 +12,7 @@ import (
 	"lockcost/env"
 	"lockcost/env/database"
 	"lockcost/env/envtest"
+	"lockcost/env/poll"
 	"lockcost/env/process/processtest"
 	"lockcost/results"
 	"lockcost/results/store"
@@ -34,6 +35,7 @@ func measured(t *testing.T, args ...string) *results.Record {
 	if status != exitOK && status != exitInconclusive || record == nil {
 		t.Fatalf("%q: exit status %d, want results:\n%s", args, status, output)
 	}
+	checkGranted(t, record.Paths)
 	return record
 }
 
@@ -178,19 +180,19 @@ func TestRun_StallShowsWithASmallPool(t *testing.T) {
 	addr := processtest.Redis(t)
 	c := env.Redis{}.Client(addr)
 	defer c.Close()
-	go func() { // only the round is long enough for so many locks after the solo run and the checks
-		for t.Context().Err() == nil {
-			stats, _ := c.InfoMap(t.Context(), "commandstats").Result()
-			calls := 0
-			if _, _ = fmt.Sscanf(stats["Commandstats"]["cmdstat_set"], "calls=%d", &calls); calls > 2200 {
+	dir := t.TempDir()
+	// The record exists once the rounds begin. Redis stalls again and again, because the samples of any one stall are
+	// excluded if the driver happens to stall too.
+	go func() {
+		for poll.Sleep(t.Context(), 2*stall) == nil {
+			if store.Runs.ExistsIn(dir) {
 				c.Do(t.Context(), "client", "pause", stall.Milliseconds())
-				return
 			}
-			time.Sleep(20 * time.Millisecond)
 		}
 	}()
-	record := measured(t, "--redis", addr, "--paths", "setnx:pool=8", "--rate", "500", "--duration", "5s",
-		"--op-timeout", "5s")
+	callDone(t, "run", "--out", dir, "--redis", addr, "--paths", "setnx:pool=8", "--rate", "500", "--rounds", "1",
+		"--duration", "4s", "--op-timeout", "5s")
+	record := must(store.Runs.Load(dir))(t)
 	var p99 time.Duration
 	for _, p := range record.Paths { // the stall may span a slice of each
 		p99 = max(p99, time.Duration(p.Summary[results.SpanAcquire][results.P99].ValueNS))

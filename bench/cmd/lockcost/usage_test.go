@@ -6,11 +6,14 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"unicode/utf8"
 
+	"lockcost/results"
 	"lockcost/results/resultstest"
+	"lockcost/results/store"
 )
 
 // call runs the command in this process.
@@ -21,14 +24,43 @@ func call(t *testing.T, args ...string) (status int, stdout, stderr string) {
 	return status, out.String(), errs.String()
 }
 
-// callDone runs a command that must finish. A short measurement may be inconclusive.
+// callDone runs a command that must finish. A short measurement may have too few samples to be conclusive, but
+// every path must have worked.
 func callDone(t *testing.T, args ...string) (stdout, stderr string) {
 	t.Helper()
 	status, stdout, stderr := call(t, args...)
 	if status != exitOK && status != exitInconclusive {
 		t.Fatalf("lockcost %q: got status %d, want 0 or 3: %s", args, status, stderr)
 	}
+	if status == exitInconclusive {
+		switch dir := args[slices.Index(args, "--out")+1]; args[0] {
+		case "run":
+			checkGranted(t, must(store.Runs.Load(dir))(t).Paths)
+		case "sweep":
+			var paths []results.Path
+			for _, point := range must(store.Sweeps.Load(dir))(t).Points {
+				point.Runs = append(point.Runs, point.Probes...)
+				paths = append(paths, point.Path)
+			}
+			checkGranted(t, paths)
+		default:
+			t.Fatalf("lockcost %q is inconclusive: %s", args, stderr)
+		}
+	}
 	return stdout, stderr
+}
+
+// checkGranted checks that there are paths, and that each has completed some jobs.
+func checkGranted(t *testing.T, paths []results.Path) {
+	t.Helper()
+	if len(paths) == 0 {
+		t.Error("no path was measured")
+	}
+	for _, p := range paths {
+		if !slices.ContainsFunc(p.AllRuns(), func(r results.Run) bool { return r.Granted > 0 }) {
+			t.Errorf("%s has completed no job", p.Label())
+		}
+	}
 }
 
 // wantUsageError checks a usage error that depends on a live run. The others are in usage.golden.

@@ -54,10 +54,6 @@ func unprotected(s results.Service) analysis.Design {
 // a formula come from another trial, as they do in a review.
 func TestService_Formulas(t *testing.T) {
 	envtest.Long(t)
-	envtest.Retry(t, testServiceFormulas)
-}
-
-func testServiceFormulas(t *testing.T, attempt *envtest.Times) {
 	const rate, ms = 120, int64(time.Millisecond)
 	service := func(ttl, hold int64, retries int, delay int64) results.Service {
 		return results.Service{Path: "setnx", TTLNS: ttl * ms, Traffic: results.Traffic{
@@ -90,16 +86,6 @@ func testServiceFormulas(t *testing.T, attempt *envtest.Times) {
 	lostShare := 0.5 / (analysis.Day.Seconds() / 1e6)
 
 	common := newShared(t, "")
-	var timed []results.Scenario
-	for _, s := range []Scenario{crash, planned} {
-		probe := service(30_000, 40, 0, 0)
-		probe.Traffic = ProbeTraffic(probe.Traffic, rate)
-		entry, _ := serviceTrial(t, common, s, probe)
-		timed = append(timed, entry)
-	}
-	times := analysis.FailoverTimesOf(timed)
-	t.Logf("%+v", times)
-
 	for name, c := range map[string]struct {
 		cause    analysis.Cause
 		scenario Scenario
@@ -118,7 +104,10 @@ func testServiceFormulas(t *testing.T, attempt *envtest.Times) {
 		"lost reply":                    {analysis.CauseLostReply, loseReplies, service(30_000, 40, 1, 2000), lostShare},
 	} {
 		t.Run(name, func(t *testing.T) {
-			_, o := serviceTrial(t, common, c.scenario, c.service)
+			t.Parallel()
+			entry, o := serviceTrial(t, common, c.scenario, c.service)
+			// No two failovers take equally long, so the formula gets the times of this one.
+			times := analysis.FailoverTimesOf([]results.Scenario{entry})
 			risks := analysis.RisksOf(c.service, unprotected(c.service), times)
 			risk := risks[slices.IndexFunc(risks, func(r analysis.Risk) bool { return r.Cause == c.cause })]
 			if c.cause == analysis.CauseShortLease {
@@ -131,7 +120,7 @@ func testServiceFormulas(t *testing.T, attempt *envtest.Times) {
 			} {
 				t.Logf("%s: %v, and %.0f by the formula", harm, n.counted, n.formula)
 				if max(n.counted, n.formula) >= 10 && (n.counted > 2*n.formula || n.formula > 2*n.counted) {
-					attempt.Errorf("%s: %s: the two differ by more than a factor of two", t.Name(), harm)
+					t.Errorf("%s: the two differ by more than a factor of two", harm)
 				}
 			}
 			if c.share*risk.Orders() < 20 {
