@@ -14,8 +14,8 @@ import (
 type statements struct {
 	dialect sqllexer.DBMSType
 	current *trace.Step // the step whose reply is awaited
-	// uncommitted is the operation of the last statement that has locked or written in the open transaction.
-	uncommitted string
+	// uncommitted holds the operations of the statements that have locked or written in the open transaction.
+	uncommitted []string
 }
 
 var (
@@ -38,15 +38,16 @@ func (s *statements) step(sql string) *trace.Step {
 	}
 	for statement := range strings.SplitSeq(strings.ToUpper(step.Operation), ";") {
 		kind := kindOf(strings.TrimSpace(statement))
-		if kind < trace.Rollback || s.uncommitted != "" || step.Kind > trace.Read {
+		if kind < trace.Rollback || s.uncommitted != nil || step.Kind > trace.Read {
 			step.Kind = max(step.Kind, kind)
 		}
 	}
 	if step.Kind == 0 {
 		return nil
 	}
-	if step.Kind >= trace.Rollback { // tell the request's COMMIT from that of a poller
-		step.Operation += " after " + s.uncommitted
+	if step.Kind >= trace.Rollback && s.uncommitted != nil { // tell the request's COMMIT from that of a poller
+		step.Operation += " after " + s.uncommitted[len(s.uncommitted)-1]
+		step.Concludes = s.uncommitted
 	}
 	step.Text = longColumnList.ReplaceAllString(leadingComment.ReplaceAllString(oneLine(sql), ""), "$1 … $2")
 	s.current = step
@@ -57,9 +58,9 @@ func (s *statements) step(sql string) *trace.Step {
 func (s *statements) replied(r *trace.Reply) *trace.Reply {
 	switch {
 	case !r.InTransaction || s.current != nil && s.current.Kind >= trace.Rollback:
-		s.uncommitted = ""
+		s.uncommitted = nil
 	case s.current != nil && s.current.Kind > trace.Read:
-		s.uncommitted = s.current.Operation
+		s.uncommitted = append(s.uncommitted, s.current.Operation)
 	}
 	s.current = nil
 	return r

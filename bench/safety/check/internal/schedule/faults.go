@@ -145,6 +145,10 @@ func (k Known) Superseded(f Fault, s Schedule) bool {
 	if f.Name == sameInstance { // it is not known which request has made a step, so the cause would be less precise
 		return k.raceFails()
 	}
+	if s.Until != nil && slices.Contains([]string{race, webhookRace, webhookTwice}, f.Name) &&
+		slices.ContainsFunc(k.Results, func(r Result) bool { return r.Fault == f.Name && k.equivalent(r, s) }) {
+		return true
+	}
 	if f.Name == webhookTwice { // every schedule fails if the first does, which needs no concurrency
 		return slices.ContainsFunc(k.Results, func(r Result) bool {
 			return r.Fault == webhookTwice && r.Harm != "" && r.Second.Delivery == provider.Backward

@@ -26,9 +26,13 @@ func planSecondRound(fault string) func(Known) Plan {
 			overlaps[i] = overlapOf(r)
 		}
 		for i, r := range races {
+			covered := 0
+			for _, other := range overlaps {
+				covered = max(covered, other.covers(overlaps[i], k.Profile.Schema))
+			}
+			needless := verdict.Positions(overlaps[i].second.Steps())[:covered]
 			for n, step := range k.overtaking(r) {
-				covers := func(other overlap) bool { return other.covers(overlaps[i], step.Position, k.Profile.Schema) }
-				if n > 0 && !waitsForReplica(step) && !slices.ContainsFunc(overlaps, covers) {
+				if n > 0 && !waitsForReplica(step) && !slices.Contains(needless, step.Position) {
 					r.Schedule.Until = &step
 					p.Schedules = append(p.Schedules, r.Schedule)
 				}
@@ -56,23 +60,43 @@ func overlapOf(r Result) overlap {
 	return overlap{r.Schedule, log.NotBy(second).Steps(), log.By(second)}
 }
 
-// covers reports whether holding the second request at a position has the same effect in o as in later. It has if the
-// further steps that the first request has made in later commute with all that the second does up to there.
-func (o overlap) covers(later overlap, until verdict.Position, schema verdict.Schema) bool {
-	if o.First != later.First || o.Second != later.Second || len(later.first) <= len(o.first) {
-		return false
+// covers returns before how many of its steps the second request can be held with the same effect in o as in later. The
+// effect is the same if the further steps that the first request has made in later commute with those of the second.
+func (o overlap) covers(later overlap, schema verdict.Schema) int {
+	if o.First != later.First || o.Second != later.Second ||
+		len(later.first) <= len(o.first) || commonPrefix(later.first, o.first) < len(o.first) {
+		return 0
 	}
-	steps := later.second.Steps()
-	held := slices.Index(verdict.Positions(steps), until)
-	conflicts := func(e trace.Event) bool { return !schema.Commutes(e, steps[:held]) }
-	return held >= 0 && beginsWith(later.first, o.first) && beginsWith(o.second.Steps(), steps[:held+1]) &&
-		!slices.ContainsFunc(later.first[len(o.first):], conflicts)
+	further, second := later.first[len(o.first):], later.second.Steps()
+	n, common := 0, commonPrefix(second, o.second.Steps())
+	for n < common && schema.Commute(further, second[max(0, n-1):n]) {
+		n++
+	}
+	return n
 }
 
-// beginsWith reports whether a log begins with steps that have the shapes of those in prefix.
-func beginsWith(log, prefix trace.Log) bool {
-	return len(log) >= len(prefix) &&
-		slices.EqualFunc(log[:len(prefix)], prefix, func(a, b trace.Event) bool { return a.Shape == b.Shape })
+// commonPrefix returns how many steps at the beginning of two logs have the same shapes.
+func commonPrefix(a, b trace.Log) (n int) {
+	for n < min(len(a), len(b)) && a[n].Shape == b[n].Shape {
+		n++
+	}
+	return n
+}
+
+// equivalent reports whether s would repeat a schedule of the second round that has held the second request a little
+// earlier. It would if the steps in between commute with what the first request has done meanwhile.
+func (k Known) equivalent(r Result, s Schedule) bool {
+	if r.Until == nil || r.First != s.First || r.Second != s.Second || r.At.Position != s.At.Position {
+		return false
+	}
+	resumed := r.Run.Log.Of(trace.Resumed)
+	if r.Run.Doubt != "" || len(resumed) != 2 || len(r.Run.Log.Of(trace.Held)) != 2 {
+		return false
+	}
+	first, second := r.Run.Log.Steps().NotBy(resumed[1].Request), r.Run.Log.Steps().By(resumed[1].Request)
+	held := slices.Index(verdict.Positions(second), s.Until.Position)
+	between := second[:max(held, 0)].After(resumed[1].Index)
+	return between.Any() && k.Profile.Schema.Commute(between, first.After(resumed[0].Index))
 }
 
 // overtaking returns the steps that the second request has made while the first was held.

@@ -42,6 +42,7 @@ type Step struct {
 	Operation string
 	Key       string   // the first key of a Redis command, or the URL path of a call
 	Tables    []string // the tables of a statement
+	Concludes []string // for a Commit or a Rollback, the operations that have locked or written in its transaction
 	Blocking  bool     // it waits for data, as BRPOP does
 }
 

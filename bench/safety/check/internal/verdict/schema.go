@@ -1,9 +1,9 @@
 package verdict
 
 import (
-	"regexp"
 	"slices"
 	"strings"
+	"unicode"
 
 	"lockcost/bench/safety/check/internal/trace"
 )
@@ -16,52 +16,58 @@ type Schema struct {
 	Tables, Indirect []string
 }
 
-// word leaves out digits, because those of an identifier are replaced in Step.Operation.
-var word = regexp.MustCompile(`[\pL_]+`)
-
 // cascading lists the words of statements that can change other tables than they name.
 var cascading = []string{"delete", "truncate", "replace", "execute", "call"}
 
-// tables returns the tables that a statement uses, or nil if it may use any.
-func (s Schema) tables(step trace.Step) []string {
-	words := word.FindAllString(strings.ToLower(step.Operation), -1)
-	named := func(name string) bool {
-		return !slices.ContainsFunc(word.FindAllString(strings.ToLower(name), -1), func(w string) bool {
-			return !slices.Contains(words, w)
-		})
-	}
-	if slices.ContainsFunc(s.Indirect, named) || slices.ContainsFunc(cascading, named) {
-		return nil
-	}
-	var tables []string
-	for _, table := range s.Tables {
-		if named(table) {
-			tables = append(tables, table)
+// wordsOf splits a text at everything but letters and underscores. That drops the digits of a name, which
+// Step.Operation does not keep.
+func wordsOf(text string) []string {
+	return strings.FieldsFunc(strings.ToLower(text), func(r rune) bool { return r != '_' && !unicode.IsLetter(r) })
+}
+
+// tables returns the tables that a step uses, or nil if it may use any. Those of a commit are the tables of its
+// transaction, whose writes it makes visible.
+func (s Schema) tables(step trace.Step) (tables []string) {
+	for _, operation := range append([]string{step.Operation}, step.Concludes...) {
+		all, before := wordsOf(operation), len(tables)
+		named := func(name string) bool {
+			return !slices.ContainsFunc(wordsOf(name), func(w string) bool { return !slices.Contains(all, w) })
+		}
+		for _, table := range s.Tables {
+			if named(table) {
+				tables = append(tables, table)
+			}
+		}
+		if len(tables) == before || slices.ContainsFunc(s.Indirect, named) || slices.ContainsFunc(cascading, named) {
+			return nil
 		}
 	}
 	return tables
 }
 
-// Commutes reports whether a step is a plain read that has the same result before and after the
-// steps of another request. When in doubt, it returns false.
-func (s Schema) Commutes(read trace.Event, others trace.Log) bool {
-	if read.Step.Server != trace.Database || read.Step.Kind != trace.Read {
-		return false
-	}
-	tables := s.tables(read.Step)
-	if read.Reply.InTransaction { // it may take the snapshot from which the transaction reads all other tables
-		tables = nil
-	}
-	return !slices.ContainsFunc(others.To(trace.Database), func(e trace.Event) bool {
-		if e.Step.Kind == trace.Read {
+// Commute reports whether some steps are plain reads that have the same results before and after the steps of another
+// request. When in doubt, it returns false.
+func (s Schema) Commute(reads, others trace.Log) bool {
+	isRead := func(e trace.Event) bool { return e.Step.Server == trace.Database && e.Step.Kind == trace.Read }
+	for _, read := range reads {
+		affects := func(e trace.Event) bool { return !isRead(e) && s.affects(e.Step, read) }
+		if !isRead(read) || slices.ContainsFunc(others.To(trace.Database), affects) {
 			return false
 		}
-		used := s.tables(e.Step)
-		if tables == nil || used == nil {
-			return true
-		}
-		// A Query that names no function of the user's only takes locks, for which a plain read does not wait.
-		return e.Step.Kind != trace.Query &&
-			slices.ContainsFunc(used, func(t string) bool { return slices.Contains(tables, t) })
-	})
+	}
+	return true
+}
+
+// affects reports whether a statement that locks or writes can change what another request sees from a read onward.
+func (s Schema) affects(step trace.Step, read trace.Event) bool {
+	written, seen := s.tables(step), s.tables(read.Step)
+	switch {
+	case written == nil || seen == nil:
+		return true
+	case read.Reply.InTransaction: // it may take the snapshot from which its transaction reads all other tables
+		return true
+	case step.Kind == trace.Query: // without a function of the user's it only takes locks, which a plain read ignores
+		return false
+	}
+	return slices.ContainsFunc(written, func(table string) bool { return slices.Contains(seen, table) })
 }
