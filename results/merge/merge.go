@@ -58,6 +58,9 @@ func (d Drivers) Merge(dst *store.Dir[results.Record]) (_ *results.Record, err e
 // mergePath merges the runs of path i and writes its interval log into dir.
 func (d Drivers) mergePath(i int, merged *results.Record, dir string) (results.Path, error) {
 	path := d[0].Paths[i]
+	if len(path.Runs) == 0 { // the run has ended before this path's turn, so it may have no log
+		return path, nil
+	}
 	log, err := d.mergeLogs(i)
 	if err != nil {
 		return path, err

@@ -96,8 +96,11 @@ func (f *runFlags) runDriver(c *cobra.Command) error {
 		fmt.Fprintf(c.ErrOrStderr(), "Copy those of the other drivers next to them, and run: %s merge %s\n",
 			c.Root().CommandPath(), f.out)
 	case last && !store.Runs.ExistsIn(f.out):
-		if merged := mergeRun(c, &f.output, f.out, f.details); err == nil {
+		switch merged := mergeRun(c, &f.output, f.out, f.details); {
+		case err == nil:
 			return merged
+		case !store.Runs.ExistsIn(f.out):
+			fmt.Fprintln(c.ErrOrStderr(), "They were not merged:", merged)
 		}
 	}
 	if errors.Is(err, cost.ErrIncomplete) && c.Context().Err() == nil {
