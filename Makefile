@@ -17,10 +17,10 @@ SHELL := /bin/bash
 .DEFAULT_GOAL := help
 .NOTPARALLEL: # tests and measurements need the machine to themselves
 .PHONY: help plots paths failover capacity review check bench reference build dist clients examples deps \
-	core-deps versions test-deps stripe-libraries image driver-image test test-all test-servers test-race fuzz lint clean
+	core-deps versions test-deps stripe-libraries image test-image driver-image test test-all fuzz lint clean
 
 help:
-	@awk -F ':.*## ' '/^##@/ { print gap substr($$0, 5); gap = "\n" } /^[a-z-]+:.*## / { printf "  %-13s %s\n", $$1, $$2 }' Makefile
+	@awk -F ':.*## ' '/^##@/ { print gap substr($$0, 5); gap = "\n" } /^[a-z-]+:.*## / { printf "  %-15s %s\n", $$1, $$2 }' Makefile
 
 ##@ Measure (QUICK=1 for a short version)
 
@@ -146,7 +146,7 @@ driver-image: ## an image with the command, for bench/kubernetes (DRIVER_IMAGE=n
 ##@ Develop
 
 test: core-deps ## the short tests, on real Redis and MariaDB (3 min)
-	@.ci/test ./... -short
+	@.ci/test short
 
 # Java reads our interval logs, Chromium renders the review, and the race detector needs gcc.
 test-deps: versions
@@ -155,23 +155,25 @@ test-deps: versions
 		gcc=gcc /usr/include/stdlib.h=libc6-dev nutcracker=nutcracker haproxy=haproxy \
 		pgbouncer=pgbouncer pgpool=pgpool2
 
-# The long tests of RACE run only under the race detector. Those of TIMED depend on times, so they run without it,
-# and only the short ones run again with it.
-RACE = $(addprefix lockcost/,bench/review bench/safety/drill bench/safety/failover workloads/clients \
-	workloads/ledger workloads/lock/etcd workloads/lock/internal/session workloads/lock/redis \
-	workloads/lock/zookeeper workloads/pool)
-TIMED = ./bench/safety/check/... ./bench/cost ./bench/load ./env/proxy
+# Not every machine may run a Docker engine. The tests say what they leave out without one.
+test-image:
+	@if docker version >/dev/null 2>&1; then $(MAKE) --no-print-directory image; fi
 
-DOCKER = $(shell docker version >/dev/null 2>&1 && echo yes)
+PARTS := $(addprefix test-,command check faults libraries servers containers race timing)
+.PHONY: $(PARTS)
 
-test-all: test-servers test-race ## all tests: every server and library, containers, the race detector (25 min)
+test-all: $(PARTS) ## all of these parts, one after the other; .ci/run is faster
+test-command: deps test-deps clients examples ## the commands from end to end, and the examples of check
+test-check: deps stripe-libraries test-image ## the faults and verdicts of check, and its provider
+test-faults: deps versions clients ## the scenarios of failover, drills and reviews
+test-libraries: deps test-deps clients ## the paths and the lock libraries
+test-servers: deps test-deps test-image ## starting and finding servers, the result files and the figures
+test-containers: test-image ## the container provider, the image and the compose file
+test-race: deps test-deps ## the locks, the ledger, check and the commands under the race detector
+test-timing: deps test-deps clients ## the tests that compare times, which need an idle machine
 
-test-servers: deps test-deps clients stripe-libraries ## the part of test-all that runs without the race detector
-	$(if $(DOCKER),@$(MAKE) image,@echo "No Docker engine is running: containers are not tested.")
-	@.ci/test '$(filter-out $(RACE) $(if $(DOCKER),,lockcost/env/container%),$(shell go list ./...))'
-
-test-race: deps test-deps clients ## the part of test-all that runs under the race detector
-	@.ci/test '$(RACE)' -race; status=$$?; .ci/test '$(TIMED)' -race -short && exit $$status
+$(PARTS):
+	@.ci/test $(@:test-%=%) $(TEST_FLAGS)
 
 FUZZTIME ?= 20s
 

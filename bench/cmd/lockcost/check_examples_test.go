@@ -20,8 +20,10 @@ import (
 const examplesDir = "../../safety/check/examples"
 
 // TestCheck_Examples runs the examples that pay an order; make check runs the other one. To save time, a buggy version
-// gets only the faults that show something about its libraries.
+// gets only the faults that show something about its libraries. The fixed Spring version is killed only at its payment,
+// because a JVM is slow to restart; the other two follow the same recipe, and get every fault.
 func TestCheck_Examples(t *testing.T) {
+	t.Parallel()
 	envtest.Long(t)
 	needServers(t)
 
@@ -31,7 +33,9 @@ func TestCheck_Examples(t *testing.T) {
 	})
 	t.Run("spring fixed", func(t *testing.T) {
 		t.Parallel()
-		report := checkExample(t, springExample(t), "1", "")
+		report := checkExample(t, springExample(t), "1",
+			"race,lock-lost,reply-lost,decline,other-card,3d-secure,provider-error,key-in-use,keys-expired,"+
+				"planned-failover,crash-disconnected")
 		waits := func(s results.ServiceStep) bool { return strings.HasPrefix(s.Text, "WAIT 1") }
 		if !slices.ContainsFunc(report.Steps, waits) {
 			t.Errorf("Redisson sends no WAIT through the proxies: %+v", report.Steps)

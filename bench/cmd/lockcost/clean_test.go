@@ -276,6 +276,7 @@ func TestCleanup_ClusterAndPostgres(t *testing.T) {
 }
 
 func TestCleanup_EveryPath(t *testing.T) {
+	t.Parallel()
 	needClients(t)
 	const persistent = "redisson:lock=fenced,fencing:token=etcd,fencing:token=zookeeper,fencing:token=ledger"
 	paths := "all," + persistent

@@ -203,7 +203,7 @@ func startRun(t *testing.T, args ...string) (wait func(statuses ...int) string) 
 	var stdout, stderr string
 	done := make(chan struct{})
 	args = append([]string{
-		"run", "--out", t.TempDir(), "--quiet", "--paths=setnx", "--rate=100", "--max-connections=16", "--op-timeout=5s",
+		"run", "--out", t.TempDir(), "--quiet", "--paths=setnx", "--rate=100", "--max-connections=32", "--op-timeout=5s",
 		"--ttl=30s", "--warmup=100ms", "--duration=500ms", "--rounds=5",
 	}, args...)
 	go func() {
@@ -235,6 +235,7 @@ func checkSays(t *testing.T, text string, patterns ...string) {
 }
 
 func TestRun_LedgerSwitchover(t *testing.T) {
+	t.Parallel()
 	forEachLedger(t, func(t *testing.T, p ledgerPair) {
 		redis := processtest.Redis(t)
 		dsn, move := p.endpoint(t)
@@ -254,6 +255,7 @@ func TestRun_LedgerSwitchover(t *testing.T) {
 
 // The replica lags by several schedules, whose audits found all their charges.
 func TestRun_LedgerLosesCharges(t *testing.T) {
+	t.Parallel()
 	forEachLedger(t, func(t *testing.T, p ledgerPair) {
 		dsn, move := p.endpoint(t)
 		wait := startRun(t, "--redis", processtest.Redis(t), "--ledger", dsn, "--rounds=10")
@@ -269,6 +271,7 @@ func TestRun_LedgerLosesCharges(t *testing.T) {
 }
 
 func TestDrill_LedgerLosesCharges(t *testing.T) {
+	t.Parallel()
 	forEachLedger(t, func(t *testing.T, p ledgerPair) {
 		s := processtest.Start(t, env.Spec{Replicas: 1})
 		dsn, move := p.endpoint(t)
@@ -295,6 +298,7 @@ func TestDrill_LedgerLosesCharges(t *testing.T) {
 }
 
 func TestRun_LeftoversInSummary(t *testing.T) {
+	t.Parallel()
 	envtest.Long(t)
 	p, redis := mysqlPair(t), processtest.Redis(t)
 	wait := startRun(t, "--redis", redis, "--ledger", p.user, "--rounds=3")

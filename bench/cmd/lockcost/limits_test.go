@@ -131,12 +131,13 @@ func TestRun_StaysWithinTheLedgersLimit(t *testing.T) {
 			dsn.User = url.UserPassword("guest", "secret")
 		}
 		must(0, env.ExecLedger(t.Context(), s.Ledger, statements...))(t)
-		args := []string{"--redis", s.Redis.Primary, "--ledger", dsn.String(), "--paths", "setnx", "--rate", "200"}
+		// At this rate, the measured RTT adds no connection to those that the load needs.
+		args := []string{"--redis", s.Redis.Primary, "--ledger", dsn.String(), "--paths", "setnx", "--rate", "10"}
 		if size := measured(t, args...).Paths[1].Runs[0].Driver.LedgerPoolSize; size < 5 || size > 10 {
 			t.Errorf("%s 30: a pool of %d, want a third of what is free", c.want, size)
 		}
 		refused(t, exitFailed, "has (a )?"+c.want+" 30.*--max-connections",
-			append(args, "--paths", "row-lock", "--hold", "100ms")...)
+			append(args, "--paths", "row-lock", "--hold", "2s")...)
 	}
 }
 
@@ -163,7 +164,7 @@ func TestRun_AdvisesOnALimitThatCannotBeRead(t *testing.T) {
 			`rename-command INFO ""`, `rename-command CONFIG ""`)},
 		// The ledger's pool is large at any rate. But the connections that the load needs grow with the rate and
 		// the measured RTT, so a higher rate could exceed the advised limit on a busy machine.
-		{"--rate", "100", "--redis", s.Redis.Primary, "--ledger", ledger.WithAddr(tcpProxy(t, 20, ledger.Addr))},
+		{"--rate", "10", "--redis", s.Redis.Primary, "--ledger", ledger.WithAddr(tcpProxy(t, 20, ledger.Addr))},
 	} {
 		args = append(args, "--paths", "setnx")
 		advice := refused(t, exitFailed, `served only \d+ of \d+ connections.*try (--max-connections \d+)`, args...)
@@ -174,7 +175,6 @@ func TestRun_AdvisesOnALimitThatCannotBeRead(t *testing.T) {
 
 // Jobs that find every connection in use wait for one, and their latency includes that.
 func TestRun_StallShowsWithASmallPool(t *testing.T) {
-	t.Parallel()
 	envtest.Long(t)
 	const stall = 600 * time.Millisecond
 	addr := processtest.Redis(t)

@@ -43,12 +43,14 @@ func (m isolated) Run() int {
 func TestScripts(t *testing.T) { runScripts(t, "testdata/script") }
 
 func TestScripts_Servers(t *testing.T) {
+	t.Parallel()
 	envtest.Long(t)
 	needServers(t)
 	runScripts(t, "testdata/servers")
 }
 
 func TestScripts_Postgres(t *testing.T) {
+	t.Parallel()
 	envtest.Long(t)
 	_, err := postgres.Servers.Program()
 	processtest.SkipIfMissing(t, err)

@@ -51,6 +51,7 @@ func startPgpool(t *testing.T, p ledgerPair, balance string) (dsn string) {
 }
 
 func TestLedger_ReadsFromLaggingReplica(t *testing.T) {
+	t.Parallel()
 	p, redis := postgresPair(t), processtest.Redis(t)
 	execSQL(t, p.replica, "ALTER SYSTEM SET recovery_min_apply_delay = '500ms'", "SELECT pg_reload_conf()")
 	dsn := startPgpool(t, p, "on")
@@ -63,8 +64,8 @@ func TestLedger_ReadsFromLaggingReplica(t *testing.T) {
 		checkNoTables(t, p.primary)
 		checkNoKeys(t, redis)
 	}
-	startRun(t, "--redis", redis, "--ledger", startPgpool(t, p, "off"), "--paths=fencing", "--max-connections=4",
-		"--rounds=1")(exitOK, exitInconclusive)
+	startRun(t, "--redis", redis, "--ledger", startPgpool(t, p, "off"), "--paths=fencing", "--max-connections=7",
+		"--rate=20", "--rounds=1")(exitOK, exitInconclusive)
 }
 
 func TestLedger_ReadsFromAnotherServer(t *testing.T) {
@@ -93,6 +94,7 @@ default_pool_size = 24
 `
 
 func TestRun_PgBouncer(t *testing.T) {
+	t.Parallel()
 	server, redis := startPostgres(t), processtest.Redis(t)
 	for name, settings := range map[string]string{
 		"transaction": "pool_mode = transaction",
@@ -106,7 +108,10 @@ func TestRun_PgBouncer(t *testing.T) {
 			addr := processtest.Serve(t, "pgbouncer", "pgbouncer",
 				fmt.Sprintf(pgbouncerConfig, portOf(t, server), settings), "server.conf")
 			dsn := withAddr(t, server, addr)
-			args := []string{"--redis", redis, "--ledger", dsn, "--postgres", "postgres://lockcost:any@" + addr, "--max-connections=4"}
+			args := []string{
+				"--redis", redis, "--ledger", dsn, "--postgres", "postgres://lockcost:any@" + addr, "--max-connections=8",
+				"--rate=20",
+			}
 			paths := "--paths=fencing,postgres-advisory"
 			if name != "session" {
 				checkCleanPool(t, dsn) // this also opens all its sessions

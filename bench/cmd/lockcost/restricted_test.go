@@ -43,6 +43,7 @@ func wantFailure(t *testing.T, args []string, want ...string) {
 }
 
 func TestRun_KeyPrefix(t *testing.T) {
+	t.Parallel()
 	addr := processtest.Redis(t, "user app on >secret ~team:* +@all")
 	url := "redis://app:secret@" + addr
 	wantFailure(t, []string{"run", "--redis", url}, "--key-prefix")
@@ -59,6 +60,7 @@ func TestRun_KeyPrefix(t *testing.T) {
 }
 
 func TestRun_WithoutScripts(t *testing.T) {
+	t.Parallel()
 	const user = "user app on >secret ~* +@all -@scripting"
 	for command, version := range map[string]processtest.Version{
 		"DELEX": processtest.NewestRedis(), "DELIFEQ": processtest.NewestValkey(),
@@ -81,6 +83,7 @@ func TestRun_WithoutScripts(t *testing.T) {
 }
 
 func TestRun_UnixSocket(t *testing.T) {
+	t.Parallel()
 	dir := must(os.MkdirTemp("", "socket"))(t) // the path of t.TempDir can be too long for a socket
 	t.Cleanup(func() { os.RemoveAll(dir) })
 	socket := filepath.Join(dir, "redis.sock")
@@ -88,7 +91,7 @@ func TestRun_UnixSocket(t *testing.T) {
 	url := "unix://:secret@" + socket + "?db=2"
 	runLocks(t, []string{"setnx"}, "--redis", url, "--paths", "setnx")
 	wantUsageError(t, "--sentinel needs TCP", "run", "--redis", url, "--sentinel", "192.0.2.1")
-	wantFailure(t, []string{"run", "--redis", url, "--client", "mine=true"}, "needs TCP")
+	wantFailure(t, []string{"run", "--redis", url, "--paths", "mine", "--client", "mine=true"}, "needs TCP")
 }
 
 func TestRun_WaitAOFNeedsAppendFsync(t *testing.T) {

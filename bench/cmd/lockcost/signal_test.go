@@ -27,6 +27,7 @@ func firstRun(dir string) results.Run {
 
 // A partial round survives both SIGKILL and SIGINT.
 func TestRun_SignalMidRound(t *testing.T) {
+	t.Parallel()
 	envtest.Long(t)
 	program := build(t)
 	for _, signal := range []syscall.Signal{syscall.SIGKILL, syscall.SIGINT} {

@@ -40,7 +40,9 @@ func TestMain(m *testing.M) {
 
 var buildShop = sync.OnceValues(func() ([]byte, error) {
 	cmd := exec.Command("go", "build", "-buildvcs=false", "-o", binDir, "./testdata/shop")
-	cmd.Env = append(os.Environ(), "CGO_ENABLED=0") // so that it runs in a container too
+	if !testing.Short() {
+		cmd.Env = append(os.Environ(), "CGO_ENABLED=0") // so that it runs in a container too
+	}
 	return cmd.CombinedOutput()
 })
 

@@ -62,7 +62,7 @@ func (o *outcome) grants(fromNS, toNS int64) (n int) {
 }
 
 // A planned failover records the same times as a crash, and counts its lost locks.
-func TestManual_TimesAndLostGrants(t *testing.T) {
+func TestPlannedFailover_TimesAndLostGrants(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
 	common := newShared(t, "")
@@ -85,7 +85,7 @@ func TestManual_TimesAndLostGrants(t *testing.T) {
 	}
 }
 
-func TestManual_Coordinated(t *testing.T) {
+func TestPlannedFailover_Coordinated(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
 	common := newShared(t, processtest.NewestValkey().Program(t))

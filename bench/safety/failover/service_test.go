@@ -18,7 +18,7 @@ func serviceTrial(t *testing.T, common *shared, s Scenario, service results.Serv
 	t.Helper()
 	p := newPlan(t, func(p *Plan) { p.Service, p.TTL = &service, time.Duration(service.TTLNS) })
 	c := p.cell(s, findPath(t, service.Path))
-	o, err := runAttempt(t, c, common, parallelTrials)
+	o, err := runAttempt(t, c, common, parallelTrials/3)
 	if err != nil {
 		t.Fatal(err)
 	}
