@@ -18,16 +18,21 @@ func useUnicode(ctx context.Context, dsn string) error {
 }
 
 // Each of these queries returns the names of the user's tables, views and functions, with 1 for those that belong in
-// verdict.Schema.Indirect.
+// verdict.Schema.Indirect. ON UPDATE CASCADE does not count for a primary key, because ORMs add it to every one, and
+// never change such a key.
 const (
 	mysqlNames = `
 		SELECT table_name AS name, table_type <> 'BASE TABLE' AS indirect FROM information_schema.tables
 			WHERE table_schema NOT IN ('information_schema', 'mysql', 'performance_schema', 'sys')
 		UNION SELECT event_object_table, 1 FROM information_schema.triggers WHERE trigger_schema <> 'sys'
+		UNION SELECT referenced_table_name, 1 FROM information_schema.referential_constraints
+			WHERE update_rule NOT IN ('RESTRICT', 'NO ACTION') AND unique_constraint_name <> 'PRIMARY'
 		UNION SELECT routine_name, 1 FROM information_schema.routines WHERE routine_schema NOT IN ('mysql', 'sys')`
 	// The objects that come with PostgreSQL have OIDs below 16384.
 	postgresNames = `
 		SELECT relname AS name, (relkind <> 'r' OR relhasrules OR relrowsecurity OR relhassubclass
+				OR EXISTS (SELECT FROM pg_constraint JOIN pg_index ON indexrelid = conindid
+					WHERE confrelid = c.oid AND confupdtype NOT IN ('r', 'a') AND NOT indisprimary)
 				OR EXISTS (SELECT FROM pg_trigger WHERE tgrelid = c.oid AND NOT tgisinternal))::int AS indirect
 			FROM pg_class c WHERE oid >= 16384 AND relkind NOT IN ('i', 'I', 't', 'c')
 		UNION SELECT proname, 1 FROM pg_proc WHERE oid >= 16384`

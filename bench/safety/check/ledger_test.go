@@ -26,15 +26,18 @@ func TestReadSchema(t *testing.T) {
 		dsn := processtest.Start(t, env.Spec{Ledger: true, RelaxedLedger: true, LedgerService: engine}).Ledger
 		if err := env.ExecLedger(t.Context(), dsn, append([]string{
 			"CREATE TABLE orders (id INT PRIMARY KEY)", "CREATE TABLE audited (id INT REFERENCES orders (id))",
+			"CREATE TABLE parent (state INT UNIQUE)",
+			"CREATE TABLE child (state INT REFERENCES parent (state) ON UPDATE CASCADE)",
 			"CREATE VIEW unpaid AS SELECT id FROM orders",
 		}, trigger...)...); err != nil {
 			t.Fatal(err)
 		}
 		s, err := readSchema(t.Context(), dsn)
+		slices.Sort(s.Tables)
 		slices.Sort(s.Indirect)
-		if err != nil || !slices.Equal(s.Tables, []string{"orders"}) ||
-			!slices.Equal(s.Indirect, []string{"audited", "note", "unpaid"}) {
-			t.Errorf("got %+v, %v; want orders as the only plain table", s, err)
+		if err != nil || !slices.Equal(s.Tables, []string{"child", "orders"}) ||
+			!slices.Equal(s.Indirect, []string{"audited", "note", "parent", "unpaid"}) {
+			t.Errorf("got %+v, %v; want child and orders as the only plain tables", s, err)
 		}
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"lockcost/bench/internal/experiment"
 	"lockcost/bench/safety/check/internal/schedule"
 	"lockcost/bench/safety/check/internal/service"
+	"lockcost/bench/safety/check/internal/verdict"
 	"lockcost/env"
 	"lockcost/results"
 )
@@ -46,12 +47,14 @@ func Run(
 		progress(experiment.Progress{Step: "starting the service and recording serial runs"})
 		err = s.runner.Learn(ctx)
 	}
+	var schema verdict.Schema
 	if err == nil { // only now, because the service may create its tables when it starts
-		s.runner.Profile.Schema, err = readSchema(ctx, stack.Ledger)
+		schema, err = readSchema(ctx, stack.Ledger)
 	}
 	if err != nil {
 		return nil, preferCause(ctx, err)
 	}
+	s.runner.Profile.SetSchema(schema)
 	err = s.run(ctx)
 	return s.report(err == nil), preferCause(ctx, err)
 }

@@ -258,7 +258,7 @@ func TestRun_Bugs(t *testing.T) {
 		// The second request never gets to the lock, which therefore has not been tested.
 		{"rate-limit polls ignore-result", "race", "race?"},
 	} {
-		t.Run(test.traits, func(t *testing.T) {
+		t.Run(test.faults+": "+test.traits, func(t *testing.T) {
 			t.Parallel()
 			var want []string
 			if test.want != "" {
@@ -266,6 +266,17 @@ func TestRun_Bugs(t *testing.T) {
 			}
 			expect(t, shop(t, test.traits, strings.Fields(test.faults)...), want...)
 		})
+	}
+}
+
+// The bug needs both requests held, so the reduction of a long request's races must keep its schedule.
+func TestRun_LongRequest(t *testing.T) {
+	envtest.Long(t)
+	t.Parallel()
+	report := expect(t, shop(t, "get-then-set loads-relations", "race"), "lock-not-atomic/charged-twice no-key")
+	// Without the reduction, the race between GET and SET alone would add a schedule for nearly every step.
+	if steps, races := len(report.Steps), report.Checks[0].Schedules; races > 2*steps-5 {
+		t.Errorf("got %d races for %d steps, want none for most of the reads in the second round", races, steps)
 	}
 }
 

@@ -145,7 +145,7 @@ func (k Known) Superseded(f Fault, s Schedule) bool {
 	if f.Name == sameInstance { // it is not known which request has made a step, so the cause would be less precise
 		return k.raceFails()
 	}
-	if s.Until != nil && slices.Contains([]string{race, webhookRace, webhookTwice}, f.Name) &&
+	if s.Until != nil && k.Profile.Long() && slices.Contains([]string{race, webhookRace, webhookTwice}, f.Name) &&
 		slices.ContainsFunc(k.Results, func(r Result) bool { return r.Fault == f.Name && k.equivalent(r, s) }) {
 		return true
 	}

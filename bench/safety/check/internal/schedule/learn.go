@@ -162,7 +162,6 @@ func (r *Runner) learnSteps(ctx context.Context) error {
 		}
 		p.Steps[trace.FollowUp] = p.StepsOf(first[0].Part(1), second[0].Part(1))
 	}
-	p.MarkUnlikely()
 	p.PollerWrite = second[0].Log.Where(func(e trace.Event) bool {
 		return p.Idle[e.Shape] && e.Wrote() && !r.idleWrites[e.Shape]
 	}).Last().Step.Text

@@ -11,8 +11,9 @@ import (
 // planSecondRound holds the second request of each harmless race too, before each step that it has made there. The
 // first steps of both are left out, since a request that has done nothing cannot overlap with another.
 //
-// It also leaves out a schedule that differs from an earlier one only in the order of steps that commute. That is a
-// partial-order reduction (Godefroid, 1996), and removes most schedules of a request that uses an ORM.
+// For a long request, it also leaves out a schedule that differs from another only in the order of steps that commute.
+// That is a partial-order reduction (Godefroid, 1996). A short request can afford those schedules, which may still show
+// a race in something that lockcost does not see, such as a file.
 func planSecondRound(fault string) func(Known) Plan {
 	return func(k Known) (p Plan) {
 		races := slices.DeleteFunc(k.firstRound(fault), func(r Result) bool {
@@ -28,7 +29,9 @@ func planSecondRound(fault string) func(Known) Plan {
 		for i, r := range races {
 			covered := 0
 			for _, other := range overlaps {
-				covered = max(covered, other.covers(overlaps[i], k.Profile.Schema))
+				if k.Profile.Long() {
+					covered = max(covered, other.covers(overlaps[i], k.Profile.Schema))
+				}
 			}
 			needless := verdict.Positions(overlaps[i].second.Steps())[:covered]
 			for n, step := range k.overtaking(r) {

@@ -49,7 +49,7 @@ type Step struct {
 	Locked   bool        // a lock is held when it is sent
 	Late     bool        // it comes after the answer
 	// Unlikely marks a plain read of tables that the requests were not seen to write. Such a read can still matter,
-	// for example if the table is a view.
+	// for example if a trigger writes the table.
 	Unlikely bool
 }
 
@@ -174,8 +174,15 @@ func (p *Profile) StepsOf(run trace.Run, others ...trace.Run) (steps []Step) {
 	return steps
 }
 
-// MarkUnlikely sets Step.Unlikely, once the steps of both requests are known.
-func (p *Profile) MarkUnlikely() {
+// Long reports whether a request has too many steps for every pair of them to be tried.
+func (p *Profile) Long() bool {
+	const maxSteps = 15
+	return slices.ContainsFunc(p.Steps[:], func(steps []Step) bool { return len(steps) > maxSteps })
+}
+
+// SetSchema sets p.Schema and Step.Unlikely. The steps of both requests must be known.
+func (p *Profile) SetSchema(schema Schema) {
+	p.Schema = schema
 	var written []string
 	for _, s := range p.allSteps() {
 		if s.Event.Step.Kind > trace.Read {
@@ -188,7 +195,7 @@ func (p *Profile) MarkUnlikely() {
 		for i, s := range p.Steps[command] {
 			step := s.Event.Step
 			p.Steps[command][i].Unlikely = step.Kind == trace.Read && step.Server == trace.Database &&
-				!slices.ContainsFunc(step.Tables, isWritten)
+				!slices.ContainsFunc(step.Tables, isWritten) && schema.tables(step) != nil
 		}
 	}
 }

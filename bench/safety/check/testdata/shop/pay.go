@@ -67,6 +67,9 @@ func pay(ctx context.Context, order, card string) error {
 		return err
 	}
 	defer func() { release() }()
+	for i := 0; has("loads-relations") && i < 10; i++ { // as an ORM does
+		must(0, db.QueryRow(one("SELECT COUNT(*) FROM receipts WHERE order_id = ?"), order).Scan(new(int)))
+	}
 	if has("advisory-lock") {
 		conn := must(db.Conn(ctx))
 		defer conn.Close()
