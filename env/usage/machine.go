@@ -17,6 +17,7 @@ type Machine struct {
 	// have. ownWritten is negative if it is unknown.
 	written, ownWritten int64
 	servers             map[int]children // by PID
+	demands             map[int]demand   // of the servers, by PID
 }
 
 // processID identifies a process even if its PID is used again.
@@ -38,6 +39,12 @@ type children struct {
 	// faults counts the page faults of those that have exited. Unlike their CPU time, which is rounded to clock
 	// ticks, it grows with even the shortest one.
 	faults uint
+}
+
+// demand counts what a server has asked of the hardware besides CPU time.
+type demand struct {
+	pageFaults uint
+	written    uint64 // bytes, to disk
 }
 
 // Steal returns the time that a hypervisor has taken from our CPUs since an earlier reading, summed over the CPUs.
@@ -83,4 +90,12 @@ func (m Machine) OtherWrites(before Machine) int64 {
 // Forked reports whether the server with the given PID has had a child process at any time since an earlier reading.
 func (m Machine) Forked(pid int, before Machine) bool {
 	return m.servers[pid].running || m.servers[pid] != before.servers[pid]
+}
+
+// Strained reports whether the server with the given PID has forked, written to disk, or touched several megabytes of
+// new memory since an earlier reading. A hypervisor may pause the machine to do its part of that work.
+func (m Machine) Strained(pid int, before Machine) bool {
+	const ordinaryFaults = 2048
+	now, then := m.demands[pid], before.demands[pid]
+	return m.Forked(pid, before) || now.written > then.written || now.pageFaults > then.pageFaults+ordinaryFaults
 }

@@ -19,7 +19,7 @@ const kernelThread = 0x00200000
 // PIDs of our servers. It needs no privileges and takes a few milliseconds. A counter that cannot be read stays
 // at zero, and so shows no activity.
 func ReadMachine(cpus, servers []int) Machine {
-	m := Machine{others: map[processID]processTime{}, servers: map[int]children{}}
+	m := Machine{others: map[processID]processTime{}, servers: map[int]children{}, demands: map[int]demand{}}
 	fs, err := procfs.NewDefaultFS()
 	if err != nil {
 		return m
@@ -66,14 +66,16 @@ func descendsFrom(roots []int, pid int, stats map[int]procfs.ProcStat) bool {
 }
 
 func (m *Machine) addOwn(p procfs.Proc, stat procfs.ProcStat, servers []int) {
+	io, err := p.IO()
 	if slices.Contains(servers, stat.PID) {
+		m.demands[stat.PID] = demand{stat.MinFlt, io.WriteBytes}
 		m.servers[stat.PID] = children{running: m.servers[stat.PID].running, faults: stat.CMinFlt}
 	}
 	if slices.Contains(servers, stat.PPID) {
 		m.servers[stat.PPID] = children{running: true, faults: m.servers[stat.PPID].faults}
 	}
 	// The counter includes the children that have exited.
-	if io, err := p.IO(); err != nil {
+	if err != nil {
 		m.ownWritten = -1
 	} else if m.ownWritten >= 0 {
 		m.ownWritten += int64(io.WriteBytes)

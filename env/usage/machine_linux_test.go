@@ -83,3 +83,17 @@ func TestMachine_Forked(t *testing.T) {
 		t.Error("the child of BGSAVE went unnoticed")
 	}
 }
+
+func TestMachine_Strained(t *testing.T) {
+	s := processtest.Start(t, env.Spec{})
+	client, pids := envtest.Client(t, s, s.Redis.Primary), []int{s.Nodes[0].PID}
+	for size, want := range map[int64]bool{1: false, 32 << 20: true} {
+		before := ReadMachine(nil, pids)
+		if err := client.Set(t.Context(), "key", make([]byte, size), 0).Err(); err != nil {
+			t.Fatal(err)
+		}
+		if got := ReadMachine(nil, pids).Strained(pids[0], before); got != want {
+			t.Errorf("after a value of %d bytes: got %v, want %v", size, got, want)
+		}
+	}
+}

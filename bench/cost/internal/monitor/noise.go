@@ -57,10 +57,10 @@ func WatchNoise(ctx context.Context, stack *env.Stack, synced bool,
 		capacity := float64(noise.WindowNS) * float64(max(len(cpus), 1))
 		noise.OtherProcessesRatio = float64(after.OtherCPUTime(before)) / capacity
 
-		// The hypervisor does a guest's disk I/O, so a snapshot or a synced commit can cause steal, and even stop the
-		// whole VM.
-		forked := func(n env.Node) bool { return n.Kind == env.KindRedis && after.Forked(n.PID, before) }
-		if synced || slices.ContainsFunc(stack.Nodes, forked) {
+		// The hypervisor does a guest's disk I/O and provides its memory, so a snapshot, a large allocation or a synced
+		// commit can cause steal, and even stop the whole VM.
+		strained := func(n env.Node) bool { return n.Kind == env.KindRedis && after.Strained(n.PID, before) }
+		if synced || slices.ContainsFunc(stack.Nodes, strained) {
 			noise.DriverPauseRatio = 0
 			return noise
 		}
