@@ -153,7 +153,7 @@ func TestTLS_LibrariesVerify(t *testing.T) {
 		stack := s.stack(t)
 		spoil(&stack.Redis.TLSOptions)
 		for _, spec := range redisLibraries {
-			t.Run(name+"/"+spec, func(t *testing.T) {
+			t.Run(spec+"/"+name, func(t *testing.T) {
 				t.Parallel()
 				path := mustFind(t, spec)
 				if _, err := path.Client().InstallDir(); err != nil {

@@ -37,6 +37,8 @@ go() {
 
 # Build in a temporary directory, so that a failure leaves the old installation.
 missing=""
+trap 'rm -rf "$cache"/*.$$' EXIT
+trap 'exit 130' HUP INT TERM
 for language in java python node go; do
 	new=$cache/$language.$$
 	changed=""

@@ -124,14 +124,7 @@ def connect():
     return sentinel.master_for(env["LOCKCOST_MASTER_NAME"]), lock
 
 
-if "LOCKCOST_DESCRIBE" in env:
-    describe()
-    sys.exit()
-client, lock_options = connect()
-client.ping()
-
-
-def work(requests):
+def work(requests, client, new_lock, lease_ms):
     """Executes a worker's requests. The token of a Lock belongs to its thread."""
     lock = None
     while True:
@@ -139,7 +132,7 @@ def work(requests):
         start = time.perf_counter_ns()
         try:
             if command == "acquire":
-                lock = client.lock(key, **lock_options)
+                lock = new_lock(key)
                 granted = lock.acquire(blocking=bool(wait_ms), blocking_timeout=int(wait_ms[0]) / 1000 if wait_ms else None)
                 result = "granted" if granted else "held"
             elif command == "release":
@@ -154,18 +147,32 @@ def work(requests):
             send(" ".join([id, "error", type(e).__name__, *str(e).split()]))
             continue
         elapsed = time.perf_counter_ns() - start
-        lease = f" 0 {int(1000 * (lock_options.get('timeout') or 0))}" if result == "granted" else ""
+        lease = f" 0 {lease_ms}" if result == "granted" else ""
         send(f"{id} {result} {elapsed}{lease}")
 
 
-workers = {}
-send("- ready")
-for line in sys.stdin:
-    request = line.split()
-    if request[1] == "nothing":
-        send(f"{request[0]} done")
-        continue
-    if request[2] not in workers:
-        workers[request[2]] = queue.SimpleQueue()
-        threading.Thread(target=work, args=(workers[request[2]],), daemon=True).start()
-    workers[request[2]].put(request)
+def serve(client, new_lock, lease_ms):
+    """Speaks the protocol. new_lock returns an object like redis-py's Lock for a key, so other adapters can use this."""
+    client.ping()
+    workers = {}
+    send("- ready")
+    for line in sys.stdin:
+        request = line.split()
+        if request[1] == "nothing":
+            send(f"{request[0]} done")
+            continue
+        if request[2] not in workers:
+            workers[request[2]] = queue.SimpleQueue()
+            threading.Thread(target=work, args=(workers[request[2]], client, new_lock, lease_ms), daemon=True).start()
+        workers[request[2]].put(request)
+
+
+def main():
+    if "LOCKCOST_DESCRIBE" in env:
+        return describe()
+    client, options = connect()
+    serve(client, lambda key: client.lock(key, **options), int(1000 * (options.get("timeout") or 0)))
+
+
+if __name__ == "__main__":
+    main()
