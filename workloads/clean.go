@@ -21,7 +21,8 @@ const StaleAfter = time.Minute
 
 // ownedKeys returns a pattern that matches the Redis keys of a namespace below the user's prefix, and captures its ID.
 func ownedKeys(prefix string) *regexp.Regexp {
-	return regexp.MustCompile(`^(?:` + redissonTokenPrefix + `\{?)?` + regexp.QuoteMeta(prefix) + `lockcost:([0-9a-f]{8}):`)
+	return regexp.MustCompile(`^(?:` + redissonTokenPrefix + `\{?)?` + regexp.QuoteMeta(prefix) +
+		`lockcost:([0-9a-f]{8}):`)
 }
 
 // ValidID reports whether id has the form of a namespace ID.

@@ -1,6 +1,7 @@
 package workloads
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -59,6 +60,19 @@ func (p Path) tokenKey(name string) string {
 	return redissonTokenPrefix + "{" + name + "}"
 }
 
+// checkKeys returns an error if the path's library has keys outside the prefix, and the user may not use them.
+func (p Path) checkKeys(ctx context.Context, r env.Redis, prefix string) error {
+	if p.Name != "redisson" || r.Username == "" {
+		return nil
+	}
+	c := r.Client(r.Primary)
+	defer c.Close()
+	if env.IsKeyDenied(c.Get(ctx, "redisson_unlock_latch:{"+prefix+"}").Err()) {
+		return lock.Unsupportedf("Redisson has keys that no prefix applies to; try ACL SETUSER %s ~redisson_*", r.Username)
+	}
+	return nil
+}
+
 // WithConfig returns a copy of the path whose library reads the given config file.
 func (p Path) WithConfig(file string) Path {
 	client := *p.client
@@ -93,7 +107,7 @@ func (p Path) openClient(ctx context.Context, stack *env.Stack, s Settings) (*cl
 		return nil, lock.Unsupportedf("it needs %s, which this endpoint lacks (%s)",
 			env.CmdEval, stack.Redis.Unavailable[env.CmdEval])
 	}
-	if err := p.checkScriptCache(stack.Redis); err != nil {
+	if err := cmp.Or(p.checkScriptCache(stack.Redis), p.checkKeys(ctx, stack.Redis, s.Prefix)); err != nil {
 		return nil, err
 	}
 	custom := p.client.Language == ""

@@ -1,7 +1,6 @@
 package workloads
 
 import (
-	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/hex"
@@ -168,7 +167,7 @@ func (n *Namespace) Close(ctx context.Context, locks iter.Seq[string]) error {
 	}
 	if n.stopHeartbeat != nil {
 		n.stopHeartbeat()
-		keys := n.redisKeys(locks)
+		keys := n.redisKeys(ctx, locks)
 		for _, service := range append(Services(), RedlockNodes, Redis) {
 			if n.uses(service) && !service.InMemory {
 				err = errors.Join(err, n.removeFrom(ctx, service, keys))
@@ -179,15 +178,22 @@ func (n *Namespace) Close(ctx context.Context, locks iter.Seq[string]) error {
 		}
 	}
 	if err != nil {
-		err = fmt.Errorf("cleanup is incomplete: %s remain; remove them with `lockcost clean %s`: %w", left, n.ID, err)
+		arguments := n.ID
+		if prefix := n.stack.Redis.KeyPrefix; prefix != "" {
+			arguments += " --key-prefix " + prefix
+		}
+		err = fmt.Errorf("cleanup is incomplete: %s remain; remove them with `lockcost clean %s`: %w", left, arguments, err)
 	}
 	return errors.Join(closeErr, err)
 }
 
 // redisKeys returns the keys that any of the paths may have written for the given locks and
 // for the adapters' warm-up and sampling.
-func (n *Namespace) redisKeys(locks iter.Seq[string]) (all []string) {
+func (n *Namespace) redisKeys(ctx context.Context, locks iter.Seq[string]) (all []string) {
 	prefix := n.KeyPrefix()
+	hasTokens := slices.ContainsFunc(n.paths, func(p Path) bool {
+		return p.tokenKey(prefix) != "" && p.checkKeys(ctx, n.stack.Redis, prefix) == nil
+	})
 	names := slices.Collect(locks)
 	for i := range max(n.Clients.scratch.Load(), warmUpLocks) {
 		names = append(names, scratchKey(prefix, i))
@@ -195,7 +201,10 @@ func (n *Namespace) redisKeys(locks iter.Seq[string]) (all []string) {
 	for _, name := range names {
 		keys := []string{name}
 		for _, p := range n.paths {
-			keys = append(keys, p.StoredKey(prefix, name), cmp.Or(p.tokenKey(name), name))
+			keys = append(keys, p.StoredKey(prefix, name))
+			if key := p.tokenKey(name); key != "" && hasTokens {
+				keys = append(keys, key)
+			}
 		}
 		slices.Sort(keys)
 		all = append(all, slices.Compact(keys)...)

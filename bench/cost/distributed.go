@@ -3,10 +3,12 @@ package cost
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
 	"encoding/binary"
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"os"
 	"runtime"
 	"time"
 
@@ -41,10 +43,10 @@ func RunDriver(ctx context.Context, plan Plan, stack *env.Stack, dir *store.Dir[
 	watch func(experiment.Progress),
 ) (record *results.Record, last bool, err error) {
 	share := &plan.Share
-	settings := plan.record().Settings()
-	delete(settings, "driver")
-	settings["version of lockcost"] = experiment.Revision()
-	settings["architecture"] = runtime.GOARCH // the last digit of random arrival times depends on it
+	settings, err := plan.sharedSettings(stack)
+	if err != nil {
+		return nil, false, err
+	}
 	watch(experiment.Progress{Step: "waiting for the other drivers of " + share.Name})
 	share.group, err = drivers.Join(ctx, drivers.Options{
 		Redis: stack.Redis, Name: share.Name, Number: share.Number, Count: share.Count, Settings: settings,
@@ -72,6 +74,28 @@ func RunDriver(ctx context.Context, plan Plan, stack *env.Stack, dir *store.Dir[
 		failure = errors.Join(failure, err)
 	}
 	return record, share.group.Leave(), failure
+}
+
+// sharedSettings returns what must be the same for all drivers, by name.
+func (p Plan) sharedSettings(stack *env.Stack) (map[string]string, error) {
+	settings := p.record().Settings()
+	delete(settings, "driver")
+	settings["version of lockcost"] = experiment.Revision()
+	settings["architecture"] = runtime.GOARCH // the last digit of random arrival times depends on it
+	settings["whether Redis runs their scripts"] = fmt.Sprint(stack.Redis.Supports(env.CmdEval))
+	for _, path := range p.Paths {
+		client := path.Client()
+		if client == nil {
+			continue
+		}
+		config, err := os.ReadFile(cmp.Or(client.Config, os.DevNull))
+		if err != nil {
+			return nil, err
+		}
+		sum := sha256.Sum256(fmt.Append(config, client.Command)) // both may contain passwords
+		settings["the checksum of the configuration of "+client.Name] = hex.EncodeToString(sum[:4])
+	}
+	return settings, nil
 }
 
 // stop waits until no other driver uses the keys and tables any more. err is why this driver has ended early, if it

@@ -163,6 +163,7 @@ func testMeasureDriverStall(t *testing.T, times *envtest.Times) {
 	}
 	if run.Verdict != results.Valid {
 		reporter(t, times, run)("verdict %s, %v; want a valid run", run.Verdict, run.Reasons)
+		return
 	}
 	if pause := time.Duration(run.Driver.StallMaxNS); pause < 150*time.Millisecond {
 		times.Errorf("longest driver stall = %v, want about 200ms", pause)

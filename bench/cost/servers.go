@@ -239,7 +239,8 @@ func (s *servers) check(ctx context.Context, path workloads.Path) error {
 
 // checkSyncs verifies that the user's servers sync most locks to disk within the timeout. It tries that for a second
 // instead of reading appendfsync, because the replicas' setting counts too, and CONFIG is often blocked.
-func (s *servers) checkSyncs(ctx context.Context, path workloads.Path, locker lock.Locker, timeout time.Duration) error {
+func (s *servers) checkSyncs(ctx context.Context, path workloads.Path, locker lock.Locker,
+	timeout time.Duration) error {
 	// A replica reports a sync only when the next lock asks for it, so the locks must follow each other closely.
 	rate := max(3, min(s.plan.Rate, max(50, 4/timeout.Seconds()), 500))
 	data := s.namespace.Allocate(load.Plan{Rate: rate, Duration: time.Second}, results.EffectNone)
@@ -259,7 +260,7 @@ func (s *servers) checkSyncs(ctx context.Context, path workloads.Path, locker lo
 		time.Sleep(time.Duration(float64(time.Second) / rate))
 	}
 	wg.Wait()
-	if 3*slow.Load() > data.Slots {
+	if 10*slow.Load() > data.Slots {
 		return lock.Unsupportedf("%s: %d of %d locks were not on disk within --wait-timeout %v; set appendfsync always on "+
 			"the primary and its replicas, or measure everysec with --wait-timeout 2500ms --op-timeout 3s",
 			path.Label(), slow.Load(), data.Slots, timeout)

@@ -64,7 +64,7 @@ func (p Provider) Check() error {
 		return fmt.Errorf("--max-connections %d: must not be negative", p.MaxConnections)
 	}
 	if !validKeyPrefix.MatchString(p.KeyPrefix) {
-		return fmt.Errorf("--key-prefix %q: want letters, digits and the characters : / . _ -, as in team:", p.KeyPrefix)
+		return fmt.Errorf("--key-prefix %q: want letters, digits and the characters : / . _ - only", p.KeyPrefix)
 	}
 	_, err := p.parse()
 	return err

@@ -259,9 +259,10 @@ func TestOpen_InconsistentDrivers(t *testing.T) {
 		"cannot read the directory RUN/driver-1: it does not exist":    without(1),
 		"the run has 3 drivers, but RUN lacks the results of driver-2": without(2),
 		"RUN already holds a run: view it with lockcost plot":          merged,
-		"RUN/driver-1 and RUN/driver-3 belong to different runs":       third(func(r *results.Record) { r.Plan.RunID = "b" }),
-		"RUN/driver-3 holds the results of driver 2":                   third(func(r *results.Record) { r.Plan.Driver = 2 }),
-		"RUN has no round that all drivers completed":                  third(func(r *results.Record) { r.Paths[0].Runs = nil }),
+
+		"RUN/driver-1 and RUN/driver-3 belong to different runs": third(func(r *results.Record) { r.Plan.RunID = "b" }),
+		"RUN/driver-3 holds the results of driver 2":             third(func(r *results.Record) { r.Plan.Driver = 2 }),
+		"RUN has no round that all drivers completed":            third(func(r *results.Record) { r.Paths[0].Runs = nil }),
 	} {
 		if _, err := Open(run); err == nil || err.Error() != strings.ReplaceAll(want, "RUN", run) {
 			t.Errorf("Open:\ngot  %v\nwant %s", err, want)

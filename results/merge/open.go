@@ -54,7 +54,8 @@ func Open(run string) (Drivers, error) {
 		return nil, fmt.Errorf("%s is not from lockcost run --driver", DriverDir(run, 1))
 	}
 	if names := missing(run, count); names != nil {
-		return nil, fmt.Errorf("the run has %d drivers, but %s lacks the results of %s", count, run, strings.Join(names, ", "))
+		return nil, fmt.Errorf("the run has %d drivers, but %s lacks the results of %s",
+			count, run, strings.Join(names, ", "))
 	}
 	var all Drivers
 	for number := 1; number <= count; number++ {

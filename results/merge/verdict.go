@@ -2,6 +2,7 @@ package merge
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"lockcost/results"
@@ -17,17 +18,18 @@ func classify(r *results.Run, drivers []results.Run, path results.Path, plan res
 func verdictOf(r results.Run, drivers []results.Run, path results.Path, plan results.Plan,
 	span results.SpanName) (results.Verdict, []string) {
 	verdict, reasons := analysis.Classify(r, path, plan, span)
+	var named []string // these come first, because a summary shows only one reason
 	for _, v := range []results.Verdict{results.Invalid, results.Saturated, results.Failing} {
 		reason := driverReason(drivers, span, v)
 		if reason == "" {
 			continue
 		}
-		reasons = append(reasons, reason)
+		named = append(named, reason)
 		if v == results.Invalid || verdict == results.Valid {
 			verdict = v
 		}
 	}
-	return verdict, reasons
+	return verdict, slices.Insert(reasons, 0, named...)
 }
 
 // driverReason lists the drivers with verdict v and quotes the reason of the first.

@@ -11,7 +11,7 @@ FIX     = conditional:provider-key=yes
 
 charge: need-core-deps ## the cost of the four default paths, as in make plots (2 min)
 	$(MEASURE) charge run --env process --client-rtt 1ms,0 --replica-rtt 1ms,0 --ledger-rtt 1ms,0 --ledger-sync \
-		--rounds 9 --duration 450ms
+		--rounds 8 --duration 400ms
 
 remedies: need-core-deps ## the cost of claims and idempotency keys (3 min)
 	$(MEASURE) remedies run --env process --client-rtt 1ms --replica-rtt 1ms --ledger-rtt 1ms --ledger-sync \

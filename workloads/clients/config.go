@@ -67,7 +67,7 @@ func (d Description) CheckServers(r env.Redis) error {
 	case d.Topology == env.TopologyCluster && !r.IsCluster():
 		return fmt.Errorf("its %s needs a Redis Cluster, and %s is not part of one", d.Setting, r.Primary)
 	case d.Topology == env.TopologySentinel && len(r.Sentinels) == 0:
-		return fmt.Errorf("its %s needs Sentinels, and there are none", d.Setting)
+		return fmt.Errorf("its %s needs Sentinels, and there are none; give yours in --sentinel", d.Setting)
 	}
 	return nil
 }

@@ -63,12 +63,14 @@ const springSentinelFile = `spring:
       master: theirs
       nodes: [a:26379, b:26379]
     lettuce.pool.max-active: 8
+  profiles.active: @profile@
 `
 
 const springProperties = `# Redis
 server.port=8080
 spring.redis.cluster.nodes = a:6379,b:6379
 spring.redis.timeout=500
+spring.redis.sentinel.master=
 `
 
 func TestDescribe(t *testing.T) {
@@ -132,6 +134,8 @@ func TestDescribe_Mistakes(t *testing.T) {
 		{"redisson", "singleServerConfig:\n  retryAttempts: 1\n  timeout: secret\n", "line 3: timeout has a value that"},
 		{"redisson", "threads: 2\npassword: secret: x\n", "line 2: not valid YAML"},
 		{"redisson", "masterSlaveServersConfig: {}\n", "line 1: masterSlaveServersConfig is not a mode that lockcost"},
+		{"redisson", "spring.redis.host: a\n---\nspring.redis.sentinel.master: b\n", "only the profile to test"},
+		{"redisson", "spring.redis.timeout: 0\n", "must be positive"},
 		{"redisson", "spring.redis.timeout: secret\n", "must be a duration"},
 		{"redisson", "spring.redis.redisson.file: classpath:ours.yaml\n", "pass that file"},
 		{"redis-py", "{\n\"client\": secret}", "line 2"},

@@ -70,7 +70,7 @@ func (f *cleanFlags) run(c *cobra.Command, ids []string) error {
 
 func leftoverTable(found []workloads.Leftover) string {
 	if len(found) == 0 {
-		return "No lockcost keys in Redis."
+		return "No lockcost keys in Redis. If the run had a --key-prefix, give the same one."
 	}
 	rows := [][]string{{"run", "state", "last heartbeat", "Redis keys", "also wrote to", "result"}}
 	hint := ""
@@ -83,7 +83,8 @@ func leftoverTable(found []workloads.Leftover) string {
 		switch {
 		case l.Removed && l.Keys == 0: // clean cannot tell whether it dropped any tables
 			result = "no keys found"
-			hint = "\n\nIf you expected keys, check the ID. Any tables and znodes with that ID were removed."
+			hint = "\n\nIf you expected keys, check the ID and --key-prefix. " +
+				"Any tables and znodes with that ID were removed."
 		case l.Removed:
 			result = "removed"
 		case l.State != workloads.StateKilled:

@@ -88,7 +88,7 @@ func TestEnv_NoCommand(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
 		out, errs := &cancelingWriter{word: word, cancel: cancel}, new(bytes.Buffer)
-		status := run(ctx, []string{"env", "--replicas", "0", "--nodes", "sentinel=0", "--ledger-engine", "none", "--format", format},
+		status := run(ctx, []string{"env", "--replicas=0", "--nodes=sentinel=0", "--ledger-engine=none", "--format", format},
 			out, errs)
 		if text := out.text.String(); status != exitOK || !strings.Contains(text, word) ||
 			strings.Contains(text, "LOCKCOST_LEDGER") {

@@ -99,7 +99,8 @@ func TestJob_MissingDriver(t *testing.T) {
 	for _, p := range []*pod{c.start(t, 0, "--start-timeout=5s"), c.start(t, 1, "--start-timeout=5s")} {
 		p.wait(t, "driver 3 of 3 did not join", exitFailed)
 	}
-	if stats := must(c.redis[0].Info(t.Context(), "commandstats").Result())(t); strings.Contains(stats, "cmdstat_evalsha:") {
+	stats := must(c.redis[0].Info(t.Context(), "commandstats").Result())(t)
+	if strings.Contains(stats, "cmdstat_evalsha:") {
 		t.Errorf("a lock was taken:\n%s", stats)
 	}
 	c.checkContents(t, c.before)

@@ -48,6 +48,9 @@ func TestRun_KeyPrefix(t *testing.T) {
 	url := "redis://app:secret@" + addr
 	wantFailure(t, []string{"run", "--redis", url}, "--key-prefix")
 
+	wantFailure(t, []string{"run", "--redis", url, "--key-prefix", "team:", "--paths", "redisson:lock=fenced"},
+		"ACL SETUSER app ~redisson_*")
+
 	const others = "lockcost:0123abcd:1" // of a run without the prefix
 	redisDo(t, addr, "mset team:order 1 "+others+" 1")
 	runLocks(t, []string{"setnx", "fencing"}, "--redis", url, "--key-prefix", "team:", "--paths", "setnx,fencing")
@@ -88,6 +91,7 @@ func TestRun_UnixSocket(t *testing.T) {
 	t.Cleanup(func() { os.RemoveAll(dir) })
 	socket := filepath.Join(dir, "redis.sock")
 	processtest.Redis(t, "unixsocket "+socket, "requirepass secret")
+	envtest.Eventually(t, "the socket", func() error { _, err := os.Stat(socket); return err })
 	url := "unix://:secret@" + socket + "?db=2"
 	runLocks(t, []string{"setnx"}, "--redis", url, "--paths", "setnx")
 	wantUsageError(t, "--sentinel needs TCP", "run", "--redis", url, "--sentinel", "192.0.2.1")

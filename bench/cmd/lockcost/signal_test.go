@@ -35,7 +35,7 @@ func TestRun_SignalMidRound(t *testing.T) {
 			dir, temp := filepath.Join(t.TempDir(), "run"), t.TempDir()
 			const enough = 100 // operations, of 3000
 			c, stderr := startUntil(t, temp, func() bool { return firstRun(dir).Offered >= enough },
-				program, "run", "--out", dir, "--paths", "setnx", "--ledger-engine", "none", "--replicas", "0", "--nodes", "sentinel=0",
+				program, "run", "--out", dir, "--paths", "setnx", "--ledger-engine=none", "--replicas=0", "--nodes=sentinel=0",
 				"--rounds", "1", "--rate", "50", "--duration", "1m", "--warmup", "0s")
 			during := firstRun(dir)
 			_ = c.Process.Signal(signal)

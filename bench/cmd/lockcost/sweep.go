@@ -50,7 +50,8 @@ func (f *sweepFlags) flags(c *cobra.Command) {
 	group(c, groupCommon, func(set *pflag.FlagSet) {
 		set.Float64Var(&p.StartRate, "start-rate", p.StartRate, "first rate to try, per second")
 		set.Float64Var(&p.MaxRate, "max-rate", p.MaxRate, "highest rate to try")
-		set.DurationVar(&p.ConfirmDuration, "duration", p.ConfirmDuration, "duration of a confirming run; a probe takes a tenth as long")
+		set.DurationVar(&p.ConfirmDuration, "duration", p.ConfirmDuration,
+			"duration of a confirming run; a probe takes a tenth as long")
 		set.IntVar(&p.ConfirmRounds, "rounds", p.ConfirmRounds, "number of confirming runs at each end of the range")
 	})
 	c.Flag("slo").Usage = "latency `SLO` to meet; repeatable (default p99=5ms)"

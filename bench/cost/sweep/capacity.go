@@ -32,7 +32,8 @@ type Plan struct {
 
 // DefaultPlan returns the defaults of `lockcost sweep`. The caller adds paths and SLOs.
 func DefaultPlan() Plan {
-	p := Plan{Plan: cost.DefaultPlan(), StartRate: 500, MaxRate: 64000, ConfirmDuration: 10 * time.Second, ConfirmRounds: 2}
+	p := Plan{Plan: cost.DefaultPlan(), StartRate: 500, MaxRate: 64000}
+	p.ConfirmDuration, p.ConfirmRounds = 10*time.Second, 2
 	p.Warmup = 300 * time.Millisecond
 	return p
 }

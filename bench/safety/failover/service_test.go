@@ -104,28 +104,41 @@ func TestService_Formulas(t *testing.T) {
 		"lost reply":                    {analysis.CauseLostReply, loseReplies, service(30_000, 40, 1, 2000), lostShare},
 	} {
 		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			entry, o := serviceTrial(t, common, c.scenario, c.service)
-			// No two failovers take equally long, so the formula gets the times of this one.
-			times := analysis.FailoverTimesOf([]results.Scenario{entry})
-			risks := analysis.RisksOf(c.service, unprotected(c.service), times)
-			risk := risks[slices.IndexFunc(risks, func(r analysis.Risk) bool { return r.Cause == c.cause })]
-			if c.cause == analysis.CauseShortLease {
-				c.share = float64(o.ops.Header.EndNS) / float64(analysis.Day)
-			}
-			twice, unrecorded := harmed(o)
-			for harm, n := range map[string]struct{ counted, formula float64 }{
-				"charged twice": {twice, c.share * risk.Twice.Sum()},
-				"not recorded":  {unrecorded, c.share * risk.Unrecorded.Sum()},
-			} {
-				t.Logf("%s: %v, and %.0f by the formula", harm, n.counted, n.formula)
-				if max(n.counted, n.formula) >= 10 && (n.counted > 2*n.formula || n.formula > 2*n.counted) {
-					t.Errorf("%s: the two differ by more than a factor of two", harm)
+			compare := func(t *testing.T, o *outcome, timed results.Scenario, differ func(string, ...any)) {
+				times := analysis.FailoverTimesOf([]results.Scenario{timed})
+				risks := analysis.RisksOf(c.service, unprotected(c.service), times)
+				risk := risks[slices.IndexFunc(risks, func(r analysis.Risk) bool { return r.Cause == c.cause })]
+				if c.cause == analysis.CauseShortLease {
+					c.share = float64(o.ops.Header.EndNS) / float64(analysis.Day)
+				}
+				twice, unrecorded := harmed(o)
+				for harm, n := range map[string]struct{ counted, formula float64 }{
+					"charged twice": {twice, c.share * risk.Twice.Sum()},
+					"not recorded":  {unrecorded, c.share * risk.Unrecorded.Sum()},
+				} {
+					t.Logf("%s: %v, and %.0f by the formula", harm, n.counted, n.formula)
+					if max(n.counted, n.formula) >= 10 && (n.counted > 2*n.formula || n.formula > 2*n.counted) {
+						differ("%s: the two differ by more than a factor of two", harm)
+					}
+				}
+				if c.share*risk.Orders() < 20 {
+					t.Errorf("the formula gives %v orders, which are too few to test it", c.share*risk.Orders())
 				}
 			}
-			if c.share*risk.Orders() < 20 {
-				t.Errorf("the formula gives %v orders, which are too few to test it", c.share*risk.Orders())
+			if c.cause != analysis.CausePlannedFailover {
+				t.Parallel()
+				entry, o := serviceTrial(t, common, c.scenario, c.service)
+				compare(t, o, entry, t.Errorf)
+				return
 			}
+			// Only the traffic of a probe can time a planned failover, so this compares the lengths of two failovers.
+			envtest.Retry(t, func(t *testing.T, times *envtest.Times) {
+				probe := service(30_000, 40, 0, 0)
+				probe.Traffic = ProbeTraffic(probe.Traffic, rate)
+				timed, _ := serviceTrial(t, common, planned, probe)
+				_, o := serviceTrial(t, common, planned, c.service)
+				compare(t, o, timed, times.Errorf)
+			})
 		})
 	}
 }

@@ -110,9 +110,12 @@ final class RedissonFile {
 	/** Returns the top-level settings of Redisson's own file, or those that Spring's application.yml stands for. */
 	private List<NodeTuple> settings(String text) throws Invalid {
 		var all = new ArrayList<NodeTuple>();
+		String section = null;
 		try {
-			for (Node document : YAML.composeAll(new StringReader(text))) {
+			// Maven replaces a value such as @profile@ before Spring reads it. As it stands, it is not YAML.
+			for (Node document : YAML.composeAll(new StringReader(text.replaceAll(": +(@[\\w.-]+@)", ": '$1'")))) {
 				if (document instanceof MappingNode mapping) {
+					section = sameSection(section, mapping);
 					all.addAll(mapping.getValue());
 				} else if (!document.getTag().equals(Tag.NULL)) {
 					throw new Invalid("line " + (document.getStartMark().getLine() + 1) + ": want YAML with Redisson's settings");
@@ -134,13 +137,18 @@ final class RedissonFile {
 			if (pair.length == 2 && pair[0].startsWith("spring.")) {
 				yaml.append("'" + pair[0].replace("'", "''") + "': '" + pair[1].replace("'", "''") + "'");
 			}
-			yaml.append("\n");
+			yaml.append(line.matches("[#!]---") ? "---\n" : "\n"); // the next profile begins
 		}
 		return yaml.toString().isBlank() ? "spring: {}" : yaml.toString();
 	}
 
 	/** One of Spring's properties for Redis. Its name lacks the prefix, and is in lower case without dashes. */
-	private record Property(String name, NodeTuple setting) {}
+	private record Property(String name, NodeTuple setting) {
+		String section() {
+			return name.startsWith("sentinel.") ? "sentinelServersConfig"
+				: name.startsWith("cluster.") ? "clusterServersConfig" : "singleServerConfig";
+		}
+	}
 
 	private static void findProperties(List<NodeTuple> settings, String prefix, List<Property> found) {
 		for (NodeTuple setting : settings) {
@@ -148,7 +156,7 @@ final class RedissonFile {
 			String name = path.replaceFirst("^spring\\.(data\\.)?redis\\.", "");
 			if (setting.getValueNode() instanceof MappingNode inner && !name.equals("redisson.config")) {
 				findProperties(inner.getValue(), path + ".", found);
-			} else if (!name.equals(path)) {
+			} else if (!name.equals(path) && !(setting.getValueNode() instanceof ScalarNode s && s.getValue().isEmpty())) {
 				found.add(new Property(name, setting));
 			}
 		}
@@ -166,17 +174,36 @@ final class RedissonFile {
 		return blocks.isEmpty() ? List.of(springServers(properties)) : springBlock(blocks);
 	}
 
-	/** Returns the section for the mode that Spring's properties select. As in the starter, Sentinel comes first. */
+	/** Returns the property that selects the mode. As in the starter, Sentinel comes first. */
+	private static Optional<Property> decisive(List<Property> properties) {
+		return Stream.of("sentinel.", "cluster.", "host", "url")
+			.flatMap(kind -> properties.stream().filter(p -> p.name.startsWith(kind))).findFirst();
+	}
+
+	/** Returns the section that a profile or those before it select, if any. Which profile is active is not known. */
+	private static String sameSection(String earlier, MappingNode profile) throws Invalid {
+		var properties = new ArrayList<Property>();
+		findProperties(profile.getValue(), "", properties);
+		Property p = decisive(properties).orElse(null);
+		if (p != null && earlier != null && !earlier.equals(p.section())) {
+			throw new Invalid(p.setting, "selects " + p.section() + ", but an earlier profile selects " + earlier
+				+ ": pass a file with only the profile to test");
+		}
+		return p == null ? earlier : p.section();
+	}
+
+	/** Returns the section for the mode that Spring's properties select. */
 	private NodeTuple springServers(List<Property> properties) throws Invalid {
-		Property decisive = Stream.of("sentinel.", "cluster.", "")
-			.flatMap(kind -> properties.stream().filter(p -> p.name.startsWith(kind))).findFirst().orElseThrow();
-		String section = decisive.name.startsWith("sentinel.") ? "sentinelServersConfig"
-			: decisive.name.startsWith("cluster.") ? "clusterServersConfig" : "singleServerConfig";
+		Property decisive = decisive(properties).orElse(properties.get(0));
+		String section = decisive.section();
 		note("Redisson's starter takes Spring's properties as", section);
 		var settings = new LinkedHashMap<String, NodeTuple>(); // a later profile overrides an earlier one
 		for (Property p : properties) {
 			String where = p.name + " (line " + line(p.setting) + ")";
 			if (p.name.matches("(connect)?timeout")) {
+				if (springMillis(p.setting) <= 0) {
+					throw new Invalid(p.setting, "must be positive, because Redisson would time out at once");
+				}
 				String key = p.name.equals("timeout") ? "timeout" : "connectTimeout";
 				settings.put(key, successor(p.setting, key, compose(String.valueOf(springMillis(p.setting)))));
 			} else if (p.name.matches("host|port|url|database|username|password|ssl.*|sentinel\\..*|cluster\\.nodes.*")) {

@@ -78,8 +78,8 @@ func Join(ctx context.Context, o Options) (*Group, error) {
 		return g, nil
 	}
 	if ctx.Err() == nil {
-		g.fail(fmt.Errorf("%w: %s did not join within %v; check that every driver was started with the name %q",
-			ErrIncomplete, g.absent(), o.StartTimeout, o.Name))
+		g.fail(fmt.Errorf("%w: %s did not join within %v; see whether it has started, and has the same Redis, "+
+			"key prefix and name (%q)", ErrIncomplete, g.absent(), o.StartTimeout, o.Name))
 	}
 	err = g.Stop(err)
 	g.Leave()
@@ -197,8 +197,7 @@ func (g *Group) Stop(err error) error {
 	return context.Cause(g.failed)
 }
 
-// Leave removes this driver's status from Redis, and reports whether it is the last one to do so. Two drivers that
-// leave at the same moment can both be the last.
+// Leave removes this driver's status from Redis, and reports whether it is the last one to do so.
 func (g *Group) Leave() (last bool) {
 	g.stopHeartbeats()
 	defer g.client.Close()
@@ -215,7 +214,7 @@ func (g *Group) Leave() (last bool) {
 	}
 	_ = g.client.Do(ctx, g.key, remove...) // otherwise the key expires
 	remaining, err := g.read(ctx)
-	return err == nil && len(remaining) == 0
+	return err == nil && len(remaining) == 0 && g.client.Do(ctx, g.key, "hdel", g.key, lastField).Val() == int64(1)
 }
 
 func (g *Group) name(number int) string {

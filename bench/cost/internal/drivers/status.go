@@ -22,6 +22,8 @@ const (
 	maxOutage = 30 * time.Second
 	// keyTTL removes the hash if all drivers are killed.
 	keyTTL = time.Minute
+	// lastField decides between drivers that leave at the same moment. The one that deletes it is the last.
+	lastField = "last"
 )
 
 // status is what a driver tells the others.
@@ -134,7 +136,11 @@ func (g *Group) update(found map[int]string) {
 		default:
 			p.missed++
 			p.gone = p.missed > maxMissedHeartbeats
-			if p.gone && !p.Stopped {
+			switch {
+			case !p.gone || p.Stopped:
+			case text == "": // a killed driver leaves its field behind
+				g.fail(fmt.Errorf("%w: %s has left without %s", ErrIncomplete, g.name(number), g.name(g.options.Number)))
+			default:
 				g.fail(fmt.Errorf("%w: %s has stopped responding", ErrIncomplete, g.name(number)))
 			}
 		}
@@ -182,7 +188,7 @@ func (g *Group) write(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := g.client.Do(ctx, g.key, "hset", g.key, g.options.Number, text).Err(); err != nil {
+	if err := g.client.Do(ctx, g.key, "hset", g.key, g.options.Number, text, lastField, "").Err(); err != nil {
 		return err
 	}
 	return g.client.Do(ctx, g.key, "pexpire", g.key, keyTTL.Milliseconds()).Err()
