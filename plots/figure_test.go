@@ -28,8 +28,9 @@ func load(t *testing.T, name string) *results.Record {
 	return record
 }
 
+// runsOf returns the runs in which a path's job was measured on the first network.
 func runsOf(r *results.Record, path string) []results.Run {
-	return r.Paths[slices.IndexFunc(r.Paths, func(p results.Path) bool { return p.Path == path })].Runs
+	return results.Tables(r.Paths)[0].Job.Find(path).Runs
 }
 
 // manyPaths returns a run of more paths than there are in any reference. One of them has no lock, and

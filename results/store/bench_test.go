@@ -56,7 +56,7 @@ func TestWriteBench_Benchfmt(t *testing.T) {
 		}
 	}
 	r.Paths[3].Options = map[string]string{"note": "a b/c"}
-	r.Paths[3].Runs[0].Verdict = results.Saturated
+	r.Paths[3].Runs[0].AcquireVerdict = results.Saturated
 	reader := benchfmt.NewReader(strings.NewReader(benchText(t, r)), "bench.txt")
 	verdicts := map[string]int{}
 	for reader.Scan() {
@@ -70,8 +70,8 @@ func TestWriteBench_Benchfmt(t *testing.T) {
 			}
 		}
 	}
-	if runs := 2 * r.Count(); verdicts["saturated"] != 1 || verdicts["valid"] != runs-1 {
-		t.Errorf("got verdicts %v, want 1 saturated job and %d valid", verdicts, runs-1)
+	if runs := r.Count(); verdicts["saturated"] != 1 || verdicts["valid"] != runs-1 {
+		t.Errorf("got verdicts %v, want 1 saturated acquire and %d valid", verdicts, runs-1)
 	}
 }
 
