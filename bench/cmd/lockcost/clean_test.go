@@ -137,7 +137,7 @@ func (d *deployment) runArgs(paths, dir string, rounds int) []string {
 	}, d.flags...)
 }
 
-// signalRun starts a run and signals it in its first round, while a lock is held.
+// signalRun starts a run and signals it as soon as a lock is held.
 func (d *deployment) signalRun(t *testing.T, paths string, signal syscall.Signal) (status int, stderr string) {
 	t.Helper()
 	dir := filepath.Join(t.TempDir(), "run")
@@ -145,7 +145,8 @@ func (d *deployment) signalRun(t *testing.T, paths string, signal syscall.Signal
 		_, err := store.Runs.Load(dir)
 		return err == nil && len(d.keys(t, "lockcost:????????:[0-9]*")) > 0
 	}
-	c, output := startUntil(t, t.TempDir(), underLoad, append([]string{build(t)}, d.runArgs(paths, dir, 3)...)...)
+	rounds := max(3, 40/len(splitList(paths))) // a run of few paths must not end before a lock has been seen
+	c, output := startUntil(t, t.TempDir(), underLoad, append([]string{build(t)}, d.runArgs(paths, dir, rounds)...)...)
 	must(0, syscall.Kill(-c.Process.Pid, signal))(t)
 	_ = c.Wait()
 	return c.ProcessState.ExitCode(), output.String()

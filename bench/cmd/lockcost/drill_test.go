@@ -130,7 +130,7 @@ func grantDocumentedACL(t *testing.T, user string, addrs ...string) {
 }
 
 func TestDrill_CrashWithReplicationCut(t *testing.T) {
-	t.Parallel()
+	envtest.Long(t) // it runs alone, because its exact counts allow no charge to time out
 	s := processtest.Start(t, env.Spec{
 		Replicas: 2, Sentinels: 1, Network: true, Ledger: true, DownAfter: 3 * time.Second,
 	})
