@@ -59,12 +59,14 @@ func (r *Runner) learnIdle(ctx context.Context) error {
 	}
 	var lastNew trace.Event // the last event that is not a repetition
 	err = t.await(ctx, "the service did not become idle", func() bool {
-		seen := map[string]bool{}
+		seen, wrote := map[string]bool{}, map[string]bool{}
 		for _, e := range t.log {
-			if e.Kind == trace.Answered || e.MovedMoney() || e.Kind == trace.Executed && !e.Background && !seen[e.Shape] {
+			// A poller may have sent its statement in vain before it finds the work of the request.
+			isNew := !seen[e.Shape] || e.Wrote() && !wrote[e.Shape]
+			if e.Kind == trace.Answered || e.MovedMoney() || e.Kind == trace.Executed && !e.Background && isNew {
 				lastNew = e
 			}
-			seen[e.Shape] = true
+			seen[e.Shape], wrote[e.Shape] = true, wrote[e.Shape] || e.Wrote()
 		}
 		return time.Since(t.start.Add(lastNew.At)) >= idleWindow
 	})
