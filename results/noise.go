@@ -19,6 +19,10 @@ type Noise struct {
 	// OthersHidden is set if the servers shared this machine with processes that could not be seen, such as those
 	// outside a container.
 	OthersHidden bool `json:"others_hidden,omitempty"`
+	// Strained is set if Redis forked, wrote to disk or grew by megabytes, or if a server synced to disk in every job.
+	// A hypervisor may pause the machine for its part of that work, so only OtherProcessesRatio is then known to be
+	// unrelated to the servers.
+	Strained bool `json:"strained,omitempty"`
 }
 
 // Disturbance names the kind of noise that disturbed a round most.

@@ -147,8 +147,8 @@ func TestMeasure_SnapshotIsNoNoise(t *testing.T) {
 			}
 			child = time.Since(start)
 		})
-		if run.WindowNS == 0 || run.StealRatio+run.DriverPauseRatio > 0 || run.OtherWritesBytes > 0 {
-			t.Errorf("got the noise %+v, want none that a snapshot can cause", run.Noise)
+		if !run.Strained {
+			t.Errorf("got the noise %+v, want it marked as possibly caused by the snapshot", run.Noise)
 		}
 		if others := time.Duration(run.OtherProcessesRatio * float64(run.CPUs) * float64(run.WindowNS)); others > child/2 {
 			times.Errorf("other processes ran for %v during a snapshot of %v", others, child)

@@ -35,6 +35,9 @@ const (
 // larger error.
 func choosePacing(ctx context.Context, s servers) (driver results.Driver, err error) {
 	conditions := s.plan.Conditions(results.Network{})
+	if len(s.stack.Pinned) == 1 { // the reference server keeps that CPU busy, so the ledger would only build a backlog
+		conditions.Effect = results.EffectNone
+	}
 	plan := s.plan.load(Schedule{Conditions: conditions})
 	if s.plan.hasClients() || s.stack.SharesDriverCPUs() || !load.Spins(plan) {
 		return results.Driver{}, nil

@@ -120,7 +120,11 @@ func planComparisons(ctx context.Context, t *Testbed, c results.Conditions) ([]r
 		return jobs, nil // the first path, with which the others are compared, cannot run without the ledger
 	}
 	c.Effect = results.EffectNone
-	acquires, _, err := trySolo(ctx, t, c, true)
+	acquires := t.Entries(c)
+	// A path that keeps up with whole jobs also keeps up with their acquires.
+	if jobs[0].RatePerS < c.RatePerS || slices.ContainsFunc(jobs, rateTooHigh) {
+		acquires, _, err = trySolo(ctx, t, c, true)
+	}
 	for i, job := range jobs {
 		jobs[i].JobOnly = slices.ContainsFunc(acquires, func(p results.Path) bool { return p.Name() == job.Name() })
 	}

@@ -136,3 +136,27 @@ func TestRun_QueueInRoundsLowersTheRate(t *testing.T) {
 		}
 	})
 }
+
+func TestPlan_Duration(t *testing.T) {
+	const ms = time.Millisecond
+	plan := DefaultPlan()
+	plan.Duration = 400 * ms
+	for _, c := range []struct {
+		name            string
+		rate            float64
+		jobOnly, synced bool
+		want            time.Duration
+	}{
+		{name: "the acquire", rate: 1000, want: 400 * ms},
+		{name: "the job", rate: 1000, jobOnly: true, want: 200 * ms},
+		{name: "the job at half the rate", rate: 500, jobOnly: true, want: 400 * ms},
+		{name: "the job at a low rate", rate: 125, jobOnly: true, want: 400 * ms},
+		{name: "synced commits", rate: 250, synced: true, want: 200 * ms},
+		{name: "synced commits on a slow disk", rate: 125, synced: true, want: 400 * ms},
+	} {
+		entry := results.Path{JobOnly: c.jobOnly, Conditions: results.Conditions{RatePerS: c.rate, LedgerSync: c.synced}}
+		if got := plan.duration(entry); got != c.want {
+			t.Errorf("%s is measured for %v, want %v", c.name, got, c.want)
+		}
+	}
+}

@@ -20,13 +20,22 @@ import (
 // counts however much the machine was disturbed.
 const RepeatEnv = monitor.RepeatEnv
 
-// duration returns the measured time of each path in a round under the conditions.
-func (p Plan) duration(c results.Conditions) time.Duration {
-	if !p.OneRate || c.RatePerS == p.Rate {
+// duration returns the measured time of an entry in each round.
+func (p Plan) duration(entry results.Path) time.Duration {
+	lasting := func(jobs, rate float64) time.Duration { return time.Duration(jobs / rate * float64(time.Second)) }
+	planned := p.Rate * p.Duration.Seconds()
+	switch {
+	case p.OneRate && entry.RatePerS != p.Rate:
+		return max(p.Duration, lasting(min(planned, roundSamples*5/4), max(entry.RatePerS, LowRate)))
+	case p.OneRate || p.Keys > 0 || !entry.JobOnly && !entry.LedgerSync:
 		return p.Duration
 	}
-	jobs := min(p.Rate*p.Duration.Seconds(), roundSamples*5/4)
-	return max(p.Duration, time.Duration(jobs/max(c.RatePerS, LowRate)*float64(time.Second)))
+	// These rounds come on top of those of the acquire, and are there for the cost at P50, which needs few samples.
+	jobs := float64(medianSamples)
+	if entry.JobOnly { // its P99 is shown too, so a lower rate must not reduce the samples further
+		jobs = max(jobs, planned/2)
+	}
+	return min(p.Duration, max(p.Duration/2, lasting(jobs, entry.RatePerS), 2*p.slice(entry.Conditions)))
 }
 
 // isolated reports whether a path must be measured alone, instead of taking turns with the others in short
@@ -39,7 +48,7 @@ func (p Plan) isolated(path workloads.Path, entry results.Path) bool {
 		analysis.Saturated(entry) || // would leave a backlog for the next path
 		p.Keys > 0 || // would contend for the next path's locks
 		p.Share.Count > 0 || // drivers start within an RTT of each other, which would mix short slices
-		p.slice(entry.Conditions) > p.duration(entry.Conditions)
+		p.slice(entry.Conditions) > p.duration(entry)
 }
 
 // rounds measures the paths of a record on a testbed, round by round. Paths with the same conditions form a
@@ -52,7 +61,7 @@ type rounds struct {
 	watch   func(experiment.Progress)
 
 	start    time.Time
-	measured int // rounds since start
+	expected time.Duration // the sum of roundLength over the rounds since start
 }
 
 // measure adds runs to the record until no comparison needs another round. When ctx ends it returns without an error.
@@ -70,7 +79,7 @@ func (r *rounds) measure(ctx context.Context) error {
 				abort(c, err)
 				return err
 			}
-			r.measured++
+			r.expected += r.testbed.plan.roundLength(c)
 		default:
 			i++
 		}
@@ -134,16 +143,22 @@ func (p Plan) remaining(c results.Comparison, budget int) int {
 	return max(planned, min(missing, budget))
 }
 
+// roundLength returns for how long a round of the comparison sends load.
+func (p Plan) roundLength(c results.Comparison) time.Duration {
+	paths, each := time.Duration(len(c.Paths)), p.duration(*c.Paths[0])
+	if p.Share.Count > 0 { // each path has a schedule of its own
+		return paths * (startDelay + p.Warmup + each)
+	}
+	return p.Warmup + paths*each
+}
+
 func (r *rounds) progress() experiment.Progress {
 	plan, remaining := r.testbed.plan, r.remaining()
 	p := experiment.Progress{Step: "measuring", Unit: "rounds"}
 	for i, c := range results.Comparisons(r.record.Paths) {
-		each := plan.Warmup + time.Duration(len(c.Paths))*plan.duration(c.Conditions)
-		if plan.Share.Count > 0 { // each path has a schedule of its own
-			each = time.Duration(len(c.Paths)) * (startDelay + plan.Warmup + plan.duration(c.Conditions))
-		}
-		if r.measured > 0 {
-			each = time.Since(r.start) / time.Duration(r.measured)
+		each := plan.roundLength(c)
+		if r.expected > 0 { // connecting, auditing and saving take time too
+			each = time.Duration(float64(each) * float64(time.Since(r.start)) / float64(r.expected))
 		}
 		p.Done += c.Rounds() + c.Discarded()
 		p.Total += c.Rounds() + c.Discarded() + remaining[i]
@@ -177,7 +192,7 @@ func (r *rounds) round(ctx context.Context, c results.Comparison, progress exper
 		if len(group) == 0 {
 			continue
 		}
-		s := Schedule{Conditions: c.Conditions, Duration: t.plan.duration(c.Conditions), Round: number, LogDir: r.logDir}
+		s := Schedule{Conditions: c.Conditions, Duration: t.plan.duration(*c.Paths[0]), Round: number, LogDir: r.logDir}
 		s.Hot = t.plan.Keys > 0
 		for _, entry := range group {
 			s.Paths = append(s.Paths, t.Path(*entry))

@@ -47,8 +47,10 @@ type demand struct {
 	written    uint64 // bytes, to disk
 }
 
+// StealResolution is the step in which the kernel reports the steal of each CPU.
+const StealResolution = 10 * time.Millisecond
+
 // Steal returns the time that a hypervisor has taken from our CPUs since an earlier reading, summed over the CPUs.
-// Its resolution is 10 ms for each CPU.
 func (m Machine) Steal(before Machine) time.Duration { return max(0, m.steal-before.steal) }
 
 // OtherCPUTime estimates how long other processes have run on our CPUs since an earlier reading. It includes those

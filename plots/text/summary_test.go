@@ -72,6 +72,13 @@ func TestSummary_Golden(t *testing.T) {
 				p.Runs[2].OthersHidden = true
 			})
 		},
+		"paused-in-snapshot": func(r *results.Record) {
+			eachPath(r, func(p *results.Path) {
+				fast, slow := slices.Repeat([]int64{100e3}, 400), slices.Repeat([]int64{250e6}, 100)
+				p.Runs[2] = resultstest.Run(2, slices.Concat(fast, slow)...)
+				p.Runs[2].Noise = results.Noise{WindowNS: 2e9, CPUs: 2, DriverPauseRatio: 0.1, Strained: true}
+			})
+		},
 		"job-queued": func(r *results.Record) {
 			jobs := fourPaths()
 			eachPath(r, func(p *results.Path) { p.JobQueued = true })

@@ -161,7 +161,11 @@ func stallNote(r *results.Record) string {
 		s := analysis.FindStalls(r.Paths, span)
 		if s.Significant() && s.LongestNS > 2*reportedNS {
 			reportedNS = s.LongestNS
-			if s.Uncertain {
+			switch {
+			case s.MachinePaused:
+				subject, caveat = "Something", "The whole machine paused in the same round, "+
+					"perhaps because a server forked, grew or wrote to disk."
+			case s.OthersHidden:
 				subject, caveat = "Something", "It may have been a process that lockcost cannot see from here."
 			}
 			stalls = append(stalls, fmt.Sprintf("during the %s, for up to %s", span, units.Duration(s.LongestNS)))

@@ -180,7 +180,7 @@ func noiseOf(runs []results.Run) roundNoise {
 			return roundNoise{number: r.number, keep: true}
 		}
 		r.keep = r.keep || unexplained(run)
-		for cause, level := range noiseLevels(run.Noise) {
+		for cause, level := range noiseLevels(unrelated(run.Noise)) {
 			levels[cause] += level / float64(len(runs))
 		}
 	}
@@ -192,6 +192,20 @@ func noiseOf(runs []results.Run) roundNoise {
 		}
 	}
 	return r
+}
+
+// unrelated returns the part of the noise that the servers cannot have caused. Discarding a round for the rest would
+// discard their stalls.
+func unrelated(n results.Noise) results.Noise {
+	if n.Strained {
+		n.StealRatio, n.DriverPauseRatio, n.OtherWritesBytes = 0, 0, 0
+	}
+	return n
+}
+
+// ambiguous reports whether the machine was paused in a run, and the servers may or may not have caused that.
+func ambiguous(run results.Run) bool {
+	return run.Strained && (run.StealRatio > maxSteal || run.DriverPauseRatio > maxDriverPause)
 }
 
 // noiseLevels converts each kind of noise to a level that can be compared with maxRoundNoise.
@@ -214,14 +228,15 @@ func writeRate(n results.Noise) float64 {
 
 // stalled reports whether an operation of a run was delayed for longer than the machine's noise can explain.
 func stalled(run results.Run) bool {
+	noise := unrelated(run.Noise)
 	// The acquires whose WAIT has timed out are only in SpanRefused.
-	if run.Unreplicated > 0 && run.Spans[results.SpanRefused].MaxNS > explainedDelay(run.Noise, results.SpanAcquire) {
+	if run.Unreplicated > 0 && run.Spans[results.SpanRefused].MaxNS > explainedDelay(noise, results.SpanAcquire) {
 		return true
 	}
 	return slices.ContainsFunc(results.Metrics, func(metric results.SpanName) bool {
 		span := run.Spans[metric]
 		median, ok := span.At(results.P50)
-		return ok && span.MaxNS-median > explainedDelay(run.Noise, metric)
+		return ok && span.MaxNS-median > explainedDelay(noise, metric)
 	})
 }
 

@@ -25,8 +25,10 @@ type Stalls struct {
 	// LongestNS is the longest stall of a server, minus the driver stalls that overlapped it. It is 0 if the machine's
 	// noise can explain every delay.
 	LongestNS int64
-	// Uncertain is set if processes that lockcost could not see may have caused that stall.
-	Uncertain bool
+	// OthersHidden is set if processes that lockcost could not see may have caused that stall.
+	OthersHidden bool
+	// MachinePaused is set if the whole machine was paused in every round with a stall, perhaps for a server's work.
+	MachinePaused bool
 	// Worst is the path whose P99 the stalls raised most. It is nil if they did not double the P99 of any path.
 	Worst *results.Path
 }
@@ -48,8 +50,10 @@ func FindStalls(paths []results.Path, span results.SpanName) (found Stalls) {
 		runs := slices.DeleteFunc(p.Usable(), func(run results.Run) bool { return !stalled(run) })
 		_, adjusted, err := hlog.MergeRuns(runs, span)
 		if err == nil && adjusted.Quantile(1) > max(stallFactor*normal, median+int64(delaySlack)) {
+			paused := !slices.ContainsFunc(runs, func(run results.Run) bool { return !ambiguous(run) })
+			found.MachinePaused = paused && (found.MachinePaused || found.LongestNS == 0)
 			found.LongestNS = max(found.LongestNS, adjusted.Quantile(1))
-			found.Uncertain = found.Uncertain || runs[0].OthersHidden
+			found.OthersHidden = found.OthersHidden || runs[0].OthersHidden
 		}
 		if factor := float64(p99.LowNS) / float64(normal); factor > worst && !p.Control {
 			worst, found.Worst = factor, &p

@@ -46,6 +46,9 @@ func (b *builder) startRedis(ctx context.Context) error {
 // full sync would be delayed by 5 s, during which WAIT does not count the replica.
 func (b *builder) redisConfig(srv *server) string {
 	config := redisDirectives(srv.Instance) + "repl-diskless-sync-delay 0\n"
+	if b.spec.NoSnapshots {
+		config += "save \"\"\n"
+	}
 	if b.spec.Durability == env.Strict {
 		config += "appendonly yes\nappendfsync always\n"
 	}

@@ -18,9 +18,6 @@ const RepeatEnv = "LOCKCOST_REPEAT"
 
 // WatchNoise starts watching what else this machine does. The caller must end that with the returned function, which
 // takes the time for which the driver was paused meanwhile. synced says whether a server syncs to disk in every job.
-//
-// Whatever the servers may have caused themselves is left out, because a round with noise is discarded, and their
-// stalls would be discarded with it.
 func WatchNoise(ctx context.Context, stack *env.Stack, synced bool,
 ) (end func(driverPaused time.Duration) results.Noise) {
 	if os.Getenv(RepeatEnv) == "off" {
@@ -56,16 +53,16 @@ func WatchNoise(ctx context.Context, stack *env.Stack, synced bool,
 		noise.CPUs, noise.OthersHidden = len(cpus), !after.Complete
 		capacity := float64(noise.WindowNS) * float64(max(len(cpus), 1))
 		noise.OtherProcessesRatio = float64(after.OtherCPUTime(before)) / capacity
-
-		// The hypervisor does a guest's disk I/O and provides its memory, so a snapshot, a large allocation or a synced
-		// commit can cause steal, and even stop the whole VM.
-		strained := func(n env.Node) bool { return n.Kind == env.KindRedis && after.Strained(n.PID, before) }
-		if synced || slices.ContainsFunc(stack.Nodes, strained) {
-			noise.DriverPauseRatio = 0
-			return noise
-		}
-		noise.StealRatio = float64(max(after.Steal(before), serversPaused)) / capacity
 		noise.OtherWritesBytes = after.OtherWrites(before)
+
+		steal := after.Steal(before)
+		if pauses != nil { // a harmless trickle of steal advances the kernel's count by a whole step now and then
+			steal = max(steal-usage.StealResolution, serversPaused)
+		}
+		noise.StealRatio = float64(steal) / capacity
+
+		strained := func(n env.Node) bool { return n.Kind == env.KindRedis && after.Strained(n.PID, before) }
+		noise.Strained = synced || slices.ContainsFunc(stack.Nodes, strained)
 		return noise
 	}
 }
