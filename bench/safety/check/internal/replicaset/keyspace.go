@@ -33,11 +33,13 @@ func (s *Set) Track(addr string, execute func(), record func([]trace.Change)) {
 	n := s.nodes[addr]
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if _, err := s.changes(n); err != nil { // a failover closes all connections
-		_, _ = s.changes(n)
+	if _, err := s.changes(n, s.expired); err != nil { // a failover closes all connections
+		_, _ = s.changes(n, s.expired)
 	}
 	execute()
-	changes, _ := s.changes(n) // if the server is gone, the command has failed too
+	var expiredSince []trace.Key
+	// If the server is gone, the command has failed too.
+	changes, _ := s.changes(n, func(k trace.Key) { expiredSince = append(expiredSince, k) })
 	for i, c := range changes {
 		if !c.Exists {
 			continue
@@ -51,11 +53,14 @@ func (s *Set) Track(addr string, execute func(), record func([]trace.Change)) {
 		}
 	}
 	record(changes)
+	for _, k := range expiredSince {
+		s.expired(k)
+	}
 }
 
 // changes returns what has happened to the keys since the last call, without their TTLs. It passes keys that have
-// expired to s.expired instead. The caller must hold n.mu.
-func (s *Set) changes(n *node) (changes []trace.Change, err error) {
+// expired to s.expired instead, or to expiredSince if that happened after their change. The caller must hold n.mu.
+func (s *Set) changes(n *node, expiredSince func(trace.Key)) (changes []trace.Change, err error) {
 	ctx, cancel := context.WithTimeout(context.Background(), syncTimeout)
 	defer cancel()
 	defer func() {
@@ -84,12 +89,15 @@ func (s *Set) changes(n *node) (changes []trace.Change, err error) {
 		db, event, _ := strings.Cut(strings.TrimPrefix(message.Channel, "__keyevent@"), "__:")
 		key := trace.Key{Name: message.Payload}
 		key.DB, _ = strconv.Atoi(db)
-		if event == "expired" {
+		i := slices.IndexFunc(changes, func(c trace.Change) bool { return c.Key == key })
+		switch {
+		case event == "expired" && i < 0:
 			s.expired(key)
 			continue
-		}
-		i := slices.IndexFunc(changes, func(c trace.Change) bool { return c.Key == key })
-		if i < 0 {
+		case event == "expired":
+			expiredSince(key)
+			continue
+		case i < 0:
 			i, changes = len(changes), append(changes, trace.Change{Key: key, Event: event})
 		}
 		if event != "expire" {
