@@ -1,13 +1,19 @@
 package failover
 
 import (
+	"context"
+	"errors"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
+	"lockcost/bench/internal/experiment"
 	"lockcost/env"
 	"lockcost/env/envtest"
+	"lockcost/env/poll"
 	"lockcost/results"
 	"lockcost/results/analysis"
 )
@@ -16,7 +22,10 @@ import (
 // faults at the provider make jobs fail on purpose.
 func serviceTrial(t *testing.T, common *shared, s Scenario, service results.Service) (results.Scenario, *outcome) {
 	t.Helper()
-	p := newPlan(t, func(p *Plan) { p.Service, p.TTL = &service, time.Duration(service.TTLNS) })
+	p := newPlan(t, func(p *Plan) {
+		p.Service, p.TTL = &service, time.Duration(service.TTLNS)
+		p.Sentinels = 1 // so that both clients learn of a failover at the same moment
+	})
 	c := p.cell(s, findPath(t, service.Path))
 	o, err := runAttempt(t, c, common, parallelTrials/3)
 	if err != nil {
@@ -50,10 +59,41 @@ func unprotected(s results.Service) analysis.Design {
 	return d
 }
 
-// Each formula of a review is within a factor of two of what real trials count. The times in
-// a formula come from another trial, as they do in a review.
+// withAnnouncement returns the planned failover of a review, which also stores in ns how long after the promotion
+// Sentinel has announced the new primary. That time does not depend on what the clients do.
+func withAnnouncement(ns *int64) Scenario {
+	s := ServiceScenarios()[1]
+	s.After = []step{awaitWrite(replicas), func(ctx context.Context, t *trial) error {
+		var g errgroup.Group
+		g.Go(func() error {
+			return poll.Until(ctx, envtest.Timeout, func() error {
+				*ns = int64(t.clock.Since(t.evidence.FirstWriteNS))
+				return experiment.ErrorIf(replicated(t).Promoted() == nil, "no announcement")
+			})
+		})
+		return errors.Join(timeSwitch(ctx, t), g.Wait())
+	}}
+	return s
+}
+
+// A review derives the length of a planned failover from the locks that the old primary grants.
+func TestService_TimesPlannedFailover(t *testing.T) {
+	envtest.Long(t)
+	t.Parallel()
+	probe := results.Service{Path: "setnx", TTLNS: 30e9, Traffic: ProbeTraffic(results.Traffic{HoldNS: 40e6}, 120)}
+	var want int64
+	_, o := serviceTrial(t, newShared(t, ""), withAnnouncement(&want), probe)
+	if got := o.trial.Times[results.OldPrimary]; got == 0 || got > 2*want || want > 2*got {
+		t.Errorf("the old primary granted locks for %v, but Sentinel announced the new one after %v",
+			time.Duration(got), time.Duration(want))
+	}
+}
+
+// Each formula of a review is within a factor of two of what real trials count. The times in a formula come from the
+// same trial, because no two failovers take equally long.
 func TestService_Formulas(t *testing.T) {
 	envtest.Long(t)
+	t.Parallel()
 	const rate, ms = 120, int64(time.Millisecond)
 	service := func(ttl, hold int64, retries int, delay int64) results.Service {
 		return results.Service{Path: "setnx", TTLNS: ttl * ms, Traffic: results.Traffic{
@@ -104,41 +144,34 @@ func TestService_Formulas(t *testing.T) {
 		"lost reply":                    {analysis.CauseLostReply, loseReplies, service(30_000, 40, 1, 2000), lostShare},
 	} {
 		t.Run(name, func(t *testing.T) {
-			compare := func(t *testing.T, o *outcome, timed results.Scenario, differ func(string, ...any)) {
-				times := analysis.FailoverTimesOf([]results.Scenario{timed})
-				risks := analysis.RisksOf(c.service, unprotected(c.service), times)
-				risk := risks[slices.IndexFunc(risks, func(r analysis.Risk) bool { return r.Cause == c.cause })]
-				if c.cause == analysis.CauseShortLease {
-					c.share = float64(o.ops.Header.EndNS) / float64(analysis.Day)
-				}
-				twice, unrecorded := harmed(o)
-				for harm, n := range map[string]struct{ counted, formula float64 }{
-					"charged twice": {twice, c.share * risk.Twice.Sum()},
-					"not recorded":  {unrecorded, c.share * risk.Unrecorded.Sum()},
-				} {
-					t.Logf("%s: %v, and %.0f by the formula", harm, n.counted, n.formula)
-					if max(n.counted, n.formula) >= 10 && (n.counted > 2*n.formula || n.formula > 2*n.counted) {
-						differ("%s: the two differ by more than a factor of two", harm)
-					}
-				}
-				if c.share*risk.Orders() < 20 {
-					t.Errorf("the formula gives %v orders, which are too few to test it", c.share*risk.Orders())
+			t.Parallel()
+			var announced int64
+			if c.cause == analysis.CausePlannedFailover {
+				c.scenario = withAnnouncement(&announced)
+			}
+			entry, o := serviceTrial(t, common, c.scenario, c.service)
+			times := analysis.FailoverTimesOf([]results.Scenario{entry})
+			if announced > 0 { // only the traffic of a probe lets the trial itself time a planned failover
+				times = analysis.FailoverTimes{PlannedFailovers: 1, OldPrimaryNS: announced}
+			}
+			risks := analysis.RisksOf(c.service, unprotected(c.service), times)
+			risk := risks[slices.IndexFunc(risks, func(r analysis.Risk) bool { return r.Cause == c.cause })]
+			if c.cause == analysis.CauseShortLease {
+				c.share = float64(o.ops.Header.EndNS) / float64(analysis.Day)
+			}
+			twice, unrecorded := harmed(o)
+			for harm, n := range map[string]struct{ counted, formula float64 }{
+				"charged twice": {twice, c.share * risk.Twice.Sum()},
+				"not recorded":  {unrecorded, c.share * risk.Unrecorded.Sum()},
+			} {
+				t.Logf("%s: %v, and %.0f by the formula", harm, n.counted, n.formula)
+				if max(n.counted, n.formula) >= 10 && (n.counted > 2*n.formula || n.formula > 2*n.counted) {
+					t.Errorf("%s: the two differ by more than a factor of two", harm)
 				}
 			}
-			if c.cause != analysis.CausePlannedFailover {
-				t.Parallel()
-				entry, o := serviceTrial(t, common, c.scenario, c.service)
-				compare(t, o, entry, t.Errorf)
-				return
+			if c.share*risk.Orders() < 20 {
+				t.Errorf("the formula gives %v orders, which are too few to test it", c.share*risk.Orders())
 			}
-			// Only the traffic of a probe can time a planned failover, so this compares the lengths of two failovers.
-			envtest.Retry(t, func(t *testing.T, times *envtest.Times) {
-				probe := service(30_000, 40, 0, 0)
-				probe.Traffic = ProbeTraffic(probe.Traffic, rate)
-				timed, _ := serviceTrial(t, common, planned, probe)
-				_, o := serviceTrial(t, common, planned, c.service)
-				compare(t, o, timed, times.Errorf)
-			})
 		})
 	}
 }
