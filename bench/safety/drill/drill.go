@@ -19,7 +19,7 @@ import (
 	"lockcost/bench/internal/experiment"
 	"lockcost/bench/internal/primary"
 	"lockcost/bench/safety/history"
-	"lockcost/bench/safety/internal/check"
+	"lockcost/bench/safety/internal/judge"
 	"lockcost/bench/safety/internal/traffic"
 	"lockcost/env"
 	"lockcost/env/poll"
@@ -165,7 +165,7 @@ func (d *drill) finish(ctx context.Context, dir *store.Dir[results.Drill]) (err 
 		r.Paths = append(r.Paths, result)
 		err = errors.Join(err, historyErr)
 	}
-	r.Inconclusive = check.DrillInconclusive(r)
+	r.Inconclusive = judge.DrillInconclusive(r)
 	// Save once before the audit, because the audit may wait for a dead server until the user kills lockcost.
 	err = errors.Join(err, dir.Save(r))
 

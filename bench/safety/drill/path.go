@@ -7,8 +7,8 @@ import (
 	"sync"
 
 	"lockcost/bench/safety/history"
-	"lockcost/bench/safety/internal/check"
 	"lockcost/bench/safety/internal/client"
+	"lockcost/bench/safety/internal/judge"
 	"lockcost/bench/safety/internal/traffic"
 	"lockcost/env"
 	"lockcost/results"
@@ -27,7 +27,7 @@ type pathRun struct {
 
 	mu      sync.Mutex
 	orders  int64 // number of orders used so far
-	tally   check.Tally
+	tally   judge.Tally
 	history *history.Writer
 }
 
@@ -71,7 +71,7 @@ func (p *pathRun) finish(d *results.Drill) (results.DrillPath, error) {
 	if p.expired > 0 {
 		result.Errors[results.DriverOverloaded] = p.expired
 	}
-	return result, p.history.Close(check.DrillHeader(d, p.Label()))
+	return result, p.history.Close(judge.DrillHeader(d, p.Label()))
 }
 
 // lockNames yields the name of every lock that the paths requested.

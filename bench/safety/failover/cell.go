@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"lockcost/bench/safety/internal/check"
+	"lockcost/bench/safety/internal/judge"
 	"lockcost/bench/safety/internal/topology"
 	"lockcost/bench/safety/internal/traffic"
 	"lockcost/env"
@@ -95,10 +95,10 @@ func (p *Plan) cell(s Scenario, path workloads.Path) *cell {
 }
 
 // evidence returns the initial evidence for a trial of the cell, before anything has been observed.
-func (c *cell) evidence() *check.Evidence {
+func (c *cell) evidence() *judge.Evidence {
 	s := c.scenario
-	return &check.Evidence{
-		FaultNS:    check.NoFault,
+	return &judge.Evidence{
+		FaultNS:    judge.NoFault,
 		Locks:      c.path.Service() != nil,
 		OnePrimary: c.path.Service() == workloads.Redis,
 		Load:       !s.Needs.NoLoad,

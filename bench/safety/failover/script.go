@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"lockcost/bench/safety/history"
-	"lockcost/bench/safety/internal/check"
+	"lockcost/bench/safety/internal/judge"
 	"lockcost/bench/safety/internal/topology"
 	"lockcost/bench/safety/internal/traffic"
 	"lockcost/env"
@@ -75,7 +75,7 @@ func (c *cell) run(ctx context.Context, common *shared, exclusive bool) (_ *outc
 		Scenario: c.scenario.Name, Variant: c.scenario.Variant, Path: c.path.Label(), StartedAt: e.Trial.StartedAt,
 		FaultNS: e.FaultNS, EndNS: e.EndNS, TTLNS: int64(c.ttl()), Charges: e.Charges, Payments: e.Payments,
 	}
-	return &outcome{trial: check.Trial(e), ops: history.History{Header: header, Ops: e.Ops}}, err
+	return &outcome{trial: judge.Trial(e), ops: history.History{Header: header, Ops: e.Ops}}, err
 }
 
 // runSteps runs the scenario's steps, and returns when all traffic has ended.
@@ -152,13 +152,13 @@ func (t *trial) retryUnpaid(ctx context.Context) error {
 		return err
 	}
 	for {
-		if err := t.traffic.Retry(ctx, check.ToRetry(e), retryPeriod); err != nil {
+		if err := t.traffic.Retry(ctx, judge.ToRetry(e), retryPeriod); err != nil {
 			return err
 		}
 		e.RetryLimit += retryPeriod
 		r, ok := t.topology.(*topology.Replicated)
 		e.NoReplica = ok && (t.cell.path.WaitsForReplicas() || t.cell.scenario.Needs.MinReplicas) && r.Alone(ctx)
-		if err := t.collect(ctx); err != nil || e.RetryLimit >= t.retryLimit(check.Liveness(e).Unpaid) {
+		if err := t.collect(ctx); err != nil || e.RetryLimit >= t.retryLimit(judge.Liveness(e).Unpaid) {
 			return err
 		}
 	}

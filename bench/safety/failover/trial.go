@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"lockcost/bench/safety/history"
-	"lockcost/bench/safety/internal/check"
 	"lockcost/bench/safety/internal/client"
+	"lockcost/bench/safety/internal/judge"
 	"lockcost/bench/safety/internal/topology"
 	"lockcost/bench/safety/internal/traffic"
 	"lockcost/env"
@@ -40,7 +40,7 @@ type trial struct {
 	traffic  *traffic.Traffic
 	takeover *traffic.Takeover // nil under load
 	gone     map[int64]bool    // the orders of takeover whose locks have expired or were evicted
-	evidence *check.Evidence
+	evidence *judge.Evidence
 
 	injectedNS int64 // when the fault was in full effect
 }

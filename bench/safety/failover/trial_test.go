@@ -16,7 +16,7 @@ import (
 
 	"lockcost/bench/internal/experiment"
 	"lockcost/bench/safety/history"
-	"lockcost/bench/safety/internal/check"
+	"lockcost/bench/safety/internal/judge"
 	"lockcost/env"
 	"lockcost/env/envtest"
 	"lockcost/env/poll"
@@ -283,7 +283,7 @@ func TestTrial_FalseFailover(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if o.trial.Inconclusive != falseFailover || o.ops.FaultNS != check.NoFault {
+	if o.trial.Inconclusive != falseFailover || o.ops.FaultNS != judge.NoFault {
 		t.Errorf("inconclusive %q, fault at %d; want %q and no fault", o.trial.Inconclusive, o.ops.FaultNS, falseFailover)
 	}
 }

@@ -1,7 +1,7 @@
-// Package check computes the result of a trial from what was observed in it. The result says which anomalies
+// Package judge computes the result of a trial from what was observed in it. The result says which anomalies
 // occurred, how long the outage lasted and whether all orders could still be paid, or why the trial is
 // inconclusive. The package does no I/O.
-package check
+package judge
 
 import (
 	"cmp"
