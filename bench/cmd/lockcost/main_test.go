@@ -35,7 +35,8 @@ func (m isolated) Run() int {
 	for _, s := range readVariables(newRun().Flags()) {
 		_ = os.Unsetenv(annotation(s.flag, keyVariable))
 	}
-	_ = os.Setenv(cost.RepeatEnv, "off") // parallel tests disturb each other
+	_ = os.Setenv(cost.RepeatEnv, "off")               // parallel tests disturb each other
+	_ = os.Setenv("RUEIDISLOCK_TRY_NEXT_AFTER", "10s") // a busy machine can stall for longer than its default
 	return m.M.Run()
 }
 

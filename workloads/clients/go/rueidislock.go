@@ -182,9 +182,13 @@ func main() {
 	if err != nil {
 		log.Fatal(err)
 	}
+	attemptTimeout, err := time.ParseDuration(cmp.Or(os.Getenv("RUEIDISLOCK_TRY_NEXT_AFTER"), "0")) // 0 is its default
+	if err != nil {
+		log.Fatalf("RUEIDISLOCK_TRY_NEXT_AFTER: %v", err)
+	}
 	prefix := os.Getenv("LOCKCOST_PREFIX")
 	locker, err := rueidislock.NewLocker(rueidislock.LockerOption{
-		ClientOption: connection(), KeyValidity: ttl,
+		ClientOption: connection(), KeyValidity: ttl, TryNextAfter: attemptTimeout,
 		KeyPrefix: strings.TrimSuffix(prefix, ":"),
 		// As its documentation advises for a single Redis of version 7.0.5 or later.
 		KeyMajority: 1, NoLoopTracking: true,
