@@ -81,6 +81,9 @@ reference: ## measure a published reference again (NAME=charge; without NAME, li
 
 ##@ Build and install
 
+# The compiler needs a sixth less time if it collects its garbage less often.
+build lint: export GOGC ?= 400
+
 build: ## bin/lockcost
 	go build -buildvcs=auto -o $(BIN) ./bench/cmd/lockcost
 
@@ -163,8 +166,8 @@ PARTS := $(addprefix test-,command check faults libraries servers containers rac
 .PHONY: $(PARTS)
 
 test-all: $(PARTS) ## all of these parts, one after the other; .ci/run is faster
-test-command: deps test-deps clients examples ## the commands from end to end, and the examples of check
-test-check: deps stripe-libraries test-image ## the faults and verdicts of check, and its provider
+test-command: deps test-deps clients ## the commands from end to end
+test-check: deps stripe-libraries test-image ## the faults and verdicts of check, its provider and its examples
 test-faults: deps versions clients ## the scenarios of failover, drills and reviews
 test-libraries: deps test-deps clients ## the paths and the lock libraries
 test-servers: deps test-deps test-image ## starting and finding servers, the result files and the figures

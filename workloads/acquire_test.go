@@ -26,7 +26,7 @@ func TestPath_Acquire(t *testing.T) {
 		"setnx-wait", "setnx-wait:round-trips=2",
 		"redlock",
 	}
-	if !testing.Short() {
+	if !envtest.Short(t) {
 		specs = append(specs, "etcd", "zookeeper", "postgres-advisory")
 	}
 	need := env.Spec{NoRedis: true}

@@ -13,6 +13,7 @@ import (
 
 // The address of one node, even a replica, is enough to measure all shards.
 func TestRun_ExternalCluster(t *testing.T) {
+	t.Parallel()
 	envtest.Long(t)
 	for _, v := range []processtest.Version{processtest.Installed, processtest.NewestValkey()} {
 		t.Run(v.Name, func(t *testing.T) {

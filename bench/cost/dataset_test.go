@@ -14,6 +14,7 @@ import (
 )
 
 func TestAudit_WrongData(t *testing.T) {
+	t.Parallel()
 	stack := processtest.Start(t, env.Spec{Ledger: true})
 	plan := faultPlan(mustFind(t, "setnx"))
 	plan.Ledger, plan.Keys = true, 1

@@ -176,6 +176,7 @@ func testMeasureDriverStall(t *testing.T, times *envtest.Times) {
 // With the replica stopped, each WAIT takes its full 100 ms timeout, so four workers
 // complete 40 of the 200 operations a second.
 func TestMeasure_TooFewWorkers(t *testing.T) {
+	t.Parallel()
 	envtest.Long(t)
 	stack := processtest.Start(t, env.Spec{Replicas: 1})
 	plan := faultPlan(mustFind(t, "setnx-wait"))
@@ -203,6 +204,7 @@ func TestMeasure_TooFewWorkers(t *testing.T) {
 
 // With an unresponsive Redis every operation times out, however many workers there are.
 func TestMeasure_UnresponsiveRedis(t *testing.T) {
+	t.Parallel()
 	envtest.Long(t)
 	stack := processtest.Start(t, env.Spec{})
 	plan := faultPlan(mustFind(t, "setnx"))
@@ -250,6 +252,7 @@ func TestMeasure_ReplicaRestart(t *testing.T) {
 }
 
 func TestMeasure_PoolExhausted(t *testing.T) {
+	t.Parallel()
 	envtest.Long(t)
 	stack := processtest.Start(t, env.Spec{Replicas: 1})
 	plan := faultPlan(mustFind(t, "setnx-wait:pool=1"))
@@ -269,6 +272,7 @@ func TestMeasure_PoolExhausted(t *testing.T) {
 }
 
 func TestMeasure_Contention(t *testing.T) {
+	t.Parallel()
 	stack := processtest.Start(t, env.Spec{})
 	plan := faultPlan(mustFind(t, "setnx"))
 	plan.Keys = 1

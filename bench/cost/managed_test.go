@@ -79,6 +79,7 @@ const (
 )
 
 func TestRun_UnavailableCommands(t *testing.T) {
+	t.Parallel()
 	rename := func(commands ...string) string {
 		return "rename-command " + strings.Join(commands, " ''\nrename-command ") + " ''"
 	}
@@ -118,6 +119,7 @@ func TestRun_UnavailableCommands(t *testing.T) {
 }
 
 func TestRun_NoReplica(t *testing.T) {
+	t.Parallel()
 	envtest.Long(t)
 	for name, setting := range map[string]string{"with INFO": "", "without INFO": "rename-command INFO ''"} {
 		t.Run(name, func(t *testing.T) {
@@ -128,6 +130,7 @@ func TestRun_NoReplica(t *testing.T) {
 }
 
 func TestRun_DocumentedACL(t *testing.T) {
+	t.Parallel()
 	envtest.Long(t)
 	readme, err := os.ReadFile("../../env/README.md")
 	if err != nil {
@@ -149,6 +152,7 @@ func TestRun_DocumentedACL(t *testing.T) {
 }
 
 func TestRun_Twemproxy(t *testing.T) {
+	t.Parallel()
 	t.Run("one backend", func(t *testing.T) {
 		t.Parallel()
 		backend := processtest.Redis(t)
@@ -166,6 +170,7 @@ func TestRun_Twemproxy(t *testing.T) {
 }
 
 func TestRun_HAProxyFailover(t *testing.T) {
+	t.Parallel()
 	envtest.Long(t)
 	servers := processtest.Start(t, env.Spec{Replicas: 1})
 	stack := connect(t, processtest.HAProxy(t, servers.Redis.Addrs()...))

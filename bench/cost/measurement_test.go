@@ -15,6 +15,7 @@ import (
 // The primary is killed after one second. The run must continue on the promoted replica
 // and record the failover.
 func TestMeasure_SentinelFailover(t *testing.T) {
+	t.Parallel()
 	envtest.Long(t)
 	stack := processtest.Start(t, env.Spec{Replicas: 1, Sentinels: 3, DownAfter: 500 * time.Millisecond})
 	plan := faultPlan(mustFind(t, "setnx"))

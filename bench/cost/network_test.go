@@ -60,6 +60,7 @@ func checkProxy(t *testing.T, got *results.MeasuredRTT, wantNS int64) {
 }
 
 func TestMeasure_ProxyBypassed(t *testing.T) {
+	t.Parallel()
 	plan := rttPlan(t)
 	plan.Duration = 2 * time.Second
 	stack := processtest.Start(t, plan.Spec())

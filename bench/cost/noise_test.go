@@ -50,6 +50,7 @@ func inRound(round int) func(results.Run) bool {
 }
 
 func TestRun_RepeatsDisturbedRound(t *testing.T) {
+	envtest.Long(t) // the other rounds need an idle machine
 	plan, stack := noisePlan(t)
 	dir := newRunDir(t)
 	_, err := Run(t.Context(), plan, stack, dir, nil, disturbIn(t, func(round int) bool { return round == 1 }))

@@ -158,6 +158,7 @@ func testRunLedgerStall(t *testing.T, times *envtest.Times) {
 }
 
 func TestRun_OutOfMemory(t *testing.T) {
+	t.Parallel()
 	envtest.Long(t)
 	plan := runPlan(t, "setnx")
 	plan.Rounds = 4
@@ -181,6 +182,7 @@ func TestRun_OutOfMemory(t *testing.T) {
 }
 
 func TestRun_ResumeAfterServerDied(t *testing.T) {
+	t.Parallel()
 	envtest.Long(t)
 	plan, dir := runPlan(t, "setnx"), newRunDir(t)
 	stack := processtest.Start(t, plan.Spec())
@@ -250,6 +252,7 @@ func testRunExtraRoundTrips(t *testing.T, times *envtest.Times) {
 }
 
 func TestRun_LedgerSync(t *testing.T) {
+	t.Parallel()
 	envtest.Long(t)
 	plan := runPlan(t, "setnx", "fencing")
 	plan.Rate, plan.Rounds, plan.Ledger, plan.LedgerSync = 50, 1, true, true

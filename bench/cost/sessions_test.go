@@ -12,6 +12,7 @@ import (
 
 // A lost session is reported even if no operation failed.
 func TestMeasure_SessionLost(t *testing.T) {
+	t.Parallel()
 	const ttl = time.Second
 	stack := processtest.Start(t, env.Spec{Services: env.Services{etcd.Servers: 1, zookeeper.Servers: 1}, MinSession: ttl})
 	for path, node := range map[string]string{"etcd": "etcd-1", "zookeeper": "zookeeper-1"} {

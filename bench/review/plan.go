@@ -28,13 +28,14 @@ type Plan struct {
 	results.Service
 	Paths  []workloads.Path // the paths whose labels Designs returns
 	Trials int              // how many trials are used to time a planned failover
+	Rounds int              // how many rounds measure the cost of the remedies
 	Seed   uint64
 	Drill  *results.Drill // results of a drill to show in the review; may be nil
 }
 
 // DefaultPlan returns the defaults of `lockcost review`. The caller adds the paths.
 func DefaultPlan() Plan {
-	return Plan{Trials: 12, Service: results.Service{
+	return Plan{Trials: 12, Rounds: 7, Service: results.Service{
 		Replicas: 1, DownAfterNS: int64(5 * time.Second), TTLNS: int64(workloads.DefaultLockSettings().TTL),
 		ReplicaRTTNS: int64(time.Millisecond), LedgerRTTNS: int64(time.Millisecond),
 		ReplicationLagNS: int64(time.Second), HotShare: 1,
@@ -205,7 +206,7 @@ func (p Plan) run(paths []workloads.Path, rate float64) cost.Plan {
 func (p Plan) cost() cost.Plan {
 	const rate = 500
 	c := p.run(remedies(false), rate)
-	c.AcquireTimeout, c.Rounds = 0, 7        // nobody waits: every order has its own lock
+	c.AcquireTimeout, c.Rounds = 0, p.Rounds // nobody waits: every order has its own lock
 	c.Duration = c.DefaultDuration() * 5 / 4 // leaves enough samples for a P99 even if a driver stall excludes some
 	return c
 }

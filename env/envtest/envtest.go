@@ -53,6 +53,15 @@ func Long(t testing.TB) {
 	}
 }
 
+// Short reports whether a test must leave out its long cases. Unlike testing.Short, it records that as a skipped
+// subtest, from which CI learns that the test has to run again among the long ones.
+func Short(t *testing.T) bool {
+	if testing.Short() {
+		t.Run("long cases", func(t *testing.T) { Long(t) })
+	}
+	return testing.Short()
+}
+
 // Missing skips the test for lack of a prerequisite, or fails it if CI is set.
 func Missing(t testing.TB, what any) {
 	t.Helper()

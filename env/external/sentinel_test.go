@@ -123,6 +123,7 @@ func TestStart_DefaultPorts(t *testing.T) {
 
 // After a failover the Sentinels supply the address, and --redis only the credentials.
 func TestSentinel_StalePrimaryAddress(t *testing.T) {
+	t.Parallel()
 	envtest.Long(t)
 	stack := processtest.Start(t, env.Spec{Replicas: 2, Sentinels: 3, DownAfter: 500 * time.Millisecond})
 	p := external.Provider{Redis: stack.Redis.Primary, Sentinels: stack.Redis.Sentinels}

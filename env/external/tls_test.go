@@ -46,7 +46,7 @@ func TestTLS_Certificates(t *testing.T) {
 
 		old := processtest.RedisOf(t, v, append(ca.Redis(t, "yes", "127.0.0.1"), `tls-protocols "TLSv1.2"`)...)
 		wantError(t, provider(old, env.TLSOptions{CA: ca.File}), env.Spec{}, old, "requires a client certificate")
-		if testing.Short() {
+		if envtest.Short(t) {
 			return // Redis does not answer the handshake, so it takes a timeout
 		}
 		plain := processtest.RedisOf(t, v)

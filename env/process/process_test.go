@@ -24,7 +24,7 @@ import (
 
 func TestServers_ExitWithKilledDriver(t *testing.T) {
 	installed, with := env.Spec{Ledger: true}, "redis"
-	if !testing.Short() {
+	if !envtest.Short(t) {
 		installed.Services, with = env.Services{etcd.Servers: 1, zookeeper.Servers: 1}, "services"
 	}
 	_ = processtest.Start(t, installed).Close() // skips the test if something is missing

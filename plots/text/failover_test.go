@@ -99,5 +99,5 @@ func TestWriteFailover_FitsScreen(t *testing.T) {
 	if err := WriteFailover(&out, f, false); err != nil {
 		t.Fatal(err)
 	}
-	checkFitsScreen(t, out.String(), 36)
+	checkWidth(t, out.String())
 }

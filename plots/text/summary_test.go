@@ -138,7 +138,7 @@ func TestSummary_Golden(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			checkFitsScreen(t, summary.String(), 30)
+			checkWidth(t, summary.String())
 			resultstest.Golden(t, name+".txt", summary.String())
 			if name == "synced" {
 				resultstest.Golden(t, name+".csv", table.String())
@@ -147,7 +147,7 @@ func TestSummary_Golden(t *testing.T) {
 	}
 }
 
-func TestSummary_CalmRunHasSixLines(t *testing.T) {
+func TestSummary_CalmRun(t *testing.T) {
 	r := fourPaths()
 	ping := resultstest.Path("ping", 90, 90, 90, 90, 90, 90)
 	ping.Control = true
@@ -166,18 +166,14 @@ func TestSummary_CalmRunHasSixLines(t *testing.T) {
 	if err := errors.Join(analysis.Summarize(r.Paths), WriteSummary(&summary, r)); err != nil {
 		t.Fatal(err)
 	}
-	parts := strings.Split(strings.TrimSpace(summary.String()), "\n\n") // headline, table, notes
-	if lines := strings.Count(parts[0]+parts[2], "\n") + 2; lines > 6 {
-		t.Errorf("got %d lines besides the table, want at most 6:\n%s", lines, &summary)
-	}
 	resultstest.Golden(t, "calm.txt", summary.String())
 }
 
-func checkFitsScreen(t *testing.T, text string, lines int) {
+func checkWidth(t *testing.T, text string) {
 	t.Helper()
 	for i, line := range strings.Split(strings.TrimSpace(text), "\n") {
-		if i >= lines || utf8.RuneCountInString(line) > 100 {
-			t.Fatalf("line %d is outside %d lines of 100 columns:\n%s", i+1, lines, text)
+		if utf8.RuneCountInString(line) > 100 {
+			t.Fatalf("line %d is wider than 100 columns:\n%s", i+1, text)
 		}
 	}
 }

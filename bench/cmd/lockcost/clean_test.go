@@ -288,6 +288,6 @@ func TestCleanup_EveryPath(t *testing.T) {
 		RedlockNodes: 3, Services: env.Services{etcd.Servers: 1, zookeeper.Servers: 1, postgres.Servers: 1},
 	})
 	d.testComplete(t, paths)
-	d.testInterrupt(t, paths)
+	d.testInterrupt(t, persistent)
 	d.testKill(t, persistent)
 }

@@ -94,7 +94,8 @@ func TestRun_StaysWithinMaxclients(t *testing.T) {
 			args = []string{"--sentinel", s.Redis.Sentinels[0], "--master-name", s.Redis.MasterName}
 		}
 		peak, rejected := watchClients(t, limited, "connected_clients"), watchClients(t, limited, "rejected_connections")
-		measured(t, args...)
+		// The long timeout makes the pool want 100 connections, and the low rate keeps its need independent of the RTT.
+		measured(t, append(args, "--rate", "100", "--duration", "200ms", "--wait-timeout", "1s", "--op-timeout", "5s")...)
 		if n, r := peak(), rejected(); n < c.least || n > c.most || r > 0 {
 			t.Errorf("%+v: %d clients at once and %d rejected, want %d to %d and none", c, n, r, c.least, c.most)
 		}
@@ -159,14 +160,14 @@ func TestRun_AdvisesOnALimitThatCannotBeRead(t *testing.T) {
 	s := processtest.Start(t, env.Spec{Ledger: true, Durability: env.Relaxed})
 	ledger := must(database.Parse(s.Ledger))(t)
 	for _, args := range [][]string{
-		{"--rate", "500", "--redis", tcpProxy(t, 20, s.Redis.Primary)},
-		{"--rate", "500", "--redis", processtest.Redis(t, "maxclients 20",
+		{"--rate", "250", "--redis", tcpProxy(t, 20, s.Redis.Primary)},
+		{"--rate", "250", "--redis", processtest.Redis(t, "maxclients 20",
 			`rename-command INFO ""`, `rename-command CONFIG ""`)},
 		// The ledger's pool is large at any rate. But the connections that the load needs grow with the rate and
 		// the measured RTT, so a higher rate could exceed the advised limit on a busy machine.
 		{"--rate", "10", "--redis", s.Redis.Primary, "--ledger", ledger.WithAddr(tcpProxy(t, 20, ledger.Addr))},
 	} {
-		args = append(args, "--paths", "setnx")
+		args = append(args, "--paths", "setnx", "--duration", "500ms")
 		advice := refused(t, exitFailed, `served only \d+ of \d+ connections.*try (--max-connections \d+)`, args...)
 		measured(t, append(args, strings.Fields(advice[1])...)...)
 	}

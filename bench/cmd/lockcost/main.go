@@ -23,6 +23,7 @@ import (
 	"lockcost/bench/cost"
 	"lockcost/bench/internal/experiment"
 	"lockcost/bench/load"
+	"lockcost/bench/review"
 	"lockcost/bench/safety/failover"
 	"lockcost/env/placement"
 	"lockcost/env/reexec"
@@ -65,7 +66,11 @@ func subprocesses() []reexec.Worker {
 // run executes the command line and returns the exit status. Results go to stdout,
 // everything else to stderr.
 func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
-	root := newRoot()
+	return execute(ctx, newRoot(), args, stdout, stderr)
+}
+
+// execute runs a command, prints its error, and returns the exit status.
+func execute(ctx context.Context, root *cobra.Command, args []string, stdout, stderr io.Writer) int {
 	root.SetArgs(args)
 	root.SetOut(stdout)
 	root.SetErr(stderr)
@@ -154,7 +159,7 @@ system was saturated; 4 wrong data, a lost lock or a missed SLO; 130 interrupted
 	root.PersistentFlags().String("config", "", "YAML `file` of flag values; flags and environment variables override it")
 	root.PersistentFlags().Bool("help-all", false, "print this help with all flags")
 	root.AddCommand(
-		newReview(),
+		newReview(review.DefaultPlan()),
 		newCheck(),
 		newRun(),
 		newFailover(),

@@ -37,8 +37,8 @@ type reviewFlags struct {
 	drillDir            string
 }
 
-func newReview() *cobra.Command {
-	f := &reviewFlags{plan: review.DefaultPlan()}
+func newReview(defaults review.Plan) *cobra.Command {
+	f := &reviewFlags{plan: defaults}
 	c := &cobra.Command{
 		Use:   "review",
 		Short: "Answer a capacity review for your service, on one page",

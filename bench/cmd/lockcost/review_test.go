@@ -7,6 +7,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/spf13/cobra"
+
+	"lockcost/bench/review"
 	"lockcost/env/envtest"
 	"lockcost/env/process/processtest"
 	"lockcost/plots/page"
@@ -29,6 +32,7 @@ func (c cancelOn) Write(p []byte) (int, error) {
 
 func TestReview_InterruptedAndResumed(t *testing.T) {
 	envtest.Long(t)
+	t.Parallel()
 	needServers(t)
 	_, err := postgres.Servers.Program()
 	processtest.SkipIfMissing(t, err)
@@ -47,7 +51,13 @@ func TestReview_InterruptedAndResumed(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	status, stdout, stderr := call(t, "review", "--out", dir)
+	plan := review.DefaultPlan()
+	plan.Rounds = 1 // no latency is judged here
+	root := &cobra.Command{Use: "lockcost"}
+	root.AddCommand(newReview(plan))
+	var out, errs strings.Builder
+	status := execute(t.Context(), root, []string{"review", "--out", dir}, &out, &errs)
+	stdout, stderr := out.String(), errs.String()
 	if status != exitOK && status != exitInconclusive { // other tests may spoil the latencies
 		t.Fatalf("resumed: got status %d, want 0 or 3: %s", status, stderr)
 	}

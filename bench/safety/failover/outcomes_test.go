@@ -119,7 +119,7 @@ func TestScenarios_Anomalies(t *testing.T) {
 		t.Run(service, func(t *testing.T) {
 			cases := expectations[service]
 			switch {
-			case testing.Short() && service == "setnx":
+			case service == "setnx" && envtest.Short(t):
 				cases = cases[:4]
 			default:
 				requireServer(t, service)

@@ -14,7 +14,7 @@ func TestProvider_AppendFsync(t *testing.T) { forEachProvider(t, testAppendFsync
 // testDurability checks the settings of every kind of server at each level.
 func testDurability(t *testing.T, start starter) {
 	envtest.Long(t)
-	one := lockServices(1)
+	one := lockServices(t, 1)
 	fsync := func(value string, want map[string]map[string]string) map[string]map[string]string {
 		for service := range one {
 			want[service.Name] = map[string]string{"fsync": value}

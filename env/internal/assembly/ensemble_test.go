@@ -15,7 +15,7 @@ func TestProvider_LeaderFailure(t *testing.T) { forEachProvider(t, testLeaderFai
 func TestProvider_StandaloneServices(t *testing.T) {
 	envtest.Long(t)
 	forEachProvider(t, func(t *testing.T, start starter) {
-		s := start(t, env.Spec{NoRedis: true, Services: lockServices(1), MinSession: 400 * time.Millisecond})
+		s := start(t, env.Spec{NoRedis: true, Services: lockServices(t, 1), MinSession: 400 * time.Millisecond})
 		if err := checkServices(t, s); err != nil {
 			t.Error(err)
 		}
@@ -44,7 +44,7 @@ func checkServices(t testing.TB, s *env.Stack) error {
 // If a leader is killed or paused, another server takes over.
 func testLeaderFailure(t *testing.T, start starter) {
 	envtest.Long(t)
-	three := lockServices(3)
+	three := lockServices(t, 3)
 	s := start(t, env.Spec{NoRedis: true, Services: three, Durability: env.Relaxed, MinSession: time.Second})
 	for service := range three {
 		t.Run(service.Name, func(t *testing.T) {

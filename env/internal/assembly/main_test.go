@@ -32,8 +32,8 @@ func forEachProvider(t *testing.T, test func(*testing.T, starter)) {
 }
 
 // lockServices returns n servers of each ensemble. Only make test-all installs them.
-func lockServices(n int) env.Services {
-	if testing.Short() {
+func lockServices(t *testing.T, n int) env.Services {
+	if envtest.Short(t) {
 		return nil
 	}
 	return env.Services{etcd.Servers: n, zookeeper.Servers: n}

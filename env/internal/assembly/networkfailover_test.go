@@ -14,6 +14,7 @@ import (
 // If the primary is killed before any replica has a write, the write is lost. A
 // lock that only the primary knows is lost in the same way.
 func TestNetwork_LostWrite(t *testing.T) {
+	t.Parallel()
 	envtest.Long(t)
 	s := processtest.Start(t, networkSpec)
 	const key = "lost"
@@ -67,6 +68,7 @@ func announcedAs(line, addr string) bool {
 // If only the Sentinels cannot reach the primary, it is replaced without
 // knowing it.
 func TestNetwork_SplitBrain(t *testing.T) {
+	t.Parallel()
 	envtest.Long(t)
 	s := processtest.Start(t, networkSpec)
 	setRoute(t, s, env.Sentinels, "primary", blackhole)

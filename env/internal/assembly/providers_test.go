@@ -19,7 +19,7 @@ func TestProvider_FullStack(t *testing.T) { forEachProvider(t, testFullStack) }
 func TestProvider_PausedReplica(t *testing.T) { forEachProvider(t, testPausedReplica) }
 
 func testFullStack(t *testing.T, start starter) {
-	services := lockServices(3)
+	services := lockServices(t, 3)
 	spec := env.Spec{
 		Replicas: 2, Sentinels: 3, Ledger: true, RedlockNodes: 5, Services: services, DownAfter: 500 * time.Millisecond,
 	}
