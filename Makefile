@@ -31,7 +31,7 @@ OR_INCONCLUSIVE = || [ $$? -eq 3 ]
 # Every server 1 ms away; then loopback; then the first network with a ledger that syncs. The
 # rounds are short, because a small machine measures the acquire and the job apart.
 RUN_FLAGS ?= --client-rtt 1ms,0 --replica-rtt 1ms,0 --ledger-rtt 1ms,0 --ledger-sync \
-	$(if $(QUICK),--rounds 6 --duration 400ms,--rounds 8 --duration 400ms)
+	--rounds $(if $(QUICK),6,8) --duration 400ms,job=200ms
 
 plots: core-deps build ## latency of the four paths, with figures (2 to 4 min; RUN_FLAGS='--rate 2000')
 	$(BIN) run --env process --out $(RUN) $(RUN_FLAGS) $(OR_INCONCLUSIVE)

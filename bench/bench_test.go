@@ -34,7 +34,7 @@ import (
 
 var benchPaths = flag.String("paths", "setnx,setnx-wait,fencing,idempotent", "comma-separated paths to benchmark")
 
-// defaultBenchtime gives each path ten rounds, and enough acquires for a P99.9.
+// defaultBenchtime gives each path ten rounds, and enough arrivals for a P99.9.
 const defaultBenchtime = "5000x"
 
 func TestMain(m *testing.M) {

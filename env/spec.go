@@ -29,7 +29,7 @@ type Spec struct {
 	// milliseconds.
 	RelaxedLedger bool
 	// NoSnapshots keeps Redis from saving an RDB file by itself. Under load it does so once a minute, and syncs the
-	// file, with the same effect on the machine.
+	// file, which can pause a small VM.
 	NoSnapshots bool
 	// MinSession is the shortest session timeout that the lock services must allow. Their tick intervals and
 	// timeouts are derived from it. 0 keeps their defaults, with which etcd raises shorter sessions to 2 s, and

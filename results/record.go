@@ -59,12 +59,13 @@ type Plan struct {
 	Paths         []string `json:"paths"` // controls first
 	Effect        Effect   `json:"effect"`
 	RatePerS      float64  `json:"rate_per_s"`
-	DurationNS    int64    `json:"duration_ns"` // measured time of each path in a round
-	WarmupNS      int64    `json:"warmup_ns"`   // load before the measured window
-	SliceNS       int64    `json:"slice_ns"`    // shortest turn of a path within a round
-	Rounds        int      `json:"rounds"`      // number of rounds on each network
-	Arrivals      string   `json:"arrivals"`    // constant or poisson
-	Workers       int      `json:"workers"`     // maximum number of operations in flight
+	DurationNS    int64    `json:"duration_ns"`               // measured time of each path in a round
+	JobDurationNS int64    `json:"job_duration_ns,omitempty"` // if set, its minimum in job-only rounds
+	WarmupNS      int64    `json:"warmup_ns"`                 // load before the measured window
+	SliceNS       int64    `json:"slice_ns"`                  // shortest turn of a path within a round
+	Rounds        int      `json:"rounds"`                    // number of rounds on each network
+	Arrivals      string   `json:"arrivals"`                  // constant or poisson
+	Workers       int      `json:"workers"`                   // maximum number of operations in flight
 	OpTimeoutNS   int64    `json:"op_timeout_ns"`
 	Seed          uint64   `json:"seed"`
 	TTLNS         int64    `json:"ttl_ns"`

@@ -57,6 +57,9 @@ func (p Plan) Check() error {
 	if err := p.load(first).Check(); err != nil {
 		return fmt.Errorf("--%w", err)
 	}
+	if p.JobDuration != 0 && min(p.Rate, MaxSyncedRate)*p.JobDuration.Seconds() < 1 {
+		return fmt.Errorf("--duration job=%v: no job would be scheduled", p.JobDuration)
+	}
 	return experiment.ErrorIf(p.Rate*p.Duration.Seconds() < 1, "--rate %v --duration %v: no operation would be scheduled",
 		p.Rate, p.Duration)
 }

@@ -50,7 +50,8 @@ func (s Schedule) entry(i int) results.Path {
 func (p Plan) record() results.Plan {
 	plan := results.Plan{
 		Effect: results.EffectNone, RatePerS: p.Rate,
-		DurationNS: int64(p.Duration), WarmupNS: int64(p.Warmup), SliceNS: int64(p.Slice), Rounds: p.Rounds,
+		DurationNS: int64(p.Duration), JobDurationNS: int64(p.JobDuration),
+		WarmupNS: int64(p.Warmup), SliceNS: int64(p.Slice), Rounds: p.Rounds,
 		Arrivals: string(p.Arrivals), Workers: p.workers(p.Rate), OpTimeoutNS: int64(p.OpTimeout),
 		Seed: p.Seed, TTLNS: int64(p.TTL), HoldNS: int64(p.Hold),
 		Durability:       string(p.Durability),

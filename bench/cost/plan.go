@@ -53,10 +53,13 @@ type Plan struct {
 	// halved until the ledger can keep up. If the two rates differ, or if a busy ledger shares one CPU with
 	// Redis, the acquire is measured separately, at Rate and without the ledger.
 	JobRate float64
-	// OneRate omits that separate measurement, so that the acquire is measured at the same rate as the job. If
+	// JobDuration, if not 0, replaces Duration in the rounds that measure only the job, which include those of
+	// LedgerSync. If their rate is lowered, they are lengthened up to Duration, so that they keep their samples.
+	JobDuration time.Duration
+	// OneRate omits the separate measurement of the acquire, which then runs at the same rate as the job. If
 	// the rate is lowered, the rounds become longer, so that each still has enough samples for a P99.
 	OneRate  bool
-	Duration time.Duration // measured time of each path in a round that measures the acquire
+	Duration time.Duration // measured time of each path in a round
 	Slice    time.Duration // minimum length of a path's turn
 	Warmup   time.Duration // before each schedule
 	Rounds   int           // number of rounds on each network
@@ -116,11 +119,8 @@ func (p Plan) workers(rate float64) int {
 // servers, but high enough to yield the samples for a P99 within seconds.
 const LowRate = 200
 
-// The numbers of samples that a round needs.
-const (
-	roundSamples  = 500 // for a P99
-	medianSamples = 50  // for a P50
-)
+// roundSamples is the number of samples that a round needs for a P99.
+const roundSamples = 500
 
 // DefaultDuration returns the default for p.Duration. At LowRate or more, it is long enough for each round to
 // have a P99 of its own. If several drivers share the load, they have to pause between runs, so it returns a
@@ -205,7 +205,7 @@ func (p Plan) Spec() env.Spec {
 	// The spec always includes Redis, even if no path locks there, because the ping control needs it.
 	spec := env.Spec{
 		Ledger: p.Ledger, Delays: p.proxied(), Durability: p.Durability, RelaxedLedger: p.RelaxedLedger,
-		NoSnapshots: true, // one of a nearly empty Redis would show only this machine's disk, in an arbitrary round
+		NoSnapshots: true, // Redis is nearly empty, so a snapshot would measure only this machine's disk
 	}
 	for _, path := range p.Paths {
 		spec = spec.Merge(path.Needs(p.settings()))

@@ -140,7 +140,7 @@ func TestRun_QueueInRoundsLowersTheRate(t *testing.T) {
 func TestPlan_Duration(t *testing.T) {
 	const ms = time.Millisecond
 	plan := DefaultPlan()
-	plan.Duration = 400 * ms
+	plan.Duration, plan.JobDuration = 400*ms, 200*ms
 	for _, c := range []struct {
 		name            string
 		rate            float64
@@ -155,7 +155,7 @@ func TestPlan_Duration(t *testing.T) {
 		{name: "synced commits on a slow disk", rate: 125, synced: true, want: 400 * ms},
 	} {
 		entry := results.Path{JobOnly: c.jobOnly, Conditions: results.Conditions{RatePerS: c.rate, LedgerSync: c.synced}}
-		if got := plan.duration(entry); got != c.want {
+		if got := plan.duration(results.Comparisons([]results.Path{entry})[0]); got != c.want {
 			t.Errorf("%s is measured for %v, want %v", c.name, got, c.want)
 		}
 	}

@@ -20,35 +20,38 @@ import (
 // counts however much the machine was disturbed.
 const RepeatEnv = monitor.RepeatEnv
 
-// duration returns the measured time of an entry in each round.
-func (p Plan) duration(entry results.Path) time.Duration {
-	lasting := func(jobs, rate float64) time.Duration { return time.Duration(jobs / rate * float64(time.Second)) }
-	planned := p.Rate * p.Duration.Seconds()
-	switch {
-	case p.OneRate && entry.RatePerS != p.Rate:
-		return max(p.Duration, lasting(min(planned, roundSamples*5/4), max(entry.RatePerS, LowRate)))
-	case p.OneRate || p.Keys > 0 || !entry.JobOnly && !entry.LedgerSync:
+// duration returns the measured time of each path in a round of the comparison.
+func (p Plan) duration(c results.Comparison) time.Duration {
+	if p.OneRate && c.RatePerS != p.Rate {
+		jobs := min(p.Rate*p.Duration.Seconds(), roundSamples*5/4)
+		return max(p.Duration, time.Duration(jobs/max(c.RatePerS, LowRate)*float64(time.Second)))
+	}
+	if p.JobDuration == 0 || measuresAcquire(c) {
 		return p.Duration
 	}
-	// These rounds come on top of those of the acquire, and are there for the cost at P50, which needs few samples.
-	jobs := float64(medianSamples)
-	if entry.JobOnly { // its P99 is shown too, so a lower rate must not reduce the samples further
-		jobs = max(jobs, planned/2)
+	planned := p.Rate
+	if c.LedgerSync {
+		planned = min(planned, MaxSyncedRate)
 	}
-	return min(p.Duration, max(p.Duration/2, lasting(jobs, entry.RatePerS), 2*p.slice(entry.Conditions)))
+	sameJobs := time.Duration(float64(p.JobDuration) * planned / c.RatePerS)
+	return max(p.JobDuration, min(sameJobs, p.Duration))
+}
+
+func measuresAcquire(c results.Comparison) bool {
+	return slices.ContainsFunc(c.Paths, func(p *results.Path) bool { return p.Measures(results.SpanAcquire) })
 }
 
 // isolated reports whether a path must be measured alone, instead of taking turns with the others in short
 // slices. It then gets a schedule of its own in each round, which begins with a warm-up and lasts until all its
 // operations have ended.
-func (p Plan) isolated(path workloads.Path, entry results.Path) bool {
+func (p Plan) isolated(path workloads.Path, entry results.Path, duration time.Duration) bool {
 	background := slices.ContainsFunc(path.Services(), func(s *lock.Service) bool { return s.Sessions })
 	return background || path.Client() != nil || // servers and runtimes that keep working after a reply
 		path.Synced() || // needs different Redis settings than the other paths
 		analysis.Saturated(entry) || // would leave a backlog for the next path
 		p.Keys > 0 || // would contend for the next path's locks
 		p.Share.Count > 0 || // drivers start within an RTT of each other, which would mix short slices
-		p.slice(entry.Conditions) > p.duration(entry)
+		p.slice(entry.Conditions) > duration
 }
 
 // rounds measures the paths of a record on a testbed, round by round. Paths with the same conditions form a
@@ -91,8 +94,7 @@ func (r *rounds) measure(ctx context.Context) error {
 // onlyQueue reports whether further rounds of a comparison whose jobs queue would show nothing but that queue.
 func onlyQueue(c results.Comparison) bool {
 	const enoughRounds = 4 // one slow round of four is not yet a queue
-	return c.Rounds() >= enoughRounds && !c.Paths[0].Disturbed() &&
-		!slices.ContainsFunc(c.Paths, func(p *results.Path) bool { return p.Measures(results.SpanAcquire) })
+	return c.Rounds() >= enoughRounds && !c.Paths[0].Disturbed() && !measuresAcquire(c)
 }
 
 // remaining returns how many more rounds each comparison needs, as far as is known.
@@ -145,7 +147,7 @@ func (p Plan) remaining(c results.Comparison, budget int) int {
 
 // roundLength returns for how long a round of the comparison sends load.
 func (p Plan) roundLength(c results.Comparison) time.Duration {
-	paths, each := time.Duration(len(c.Paths)), p.duration(*c.Paths[0])
+	paths, each := time.Duration(len(c.Paths)), p.duration(c)
 	if p.Share.Count > 0 { // each path has a schedule of its own
 		return paths * (startDelay + p.Warmup + each)
 	}
@@ -176,7 +178,7 @@ func (r *rounds) round(ctx context.Context, c results.Comparison, progress exper
 		for _, run := range entry.AllRuns() {
 			number = max(number, run.Round+1)
 		}
-		if t.plan.isolated(t.Path(*entry), *entry) {
+		if t.plan.isolated(t.Path(*entry), *entry, t.plan.duration(c)) {
 			groups = append(groups, []*results.Path{entry})
 		} else {
 			groups[0] = append(groups[0], entry)
@@ -192,7 +194,7 @@ func (r *rounds) round(ctx context.Context, c results.Comparison, progress exper
 		if len(group) == 0 {
 			continue
 		}
-		s := Schedule{Conditions: c.Conditions, Duration: t.plan.duration(*c.Paths[0]), Round: number, LogDir: r.logDir}
+		s := Schedule{Conditions: c.Conditions, Duration: t.plan.duration(c), Round: number, LogDir: r.logDir}
 		s.Hot = t.plan.Keys > 0
 		for _, entry := range group {
 			s.Paths = append(s.Paths, t.Path(*entry))

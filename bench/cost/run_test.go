@@ -280,11 +280,11 @@ func TestPlan_Isolated(t *testing.T) {
 	entry := results.Path{Conditions: plan.Conditions(results.Network{ReplicaRTTNS: 1e6, LedgerRTTNS: 1e6})}
 	for path, want := range map[string]bool{"fencing": false, "redlock": false, "zookeeper": true, "redisson": true,
 		"waitaof": true} {
-		if got := plan.isolated(mustFind(t, path), entry); got != want {
+		if got := plan.isolated(mustFind(t, path), entry, plan.Duration); got != want {
 			t.Errorf("isolated(%s) = %v, want %v", path, got, want)
 		}
 	}
-	if plan.Hold = time.Second; !plan.isolated(mustFind(t, "setnx"), entry) {
+	if plan.Hold = time.Second; !plan.isolated(mustFind(t, "setnx"), entry, plan.Duration) {
 		t.Error("a path whose locks outlast its slice is not isolated")
 	}
 }

@@ -3,6 +3,7 @@
 package placement
 
 import (
+	"os"
 	"os/exec"
 	"testing"
 
@@ -31,6 +32,9 @@ func TestPrioritize(t *testing.T) {
 	realtime := first.Policy == unix.SCHED_FIFO && other.Policy == unix.SCHED_NORMAL
 	if realtime != (mode == PriorityRealtime) || !realtime && first.Nice >= other.Nice {
 		t.Errorf("mode %q: got %+v, want a higher priority than %+v", mode, first, other)
+	}
+	if mode == PriorityOthersLowered && os.Geteuid() != 0 { // CI runs it again as root
+		t.Skip("raising a priority needs privileges")
 	}
 	if mode != PriorityOthersLowered && first.Flags&unix.SCHED_FLAG_RESET_ON_FORK == 0 {
 		t.Error("SCHED_FLAG_RESET_ON_FORK is not set")

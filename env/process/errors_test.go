@@ -92,9 +92,10 @@ func TestStart_UnusableDir(t *testing.T) {
 	if err == nil || !strings.Contains(err.Error(), "set TMPDIR") {
 		t.Errorf("got %v, want a hint about TMPDIR", err)
 	}
-	if os.Geteuid() == 0 { // MariaDB runs as nobody, who cannot enter it
-		wantStartError(t.Context(), t, dir, env.Spec{NoRedis: true, Ledger: true}, "set TMPDIR")
+	if os.Geteuid() != 0 {
+		envtest.Missing(t, "only root starts MariaDB as another user, who cannot enter a private directory")
 	}
+	wantStartError(t.Context(), t, dir, env.Spec{NoRedis: true, Ledger: true}, "set TMPDIR")
 }
 
 func TestStart_InvalidSpec(t *testing.T) {

@@ -31,6 +31,9 @@ func runHeader(r *results.Record) Section {
 	plan := r.Plan
 	lead := []string{fmt.Sprintf("%s: %s arrivals for %v per path and round",
 		r.StartedAt.UTC().Format(timeLayout), plan.Arrivals, time.Duration(plan.DurationNS))}
+	if plan.JobDurationNS > 0 {
+		lead[0] += fmt.Sprintf(", or at least %v for the job alone", time.Duration(plan.JobDurationNS))
+	}
 	if drivers := plan.Distribution(); drivers != "" {
 		lead = append(lead, "Distributed: "+drivers)
 	}

@@ -47,6 +47,15 @@ func disturb(r *results.Record, n int) {
 	analysis.SelectRounds(results.Comparisons(r.Paths)[0], r.Plan.Rounds)
 }
 
+// stallRound gives one round a stall of 250 ms, and some noise.
+func stallRound(r *results.Record, noise results.Noise) {
+	eachPath(r, func(p *results.Path) {
+		fast, slow := slices.Repeat([]int64{100e3}, 400), slices.Repeat([]int64{250e6}, 100)
+		p.Runs[2] = resultstest.Run(2, slices.Concat(fast, slow)...)
+		p.Runs[2].Noise = noise
+	})
+}
+
 func TestDetails_DiscardedRounds(t *testing.T) {
 	r := fourPaths()
 	r.Paths = r.Paths[:2]
@@ -63,21 +72,14 @@ func TestSummary_Golden(t *testing.T) {
 		"unresolved": func(r *results.Record) {
 			r.Paths[0].Durability = &results.Durability{Ledger: "not synced"}
 		},
-		"repeated":   func(r *results.Record) { disturb(r, 2) },
-		"never-calm": func(r *results.Record) { disturb(r, 9) },
-		"in-container": func(r *results.Record) {
-			eachPath(r, func(p *results.Path) {
-				fast, slow := slices.Repeat([]int64{100e3}, 400), slices.Repeat([]int64{250e6}, 100)
-				p.Runs[2] = resultstest.Run(2, slices.Concat(fast, slow)...)
-				p.Runs[2].OthersHidden = true
-			})
-		},
+		"repeated":     func(r *results.Record) { disturb(r, 2) },
+		"never-calm":   func(r *results.Record) { disturb(r, 9) },
+		"in-container": func(r *results.Record) { stallRound(r, results.Noise{OthersHidden: true}) },
 		"paused-in-snapshot": func(r *results.Record) {
-			eachPath(r, func(p *results.Path) {
-				fast, slow := slices.Repeat([]int64{100e3}, 400), slices.Repeat([]int64{250e6}, 100)
-				p.Runs[2] = resultstest.Run(2, slices.Concat(fast, slow)...)
-				p.Runs[2].Noise = results.Noise{WindowNS: 2e9, CPUs: 2, DriverPauseRatio: 0.1, Strained: true}
-			})
+			stallRound(r, results.Noise{WindowNS: 2e9, CPUs: 2, DriverPauseRatio: 0.1, Strained: true})
+		},
+		"stalled-in-snapshot": func(r *results.Record) {
+			stallRound(r, results.Noise{WindowNS: 2e9, CPUs: 2, StealRatio: 0.005, Strained: true})
 		},
 		"job-queued": func(r *results.Record) {
 			jobs := fourPaths()

@@ -162,8 +162,8 @@ func stallNote(r *results.Record) string {
 		if s.Significant() && s.LongestNS > 2*reportedNS {
 			reportedNS = s.LongestNS
 			switch {
-			case s.MachinePaused:
-				subject, caveat = "Something", "The whole machine paused in the same round, "+
+			case s.Ambiguous:
+				subject, caveat = "Something", "The whole machine was held up in the same round, "+
 					"perhaps because a server forked, grew or wrote to disk."
 			case s.OthersHidden:
 				subject, caveat = "Something", "It may have been a process that lockcost cannot see from here."

@@ -203,11 +203,6 @@ func unrelated(n results.Noise) results.Noise {
 	return n
 }
 
-// ambiguous reports whether the machine was paused in a run, and the servers may or may not have caused that.
-func ambiguous(run results.Run) bool {
-	return run.Strained && (run.StealRatio > maxSteal || run.DriverPauseRatio > maxDriverPause)
-}
-
 // noiseLevels converts each kind of noise to a level that can be compared with maxRoundNoise.
 func noiseLevels(n results.Noise) map[results.Disturbance]float64 {
 	// A server waits for other processes only while they occupy all of its CPUs, of which it has at least all but one.
@@ -227,8 +222,9 @@ func writeRate(n results.Noise) float64 {
 }
 
 // stalled reports whether an operation of a run was delayed for longer than the machine's noise can explain.
-func stalled(run results.Run) bool {
-	noise := unrelated(run.Noise)
+func stalled(run results.Run) bool { return delayedBeyond(run, unrelated(run.Noise)) }
+
+func delayedBeyond(run results.Run, noise results.Noise) bool {
 	// The acquires whose WAIT has timed out are only in SpanRefused.
 	if run.Unreplicated > 0 && run.Spans[results.SpanRefused].MaxNS > explainedDelay(noise, results.SpanAcquire) {
 		return true

@@ -27,8 +27,8 @@ type Stalls struct {
 	LongestNS int64
 	// OthersHidden is set if processes that lockcost could not see may have caused that stall.
 	OthersHidden bool
-	// MachinePaused is set if the whole machine was paused in every round with a stall, perhaps for a server's work.
-	MachinePaused bool
+	// Ambiguous is set if noise can explain that stall, but the servers' own work may have caused the noise.
+	Ambiguous bool
 	// Worst is the path whose P99 the stalls raised most. It is nil if they did not double the P99 of any path.
 	Worst *results.Path
 }
@@ -47,13 +47,12 @@ func FindStalls(paths []results.Path, span results.SpanName) (found Stalls) {
 		if !p.Measures(span) || p.LedgerSync || normal == 0 {
 			continue
 		}
-		runs := slices.DeleteFunc(p.Usable(), func(run results.Run) bool { return !stalled(run) })
-		_, adjusted, err := hlog.MergeRuns(runs, span)
-		if err == nil && adjusted.Quantile(1) > max(stallFactor*normal, median+int64(delaySlack)) {
-			paused := !slices.ContainsFunc(runs, func(run results.Run) bool { return !ambiguous(run) })
-			found.MachinePaused = paused && (found.MachinePaused || found.LongestNS == 0)
-			found.LongestNS = max(found.LongestNS, adjusted.Quantile(1))
-			found.OthersHidden = found.OthersHidden || runs[0].OthersHidden
+		for _, run := range slices.DeleteFunc(p.Usable(), func(run results.Run) bool { return !stalled(run) }) {
+			_, adjusted, err := hlog.MergeRuns([]results.Run{run}, span)
+			if err == nil && adjusted.Quantile(1) > max(stallFactor*normal, median+int64(delaySlack), found.LongestNS) {
+				found.LongestNS = adjusted.Quantile(1)
+				found.OthersHidden, found.Ambiguous = run.OthersHidden, !delayedBeyond(run, run.Noise)
+			}
 		}
 		if factor := float64(p99.LowNS) / float64(normal); factor > worst && !p.Control {
 			worst, found.Worst = factor, &p

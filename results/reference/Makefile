@@ -9,7 +9,7 @@ FIX     = conditional:provider-key=yes
 
 ##@ These measure times, so the machine must be idle
 
-charge: need-core-deps ## the cost of the four default paths, as in make plots (2 min)
+charge: need-core-deps ## the cost of the four default paths, on the networks of make plots (2 min)
 	$(MEASURE) charge run --env process --client-rtt 1ms,0 --replica-rtt 1ms,0 --ledger-rtt 1ms,0 --ledger-sync \
 		--rounds 8 --duration 400ms
 

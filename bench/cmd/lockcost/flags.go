@@ -270,3 +270,27 @@ func assignments(flag string, list, names []string) (map[string]string, error) {
 	}
 	return all, nil
 }
+
+// roundDuration is the value of run's --duration, such as 400ms or 400ms,job=2s.
+type roundDuration struct{ all, job *time.Duration }
+
+func (d roundDuration) Type() string { return "duration" }
+
+func (d roundDuration) String() string {
+	if *d.job == 0 {
+		return d.all.String()
+	}
+	return fmt.Sprintf("%v,job=%v", *d.all, *d.job)
+}
+
+func (d roundDuration) Set(s string) (err error) {
+	all, job, both := strings.Cut(s, ",job=")
+	*d.job = 0
+	if *d.all, err = time.ParseDuration(all); err == nil && both {
+		*d.job, err = time.ParseDuration(job)
+	}
+	if err != nil {
+		return errors.New("want a duration such as 400ms, or two as in 400ms,job=2s")
+	}
+	return nil
+}

@@ -65,9 +65,9 @@ A round in which other work disturbed this machine is repeated, unless LOCKCOST_
 	})
 	f.flags(c)
 	group(c, groupLoad, func(set *pflag.FlagSet) {
-		set.DurationVar(&plan.Duration, "duration", plan.Duration,
-			"time for which each path is measured in a round, or less if the round measures only the job; "+
-				"the default is longer if --rate is below 1000")
+		set.Var(roundDuration{&plan.Duration, &plan.JobDuration}, "duration",
+			"time for which each path is measured in a round; the default is longer if --rate is below 1000; "+
+				"with 400ms,job=2s, rounds that measure only the job have a time of their own")
 	})
 	group(c, "Hot keys (one long round of Poisson arrivals; --hold is 5ms unless set)", func(set *pflag.FlagSet) {
 		hotKeyFlags(set, &plan.Keys, &plan.HotShare)

@@ -25,8 +25,12 @@ func parseSLOs(args []string) (slos []results.SLO, err error) {
 
 // checkSLOs rejects the SLOs that the planned run could not verify, for example because it has too few samples.
 func checkSLOs(slos []results.SLO, p *cost.Plan) error {
-	samples := int64(p.Rate * p.Duration.Seconds() * float64(p.Rounds))
 	for _, slo := range slos {
+		duration := p.Duration
+		if slo.Span == results.SpanJob && p.JobDuration > 0 { // the machine decides which of the two applies
+			duration = min(duration, p.JobDuration)
+		}
+		samples := int64(p.Rate * duration.Seconds() * float64(p.Rounds))
 		// Whatever the SLO's percentile, a run with too few samples for a P99 is inconclusive.
 		need := max(results.MinSamples(slo.Percentile), results.MinSamples(results.P99))
 		if err := cmp.Or(

@@ -24,7 +24,9 @@ func serviceTrial(t *testing.T, common *shared, s Scenario, service results.Serv
 	t.Helper()
 	p := newPlan(t, func(p *Plan) {
 		p.Service, p.TTL = &service, time.Duration(service.TTLNS)
-		p.Sentinels = 1 // so that both clients learn of a failover at the same moment
+		if s.Class == results.ClassPlannedFailover {
+			p.Sentinels = 1 // so that both clients learn of it at the same moment
+		}
 	})
 	c := p.cell(s, findPath(t, service.Path))
 	o, err := runAttempt(t, c, common, parallelTrials/3)
@@ -59,8 +61,8 @@ func unprotected(s results.Service) analysis.Design {
 	return d
 }
 
-// withAnnouncement returns the planned failover of a review, which also stores in ns how long after the promotion
-// Sentinel has announced the new primary. That time does not depend on what the clients do.
+// withAnnouncement returns the planned failover of a review. Running it sets *ns to the time from the promotion until
+// Sentinel announces the new primary, which does not depend on the clients.
 func withAnnouncement(ns *int64) Scenario {
 	s := ServiceScenarios()[1]
 	s.After = []step{awaitWrite(replicas), func(ctx context.Context, t *trial) error {
@@ -79,7 +81,6 @@ func withAnnouncement(ns *int64) Scenario {
 // A review derives the length of a planned failover from the locks that the old primary grants.
 func TestService_TimesPlannedFailover(t *testing.T) {
 	envtest.Long(t)
-	t.Parallel()
 	probe := results.Service{Path: "setnx", TTLNS: 30e9, Traffic: ProbeTraffic(results.Traffic{HoldNS: 40e6}, 120)}
 	var want int64
 	_, o := serviceTrial(t, newShared(t, ""), withAnnouncement(&want), probe)
@@ -93,7 +94,6 @@ func TestService_TimesPlannedFailover(t *testing.T) {
 // same trial, because no two failovers take equally long.
 func TestService_Formulas(t *testing.T) {
 	envtest.Long(t)
-	t.Parallel()
 	const rate, ms = 120, int64(time.Millisecond)
 	service := func(ttl, hold int64, retries int, delay int64) results.Service {
 		return results.Service{Path: "setnx", TTLNS: ttl * ms, Traffic: results.Traffic{
