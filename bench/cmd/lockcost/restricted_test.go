@@ -91,7 +91,13 @@ func TestRun_UnixSocket(t *testing.T) {
 	t.Cleanup(func() { os.RemoveAll(dir) })
 	socket := filepath.Join(dir, "redis.sock")
 	processtest.Redis(t, "unixsocket "+socket, "requirepass secret")
-	envtest.Eventually(t, "the socket", func() error { _, err := os.Stat(socket); return err })
+	envtest.Eventually(t, "the socket", func() error {
+		conn, err := net.Dial("unix", socket) // the file exists before Redis listens
+		if err != nil {
+			return err
+		}
+		return conn.Close()
+	})
 	url := "unix://:secret@" + socket + "?db=2"
 	runLocks(t, []string{"setnx"}, "--redis", url, "--paths", "setnx")
 	wantUsageError(t, "--sentinel needs TCP", "run", "--redis", url, "--sentinel", "192.0.2.1")
