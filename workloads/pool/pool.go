@@ -10,10 +10,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/errgroup"
+	"golang.org/x/sync/semaphore"
 )
 
 // ErrTimeout means that the context was done before a connection became available. Nothing
@@ -79,10 +81,14 @@ func (s *Semaphore) Acquire(ctx context.Context) error {
 // Release returns a slot.
 func (s *Semaphore) Release() { <-s.slots }
 
-// fillConcurrency limits concurrent dials. Overflowing a server's listen backlog costs a
+// fillConcurrency limits concurrent dials to a server. Overflowing its listen backlog costs a
 // one-second SYN retransmission, PostgreSQL forks for each connection, and a Sentinel
 // client looks up the primary for each.
 const fillConcurrency = 32
+
+// dialSlots maps the name of a server to a semaphore of size fillConcurrency. All pools share it, because parallel
+// trials would otherwise queue hundreds of logins at one ledger, and time out as if it had reached a limit.
+var dialSlots sync.Map
 
 // fillTimeout limits the opening of one connection. At their limit, poolers such as pgpool2
 // and HAProxy accept a connection and then do not answer.
@@ -98,12 +104,15 @@ var ErrLimit = errors.New("it or a proxy in front of it limits connections")
 func Fill(ctx context.Context, server string, n int, open func(context.Context) (release func(), err error)) error {
 	releases := make([]func(), n)
 	group, failed := errgroup.WithContext(ctx)
+	entry, _ := dialSlots.LoadOrStore(server, semaphore.NewWeighted(fillConcurrency))
+	slots := entry.(*semaphore.Weighted)
 	group.SetLimit(fillConcurrency)
 	for i := range releases {
 		group.Go(func() (err error) {
-			if failed.Err() != nil {
+			if slots.Acquire(failed, 1) != nil {
 				return context.Cause(failed)
 			}
+			defer slots.Release(1)
 			ctx, cancel := context.WithTimeout(ctx, fillTimeout)
 			defer cancel()
 			releases[i], err = open(ctx)

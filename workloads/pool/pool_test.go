@@ -3,7 +3,9 @@ package pool_test
 import (
 	"context"
 	"errors"
+	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"lockcost/workloads/pool"
@@ -48,4 +50,28 @@ func TestSemaphore_Timeout(t *testing.T) {
 	if err := sem.Acquire(t.Context()); err != nil {
 		t.Errorf("Acquire after Release: %v", err)
 	}
+}
+
+// The logins take 19 s in all, one after the other. That is far more than the timeout for a connection.
+func TestFill_ManyPoolsOfOneSlowServer(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		logins := time.Tick(50 * time.Millisecond)
+		open := func(ctx context.Context) (func(), error) {
+			select {
+			case <-logins:
+				return func() {}, nil
+			case <-ctx.Done():
+				return nil, ctx.Err()
+			}
+		}
+		var pools sync.WaitGroup
+		for range 16 {
+			pools.Go(func() {
+				if err := pool.Fill(t.Context(), "a slow server", 24, open); err != nil {
+					t.Error(err)
+				}
+			})
+		}
+		pools.Wait()
+	})
 }
