@@ -34,7 +34,6 @@ func runHot(t *testing.T, args string) (summary string, byPath map[string]*resul
 // At 100 jobs a second, a hold of 20 ms is twice what a key can serve, whatever protects it.
 func TestRun_OverloadedKey(t *testing.T) {
 	envtest.Long(t)
-	t.Parallel()
 	summary, paths := runHot(t, "--paths setnx,row-lock,optimistic --keys 1 --hold 20ms --rate 100 --duration 5s "+
 		"--acquire-timeout 200ms")
 	if !strings.Contains(summary, "the key is the limit") || strings.Contains(summary, "cheapest") {
