@@ -42,9 +42,14 @@ func TestRun_SignalMidRound(t *testing.T) {
 			_ = c.Wait()
 
 			after := firstRun(dir)
-			if after.Offered < during.Offered || after.Granted == 0 || after.Spans[results.SpanJob].Count != after.Granted ||
-				!after.Interrupted {
+			if after.Offered < during.Offered || after.Granted == 0 || !after.Interrupted {
 				t.Errorf("want an interrupted run of at least %d operations, got %+v", during.Offered, after)
+			}
+			// On a busy machine the driver stalls, and the jobs that it then starts late are recorded apart.
+			jobs, intended := after.Spans[results.SpanJob].Count, after.Spans[results.SpanJobIntended].Count
+			if jobs == 0 || jobs+after.Driver.Excluded != after.Granted || intended != after.Granted {
+				t.Errorf("got %d jobs, %d excluded ones and %d latencies from the intended start; want all %d grants recorded",
+					jobs, after.Driver.Excluded, intended, after.Granted)
 			}
 			killed := strings.Contains(strings.Join(after.Warnings, ""), "unfinished")
 			if killed != (signal == syscall.SIGKILL) {
