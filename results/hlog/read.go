@@ -192,7 +192,7 @@ func (r *reader) recoverRun(index int) results.Run {
 		Round: index, StartedAt: r.starts[index].UTC(), Interrupted: true, Warnings: []string{unfinishedWarning},
 		Offered: counts.Offered, Completed: counts.Offered - counts.Expired, Expired: counts.Expired,
 		Held: counts.Held, Unreplicated: counts.Unreplicated, Errors: counts.Errors, TimedOut: counts.TimedOut,
-		Spans: map[results.SpanName]results.Span{},
+		Interleaved: max(counts.Interleaved, 1), Spans: map[results.SpanName]results.Span{},
 	}
 	run.Granted = run.Completed - run.Held - run.Unreplicated - run.Failed()
 	var end int64
@@ -210,7 +210,8 @@ func (r *reader) recoverRun(index int) results.Run {
 	run.Driver.Excluded = run.Spans[results.SpanExcluded].Count
 	run.Driver.Queued = run.Spans[results.SpanQueueing].Count
 	if end > 0 {
-		run.AchievedPerS = float64(run.Completed) / (float64(end) / 1e9)
+		// The window includes the turns of the other paths.
+		run.AchievedPerS = float64(run.Completed) * float64(run.Interleaved) / (float64(end) / 1e9)
 	}
 	return run
 }

@@ -70,6 +70,7 @@ type Counts struct {
 	Unreplicated int64            `json:"unreplicated"`
 	Errors       map[string]int64 `json:"errors,omitempty"`
 	TimedOut     int64            `json:"timed_out,omitempty"`
+	Interleaved  int              `json:"interleaved,omitempty"`
 }
 
 // conditionsTag returns the part of a tag that identifies the conditions. A whole

@@ -50,7 +50,7 @@ func Open(dir string, paths []results.Path, round int, window time.Duration) (*W
 		return nil, nil
 	}
 	w := &Writer{
-		totals: make([]hlog.Counts, len(paths)), live: window > maxUnlogged,
+		totals: slices.Repeat([]hlog.Counts{{Interleaved: len(paths)}}, len(paths)), live: window > maxUnlogged,
 		entries: make(chan entry, maxBacklog*len(paths)), done: make(chan struct{}),
 	}
 	for _, path := range paths {
