@@ -89,7 +89,7 @@ listen_addr = 127.0.0.1
 listen_port = {port}
 unix_socket_dir =
 auth_type = any
-default_pool_size = 24
+default_pool_size = 32
 %s
 `
 
@@ -108,8 +108,9 @@ func TestRun_PgBouncer(t *testing.T) {
 			addr := processtest.Serve(t, "pgbouncer", "pgbouncer",
 				fmt.Sprintf(pgbouncerConfig, portOf(t, server), settings), "server.conf")
 			dsn := withAddr(t, server, addr)
+			// The connections that the load needs grow with the measured RTT, which is long on a busy machine.
 			args := []string{
-				"--redis", redis, "--ledger", dsn, "--postgres", "postgres://lockcost:any@" + addr, "--max-connections=8",
+				"--redis", redis, "--ledger", dsn, "--postgres", "postgres://lockcost:any@" + addr, "--max-connections=12",
 				"--rate=20",
 			}
 			paths := "--paths=fencing,postgres-advisory"
@@ -134,7 +135,7 @@ func TestRun_PgBouncer(t *testing.T) {
 // checkCleanPool checks that no session of a PgBouncer has a setting or a prepared statement.
 func checkCleanPool(t *testing.T, dsn string) {
 	t.Helper()
-	const sessions = 24
+	const sessions = 32
 	// PgBouncer itself sets the two exceptions for each client.
 	const query = `SELECT coalesce(string_agg(name, ' '), '') FROM (SELECT name FROM pg_prepared_statements UNION
 		SELECT name FROM pg_settings WHERE source = 'session' AND name NOT IN ('application_name', 'client_encoding')) AS s`

@@ -119,9 +119,10 @@ func checkPath(t *testing.T, dir string, p results.Path) {
 func TestRun_WrongDataComesFirst(t *testing.T) {
 	t.Parallel()
 	needServers(t)
+	// The lease must outlast a job on loopback, which run tries first, and end during one with the injected RTT.
 	status, stdout, stderr := call(t, "run", "--out", filepath.Join(t.TempDir(), "run"),
-		"--paths", "setnx,setnx:guard=version", "--keys", "20", "--ttl", "5ms", "--ledger-rtt", "10ms", "--rate", "200",
-		"--rounds", "2", "--duration", "500ms", "--quiet")
+		"--paths", "setnx,setnx:guard=version", "--keys", "20", "--ttl", "40ms", "--ledger-rtt", "80ms", "--rate", "80",
+		"--rounds", "2", "--duration", "500ms", "--op-timeout", "5s", "--quiet")
 	first := regexp.MustCompile(`^WRONG DATA: \d+ updates? of an account lost \(setnx\)`)
 	if status != exitViolation || !first.MatchString(stdout) {
 		t.Errorf("got status %d and\n%s%s\nwant status 4 and a first line that matches %q", status, stdout, stderr, first)
