@@ -26,8 +26,8 @@ func TestREADME_CostTable(t *testing.T) {
 		cells := []string{
 			Code(job.Name()),
 			level(acquire, results.SpanAcquire, results.P50), level(acquire, results.SpanAcquire, results.P99),
-			level(job, results.SpanJob, results.P50), level(job, results.SpanJob, results.P99),
-			cost(acquire, results.SpanAcquire, results.P99), cost(job, results.SpanJob, results.P50),
+			level(job, results.SpanJob, results.P50), cost(acquire, results.SpanAcquire, results.P99),
+			cost(job, results.SpanJob, results.P50), cost(job, results.SpanJob, results.P99),
 			cost(network.Synced.Find(job.Name()), results.SpanJob, results.P50),
 		}
 		table += "| " + strings.Join(cells, " | ") + " |\n"
