@@ -155,7 +155,7 @@ func (r review) canLose() string {
 }
 
 func (r review) worst() string {
-	short, lost := risk(&r.Today, analysis.CauseShortLease), risk(&r.Today, analysis.CauseLostReply)
+	short, lost := risk(&r.Today, analysis.CauseShortLease), risk(&r.Today, analysis.CauseReplyLost)
 	switch {
 	case short.Orders() > 0 && lost.PerYear > 0 && lost.Orders() > short.Orders():
 		return "Lost replies of the provider do the most harm: every day, they leave " + r.orders(lost) + "."

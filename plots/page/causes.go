@@ -19,7 +19,7 @@ var causes = map[analysis.Cause]struct{ row, noun, plural string }{
 	analysis.CausePlannedFailover: {"Redis has a planned failover", "a planned failover of Redis", "planned failovers"},
 	analysis.CauseCrash:           {"Redis crashes", "a crash of Redis", "crashes of Redis"},
 	analysis.CauseShortLease:      {"", "", "payments that outlast the TTL"},
-	analysis.CauseLostReply:       {"", "", "lost replies"},
+	analysis.CauseReplyLost:       {"", "", "lost replies"},
 }
 
 func (r review) causeName(cause analysis.Cause) string {
@@ -34,9 +34,9 @@ func (r review) causeName(cause analysis.Cause) string {
 			flag = "slow-hold"
 		}
 		return "Payments of up to " + r.assumed(setting(int64(s.LongestHold())), flag) + " outlast the TTL"
-	case cause == analysis.CauseLostReply && s.LostRepliesPerMillion == 0:
+	case cause == analysis.CauseReplyLost && s.LostRepliesPerMillion == 0:
 		return "If one provider reply in a million is lost"
-	case cause == analysis.CauseLostReply:
+	case cause == analysis.CauseReplyLost:
 		return fmt.Sprintf("The provider's reply is lost for %g in a million payments", s.LostRepliesPerMillion)
 	}
 	return causes[cause].row

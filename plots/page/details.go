@@ -102,7 +102,7 @@ func (r review) outcome(d *analysis.Design, class results.FaultClass) string {
 	case results.ClassHolderDies:
 		interrupted = risk(d, analysis.CauseKill)
 	case results.ClassReplyLost:
-		interrupted = risk(d, analysis.CauseLostReply)
+		interrupted = risk(d, analysis.CauseReplyLost)
 	}
 	switch {
 	case slices.Contains(r.Untestable, class):

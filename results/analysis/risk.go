@@ -19,11 +19,19 @@ const (
 	CausePlannedFailover Cause = "planned-failover"
 	CauseCrash           Cause = "crash" // of the Redis primary, with Service.ReplicationLagNS
 	CauseShortLease      Cause = "short-lease"
-	CauseLostReply       Cause = "lost-reply"
+	CauseReplyLost       Cause = "reply-lost"
 )
 
+// UnmarshalText also accepts the name under which earlier versions saved CauseReplyLost.
+func (c *Cause) UnmarshalText(name []byte) error {
+	if *c = Cause(name); *c == "lost-reply" {
+		*c = CauseReplyLost
+	}
+	return nil
+}
+
 // Continuous reports whether a cause happens all the time, and is therefore counted by the day.
-func (c Cause) Continuous() bool { return c == CauseShortLease || c == CauseLostReply }
+func (c Cause) Continuous() bool { return c == CauseShortLease || c == CauseReplyLost }
 
 // Day is the period of the continuous causes.
 const Day = 24 * time.Hour
@@ -243,7 +251,7 @@ func (m model) interrupt(r *Risk, k orderKind, blocked time.Duration) {
 
 // lostReply interrupts a share of the payments at their end.
 func (m model) lostReply() Risk {
-	r, share := Risk{Cause: CauseLostReply}, 1e-6
+	r, share := Risk{Cause: CauseReplyLost}, 1e-6
 	if m.LostRepliesPerMillion > 0 {
 		r.PerYear, share = 365, m.LostRepliesPerMillion/1e6
 	}

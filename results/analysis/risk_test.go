@@ -1,6 +1,7 @@
 package analysis
 
 import (
+	"encoding/json"
 	"math"
 	"slices"
 	"testing"
@@ -88,13 +89,13 @@ func TestRisksOf(t *testing.T) {
 		"no request after the lease":  {CauseShortLease, shortLease(3, 0), 0, 0},
 		"a retry after the lease":     {CauseShortLease, shortLease(4, 0), 86400, 0},
 		"a retry waits for the lease": {CauseShortLease, shortLease(3, 2*second), 86400, 0},
-		"one reply in a million":      {CauseLostReply, same, 86.31, 0.09},
+		"one reply in a million":      {CauseReplyLost, same, 86.31, 0.09},
 
 		"in-process retries die in a kill": {CauseKill, func(in *riskInputs) {
 			in.InProcessRetries, in.Retries, in.ProviderKey = true, 99, true
 		}, 0, 49.96},
 		"in-process retries follow a reset":        {CauseReset, inProcess, 49.96, 0},
-		"in-process retries follow a lost reply":   {CauseLostReply, inProcess, 86.4, 0},
+		"in-process retries follow a lost reply":   {CauseReplyLost, inProcess, 86.4, 0},
 		"in-process retries do not use lost locks": {CauseCrash, inProcess, 0, 0},
 	} {
 		in := defaultInputs()
@@ -121,5 +122,12 @@ func TestWorst(t *testing.T) {
 	worst := Worst(RisksOf(in.Service, in.Design, in.FailoverTimes))
 	if len(worst) != 2 || worst[0].Cause != CauseKill && worst[0].Cause != CauseReset {
 		t.Errorf("got %+v, want a tie of the kill and the reset", worst)
+	}
+}
+
+func TestCause_ReadsFormerName(t *testing.T) {
+	var risk Risk
+	if err := json.Unmarshal([]byte(`{"cause": "lost-reply"}`), &risk); err != nil || risk.Cause != CauseReplyLost {
+		t.Errorf("got %q and %v, want %q", risk.Cause, err, CauseReplyLost)
 	}
 }

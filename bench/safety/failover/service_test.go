@@ -141,7 +141,7 @@ func TestService_Formulas(t *testing.T) {
 		"kill, retries end before TTL":  {analysis.CauseKill, kill, service(30_000, 1000, 1, 2000), 0.5},
 		"kill, retries outlast the TTL": {analysis.CauseKill, kill, service(3000, 1000, 2, 2000), 0.5},
 		"short lease":                   {analysis.CauseShortLease, none, service(1000, 2000, 1, 1500), 0},
-		"lost reply":                    {analysis.CauseLostReply, loseReplies, service(30_000, 40, 1, 2000), lostShare},
+		"lost reply":                    {analysis.CauseReplyLost, loseReplies, service(30_000, 40, 1, 2000), lostShare},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
