@@ -102,6 +102,7 @@ func TestRelay_DelayPreservesOrder(t *testing.T) {
 }
 
 func TestRelay_DelayPreservesThroughput(t *testing.T) {
+	envtest.SkipUnderRace(t)
 	const oneWay, size, chunk = 50 * time.Millisecond, 4 << 20, 32 << 10
 	r := startRelay(t, startEcho(t).addr)
 	r.SetDelay(oneWay)

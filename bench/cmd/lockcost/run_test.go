@@ -3,6 +3,7 @@ package main
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -19,6 +20,7 @@ import (
 	"lockcost/env"
 	"lockcost/env/envtest"
 	"lockcost/env/placement"
+	"lockcost/env/poll"
 	"lockcost/env/process/processtest"
 	"lockcost/results"
 	"lockcost/results/hlog"
@@ -204,12 +206,15 @@ func startUntil(t *testing.T, temp string, ready func() bool, command ...string)
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = c.Process.Kill() })
-	for until := time.Now().Add(3 * time.Minute); !ready(); time.Sleep(50 * time.Millisecond) {
-		if time.Now().After(until) {
-			_ = c.Process.Kill()
-			_ = c.Wait()
-			t.Fatalf("not ready after three minutes: %s", stderr.String())
+	if err := poll.Until(t.Context(), 3*time.Minute, func() error {
+		if !ready() {
+			return errors.New("the command is not ready")
 		}
+		return nil
+	}); err != nil {
+		_ = c.Process.Kill()
+		_ = c.Wait()
+		t.Fatalf("%v: %s", err, stderr.String())
 	}
 	return c, &stderr
 }

@@ -1,7 +1,6 @@
 package assembly_test
 
 import (
-	"fmt"
 	"os"
 	"slices"
 	"testing"
@@ -62,18 +61,16 @@ func replicationInfo(t *testing.T, s *env.Stack, addr string) (map[string]string
 // returns the address that the driver uses.
 func awaitFailover(t *testing.T, s *env.Stack) (promoted string) {
 	t.Helper()
-	for _, sentinel := range s.Redis.Sentinels {
-		envtest.Eventually(t, "a replica is promoted", func() error {
-			promoted = envtest.SentinelPrimary(t, s, sentinel)
-			if !slices.Contains(s.Redis.Replicas, promoted) {
-				return fmt.Errorf("the primary is %s", promoted)
-			}
-			info, err := replicationInfo(t, s, promoted)
-			if err == nil && info["role"] != "master" {
-				err = fmt.Errorf("%s is a %s", promoted, info["role"])
-			}
-			return err
-		})
+	err := s.Redis.AwaitSentinels(t.Context(), envtest.Timeout, func(addr string) bool {
+		if !slices.Contains(s.Redis.Replicas, addr) {
+			return false
+		}
+		promoted = addr
+		info, err := replicationInfo(t, s, addr)
+		return err == nil && info["role"] == "master"
+	})
+	if err != nil {
+		t.Fatal(err)
 	}
 	return promoted
 }

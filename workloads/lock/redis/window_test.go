@@ -14,6 +14,8 @@ import (
 // A granted lock is missing on the replica for about half the replica's RTT. A primary that
 // dies in that time loses it.
 func TestReplicationWindow(t *testing.T) {
+	envtest.Long(t)
+	envtest.SkipUnderRace(t)
 	const rtt = 100 * time.Millisecond
 	stack := processtest.Start(t, env.Spec{Replicas: 1, Delays: true})
 	noError(t, stack.Delayer.Set(t.Context(), rtt, 0))
