@@ -89,7 +89,7 @@ func (f *clientFlags) configure(paths []workloads.Path) error {
 		}
 	}
 	if name == "" {
-		return errors.New("--client-config: --paths has no lock client, such as redisson")
+		return errors.New("--client-config: --paths has no built-in lock library, such as redisson")
 	}
 	return nil
 }

@@ -33,7 +33,7 @@ func TestClientFlags(t *testing.T) {
 		{clientFlags{custom: []string{"setnx=ours"}}, "setnx", "a built-in path"},
 		{clientFlags{config: file}, "setnx,redisson,redisson:lease=fixed", "setnx,redisson,redisson:lease=fixed"},
 		{clientFlags{config: file}, "redisson,redis-py", "both redisson and redis-py"},
-		{clientFlags{config: file}, "setnx", "no lock client"},
+		{clientFlags{config: file}, "setnx", "no built-in lock library"},
 		{clientFlags{config: file + "x"}, "redisson", "no such file"},
 	} {
 		paths, _, err := c.flags.paths(c.paths)

@@ -44,7 +44,7 @@ func applySettings(c *cobra.Command, settings []setting) error {
 		return s.flag.Changed && (s.flag.Name == "redis" || s.flag.Name == "sentinel")
 	})
 	for _, s := range settings {
-		if err := formerValueError(s.flag.Name, s.values[0]); err != nil {
+		if err := formerValueError(c, s.flag.Name, s.values[0]); err != nil {
 			return fmt.Errorf("%s: %w", s.origin, err)
 		}
 		if s.flag.Changed ||

@@ -36,7 +36,7 @@ func (f *runFlags) driverFlags(set *pflag.FlagSet) {
 
 // checkDriver validates the flags for a distributed run and completes the plan's Share.
 func (f *runFlags) checkDriver(c *cobra.Command) (err error) {
-	if f.driver == "" {
+	if !c.Flags().Changed("driver") {
 		return experiment.ErrorIf(c.Flags().Changed("start-timeout"), "--start-timeout requires --driver")
 	}
 	s := &f.plan.Share
@@ -65,7 +65,7 @@ func parseDriver(text string) (number, total int, err error) {
 	number, err1 := strconv.Atoi(first)
 	total, err2 := strconv.Atoi(second)
 	if err1 != nil || err2 != nil || total < 1 {
-		return 0, 0, fmt.Errorf("--driver %s: must be I/N, such as 2/4", text)
+		return 0, 0, fmt.Errorf("--driver %q: must be I/N, such as 2/4", text)
 	}
 	return number, total, nil
 }

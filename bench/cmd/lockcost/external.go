@@ -77,17 +77,17 @@ func (f *externalFlags) named() (first string) {
 // provider returns the provider for the user's servers. It validates their addresses without connecting to them.
 func (f *externalFlags) provider() (external.Provider, error) {
 	p := f.servers
+	if p.Ledger != "" {
+		if _, err := database.Parse(p.Ledger); err != nil {
+			return p, fmt.Errorf("%s: %w", origin(f.set.Lookup("ledger")), err)
+		}
+	}
 	if p.Redis == "" && len(p.Sentinels) == 0 {
 		err := errors.New("no Redis address: set --redis, --sentinel or $LOCKCOST_REDIS")
 		if named := f.named(); named != "" {
 			err = fmt.Errorf("%s is set, but there is %w", named, err)
 		}
 		return p, err
-	}
-	if p.Ledger != "" {
-		if _, err := database.Parse(p.Ledger); err != nil {
-			return p, fmt.Errorf("%s: %w", origin(f.set.Lookup("ledger")), err)
-		}
 	}
 	p.Services = map[*env.Service][]string{}
 	for service, addrs := range f.services {

@@ -31,11 +31,15 @@ func TestFailover_SavedResults(t *testing.T) {
 		t.Errorf("%d entries with %d trials, interrupted %v, servers by %s",
 			len(record.Scenarios), record.Count(), record.Interrupted, record.Plan.Env)
 	}
+	conclusive := 0
 	for _, s := range record.Scenarios {
-		checkTrials(t, dir, s)
+		conclusive += checkTrials(t, dir, s)
 		if s.Replicas != 2 || s.Timed && s.RatePerS != 100 {
 			t.Errorf("%s: got %d replicas and %v jobs/s, want 2 and 100", s.ID(), s.Replicas, s.RatePerS)
 		}
+	}
+	if conclusive == 0 {
+		t.Error("every trial is inconclusive")
 	}
 	checkPlot(t, dir, table, "safety")
 	if status, _, stderr := call(t, "failover", "--out", dir); status != exitUsage || !strings.Contains(stderr, dir) {
@@ -77,14 +81,28 @@ func TestFailover_AddTrials(t *testing.T) {
 	}
 }
 
-// checkTrials compares the recorded counts with the trials' histories.
-func checkTrials(t *testing.T, dir string, s results.Scenario) {
+func TestFailover_FormerScenarioIsNotResumed(t *testing.T) {
+	dir := t.TempDir()
+	saved := must(os.ReadFile("../../../results/reference/failover/valkey-9/failover.json"))(t)
+	former := strings.ReplaceAll(string(saved), "planned-failover", "manual")
+	if err := os.WriteFile(filepath.Join(dir, "failover.json"), []byte(former), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	status, _, stderr := call(t, "failover", "--out", dir, "--trials", "9")
+	if status != exitUsage || !strings.Contains(stderr, "an earlier version") {
+		t.Errorf("got status %d and %q, want status 2 and that an earlier version saved the trials", status, stderr)
+	}
+}
+
+// checkTrials compares the recorded counts with the histories of the conclusive trials, and counts those trials.
+func checkTrials(t *testing.T, dir string, s results.Scenario) (conclusive int) {
 	t.Helper()
 	for _, trial := range s.Runs {
 		if trial.Inconclusive != "" {
 			t.Logf("%s %s is inconclusive: %s", s.Label(), s.Path, trial.Inconclusive)
 			continue
 		}
+		conclusive++
 		header, ops, err := history.Read(filepath.Join(dir, trial.History))
 		if err != nil {
 			t.Error(err)
@@ -103,6 +121,7 @@ func checkTrials(t *testing.T, dir string, s results.Scenario) {
 				s.Label(), s.Path, trial.Events[results.DoubleGrant], n)
 		}
 	}
+	return conclusive
 }
 
 // suspended returns a process that SIGSTOP has suspended and whose TMPDIR is temp, or 0.

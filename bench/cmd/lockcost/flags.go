@@ -125,6 +125,11 @@ func flagError(c *cobra.Command, err error) error {
 	if unknown, ok := errors.AsType[*pflag.NotExistError](err); ok {
 		err = cmp.Or(formerFlagError(c, unknown.GetSpecifiedName()), err)
 	}
+	if empty, ok := errors.AsType[*pflag.ValueRequiredError](err); ok {
+		if choices := empty.GetFlag().Annotations[keyChoices]; choices != nil {
+			err = fmt.Errorf("--%s needs a value: %s", empty.GetFlag().Name, text.List(choices, "or"))
+		}
+	}
 	return usage(err)
 }
 
@@ -204,7 +209,8 @@ func noArguments(c *cobra.Command, args []string) error {
 	if len(args) == 0 {
 		return nil
 	}
-	return usage(fmt.Errorf("%s takes no argument, got %q", c.CommandPath(), args[0]))
+	// A flag without its value takes the next flag instead, whose own value is then left over.
+	return usage(cmp.Or(checkChoices(c), fmt.Errorf("%s takes no argument, got %q", c.CommandPath(), args[0])))
 }
 
 // percentage is a flag for a share, written as 2%. Its value is from 0 to 1.

@@ -69,9 +69,12 @@ func (f *runFlags) checkExternal(c *cobra.Command) error {
 	if err != nil {
 		return err
 	}
+	if f.ledgerEngine == noLedger && servers.Ledger != "" {
+		return fmt.Errorf("--ledger-engine none cannot be used with %s", origin(c.Flag("ledger")))
+	}
 	startedOnly := []string{"replica-rtt", "client-rtt"}
 	c.Flags().VisitAll(func(flag *pflag.Flag) {
-		harmless := flag.Name == "env" || flag.Name == "ledger-engine" && f.ledgerEngine == noLedger && servers.Ledger == ""
+		harmless := flag.Name == "env" || flag.Name == "ledger-engine" && f.ledgerEngine == noLedger
 		if annotation(flag, keyGroup) == groupStarted && !harmless {
 			startedOnly = append(startedOnly, flag.Name)
 		}
