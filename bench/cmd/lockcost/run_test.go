@@ -120,11 +120,12 @@ func checkPath(t *testing.T, dir string, p results.Path) {
 // the second.
 func TestRun_WrongDataComesFirst(t *testing.T) {
 	t.Parallel()
+	envtest.Long(t)
 	needServers(t)
-	// The lease must outlast a job on loopback, which run tries first, and end during one with the injected RTT.
+	// The job that run tries first skips the payment, so it has the whole lease even on a busy machine.
 	status, stdout, stderr := call(t, "run", "--out", filepath.Join(t.TempDir(), "run"),
-		"--paths", "setnx,setnx:guard=version", "--keys", "20", "--ttl", "40ms", "--ledger-rtt", "80ms", "--rate", "80",
-		"--rounds", "2", "--duration", "500ms", "--op-timeout", "5s", "--quiet")
+		"--paths", "setnx,setnx:guard=version", "--keys", "4", "--ttl", "1s", "--hold", "2s", "--rate", "20",
+		"--rounds", "1", "--warmup", "2s", "--duration", "2s", "--op-timeout", "5s", "--quiet")
 	first := regexp.MustCompile(`^WRONG DATA: \d+ updates? of an account lost \(setnx\)`)
 	if status != exitViolation || !first.MatchString(stdout) {
 		t.Errorf("got status %d and\n%s%s\nwant status 4 and a first line that matches %q", status, stdout, stderr, first)
