@@ -1,4 +1,5 @@
-# Targets install the system packages that they need with apt. APT=0 only lists them.
+# Only the targets whose help says "apt" install system packages, and APT=0 makes them list those instead. The others
+# need no root: lockcost fetches a server that is missing into the user's cache directory.
 
 BIN   := bin/lockcost
 STAMP := $(shell date -u +%Y%m%dT%H%M%SZ)
@@ -17,7 +18,7 @@ SHELL := /bin/bash
 .DEFAULT_GOAL := help
 .NOTPARALLEL: # tests and measurements need the machine to themselves
 .PHONY: help plots paths failover capacity review check bench reference build dist clients examples deps \
-	core-deps versions test-deps stripe-libraries image test-image driver-image test test-all fuzz lint clean
+	servers versions test-deps stripe-libraries image test-image driver-image test test-all fuzz lint clean
 
 help:
 	@awk -F ':.*## ' '/^##@/ { print gap substr($$0, 5); gap = "\n" } /^[a-z-]+:.*## / { printf "  %-15s %s\n", $$1, $$2 }' Makefile
@@ -33,18 +34,17 @@ OR_INCONCLUSIVE = || [ $$? -eq 3 ]
 RUN_FLAGS ?= --client-rtt 1ms,0 --replica-rtt 1ms,0 --ledger-rtt 1ms,0 --ledger-sync \
 	--rounds $(if $(QUICK),6,8) --duration 400ms,job=200ms
 
-plots: core-deps build ## latency of the four paths, with figures (2 to 4 min; RUN_FLAGS='--rate 2000')
+plots: build ## latency of the four paths, with figures (2 to 4 min; RUN_FLAGS='--rate 2000')
 	$(BIN) run --env process --out $(RUN) $(RUN_FLAGS) $(OR_INCONCLUSIVE)
 	@$(BIN) plot $(RUN) --out $(PLOTS) --quiet > /dev/null
 	@echo "Figures saved to $(PLOTS). Details: $(BIN) plot $(RUN) --details"
 
-review: core-deps build ## one page for your service (3 min; REVIEW_FLAGS='--config service.yaml')
+review: build ## one page for your service (3 min; REVIEW_FLAGS='--config service.yaml')
 	$(BIN) review --out $(RUN) $(REVIEW_FLAGS) $(OR_INCONCLUSIVE)
 
 CHECK = $(BIN) check --config bench/safety/check/examples/go/lockcost.yaml --quiet
 
-check: core-deps build ## check a small service with two bugs, and then its fixed version (1 min)
-	@sh env/deps.sh curl=curl
+check: build ## check a small service with two bugs, and then its fixed version (1 min)
 	$(CHECK); [ $$? -eq 4 ]
 	FIXED=1 $(CHECK)
 
@@ -52,26 +52,26 @@ check: core-deps build ## check a small service with two bugs, and then its fixe
 # write. A higher rate would measure that CPU's limit.
 PATH_FLAGS ?= --rate 200 $(if $(QUICK),--rounds 2)
 
-paths: deps build ## latency of every path, at a rate that ZooKeeper sustains (10 min)
+paths: deps build ## latency of every path, at a rate that ZooKeeper sustains (10 min; apt)
 	$(BIN) run --env process --out $(RUN) --paths all $(PATH_FLAGS) $(OR_INCONCLUSIVE)
 	$(BIN) plot $(RUN) --out $(PLOTS) > /dev/null
 	@echo "Figures saved to $(PLOTS)"
 
 FAILOVER_FLAGS ?= $(if $(QUICK),--quick)
 
-failover: core-deps build ## anomalies of each path under faults (30 min)
+failover: build ## anomalies of each path under faults (30 min)
 	$(BIN) failover --out $(RUN) $(FAILOVER_FLAGS) $(OR_INCONCLUSIVE)
 	$(BIN) plot $(RUN) --out $(PLOTS) > /dev/null
 	@echo "Figures saved to $(PLOTS)"
 
 CAPACITY_FLAGS ?= --slo p99=5ms --start-rate 1000 $(if $(QUICK),--rounds 1 --duration 2s)
 
-capacity: core-deps build ## highest rate that meets an SLO (15 min)
+capacity: build ## highest rate that meets an SLO (15 min)
 	$(BIN) sweep --env process --out $(RUN) $(CAPACITY_FLAGS) $(OR_INCONCLUSIVE)
 	$(BIN) plot $(RUN) --out $(PLOTS) > /dev/null
 	@echo "Figures saved to $(PLOTS)"
 
-bench: core-deps ## go test -bench, summarized by benchstat
+bench: servers ## go test -bench, summarized by benchstat
 	@mkdir -p $(RUN)
 	go test -bench . -count 6 ./bench | tee $(RUN)/bench.txt
 	$(TOOL) benchstat -col /path $(RUN)/bench.txt
@@ -90,21 +90,20 @@ build: ## bin/lockcost
 dist: ## static archives for Linux and macOS, with checksums, in bin/dist
 	VERSION=$$(git describe --tags --always --dirty) $(GORELEASER) release --snapshot --clean
 
-core-deps:
-	@sh env/deps.sh redis-server=redis-server mariadbd=mariadb-server-core
+# Starting the servers once fetches those that are missing, before go test could hide the line that says so.
+servers: build
+	@$(BIN) env --quiet -- true
 
-deps: core-deps ## the servers of all paths: ZooKeeper and PostgreSQL by apt, etcd from source
-	@sh env/deps.sh java=default-jre-headless /usr/share/java/zookeeper.jar=libzookeeper-java \
-		'/usr/lib/postgresql/*/bin/postgres=postgresql'
+deps: ## the other lock services: ZooKeeper (apt), and etcd from source
+	@sh env/deps.sh java=default-jre-headless /usr/share/java/zookeeper.jar=libzookeeper-java
 	@sh env/etcd/build.sh
 
-clients: ## lock libraries such as Redisson and redis-py
+clients: ## lock libraries such as Redisson and redis-py (apt)
 	@sh workloads/clients/install.sh
 
 EXAMPLES := bench/safety/check/examples
 
-examples: $(EXAMPLES)/spring/target/shop.jar $(EXAMPLES)/python/.venv/installed ## the Spring Boot and Python services for lockcost check
-	@sh env/deps.sh curl=curl
+examples: $(EXAMPLES)/spring/target/shop.jar $(EXAMPLES)/python/.venv/installed ## the Spring Boot and Python services for lockcost check (apt)
 
 # The simulated provider is tested with Stripe's libraries. Those for Java and Python come with the examples.
 STRIPE := bench/safety/check/internal/provider/testdata
@@ -131,12 +130,12 @@ SUITES  := trixie,questing,resolute
 CONDA    = [ -d "$(SERVERS)/$(1)/bin" ] || micromamba create -q -y -c conda-forge -p "$(SERVERS)/$(1)" $(2)
 
 versions: ## newer Redis and Valkey, in the cache directory; the newest need micromamba
-	@sh env/unpack.sh "$(SERVERS)/valkey-8" $(SUITES) valkey-tools valkey-server || [ -z "$$CI" ]
-	@sh env/unpack.sh "$(SERVERS)/redis-8" $(SUITES) redis-tools redis-server || [ -z "$$CI" ]
+	@go run ./env/programs/unpack "$(SERVERS)/valkey-8" $(SUITES) valkey-tools valkey-server || [ -z "$$CI" ]
+	@go run ./env/programs/unpack "$(SERVERS)/redis-8" $(SUITES) redis-tools redis-server || [ -z "$$CI" ]
 	@$(call CONDA,valkey-9,valkey-server=9.1.0) || [ -z "$$CI" ]
 	@$(call CONDA,redis-8.8,redis-server=8.8.0) || [ -z "$$CI" ]
 
-image: ## an image with the servers, for --env container without a registry
+image: ## an image with the servers, for --env container without a registry (apt; needs root)
 	@sh env/deps.sh debootstrap=debootstrap
 	@env/container/image/build
 
@@ -148,11 +147,11 @@ driver-image: ## an image with the command, for bench/kubernetes (DRIVER_IMAGE=n
 
 ##@ Develop
 
-test: core-deps ## the short tests, on real Redis and MariaDB (3 min)
+test: servers ## the short tests, on real servers (3 min)
 	@.ci/test short
 
 # Java reads our interval logs, Chromium renders the review, and the race detector needs gcc.
-test-deps: versions
+test-deps: servers versions
 	@sh env/deps.sh /usr/share/java/hdrhistogram.jar=libhdrhistogram-java chromium=chromium \
 		/usr/share/fonts/truetype/liberation/LiberationSans-Regular.ttf=fonts-liberation \
 		gcc=gcc /usr/include/stdlib.h=libc6-dev nutcracker=nutcracker haproxy=haproxy \
@@ -161,22 +160,6 @@ test-deps: versions
 # Not every machine may run a Docker engine. The tests say what they leave out without one.
 test-image:
 	@if docker version >/dev/null 2>&1; then $(MAKE) --no-print-directory image; fi
-
-PARTS := $(addprefix test-,command check faults libraries servers containers race timing)
-.PHONY: $(PARTS)
-
-test-all: $(PARTS) ## all of these parts, one after the other; .ci/run is faster
-test-command: deps test-deps clients ## the commands from end to end
-test-check: deps stripe-libraries test-image ## the faults and verdicts of check, its provider and its examples
-test-faults: deps versions clients ## the scenarios of failover, drills and reviews
-test-libraries: deps test-deps clients ## the paths and the lock libraries
-test-servers: deps test-deps test-image ## starting and finding servers, the result files and the figures
-test-containers: test-image ## the container provider, the image and the compose file
-test-race: deps test-deps ## the locks, the ledger, check and the commands under the race detector
-test-timing: deps test-deps clients ## the tests that compare times, which need an idle machine
-
-$(PARTS):
-	@.ci/test $(@:test-%=%) $(TEST_FLAGS)
 
 FUZZTIME ?= 20s
 
@@ -192,3 +175,21 @@ lint: ## golangci-lint, actionlint, and a build for macOS
 clean: ## remove bin and the built examples; results and figures stay
 	rm -rf bin $(EXAMPLES)/spring/target $(EXAMPLES)/python/.venv $(EXAMPLES)/python/__pycache__ \
 		$(STRIPE)/bin $(STRIPE)/node_modules
+
+PARTS := $(addprefix test-,command check faults libraries servers containers race timing)
+.PHONY: $(PARTS)
+
+##@ The long tests, which all install what they need with apt
+
+test-all: $(PARTS) ## all of these parts, one after the other; .ci/run is faster
+test-command: deps test-deps clients ## the commands from end to end
+test-check: deps stripe-libraries test-image ## the faults and verdicts of check, its provider and its examples
+test-faults: deps versions clients ## the scenarios of failover, drills and reviews
+test-libraries: deps test-deps clients ## the paths and the lock libraries
+test-servers: deps test-deps test-image ## starting and finding servers, the result files and the figures
+test-containers: test-image ## the container provider, the image and the compose file
+test-race: deps test-deps ## the locks, the ledger, check and the commands under the race detector
+test-timing: deps test-deps clients ## the tests that compare times, which need an idle machine
+
+$(PARTS): servers
+	@.ci/test $(@:test-%=%) $(TEST_FLAGS)

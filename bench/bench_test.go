@@ -1,3 +1,6 @@
+// The benchmarks in this file do not time a loop. A loop starts an operation only when the last one has ended, and so
+// hides stalls. They run lockcost's open-loop driver instead, and report its percentiles as custom metrics.
+
 package bench
 
 import (
@@ -17,10 +20,10 @@ import (
 
 	"lockcost/bench/cost"
 	"lockcost/bench/internal/experiment"
+	"lockcost/bench/internal/serverflags"
 	"lockcost/bench/load"
 	"lockcost/env"
 	"lockcost/env/envtest"
-	"lockcost/env/external"
 	"lockcost/env/placement"
 	"lockcost/env/process"
 	"lockcost/env/reexec"
@@ -108,7 +111,9 @@ func benchmark(b *testing.B, metric results.SpanName) {
 func benchPlan(b *testing.B) cost.Plan {
 	plan := cost.DefaultPlan()
 	plan.RelaxedLedger, plan.SkipUnsupported = true, true
-	plan.Ledger = os.Getenv("LOCKCOST_REDIS")+os.Getenv("LOCKCOST_SENTINEL") == "" || os.Getenv("LOCKCOST_LEDGER") != ""
+	servers, err := serverflags.FromEnvironment()
+	failOn(b, err)
+	plan.Ledger = servers == nil || servers.Ledger != ""
 	for name := range strings.SplitSeq(*benchPaths, ",") {
 		path, err := workloads.Find(name)
 		if err != nil {
@@ -126,26 +131,28 @@ func benchPlan(b *testing.B) cost.Plan {
 // measure runs the plan on fresh servers, as lockcost run does.
 func measure(b *testing.B, plan cost.Plan) *results.Record {
 	plan.Seed = rand.Uint64()
-	if err := plan.Check(); err != nil {
-		b.Fatal(err)
-	}
+	failOn(b, plan.Check())
 	dir, err := store.Runs.Create(b.TempDir())
 	if err != nil {
 		b.Fatal(err)
 	}
 	defer dir.Close()
 	stack, err := startBenchStack(b.Context(), plan)
-	if err != nil {
-		b.Fatal(err)
-	}
+	failOn(b, err)
 	record, err := cost.Run(b.Context(), plan, stack, dir, nil, func(experiment.Progress) {})
-	if err := errors.Join(err, stack.Close()); err != nil {
-		b.Fatal(err)
-	}
+	failOn(b, errors.Join(err, stack.Close()))
 	if anomalies := text.Anomalies(record.Anomalies); anomalies != "" {
 		b.Fatal(anomalies)
 	}
 	return record
+}
+
+// failOn ends the benchmark if there is an error. Its advice names variables in place of the command's flags.
+func failOn(b *testing.B, err error) {
+	b.Helper()
+	if err != nil {
+		b.Fatal(serverflags.InVariables(err.Error()))
+	}
 }
 
 // find returns the entry that has a metric of the named path, or nil if the path was skipped.
@@ -187,25 +194,11 @@ func report(b *testing.B, record *results.Record, name string, metric results.Sp
 // startBenchStack connects to the servers in the LOCKCOST_* variables, as lockcost env sets
 // them, or else starts those that the plan needs.
 func startBenchStack(ctx context.Context, plan cost.Plan) (*env.Stack, error) {
-	maxConnections, _ := strconv.Atoi(os.Getenv("LOCKCOST_MAX_CONNECTIONS"))
-	provider := external.Provider{
-		Redis: os.Getenv("LOCKCOST_REDIS"), MaxConnections: maxConnections,
-		Sentinels:  getenvList("LOCKCOST_SENTINEL"),
-		MasterName: os.Getenv("LOCKCOST_MASTER_NAME"), Ledger: os.Getenv("LOCKCOST_LEDGER"),
-		NATMap:       getenvList("LOCKCOST_NAT_MAP"),
-		RedlockNodes: getenvList("LOCKCOST_REDLOCK"), Services: map[*env.Service][]string{},
-		TLS: env.TLSOptions{
-			CA: os.Getenv("LOCKCOST_TLS_CA"), Cert: os.Getenv("LOCKCOST_TLS_CERT"), Key: os.Getenv("LOCKCOST_TLS_KEY"),
-			ServerName: os.Getenv("LOCKCOST_TLS_SERVER_NAME"), SkipVerify: os.Getenv("LOCKCOST_TLS_SKIP_VERIFY") == "true",
-		},
-		PasswordFile: os.Getenv("LOCKCOST_REDIS_PASSWORD_FILE"),
+	provider, err := serverflags.FromEnvironment()
+	if err != nil {
+		return nil, err
 	}
-	for _, s := range workloads.Services() {
-		if addrs := getenvList(s.Variable("")); len(addrs) > 0 {
-			provider.Services[s.Service] = addrs
-		}
-	}
-	if provider.Redis != "" || len(provider.Sentinels) > 0 {
+	if provider != nil {
 		stack, err := provider.Start(ctx, plan.Spec())
 		if err == nil {
 			stack.Pinned, err = placement.Parse(os.Getenv("LOCKCOST_SERVER_CPUS")) // set by lockcost env
@@ -218,13 +211,6 @@ func startBenchStack(ctx context.Context, plan cost.Plan) (*env.Stack, error) {
 	}
 	spec.Pin = placement.Current().Pin()
 	return process.Provider{}.Start(ctx, spec)
-}
-
-func getenvList(variable string) []string {
-	if v := os.Getenv(variable); v != "" {
-		return strings.Split(v, ",")
-	}
-	return nil
 }
 
 func TestBenchmarks_EachRepetitionIsMeasured(t *testing.T) {

@@ -1,6 +1,7 @@
 #!/bin/sh
 # Installs the missing packages: deps.sh PROGRAM-OR-FILE=PACKAGE...
 # It uses apt if it is root or may use sudo. Otherwise it says what to install.
+# It is for contributors, and it fails rather than remove a package.
 set -eu
 
 # missing_packages prints the packages whose program or file is missing.
@@ -27,7 +28,7 @@ if [ "$(id -u)" = 0 ]; then
 elif command -v sudo >/dev/null && sudo -n true 2>/dev/null; then
 	as_root="sudo -n"
 else
-	echo "Missing:$missing. Run: sudo apt-get update && sudo apt-get install --no-install-recommends$missing" >&2
+	echo "Missing:$missing. Run: sudo apt-get update && sudo apt-get install --no-remove --no-install-recommends$missing" >&2
 	exit 1
 fi
 echo "Installing:$missing" >&2
@@ -51,7 +52,7 @@ $as_root sh -eu -c '
 		chmod 755 $policy
 	fi
 	export DEBIAN_FRONTEND=noninteractive
-	apt="apt-get -qq -o DPkg::Lock::Timeout=300"
+	apt="apt-get -q -o DPkg::Lock::Timeout=300"
 	tries=60
 	until output=$(LC_ALL=C $apt update 2>&1); do
 		case $output in *"Could not get lock"*) tries=$((tries - 1)) ;; *) tries=0 ;; esac
@@ -59,7 +60,7 @@ $as_root sh -eu -c '
 		sleep 5
 	done
 	[ -z "$output" ] || printf "%s\n" "$output" >&2
-	$apt install -y --no-install-recommends "$@" >/dev/null
+	$apt install -y --no-remove --no-install-recommends "$@" >&2
 	for package in "$@"; do
 		! command -v systemctl >/dev/null || systemctl disable "$package" >/dev/null 2>&1 || :
 	done

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"lockcost/env/database"
+	"lockcost/env/programs"
 )
 
 // Service describes how to start, reach and inspect the servers of a lock service. Only
@@ -35,17 +36,13 @@ type Service struct {
 	// two peer ports.
 	PeerRoutes bool
 
-	// Program finds the installed program. It is started with Arguments and the
-	// path of its configuration. The error is a *MissingError if it is not
-	// installed.
-	Program   func() (string, error)
+	// Program finds the executable, which is started with Arguments and the path of its configuration.
+	Program   programs.Finder
 	Arguments []string
 	// Script, if set, is a shell script that starts the server. Its arguments are the path of the configuration
 	// file and the server's number, and the text of the configuration is in ConfigVariable. It must exec the
 	// server, or print the name of a missing program and exit with status 96.
 	Script string
-	// Unprivileged servers refuse to run as root.
-	Unprivileged bool
 	// QuitSignal is the signal on which a server exits at once and removes its shared
 	// memory, which would stay after SIGKILL. 0 if it has none.
 	QuitSignal syscall.Signal

@@ -13,6 +13,7 @@ import (
 	"lockcost/env/envtest"
 	"lockcost/env/poll"
 	"lockcost/env/process/processtest"
+	"lockcost/env/programs"
 	"lockcost/workloads/clients"
 )
 
@@ -69,7 +70,7 @@ func TestObserve_Libraries(t *testing.T) {
 func TestObserve_FixedRenewalInterval(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
-	const adapter = `redis() { redis-cli -u "redis://$LOCKCOST_REDIS" "$@"; }
+	adapter := `redis() { '` + processtest.Program(t, programs.RedisCLI) + `' -u "redis://$LOCKCOST_REDIS" "$@"; }
 		echo - ready
 		while read id request worker key rest; do case $request in
 		acquire) [ "$(redis set $key $$.$worker nx px $LOCKCOST_TTL_MS)" = OK ] || { echo $id held; continue; }

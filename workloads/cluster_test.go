@@ -9,6 +9,7 @@ import (
 	"lockcost/env"
 	"lockcost/env/envtest"
 	"lockcost/env/process/processtest"
+	"lockcost/env/programs"
 	"lockcost/workloads/clients"
 	"lockcost/workloads/lock"
 )
@@ -48,8 +49,8 @@ func TestOpen_Cluster(t *testing.T) {
 	}
 	t.Run("custom client that is not cluster-aware", func(t *testing.T) {
 		mustOpen(t, mustFind(t, "redis-py"), stack, s) // skips if it is not installed
-		cache, _ := env.CacheDir()
-		command := "cd '" + cache + "/lockcost/clients/python' && env -u LOCKCOST_CLUSTER venv/bin/python redis_py.py"
+		cache, _ := programs.CacheDir()
+		command := "cd '" + cache + "/clients/python' && env -u LOCKCOST_CLUSTER venv/bin/python redis_py.py"
 		_, err := clientPath(clients.Custom("standalone", command)).Open(t.Context(), stack, s)
 		if want := "must use LOCKCOST_CLUSTER"; err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("Open = %v, want an error containing %q", err, want)

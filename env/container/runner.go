@@ -193,8 +193,11 @@ func (u *runner) Log() string {
 }
 
 // asNobody is a script that creates the directory $0, gives it to the user nobody, and runs its arguments as that
-// user.
-const asNobody = `mkdir -p "$0" && chown nobody "$0" && exec setpriv --reuid=nobody --regid=nogroup --clear-groups "$@"`
+// user. An image has either the GNU coreutils or BusyBox, and neither command stays between the engine and the server.
+const asNobody = `mkdir -p "$0" && chown nobody "$0" && cd "$0" || exit
+PATH=$PATH:/usr/sbin
+if chroot --version >/dev/null 2>&1; then exec chroot --userspec=nobody --skip-chdir / "$@"; fi
+exec su -s /bin/sh -c 'exec "$0" "$@"' -- nobody "$@"`
 
 // Prepare implements assembly.Host. The paths are inside the container.
 func (h *host) Prepare(inst *env.Instance, kind env.Kind, service *env.Service) (assembly.Runner, error) {
@@ -209,7 +212,7 @@ func (h *host) Prepare(inst *env.Instance, kind env.Kind, service *env.Service) 
 		u.configPath = inst.File
 	}
 	u.command = assembly.Command(*inst, kind, service)
-	if service != nil && service.Unprivileged {
+	if u.configPath == "" { // the image of a service without a script may have no shell
 		u.command = append([]string{"/bin/sh", "-c", asNobody, inst.Dir}, u.command...)
 	}
 	return u, nil

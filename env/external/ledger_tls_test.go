@@ -1,18 +1,18 @@
 package external_test
 
 import (
-	"cmp"
 	"net"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"lockcost/env"
+	"lockcost/env/child"
 	"lockcost/env/envtest"
 	"lockcost/env/external"
 	"lockcost/env/process/processtest"
+	"lockcost/env/programs"
 	"lockcost/workloads/lock/postgres"
 )
 
@@ -52,19 +52,28 @@ func TestLedger_TLS(t *testing.T) {
 // startLedger starts a MariaDB that needs no password, with an empty database.
 func startLedger(t *testing.T, args ...string) (addr string) {
 	t.Helper()
-	program, err := env.FindProgram("mariadbd", "mariadb-server-core")
-	processtest.SkipIfMissing(t, err)
-	dir, addr := t.TempDir(), unusedAddr(t)
+	program := processtest.Program(t, programs.MySQLServer)
+	if filepath.Base(program) != "mariadbd" {
+		envtest.Missing(t, "only MariaDB starts without system tables")
+	}
+	addr = unusedAddr(t)
 	_, port, _ := net.SplitHostPort(addr)
-	cmd := exec.CommandContext(t.Context(), program, append([]string{
+	cmd, options := processtest.Command(t, program, append([]string{
 		"--no-defaults", "--skip-grant-tables", "--bind-address=127.0.0.1", "--innodb-buffer-pool-size=16M",
-		"--datadir=" + dir, "--port=" + port, "--socket=socket", "--user=root",
+		"--port=" + port, "--socket=socket",
 	}, args...)...)
-	cmd.Stderr = t.Output()
-	if err := cmp.Or(os.Mkdir(filepath.Join(dir, "lockcost"), 0o700), cmd.Start()); err != nil {
+	cmd.Args, cmd.Stderr = append(cmd.Args, "--datadir="+cmd.Dir), t.Output()
+	if err := os.Mkdir(filepath.Join(cmd.Dir, "lockcost"), 0o755); err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { _ = cmd.Wait() })
+	exited, err := child.Start(cmd, options)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		_ = cmd.Process.Kill()
+		<-exited
+	})
 	envtest.Eventually(t, "the ledger answers", func() error {
 		return env.ExecLedger(t.Context(), "u@tcp("+addr+")/lockcost?tls=preferred")
 	})

@@ -14,6 +14,7 @@ import (
 	"lockcost/env/envtest"
 	"lockcost/env/process"
 	"lockcost/env/process/processtest"
+	"lockcost/env/programs"
 	"lockcost/workloads/lock/etcd"
 )
 
@@ -21,12 +22,12 @@ import (
 // the real program as $REAL.
 func wrapProgram(t *testing.T, name, script string) {
 	t.Helper()
-	real, err := env.FindProgram(name, name)
-	if name == "etcd" {
-		real, err = etcd.Servers.Program()
+	program := map[string]programs.Finder{"redis-server": programs.RedisServer, "etcd": etcd.Servers.Program}[name]
+	bin := processtest.PublicDir(t)
+	real, err := programs.Share(processtest.Program(t, program), bin)
+	if err != nil {
+		t.Fatal(err)
 	}
-	processtest.SkipIfMissing(t, err)
-	bin := t.TempDir()
 	text := fmt.Sprintf("#!/bin/sh\nREAL=%s\n%s\n", real, script)
 	if err := os.WriteFile(filepath.Join(bin, name), []byte(text), 0o755); err != nil {
 		t.Fatal(err)
@@ -62,8 +63,8 @@ func TestStart_ServerExits(t *testing.T) {
 		want            string
 	}{
 		{"redis-server", fail, env.Spec{Ledger: true}, "starting a stack: primary" + failed},
-		{"redis-server", `case $1 in */replica-1/*) kill -9 $(cat ../pid); exec sleep 60 ;; esac
-			echo $$ >../pid; exec $REAL "$@"`, env.Spec{Replicas: 1}, "starting a stack: primary exited: signal: killed"},
+		{"redis-server", `case $1 in */replica-1/*) kill -9 $(cat ../primary/pid); exec sleep 60 ;; esac
+			echo $$ >pid; exec $REAL "$@"`, env.Spec{Replicas: 1}, "starting a stack: primary exited: signal: killed"},
 		{"etcd", `case $2 in */etcd-2/*) ` + fail + ` ;; esac; exec $REAL "$@"`,
 			env.Spec{Services: env.Services{etcd.Servers: 3}}, "starting a stack: etcd-2" + failed},
 	} {
@@ -72,7 +73,7 @@ func TestStart_ServerExits(t *testing.T) {
 				envtest.Long(t)
 			}
 			wrapProgram(t, c.program, c.script)
-			wantStartError(t.Context(), t, publicTempDir(t), c.spec, c.want)
+			wantStartError(t.Context(), t, processtest.PublicDir(t), c.spec, c.want)
 		})
 	}
 }
@@ -81,7 +82,7 @@ func TestStart_NeverReady(t *testing.T) {
 	wrapProgram(t, "redis-server", "echo hanging; exec sleep 60")
 	ctx, cancel := context.WithTimeoutCause(t.Context(), 2*time.Second, errors.New("too late"))
 	defer cancel()
-	wantStartError(ctx, t, publicTempDir(t), env.Spec{}, "primary on ", "too late", "its log:\n  hanging")
+	wantStartError(ctx, t, processtest.PublicDir(t), env.Spec{}, "primary on ", "too late", "its log:\n  hanging")
 }
 
 func TestStart_UnusableDir(t *testing.T) {
@@ -93,7 +94,7 @@ func TestStart_UnusableDir(t *testing.T) {
 		t.Errorf("got %v, want a hint about TMPDIR", err)
 	}
 	if os.Geteuid() != 0 {
-		envtest.Missing(t, "only root starts MariaDB as another user, who cannot enter a private directory")
+		envtest.Missing(t, "only root starts servers as another user, who cannot enter a private directory")
 	}
 	wantStartError(t.Context(), t, dir, env.Spec{NoRedis: true, Ledger: true}, "set TMPDIR")
 }

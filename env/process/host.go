@@ -1,7 +1,6 @@
 package process
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -15,11 +14,12 @@ import (
 	"lockcost/env"
 	"lockcost/env/child"
 	"lockcost/env/internal/assembly"
+	"lockcost/env/programs"
 )
 
 // host runs the servers of one stack as child processes.
 type host struct {
-	redis    string // Provider.RedisServer
+	provider Provider
 	stackDir string // the stack's directory
 	pin      []int  // the servers' CPUs; none if they are not pinned
 }
@@ -29,33 +29,19 @@ func (h host) Prepare(inst *env.Instance, kind env.Kind, service *env.Service) (
 	inst.File = filepath.Join(inst.Dir, string(kind)+".conf")
 	u := &runner{inst: *inst, pin: h.pin, log: inst.Dir + ".log", command: assembly.Command(*inst, kind, service)}
 	var err error
-	switch {
-	case service != nil:
-		u.program, err = service.Program()
-	case kind == env.KindLedger:
-		u.program, err = env.FindProgram("mariadbd", "mariadb-server-core")
-	default:
-		u.program, err = findRedis(h.redis)
+	if u.program, err = h.provider.program(kind, service).Find(); err != nil {
+		return nil, err
 	}
-	if err != nil {
+	if err := os.Mkdir(inst.Dir, 0o700); err != nil {
+		return nil, err
+	}
+	if u.program, u.credential, err = DropRoot(u.program, h.stackDir, inst.Dir); err != nil {
 		return nil, err
 	}
 	if service != nil && service.Script == "" {
 		u.command[0], u.writeConfig = u.program, true
 	}
-	if err := os.Mkdir(inst.Dir, 0o700); err != nil {
-		return nil, err
-	}
-	if kind != env.KindLedger && (service == nil || !service.Unprivileged) {
-		return u, nil
-	}
-	if u.credential, err = unprivileged(); err != nil {
-		return nil, fmt.Errorf("dropping privileges: %w", err)
-	}
-	if u.credential == nil {
-		return u, nil
-	}
-	return u, os.Chown(inst.Dir, int(u.credential.Uid), int(u.credential.Gid))
+	return u, nil
 }
 
 // Close implements assembly.Host. Servers write only to the stack directory.
@@ -81,7 +67,7 @@ func (u *runner) Start(_ context.Context, text string) (*assembly.Process, error
 	cmd := exec.Command(u.command[0], u.command[1:]...)
 	cmd.Dir, cmd.Stdout, cmd.Stderr = u.inst.Dir, log, log
 	if u.writeConfig {
-		if err := os.WriteFile(u.inst.File, []byte(text), 0o600); err != nil {
+		if err := os.WriteFile(u.inst.File, []byte(text), 0o644); err != nil { // its directory is private
 			return nil, err
 		}
 	} else {
@@ -109,36 +95,26 @@ func (u *runner) Log() string {
 	return string(raw[max(0, len(raw)-tailBytes):])
 }
 
-// unprivileged returns the user for a server that refuses to run as root; nil
-// if we are not root.
-func unprivileged() (*syscall.Credential, error) {
+// DropRoot prepares for a server to run as the user nobody if this process is root, because any local user can
+// connect to the server. It gives that user dataDir, and returns a path at which that user can run the program, with
+// the credential to start it with. That path may be in sharedDir, which every user must be able to enter.
+//
+// If this process is not root, DropRoot returns program and a nil credential.
+func DropRoot(program, sharedDir, dataDir string) (string, *syscall.Credential, error) {
 	if os.Geteuid() != 0 {
-		return nil, nil
+		return program, nil, nil
 	}
 	u, err := user.Lookup("nobody")
 	if err != nil {
-		return nil, err
+		return "", nil, fmt.Errorf("dropping privileges: %w", err)
 	}
-	uid, errUID := strconv.ParseUint(u.Uid, 10, 32)
-	gid, errGID := strconv.ParseUint(u.Gid, 10, 32)
+	uid, errUID := strconv.Atoi(u.Uid)
+	gid, errGID := strconv.Atoi(u.Gid)
 	if err := errors.Join(errUID, errGID); err != nil {
-		return nil, fmt.Errorf("user nobody: %w", err)
+		return "", nil, fmt.Errorf("user nobody: %w", err)
 	}
-	return &syscall.Credential{Uid: uint32(uid), Gid: uint32(gid)}, nil
-}
-
-// redisVariable names the program to run instead of redis-server.
-const redisVariable = "LOCKCOST_REDIS_SERVER"
-
-// findRedis returns the program to run as redis-server.
-func findRedis(override string) (string, error) {
-	override = cmp.Or(override, os.Getenv(redisVariable))
-	if override == "" {
-		return env.FindProgram("redis-server", "redis-server")
+	if program, err = programs.Share(program, sharedDir); err != nil {
+		return "", nil, fmt.Errorf("servers do not run as root, but %w; move it, or run lockcost as an ordinary user", err)
 	}
-	path, err := exec.LookPath(override)
-	if err != nil {
-		return "", fmt.Errorf("--redis-server or $%s: %w", redisVariable, err)
-	}
-	return filepath.Abs(path)
+	return program, &syscall.Credential{Uid: uint32(uid), Gid: uint32(gid)}, os.Chown(dataDir, uid, gid)
 }

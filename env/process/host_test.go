@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"lockcost/env"
 )
 
 func TestFindRedis_Override(t *testing.T) {
@@ -16,12 +18,12 @@ func TestFindRedis_Override(t *testing.T) {
 	}
 	t.Setenv(redisVariable, fromEnv)
 	for override, want := range map[string]string{"": fromEnv, fromFlag: fromFlag} {
-		if got, err := findRedis(override); got != want {
+		if got, err := (Provider{RedisServer: override}).program(env.KindRedis, nil).Find(); got != want {
 			t.Errorf("override %q: got %q, %v; want %q", override, got, err, want)
 		}
 	}
 	for _, missing := range []string{"/no/redis-server", t.TempDir()} {
-		if _, err := findRedis(missing); err == nil || !strings.Contains(err.Error(), missing) {
+		if _, err := chosenRedis(missing).Find(); err == nil || !strings.Contains(err.Error(), missing) {
 			t.Errorf("override %s: got %v, want an error that names it", missing, err)
 		}
 	}

@@ -64,21 +64,6 @@ func drive() error {
 	return json.NewEncoder(os.Stdout).Encode(driverState{s.Nodes, s.Delayer.NATMap()})
 }
 
-// publicTempDir returns a temporary directory that every user can enter, unlike t.TempDir.
-// Some servers run as the user nobody.
-func publicTempDir(t *testing.T) string {
-	t.Helper()
-	dir, err := os.MkdirTemp("", "lockcost-test-")
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = os.RemoveAll(dir) })
-	if err := os.Chmod(dir, 0o755); err != nil {
-		t.Fatal(err)
-	}
-	return dir
-}
-
 // checkEmpty checks that a directory is empty.
 func checkEmpty(dir string) error {
 	entries, err := os.ReadDir(dir)

@@ -2,22 +2,28 @@
 // stack has its own ports and a private directory. Proxies run as processes on the same
 // CPUs as the servers.
 //
+// A server that is not installed is fetched, if package programs can do that. No server runs as root: if the
+// driver does, they run as the user nobody.
+//
 // If the driver is killed, its servers die with it, and the next start removes the
 // directory.
 package process
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"time"
 
 	"lockcost/env"
 	"lockcost/env/internal/assembly"
 	"lockcost/env/placement"
+	"lockcost/env/programs"
 
 	"github.com/shirou/gopsutil/v4/disk"
 )
@@ -29,16 +35,23 @@ const readyTimeout = 30 * time.Second
 type Provider struct {
 	// RedisServer is the program to run instead of redis-server, for Sentinels
 	// too: a path or a name. "" means $LOCKCOST_REDIS_SERVER, or else the
-	// installed redis-server.
+	// installed Redis or Valkey.
 	RedisServer string
+	// Tools are other programs that the caller needs. Start fetches the missing ones together with the servers.
+	Tools []programs.Program
+	// Notify gets the sentence that announces a fetch. If it is nil, the sentence goes to standard error.
+	Notify func(string)
 }
 
 var _ env.Provider = Provider{}
 
-// Start starts the servers of spec and waits up to 30 s until they are ready. The error
-// names the server that was not ready and includes the tail of its log.
+// Start starts the servers of spec and waits up to 30 s until they are ready. The error names the server that was not
+// ready and includes the tail of its log. It is a *programs.MissingError if a program could not be had.
 func (p Provider) Start(ctx context.Context, spec env.Spec) (*env.Stack, error) {
 	if err := spec.Check(); err != nil {
+		return nil, err
+	}
+	if err := programs.Ensure(ctx, p.Notify, p.programs(spec)...); err != nil {
 		return nil, err
 	}
 	dir, err := filepath.Abs(diskTempDir())
@@ -53,7 +66,7 @@ func (p Provider) Start(ctx context.Context, spec env.Spec) (*env.Stack, error) 
 	ctx, cancel := context.WithTimeoutCause(ctx, readyTimeout, fmt.Errorf("not ready after %v", readyTimeout))
 	defer cancel()
 	stack, err := assembly.Start(ctx, spec, dir, func(stackDir string) assembly.Host {
-		return host{p.RedisServer, stackDir, pin}
+		return host{p, stackDir, pin}
 	})
 	if err != nil {
 		return nil, withDiskHint(err, dir)
@@ -61,6 +74,51 @@ func (p Provider) Start(ctx context.Context, spec env.Spec) (*env.Stack, error) 
 	stack.Provider = "process"
 	stack.Pinned = pin
 	return stack, nil
+}
+
+// program returns the program of a server. service is nil for Redis, Sentinel and a MySQL ledger.
+func (p Provider) program(kind env.Kind, service *env.Service) programs.Finder {
+	override := cmp.Or(p.RedisServer, os.Getenv(redisVariable))
+	switch {
+	case service != nil:
+		return service.Program
+	case kind == env.KindLedger:
+		return programs.MySQLServer
+	case override != "":
+		return chosenRedis(override)
+	}
+	return programs.RedisServer
+}
+
+// programs returns the programs of the servers of spec, and the tools.
+func (p Provider) programs(spec env.Spec) (all []programs.Finder) {
+	if !spec.NoRedis || spec.RedlockNodes > 0 {
+		all = append(all, p.program(env.KindRedis, nil))
+	}
+	if spec.Ledger {
+		all = append(all, p.program(env.KindLedger, spec.LedgerService))
+	}
+	for _, service := range spec.Services.Enabled() {
+		all = append(all, service.Program)
+	}
+	for _, tool := range p.Tools {
+		all = append(all, tool)
+	}
+	return all
+}
+
+// redisVariable names the program to run instead of redis-server.
+const redisVariable = "LOCKCOST_REDIS_SERVER"
+
+// chosenRedis is the path or the name of a program that the user has chosen in place of redis-server.
+type chosenRedis string
+
+func (c chosenRedis) Find() (string, error) {
+	path, err := exec.LookPath(string(c))
+	if err != nil {
+		return "", fmt.Errorf("--redis-server or $%s: %w", redisVariable, err)
+	}
+	return filepath.Abs(path)
 }
 
 // FreeAddr returns a loopback address for a server that the caller starts. Neither an outgoing
@@ -82,7 +140,7 @@ func diskTempDir() string {
 const minFreeBytes = 256 << 20
 
 // withDiskHint adds advice to a startup error if dir may have caused it by being full or inaccessible, because the
-// servers' own messages are obscure. dir must be accessible to every user, since some servers run as nobody when
+// servers' own messages are obscure. dir must be accessible to every user, since the servers run as nobody when
 // lockcost runs as root.
 func withDiskHint(startErr error, dir string) error {
 	usage, err := disk.Usage(dir)

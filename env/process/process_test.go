@@ -28,7 +28,7 @@ func TestServers_ExitWithKilledDriver(t *testing.T) {
 		installed.Services, with = env.Services{etcd.Servers: 1, zookeeper.Servers: 1}, "services"
 	}
 	_ = processtest.Start(t, installed).Close() // skips the test if something is missing
-	dir := publicTempDir(t)
+	dir := processtest.PublicDir(t)
 	t.Setenv("TMPDIR", dir)
 	driver := exec.Command(os.Args[0])
 	driver.Env = append(os.Environ(), driverMode+"="+with)
@@ -68,7 +68,7 @@ func TestServers_ExitWithKilledDriver(t *testing.T) {
 }
 
 func TestStart_CanceledCleansUp(t *testing.T) {
-	dir := publicTempDir(t)
+	dir := processtest.PublicDir(t)
 	t.Setenv("TMPDIR", dir)
 	p := process.Provider{}
 	start := time.Now()

@@ -1,6 +1,6 @@
 # The reference runs. Start them from the top directory, as in: make reference NAME='charge matrix'
 #
-# Each rule names the targets of the main Makefile that install its servers. It then passes the reference's
+# Each rule names the targets of the main Makefile that install what it needs. It then passes the reference's
 # directory and the arguments of lockcost to measure.sh. Names of files are relative to that directory.
 
 MEASURE = @./measure.sh
@@ -9,11 +9,11 @@ FIX     = conditional:provider-key=yes
 
 ##@ These measure times, so the machine must be idle
 
-charge: need-core-deps ## the cost of the four default paths, on the networks of make plots (2 min)
+charge: ## the cost of the four default paths, on the networks of make plots (2 min)
 	$(MEASURE) charge run --env process --client-rtt 1ms,0 --replica-rtt 1ms,0 --ledger-rtt 1ms,0 --ledger-sync \
 		--rounds 8 --duration 400ms
 
-remedies: need-core-deps ## the cost of claims and idempotency keys (3 min)
+remedies: ## the cost of claims and idempotency keys (3 min)
 	$(MEASURE) remedies run --env process --client-rtt 1ms --replica-rtt 1ms --ledger-rtt 1ms --ledger-sync \
 		--rate 500 --rounds 8 \
 		--paths setnx,conditional,$(FIX),idempotent:provider-key=yes,setnx:guard=claim,optimistic:provider-key=yes
@@ -23,10 +23,10 @@ hot-key: need-deps need-clients ## the wait for six locks on one key (6 min)
 		--durability relaxed --duration 15s \
 		--paths row-lock,setnx:poll=100ms,redisson,redisson:lock=fair,etcd,zookeeper
 
-review: need-core-deps need-clients ## the review of a service with Redisson (5 min)
+review: need-clients ## the review of a service with Redisson (5 min)
 	$(MEASURE) review review --config service.yaml
 
-quick: need-core-deps ## the four default paths in every fault, with the outages (3 min)
+quick: ## the four default paths in every fault, with the outages (3 min)
 	$(MEASURE) failover/quick failover --quick
 
 ##@ These count anomalies
@@ -34,13 +34,13 @@ quick: need-core-deps ## the four default paths in every fault, with the outages
 UNTIMED = failover --untimed --parallel 12
 CORE    = --scenario core --trials 1
 
-matrix: need-core-deps ## the table of faults in the main README (3 min)
+matrix: ## the table of faults in the main README (3 min)
 	$(MEASURE) failover/matrix $(UNTIMED) --trials 2 --paths setnx,setnx-wait,fencing,idempotent,$(FIX)
 
 GUARDS = conditional,setnx:guard=claim,idempotent:key=marker,combined,watchdog,optimistic,row-lock
 KEYS   = setnx:provider-key=yes,idempotent:provider-key=yes,optimistic:provider-key=yes
 
-guards: need-core-deps ## other guards, with and without an idempotency key (2 min)
+guards: ## other guards, with and without an idempotency key (2 min)
 	$(MEASURE) failover/guards $(UNTIMED) $(CORE) --paths $(GUARDS),$(KEYS)
 
 services: need-deps ## Redlock, etcd, ZooKeeper and PostgreSQL's advisory locks (6 min)
@@ -50,26 +50,26 @@ clients: need-deps need-clients ## six lock libraries (8 min)
 	$(MEASURE) failover/clients failover --untimed --parallel 28 $(CORE) \
 		--paths redisson,spring,curator,redis-py,node-redlock,rueidislock
 
-endpoint: need-core-deps need-clients ## Redisson on a Redis behind one address (2 min)
+endpoint: need-clients ## Redisson on a Redis behind one address (2 min)
 	$(MEASURE) failover/endpoint failover --untimed --parallel 28 $(CORE) \
 		--paths redisson --client-config redisson.yaml
 
-cluster: need-core-deps ## Redis Cluster (3 min)
+cluster: ## Redis Cluster (3 min)
 	$(MEASURE) failover/cluster $(UNTIMED) --trials 1 --topology cluster --paths setnx,setnx-wait,$(FIX)
 
-two-replicas: need-core-deps ## Sentinel with two replicas (1 min)
+two-replicas: ## Sentinel with two replicas (1 min)
 	$(MEASURE) failover/two-replicas $(UNTIMED) --trials 2 --replicas 2 --paths setnx,setnx-wait,$(FIX) \
 		--scenario crash-steady,crash-unreplicated,partition,planned-failover,wait-residual
 
-valkey-9: need-core-deps need-versions ## plain and coordinated failovers of Valkey 9 (20 s)
+valkey-9: need-versions ## plain and coordinated failovers of Valkey 9 (20 s)
 	$(MEASURE) failover/valkey-9 $(UNTIMED) --trials 3 --paths setnx --scenario planned-failover \
 		--redis-server "$(SERVERS)/valkey-9/bin/valkey-server"
 
-waitaof: need-core-deps need-versions ## WAITAOF on Redis 8 (1 min)
+waitaof: need-versions ## WAITAOF on Redis 8 (1 min)
 	$(MEASURE) failover/waitaof $(UNTIMED) $(CORE) --paths waitaof \
 		--redis-server "$(SERVERS)/redis-8/bin/redis-server"
 
-NAMES   = $(shell sed -n 's/^\([a-z0-9-]*\): need-.*/\1/p' Makefile)
+NAMES   = $(shell sed -n 's/^\([a-z0-9-]*\): .*(.*)$$/\1/p' Makefile)
 UNKNOWN = $(filter-out $(NAMES),$(NAME))
 
 .PHONY: list measure $(NAMES)
@@ -78,7 +78,7 @@ UNKNOWN = $(filter-out $(NAMES),$(NAME))
 
 list:
 	@echo "Name one or more references, as in: make reference NAME='charge matrix'"
-	@awk -F ': need-.*## ' '/^##@/ { print "\n" substr($$0, 5) } /^[a-z0-9-]+: need-/ { printf "  %-13s %s\n", $$1, $$2 }' Makefile
+	@awk -F ':.*## ' '/^##@/ { print "\n" substr($$0, 5) } /^[a-z0-9-]+:.* ## / { printf "  %-13s %s\n", $$1, $$2 }' Makefile
 
 measure:
 	$(if $(UNKNOWN),$(error There is no reference named $(UNKNOWN). The names are: $(NAMES)))

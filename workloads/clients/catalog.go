@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"lockcost/env"
+	"lockcost/env/programs"
 )
 
 // Client is a lock library with an adapter.
@@ -159,8 +160,8 @@ var sources embed.FS
 
 // InstallDir returns the directory in which `make clients` installed the adapter.
 func (c Client) InstallDir() (string, error) {
-	cache, _ := env.CacheDir() // on failure, the comparison below fails
-	dir := filepath.Join(cache, "lockcost", "clients", c.Language)
+	cache, _ := programs.CacheDir() // on failure, the comparison below fails
+	dir := filepath.Join(cache, "clients", c.Language)
 	files, err := sources.ReadDir(c.Language)
 	if err != nil {
 		return "", err

@@ -106,6 +106,7 @@ func (f *checkFlags) run(c *cobra.Command, _ []string) (err error) {
 			return usage(fmt.Errorf("--junit: %w", err))
 		}
 	}
+	f.processes.Tools = f.plan.Tools()
 	progress := newProgress(c.ErrOrStderr(), f.quiet)
 	report, runErr := check.Run(c.Context(), f.plan, f.provider(progress.show), progress.show)
 	progress.close()

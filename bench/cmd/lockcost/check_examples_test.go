@@ -12,9 +12,9 @@ import (
 
 	"lockcost/env/envtest"
 	"lockcost/env/process/processtest"
+	"lockcost/env/programs"
 	"lockcost/plots/text"
 	"lockcost/results"
-	"lockcost/workloads/lock/postgres"
 )
 
 const examplesDir = "../../safety/check/examples"
@@ -64,8 +64,7 @@ func springExample(t *testing.T) string {
 
 func pythonExample(t *testing.T) string {
 	t.Helper()
-	_, err := postgres.Servers.Program()
-	processtest.SkipIfMissing(t, err)
+	processtest.Program(t, programs.PostgresServer)
 	return builtExample(t, "python", ".venv/installed")
 }
 

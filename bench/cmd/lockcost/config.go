@@ -66,7 +66,7 @@ func applySettings(c *cobra.Command, settings []setting) error {
 	return nil
 }
 
-// readVariables reads the environment variables that are bound to flags (see bindVariable). Commands that
+// readVariables reads the environment variables that are bound to flags (see externalFlags). Commands that
 // inject faults have no such flags, so a variable can never point them at a user's servers.
 func readVariables(flags *pflag.FlagSet) (settings []setting) {
 	flags.VisitAll(func(flag *pflag.Flag) {

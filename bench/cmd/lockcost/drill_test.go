@@ -17,6 +17,7 @@ import (
 	"lockcost/env"
 	"lockcost/env/envtest"
 	"lockcost/env/process/processtest"
+	"lockcost/env/programs"
 	"lockcost/results"
 	"lockcost/results/store"
 )
@@ -106,7 +107,9 @@ func redisDo(t *testing.T, addr, command string) []string {
 	return list
 }
 
-func redisCLI(addr, command string) string { return "redis-cli -u redis://" + addr + " " + command }
+func redisCLI(t *testing.T, addr, command string) string {
+	return fmt.Sprintf("'%s' -u redis://%s %s", processtest.Program(t, programs.RedisCLI), addr, command)
+}
 
 func checkNoKeys(t *testing.T, addrs ...string) {
 	t.Helper()
@@ -208,7 +211,7 @@ func TestDrill_SentinelFailover(t *testing.T) {
 	grantDocumentedACL(t, "watcher", r.Sentinels...)
 	d := startDrill(t, "--redis", "redis://lockcost:password@"+r.Primary, "--paths=setnx,fencing", "--rate=50",
 		"--sentinel", "redis://watcher:password@"+r.Sentinels[0],
-		"--trigger", redisCLI(r.Sentinels[0], "sentinel failover "+r.MasterName))
+		"--trigger", redisCLI(t, r.Sentinels[0], "sentinel failover "+r.MasterName))
 	record := d.result(exitViolation)
 	if !record.FailedOver() || len(record.Inconclusive) > 0 {
 		t.Errorf("got changes %+v, inconclusive %q; want a failover", record.Changes, record.Inconclusive)
@@ -226,7 +229,7 @@ func TestDrill_SentinelFailoverWithoutInfo(t *testing.T) {
 		redisDo(t, addr, "acl setuser blind on >password ~* +@all -info")
 	}
 	d := startDrill(t, "--redis", "redis://blind:password@"+r.Primary, "--sentinel", r.Sentinels[0],
-		"--trigger", redisCLI(r.Sentinels[0], "sentinel failover "+r.MasterName))
+		"--trigger", redisCLI(t, r.Sentinels[0], "sentinel failover "+r.MasterName))
 	if c := d.result(exitViolation).Changes; len(c) != 1 || c[0].To.RunID != "" {
 		t.Errorf("changes = %+v, want one without a run_id", c)
 	}
@@ -246,7 +249,7 @@ func TestDrill_CustomClientUsesAnotherStore(t *testing.T) {
 		`acquire) true 2>/dev/null >"$f" && echo $id granted || echo $id held;; ` +
 		`release) rm "$f"; echo $id released;; *) echo $id done;; esac; done`
 	d := startDrill(t, "--redis", processtest.HAProxy(t, r.Addrs()...), "--client", "files="+inFiles, "--rate=20",
-		"--timeout=10s", "--trigger", redisCLI(r.Primary, "failover; sleep 600"))
+		"--timeout=10s", "--trigger", redisCLI(t, r.Primary, "failover; sleep 600"))
 	record := d.result(exitFailed)
 	if want := []string{"the locks of files were not found in this Redis"}; !slices.Equal(record.Inconclusive, want) {
 		t.Errorf("inconclusive = %q, want %q", record.Inconclusive, want)
@@ -258,7 +261,7 @@ func TestDrill_FailoverBehindHAProxy(t *testing.T) {
 	t.Parallel()
 	r := processtest.Start(t, env.Spec{Replicas: 1}).Redis
 	d := startDrill(t, "--redis", processtest.HAProxy(t, r.Addrs()...), "--paths=setnx,setnx-wait", "--rate=50",
-		"--trigger", redisCLI(r.Primary, "failover"))
+		"--trigger", redisCLI(t, r.Primary, "failover"))
 	if c := d.result(exitOK).Changes; len(c) != 1 || c[0].From.RunID == c[0].To.RunID {
 		t.Errorf("changes = %+v, want one to another run_id", c)
 	}
@@ -293,7 +296,7 @@ func TestDrill_NoFailover(t *testing.T) {
 		stderr        string
 	}{
 		{"no-op trigger", "true", exitInconclusive, "no failover was observed"},
-		{"dropped connections", redisCLI("ADDR", "client kill type normal"), exitInconclusive, "no failover was observed"},
+		{"dropped connections", redisCLI(t, "ADDR", "client kill type normal"), exitInconclusive, "no failover was observed"},
 		{"failing trigger", "echo hunter2 denied; exit 7", exitFailed, `exit status 7, last output "hunter2 denied"`},
 		{"hanging trigger", "echo hunter2; sleep 600", exitFailed, `stopped with SIGTERM, last output "hunter2`},
 	} {
@@ -329,7 +332,7 @@ func TestDrill_ServerNeverReturns(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
 	addr := processtest.Redis(t)
-	d := startDrill(t, "--redis", addr, "--timeout=3s", "--trigger", redisCLI(addr, "shutdown nosave"))
+	d := startDrill(t, "--redis", addr, "--timeout=3s", "--trigger", redisCLI(t, addr, "shutdown nosave"))
 	p := d.result(exitInconclusive).Paths[0]
 	if _, counted := p.Events[results.OrphanedLock]; counted || !p.OutageOpen || p.Unverified == 0 {
 		t.Errorf("got %v, open outage %v, %d unverified; want no orphan count, true, some",
@@ -358,7 +361,7 @@ func TestDrill_EndsAfterLosingLocksWithoutAFailover(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
 	addr := processtest.Redis(t)
-	record := startDrill(t, "--redis", addr, "--trigger", redisCLI(addr, "flushdb")).result(exitViolation)
+	record := startDrill(t, "--redis", addr, "--trigger", redisCLI(t, addr, "flushdb")).result(exitViolation)
 	if took := time.Duration(record.EndNS - record.TriggerNS); record.RecoveredNS == 0 || took > 30*time.Second {
 		t.Errorf("ended %v after the trigger, recovered at %d; want a recovery long before --timeout",
 			took, record.RecoveredNS)
@@ -394,7 +397,7 @@ func TestDrill_UnhealthyBaseline(t *testing.T) {
 		t.Fatal(err)
 	}
 	d := startDrill(t, "--redis", s.Redis.Primary, "--paths=setnx-wait",
-		"--trigger", redisCLI(s.Redis.Primary, "set triggered 1"))
+		"--trigger", redisCLI(t, s.Redis.Primary, "set triggered 1"))
 	d.result(exitFailed)
 	checkNoKeys(t, s.Redis.Primary)
 }

@@ -23,6 +23,7 @@ import (
 	"lockcost/env"
 	"lockcost/env/child"
 	"lockcost/env/placement"
+	"lockcost/env/programs"
 	"lockcost/results"
 	"lockcost/workloads"
 	"lockcost/workloads/lock"
@@ -202,7 +203,9 @@ func runWithServers(stack *env.Stack, command []string, stdout, stderr io.Writer
 
 	c := exec.Command(command[0], command[1:]...)
 	c.Stdin, c.Stdout, c.Stderr = os.Stdin, stdout, stderr
-	c.Env = env.WithVariables(placement.Environ(), variables(stack))
+	set := variables(stack)
+	set["PATH"] = programs.Path()
+	c.Env = env.WithVariables(placement.Environ(), set)
 	ended, err := child.Start(c, child.Options{})
 	if err != nil {
 		return exitFailed, err

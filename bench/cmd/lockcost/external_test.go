@@ -135,7 +135,7 @@ func TestDrill_PasswordChanges(t *testing.T) {
 				args = []string{"--redis", addr, "--redis-password-file", file}
 			}
 			d := startDrill(t, append(args, "--timeout=4s", "--trigger", "echo second >"+file+"; "+
-				`printf 'auth first\nconfig set requirepass second\nclient kill type normal\n' | `+redisCLI(addr, ""))...)
+				`printf 'auth first\nconfig set requirepass second\nclient kill type normal\n' | `+redisCLI(t, addr, ""))...)
 			verdict := text.DrillVerdict(d.result(exitInconclusive))
 			if strings.Contains(verdict, rejected) == hasFile || strings.Contains(verdict, "--redis-password-file") == hasFile {
 				t.Errorf("verdict = %q, want the rejected user and the option: %v", verdict, !hasFile)

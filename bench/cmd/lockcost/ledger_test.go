@@ -21,6 +21,7 @@ import (
 	"lockcost/env/database"
 	"lockcost/env/envtest"
 	"lockcost/env/process/processtest"
+	"lockcost/env/programs"
 	"lockcost/results"
 	"lockcost/workloads/lock/postgres"
 )
@@ -71,16 +72,15 @@ func startPostgres(t *testing.T) string {
 
 // standbyScript takes the directory of the programs, the data directory, and the primary's port.
 const standbyScript = `set -e
-[ "$(id -u)" != 0 ] || as="setpriv --reuid=65534 --regid=65534 --clear-groups"
-cd /
-$as "$1/pg_basebackup" -D "$2" -h 127.0.0.1 -p "$3" -U lockcost -R -c fast --no-sync
+"$1/pg_basebackup" -D "$2" -h 127.0.0.1 -p "$3" -U lockcost -R -c fast --no-sync
 echo 'host all all 127.0.0.1/32 trust' >"$2/pg_hba.conf"
-exec $as "$1/postgres" -D "$2" -h 127.0.0.1 -p {port} -k '' -c max_connections=2000 -c fsync=off
+exec "$1/postgres" -D "$2" -h 127.0.0.1 -p {port} -k '' -c max_connections=2000 -c fsync=off
 `
 
 func postgresPair(t *testing.T) ledgerPair {
 	primary := startPostgres(t)
-	bin := filepath.Dir(must(filepath.EvalSymlinks(must(postgres.Servers.Program())(t)))(t))
+	program := must(programs.Share(processtest.Program(t, programs.PostgresServer), processtest.PublicDir(t)))(t)
+	bin := filepath.Dir(must(filepath.EvalSymlinks(program))(t))
 	data := filepath.Join(sharedDir(t), "data")
 	addr := processtest.Serve(t, "sh", "dash", standbyScript, "server.conf", bin, data, portOf(t, primary))
 	t.Cleanup(func() { // a SIGKILL would leave its shared memory behind

@@ -26,6 +26,7 @@ import (
 	"lockcost/bench/review"
 	"lockcost/bench/safety/failover"
 	"lockcost/env/placement"
+	"lockcost/env/programs"
 	"lockcost/env/reexec"
 )
 
@@ -138,7 +139,7 @@ system was saturated; 4 wrong data, a lost lock or a missed SLO; 130 interrupted
 			if c.Flags().Changed("help-all") {
 				return pflag.ErrHelp
 			}
-			for _, name := range []string{placement.PinEnv, load.PollEnv, cost.RepeatEnv} {
+			for _, name := range []string{placement.PinEnv, load.PollEnv, cost.RepeatEnv, programs.FetchEnv} {
 				if v := os.Getenv(name); v != "" && v != "on" && v != "off" {
 					return usage(fmt.Errorf("%s=%s in the environment: must be on, off or unset", name, v))
 				}

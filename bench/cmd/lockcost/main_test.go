@@ -17,9 +17,9 @@ import (
 	"lockcost/env/envtest"
 	"lockcost/env/placement"
 	"lockcost/env/process/processtest"
+	"lockcost/env/programs"
 	"lockcost/env/reexec"
 	"lockcost/results/resultstest"
-	"lockcost/workloads/lock/postgres"
 )
 
 // TestMain puts the test binary on the PATH as "lockcost".
@@ -53,8 +53,7 @@ func TestScripts_Servers(t *testing.T) {
 func TestScripts_Postgres(t *testing.T) {
 	t.Parallel()
 	envtest.Long(t)
-	_, err := postgres.Servers.Program()
-	processtest.SkipIfMissing(t, err)
+	processtest.Program(t, programs.PostgresServer)
 	runScripts(t, "testdata/postgres")
 }
 
@@ -67,6 +66,7 @@ func runScripts(t *testing.T, dir string) {
 		Setup: func(e *testscript.Env) error {
 			e.Setenv("REFERENCE", reference)
 			e.Setenv("TMPDIR", os.TempDir()) // the ledger's user cannot enter the work directory
+			e.Setenv("XDG_CACHE_HOME", filepath.Dir(must(programs.CacheDir())(t)))
 			e.Setenv(placement.PinEnv, "off")
 			e.Setenv(load.PollEnv, "off")
 			e.Setenv(cost.RepeatEnv, "off")

@@ -102,9 +102,6 @@ func TestRun_PgBouncer(t *testing.T) {
 		"session":     "pool_mode = session",
 	} {
 		t.Run(name, func(t *testing.T) {
-			if os.Getuid() == 0 { // PgBouncer refuses to run as root
-				settings += "\nuser = nobody"
-			}
 			addr := processtest.Serve(t, "pgbouncer", "pgbouncer",
 				fmt.Sprintf(pgbouncerConfig, portOf(t, server), settings), "server.conf")
 			dsn := withAddr(t, server, addr)

@@ -37,10 +37,13 @@ func newProgress(out io.Writer, quiet bool) *progress {
 
 func (p *progress) show(now experiment.Progress) {
 	if now.Warning != "" {
+		now.Notice = "Warning: " + now.Warning
+	}
+	if now.Notice != "" {
 		if p.bar != nil {
 			_ = p.bar.Clear()
 		}
-		fmt.Fprintln(p.out, "Warning: "+now.Warning) // even with --quiet: a warning is not progress
+		fmt.Fprintln(p.out, now.Notice) // even with --quiet, because it is not progress
 		return
 	}
 	if p.quiet {

@@ -3,7 +3,6 @@ package main
 import (
 	"fmt"
 	"net"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -87,9 +86,7 @@ func TestRun_WithoutScripts(t *testing.T) {
 
 func TestRun_UnixSocket(t *testing.T) {
 	t.Parallel()
-	dir := must(os.MkdirTemp("", "socket"))(t) // the path of t.TempDir can be too long for a socket
-	t.Cleanup(func() { os.RemoveAll(dir) })
-	socket := filepath.Join(dir, "redis.sock")
+	socket := filepath.Join(sharedDir(t), "redis.sock")
 	processtest.Redis(t, "unixsocket "+socket, "requirepass secret")
 	envtest.Eventually(t, "the socket", func() error {
 		conn, err := net.Dial("unix", socket) // the file exists before Redis listens

@@ -12,9 +12,9 @@ import (
 	"lockcost/bench/review"
 	"lockcost/env/envtest"
 	"lockcost/env/process/processtest"
+	"lockcost/env/programs"
 	"lockcost/plots/page"
 	"lockcost/results/store"
-	"lockcost/workloads/lock/postgres"
 )
 
 // cancelOn is a writer that cancels a context when it gets a text.
@@ -34,8 +34,7 @@ func TestReview_InterruptedAndResumed(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
 	needServers(t)
-	_, err := postgres.Servers.Program()
-	processtest.SkipIfMissing(t, err)
+	processtest.Program(t, programs.PostgresServer)
 	dir := filepath.Join(t.TempDir(), "review")
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()

@@ -22,19 +22,17 @@ import (
 	"lockcost/env/placement"
 	"lockcost/env/poll"
 	"lockcost/env/process/processtest"
+	"lockcost/env/programs"
 	"lockcost/results"
 	"lockcost/results/hlog"
 	"lockcost/results/store"
 )
 
-// needServers skips the test if the servers are not installed, or fails it in CI.
+// needServers skips the test if the servers cannot be had, or fails it in CI.
 func needServers(t *testing.T) {
 	t.Helper()
-	for program, pkg := range map[string]string{"redis-server": "redis-server", "mariadbd": "mariadb-server-core"} {
-		if _, err := env.FindProgram(program, pkg); err != nil {
-			envtest.Missing(t, err)
-		}
-	}
+	processtest.Program(t, programs.RedisServer)
+	processtest.Program(t, programs.MySQLServer)
 }
 
 func TestRun_SavedResults(t *testing.T) {

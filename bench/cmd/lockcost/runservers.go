@@ -11,6 +11,7 @@ import (
 	"lockcost/bench/internal/experiment"
 	"lockcost/env"
 	"lockcost/env/placement"
+	"lockcost/env/programs"
 	"lockcost/workloads"
 	"lockcost/workloads/lock"
 )
@@ -142,7 +143,7 @@ func (f *runFlags) start(c *cobra.Command, need env.Spec,
 		show(experiment.Progress{Step: "starting the servers"})
 	}
 	stack, err = provider.Start(c.Context(), f.stackSpec(need))
-	if _, missing := errors.AsType[*env.MissingError](err); missing {
+	if _, missing := errors.AsType[*programs.MissingError](err); missing {
 		return nil, fmt.Errorf("%w; or use --env container, or your own servers with --redis", err)
 	}
 	if err != nil {

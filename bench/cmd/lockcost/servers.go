@@ -123,7 +123,7 @@ func (s *serverFlags) nodesFlag(set *pflag.FlagSet) {
 // programFlags defines --redis-server and --ledger-engine, which accepts mysql, postgres, and the values in more.
 func (s *serverFlags) programFlags(set *pflag.FlagSet, more ...string) {
 	set.StringVar(&s.processes.RedisServer, "redis-server", "",
-		"`path` of the Redis or Valkey binary (default redis-server)")
+		"`path` of the Redis or Valkey binary (default redis-server, or else valkey-server)")
 	engines := append(slices.Sorted(maps.Keys(ledgerEngines)), more...)
 	set.StringVar(&s.ledgerEngine, "ledger-engine", "mysql", "`database` to start: "+text.List(engines, "or"))
 	oneOf(set, "ledger-engine", engines...)
@@ -167,7 +167,9 @@ func (s *serverFlags) check() error {
 // provider returns the provider that --env selects. The provider calls show to report slow steps.
 func (s *serverFlags) provider(show func(experiment.Progress)) env.Provider {
 	if s.env != envContainer {
-		return ledgerProvider{s.processes, ledgerEngines[s.ledgerEngine]}
+		p := s.processes
+		p.Notify = func(sentence string) { show(experiment.Progress{Notice: sentence}) }
+		return ledgerProvider{p, ledgerEngines[s.ledgerEngine]}
 	}
 	p := s.containers
 	p.Progress = func(step string) { show(experiment.Progress{Step: step}) }

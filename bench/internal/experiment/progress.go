@@ -7,8 +7,8 @@ import (
 // Progress is a status update from a long-running command.
 type Progress struct {
 	Step string // the current activity
-	// Warning is a sentence that the user must see. If it is set, the other fields are empty.
-	Warning string
+	// Warning and Notice are sentences that the user must see. If one is set, the other fields are empty.
+	Warning, Notice string
 
 	Unit        string // what Done and Total count, such as "runs"; "" before the first measurement
 	Done, Total int

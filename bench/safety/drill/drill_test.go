@@ -9,6 +9,7 @@ import (
 	"lockcost/env"
 	"lockcost/env/envtest"
 	"lockcost/env/process/processtest"
+	"lockcost/env/programs"
 	"lockcost/env/reexec"
 	"lockcost/results"
 	"lockcost/results/store"
@@ -36,7 +37,7 @@ func TestRun_PlannedFailover(t *testing.T) {
 	}
 	plan.Ledger, plan.Rate, plan.OpTimeout = true, 25, 5*time.Second
 	plan.Hold, plan.Baseline, plan.Settle, plan.Timeout = time.Second, 2*time.Second, time.Second, time.Minute
-	plan.Trigger = fmt.Sprintf("redis-cli -u redis://%s sentinel failover %s",
+	plan.Trigger = fmt.Sprintf("'%s' -u redis://%s sentinel failover %s", processtest.Program(t, programs.RedisCLI),
 		stack.Redis.Sentinels[0], stack.Redis.MasterName)
 	if err := plan.Validate(); err != nil {
 		t.Fatal(err)

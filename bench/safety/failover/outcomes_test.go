@@ -147,8 +147,7 @@ func requireServer(t *testing.T, path string) {
 	t.Helper()
 	envtest.Long(t)
 	for service := range findPath(t, path).Needs(DefaultPlan().settings()).Services {
-		_, err := service.Program()
-		processtest.SkipIfMissing(t, err)
+		processtest.Program(t, service.Program)
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"lockcost/env"
 	"lockcost/env/envtest"
+	"lockcost/env/programs"
 )
 
 const haproxyConfig = `global
@@ -74,7 +75,6 @@ func Twemproxy(t testing.TB, backends ...string) (addr string) {
 func Serve(t testing.TB, program, pkg, config string, args ...string) (addr string) {
 	t.Helper()
 	envtest.Long(t)
-	path, err := env.FindProgram(program, pkg)
-	SkipIfMissing(t, err)
+	path := Program(t, programs.Program{Names: []string{program}, Package: programs.Package{Title: program, APT: pkg}})
 	return serve(t, path, config, args...)
 }

@@ -13,6 +13,7 @@ import (
 	"lockcost/env/child"
 	"lockcost/env/envtest"
 	"lockcost/env/internal/assembly"
+	"lockcost/env/process"
 )
 
 // Placeholders for use in the settings of Redis and Sentinel. Each is replaced by a free port.
@@ -54,6 +55,24 @@ func redisConfig(settings []string) string {
 // configFile is the name of a program's configuration in its working directory.
 const configFile = "server.conf"
 
+// Command returns the command of a server with an empty working directory, and the options with which to start it so
+// that it does not run as root.
+func Command(t testing.TB, program string, args ...string) (*exec.Cmd, child.Options) {
+	t.Helper()
+	shared := PublicDir(t)
+	dir := filepath.Join(shared, "work")
+	if err := os.Mkdir(dir, 0o700); err != nil {
+		t.Fatal(err)
+	}
+	program, credential, err := process.DropRoot(program, shared, dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	cmd := exec.Command(program, args...)
+	cmd.Dir = dir
+	return cmd, child.Options{NewGroup: true, Credential: credential}
+}
+
 // serve runs a program until the test ends, and returns its address once it listens. Port
 // and OtherPort are replaced in config.
 func serve(t testing.TB, program, config string, args ...string) string {
@@ -62,13 +81,15 @@ func serve(t testing.TB, program, config string, args ...string) string {
 	for range 5 { // another program may take the port before the server does
 		port := freePort(t)
 		addr := "127.0.0.1:" + port
-		cmd := exec.Command(program, args...)
-		cmd.Dir, cmd.Stdout, cmd.Stderr = t.TempDir(), &log, &log
+		cmd, options := Command(t, program, args...)
+		cmd.Stdout, cmd.Stderr = &log, &log
 		text := strings.NewReplacer(Port, port, OtherPort, freePort(t)).Replace(config)
-		if err := os.WriteFile(filepath.Join(cmd.Dir, configFile), []byte(text), 0o600); err != nil {
+		file := filepath.Join(cmd.Dir, configFile)
+		// A Sentinel rewrites the file, and may run as another user.
+		if err := errors.Join(os.WriteFile(file, []byte(text), 0o600), os.Chmod(file, 0o666)); err != nil {
 			t.Fatal(err)
 		}
-		exited, err := child.Start(cmd, child.Options{NewGroup: true})
+		exited, err := child.Start(cmd, options)
 		if err != nil {
 			t.Fatal(err)
 		}

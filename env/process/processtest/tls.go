@@ -82,8 +82,8 @@ func (a *Authority) sign(t testing.TB, c *x509.Certificate, notAfter time.Time) 
 
 func writePEM(t testing.TB, name, kind string, der []byte) string {
 	t.Helper()
-	file := filepath.Join(t.TempDir(), name)
-	if err := os.WriteFile(file, pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der}), 0o600); err != nil {
+	file := filepath.Join(PublicDir(t), name)
+	if err := os.WriteFile(file, pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der}), 0o644); err != nil {
 		t.Fatal(err)
 	}
 	return file

@@ -6,8 +6,8 @@ import (
 	"path/filepath"
 	"testing"
 
-	"lockcost/env"
 	"lockcost/env/envtest"
+	"lockcost/env/programs"
 )
 
 // Version is a Redis-compatible server.
@@ -16,8 +16,8 @@ type Version struct {
 	program string
 }
 
-// Installed is the system's redis-server.
-var Installed = Version{Name: "redis", program: "redis-server"}
+// Installed is the server that lockcost uses by default.
+var Installed = Version{Name: "redis"}
 
 // Versions returns the servers that tests of Redis clients should use. make
 // test-deps unpacks all but the first. A test of a missing one is skipped.
@@ -29,13 +29,12 @@ func Versions() []Version {
 // is skipped, or fails if CI is set.
 func (v Version) Program(t testing.TB) string {
 	t.Helper()
-	program := v.program
-	if v != Installed {
-		envtest.Long(t)
-		cache, _ := env.CacheDir()
-		program = filepath.Join(cache, "lockcost", "servers", v.Name, "bin", v.program)
+	if v == Installed {
+		return Program(t, programs.RedisServer)
 	}
-	path, err := exec.LookPath(program)
+	envtest.Long(t)
+	cache, _ := programs.CacheDir() // on failure, the program is missing
+	path, err := exec.LookPath(filepath.Join(cache, "servers", v.Name, "bin", v.program))
 	if err != nil {
 		envtest.Missing(t, fmt.Sprintf("%s is missing: make test-deps (%v)", v.Name, err))
 	}

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"lockcost/env"
+	"lockcost/env/programs"
 )
 
 const release = "v3.7.3" // as in env/etcd/go.mod
@@ -25,7 +26,7 @@ var Servers = &env.Service{
 	Name: "etcd", Title: "etcd", Port: "2379", MaxNodes: 7,
 	Scheme: "http", TLSScheme: "https",
 	PeerPorts: 1, PeerProxy: true,
-	Program: program, Arguments: []string{"--config-file"},
+	Program: program{}, Arguments: []string{"--config-file"},
 	Image: "quay.io/coreos/etcd:" + release, Volume: "/var/lib/etcd",
 	Ping:   []byte("GET /version HTTP/1.1\r\nHost: etcd\r\n\r\n"),
 	Config: config, Ready: ready, Status: memberStatus, Health: checkHealth, Inspect: inspect,
@@ -41,15 +42,20 @@ var Servers = &env.Service{
 	},
 }
 
-// program returns an installed etcd, or else the one that make deps has built.
-func program() (string, error) {
-	path, err := env.FindProgram("etcd", "etcd-server")
-	if cache, ok := env.CacheDir(); ok && err != nil {
-		if built, notBuilt := exec.LookPath(filepath.Join(cache, "lockcost", "bin", "etcd-"+release)); notBuilt == nil {
+type program struct{}
+
+// Find returns an installed etcd, or else the one that make deps has built.
+func (program) Find() (string, error) {
+	path, missing := programs.Program{
+		Names:   []string{"etcd"},
+		Package: programs.Package{Title: "etcd", APT: "etcd-server", Homebrew: "etcd", DNF: "etcd", Conda: "etcd"},
+	}.Find()
+	if cache, err := programs.CacheDir(); err == nil && missing != nil {
+		if built, err := exec.LookPath(filepath.Join(cache, "bin", "etcd-"+release)); err == nil {
 			return built, nil
 		}
 	}
-	return path, err
+	return path, missing
 }
 
 // raftTimeouts returns timeouts that permit leases of minSession. etcd's minimum lease is

@@ -16,6 +16,7 @@ import (
 
 	"lockcost/env"
 	"lockcost/env/database"
+	"lockcost/env/programs"
 )
 
 //go:embed server.sh
@@ -27,7 +28,7 @@ const user = "lockcost" // created by the script
 var Servers = &env.Service{
 	Name: "postgres", Title: "PostgreSQL", Port: "5432", MaxNodes: 1,
 	Scheme: "postgres", TLSScheme: "postgres+tls",
-	Program: program, Script: script, Unprivileged: true, QuitSignal: syscall.SIGQUIT,
+	Program: programs.PostgresServer, Script: script, QuitSignal: syscall.SIGQUIT,
 	Image: "postgres:17", Volume: "/var/lib/postgresql/data",
 	// The RTT probe logs in as an unprivileged user and sends empty queries.
 	Handshake: message("", "\x00\x03\x00\x00user\x00probe\x00database\x00postgres\x00\x00"),
@@ -50,12 +51,6 @@ func message(kind, text string) []byte {
 	return slices.Concat([]byte(kind), binary.BigEndian.AppendUint32(nil, uint32(4+len(text))), []byte(text))
 }
 
-// program locates the server binary. Debian has one directory per version.
-func program() (string, error) {
-	dirs, _ := filepath.Glob("/usr/lib/postgresql/*/bin")
-	return env.FindProgram("postgres", "postgresql", dirs...)
-}
-
 // config returns a server's configuration. The script reads the password from
 // its first line.
 func config(v env.Instance, c env.Ensemble) string {
@@ -66,6 +61,7 @@ func config(v env.Instance, c env.Ensemble) string {
 		"port = " + port,
 		"unix_socket_directories = ''",
 		"max_connections = 2000",
+		"jit = off", // a fetched server has no LLVM
 		"synchronous_commit = " + strconv.FormatBool(c.Durability != env.Relaxed),
 		"hba_file = '" + v.Dir + "/hba.conf'",
 	}, "\n") + "\n"

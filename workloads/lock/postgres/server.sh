@@ -4,6 +4,7 @@ set -eu
 file=$1
 dir=${file%/*}
 for bin in /usr/lib/postgresql/*/bin; do PATH=$bin:$PATH; done
+[ -z "${LOCKCOST_PROGRAM:-}" ] || PATH=${LOCKCOST_PROGRAM%/*}:$PATH
 for program in postgres initdb; do
 	command -v $program >/dev/null || {
 		echo "$program" >&2

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"lockcost/env"
+	"lockcost/env/programs"
 )
 
 //go:embed server.sh
@@ -25,7 +26,7 @@ var script string
 var Servers = &env.Service{
 	Name: "zookeeper", Title: "ZooKeeper", Port: "2181", MaxNodes: 7,
 	PeerPorts: 2, PeerRoutes: true, // for the quorum and for elections
-	Program: program, Script: script,
+	Program: program{}, Script: script,
 	Image: "zookeeper:3.9", Volume: "/data",
 	// The RTT probe sends a ConnectRequest (length, version, last zxid, 30 s timeout, session
 	// ID, password length, password) and then pings (length, xid -2, type 11).
@@ -37,20 +38,18 @@ var Servers = &env.Service{
 	Inspect: inspect,
 }
 
-// program returns Java if there is also a ZooKeeper that it can run: Debian's,
-// or an unpacked one from Apache.
-func program() (string, error) {
-	java, err := env.FindProgram("java", "default-jre-headless")
-	if err != nil {
-		return "", err
-	}
+type program struct{}
+
+// Find returns Java if there is also a ZooKeeper that it can run: Debian's, or an unpacked one from Apache.
+func (program) Find() (string, error) {
+	pkg := programs.Package{Title: "ZooKeeper", APT: "libzookeeper-java default-jre-headless"}
 	home := cmp.Or(os.Getenv("ZOOKEEPER_HOME"), "/opt/zookeeper")
 	for _, pattern := range []string{"/usr/share/java/zookeeper.jar", filepath.Join(home, "lib", "zookeeper-[0-9]*.jar")} {
 		if found, _ := filepath.Glob(pattern); len(found) > 0 {
-			return java, nil
+			return programs.Program{Names: []string{"java"}, Package: pkg}.Find()
 		}
 	}
-	return "", &env.MissingError{Program: "zookeeper.jar", Package: "libzookeeper-java"}
+	return "", &programs.MissingError{Programs: []programs.Program{{Names: []string{"zookeeper.jar"}, Package: pkg}}}
 }
 
 const (

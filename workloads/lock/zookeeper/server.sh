@@ -4,7 +4,7 @@
 set -eu
 file=$1
 dir=${file%/*}
-java=$(command -v java) || {
+java=${LOCKCOST_PROGRAM:-$(command -v java)} || {
 	echo java >&2
 	exit 96
 }

@@ -13,6 +13,7 @@ import (
 	"lockcost/bench/safety/check/internal/trace"
 	"lockcost/bench/safety/internal/shell"
 	"lockcost/env"
+	"lockcost/env/programs"
 )
 
 // Description is what the user says about a service.
@@ -56,6 +57,15 @@ func (d Description) scripts() []script {
 		{"--other-request", d.OtherRequest}, {"--pay-other-card", d.PayOtherCard}, {"--reconcile", d.Reconcile},
 		{"--state", d.State},
 	}
+}
+
+// Tools returns the programs that the commands mention, and that lockcost can fetch.
+func (d Description) Tools() []programs.Program {
+	var commands []string
+	for _, s := range d.scripts() {
+		commands = append(commands, s.text)
+	}
+	return programs.Mentioned(commands...)
 }
 
 var formerVariable = regexp.MustCompile(`\bLOCKCOST_ENV\b`)

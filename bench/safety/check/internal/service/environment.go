@@ -36,6 +36,7 @@ func (s *Service) containerVariables(n *network, in *Instance, id string) map[st
 // environ returns the whole environment of a command, given lockcost's variables and its Compose project.
 func (s *Service) environ(variables map[string]string, p project) []string {
 	all := s.shared()
+	all["PATH"] = cmp.Or(all["PATH"], s.path)
 	for name := range all {
 		if _, reserved := variables[name]; reserved {
 			s.fail(&OutputError{Message: "$LOCKCOST_ENV_FILE sets " + name + ", which lockcost sets itself", Usage: true})

@@ -22,6 +22,7 @@ import (
 	"lockcost/env"
 	"lockcost/env/child"
 	"lockcost/env/poll"
+	"lockcost/env/programs"
 )
 
 // Observer observes and steers the steps of both instances. Its methods are called concurrently.
@@ -49,6 +50,7 @@ type Service struct {
 	tag          *child.Tag     // marks the processes of those commands
 	project      project        // of the setup command
 	setup        *process       // nil without that command
+	path         string         // the PATH of the commands
 	private      string         // a temporary directory
 	remover      *child.Cleanup // of that directory
 	authority    *httpsproxy.Authority
@@ -62,7 +64,7 @@ type Service struct {
 // New sets up everything that the instances talk to, but does not start them. It calls fail if the service sends
 // something that lockcost does not understand.
 func New(d Description, stack *env.Stack, fail func(error)) (_ *Service, err error) {
-	s := &Service{Description: d, fail: fail}
+	s := &Service{Description: d, path: programs.Path(), fail: fail}
 	s.Redis = replicaset.New(stack, s.expired, s.redirect)
 	defer func() {
 		if err != nil {

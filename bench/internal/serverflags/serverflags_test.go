@@ -1,0 +1,31 @@
+package serverflags
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/spf13/pflag"
+)
+
+func TestFromEnvironment(t *testing.T) {
+	Define(pflag.NewFlagSet("", 0)).Set.VisitAll(func(flag *pflag.Flag) { t.Setenv(Variable(flag), "") })
+	if p, err := FromEnvironment(); p != nil || err != nil {
+		t.Errorf("without variables: got %+v, %v; want no provider", p, err)
+	}
+	// Each step adds a variable to those before it.
+	for _, step := range []struct{ variable, value, wantError string }{
+		{"LOCKCOST_KEY_PREFIX", "{team}", "$LOCKCOST_KEY_PREFIX is set, but there is no Redis address"},
+		{"LOCKCOST_SENTINEL", "a:1,b:2", `$LOCKCOST_KEY_PREFIX "{team}": want letters`},
+		{"LOCKCOST_MAX_CONNECTIONS", "many", "$LOCKCOST_MAX_CONNECTIONS: not a valid int"},
+	} {
+		t.Setenv(step.variable, step.value)
+		if _, err := FromEnvironment(); err == nil || !strings.Contains(InVariables(err.Error()), step.wantError) {
+			t.Errorf("with %s: got %v, want %q", step.variable, err, step.wantError)
+		}
+	}
+	t.Setenv("LOCKCOST_KEY_PREFIX", "team:")
+	t.Setenv("LOCKCOST_MAX_CONNECTIONS", "7")
+	if p, err := FromEnvironment(); err != nil || p.KeyPrefix != "team:" || len(p.Sentinels) != 2 || p.MaxConnections != 7 {
+		t.Errorf("got %+v, %v; want the values of the variables", p, err)
+	}
+}

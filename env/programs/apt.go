@@ -1,0 +1,217 @@
+package programs
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"runtime"
+	"slices"
+	"strings"
+	"syscall"
+
+	"lockcost/env/child"
+)
+
+// usesAPT reports whether this is Debian or a system derived from it. Other systems can have apt too, but its
+// packages would not run there.
+func usesAPT() bool {
+	return exists("/etc/debian_version") && onPath("apt-get") && onPath("dpkg-deb")
+}
+
+// osRelease returns a field of /etc/os-release, or "" if there is none.
+func osRelease(field string) string {
+	text, _ := os.ReadFile("/etc/os-release")
+	_, value, _ := strings.Cut("\n"+string(text), "\n"+field+"=")
+	value, _, _ = strings.Cut(value, "\n")
+	return strings.Trim(value, `"`)
+}
+
+// systemName identifies the systems that can run the same packages, as in debian-bookworm-amd64.
+func systemName() string {
+	return osRelease("ID") + "-" + osRelease("VERSION_CODENAME") + "-" + runtime.GOARCH
+}
+
+// apt runs apt with the system's package sources, keys and proxies, but with package lists of its own. apt verifies
+// the signatures of the lists, and the checksums of the packages, as it does for an installation.
+type apt struct {
+	dir        string // holds its configuration and its state
+	otherSuite bool   // the packages are not made for this system
+	updateLog  string // the errors of the last update
+}
+
+// inherited matches the settings of the system that say where packages come from and how they are downloaded. The
+// others include hooks, which change the system after an update.
+var inherited = regexp.MustCompile(`^(Acquire::|Dir::Etc[ :]|APT::Default-Release )`)
+
+// notInherited matches the settings that would accept unsigned lists, or download more lists than we need.
+var notInherited = regexp.MustCompile(`(?i)^Acquire::(Allow|IndexTargets)`)
+
+// ownSettings follow the inherited ones. apt sees no installed packages, and no further configuration files.
+const ownSettings = `Dir::State "{dir}";
+Dir::State::status "{dir}/status";
+Dir::Cache "{dir}";
+Dir::Cache::srcpkgcache "";
+Dir::Log "{dir}";
+Dir::Etc::main "/dev/null";
+Dir::Etc::parts "{dir}/empty";
+APT::Sandbox::User "root";
+Acquire::Languages "none";
+Acquire::GzipIndexes "false";
+Acquire::Retries "1";
+Acquire::http::Timeout "20";
+`
+
+// newAPT returns an apt that writes only to dir.
+func newAPT(ctx context.Context, dir string) (*apt, error) {
+	system, err := run(ctx, exec.Command("apt-config", "dump"))
+	if err != nil {
+		return nil, err
+	}
+	var config strings.Builder
+	for line := range strings.Lines(system) {
+		if inherited.MatchString(line) && !notInherited.MatchString(line) {
+			config.WriteString(line)
+		}
+	}
+	config.WriteString(strings.ReplaceAll(ownSettings, "{dir}", dir))
+	return &apt{dir: dir}, errors.Join(
+		os.WriteFile(filepath.Join(dir, "apt.conf"), []byte(config.String()), 0o600),
+		os.WriteFile(filepath.Join(dir, "status"), nil, 0o600),
+		os.MkdirAll(filepath.Join(dir, "lists", "partial"), 0o700),
+		os.Mkdir(filepath.Join(dir, "empty"), 0o700),
+	)
+}
+
+// command returns a command of apt with our configuration.
+func (a *apt) command(program string, args ...string) *exec.Cmd {
+	cmd := exec.Command(program, args...)
+	cmd.Env = append(os.Environ(), "APT_CONFIG="+filepath.Join(a.dir, "apt.conf"))
+	if a.otherSuite {
+		cmd.Args = append(cmd.Args, "-o", "Dir::Etc::sourcelist="+filepath.Join(a.dir, "sources.list"),
+			"-o", "Dir::Etc::sourceparts="+filepath.Join(a.dir, "empty"), "-o", "APT::Default-Release=")
+	}
+	return cmd
+}
+
+// update downloads the package lists. A source that fails is no error yet, because most systems have some that we do
+// not need. Its message is kept in case a package is then missing.
+func (a *apt) update(ctx context.Context) error {
+	a.updateLog = ""
+	if _, err := run(ctx, a.command("apt-get", "update", "--error-on=any")); err != nil {
+		a.updateLog = err.Error()
+	}
+	return ctx.Err()
+}
+
+// switchSuite replaces the system's sources with the first of the suites that its mirror has.
+func (a *apt) switchSuite(ctx context.Context, suites []string) error {
+	codename := osRelease("VERSION_CODENAME")
+	targets, err := run(ctx, a.command("apt-get", "indextargets", "--no-release-info", "--format", "$(REPO_URI)",
+		"Created-By: Packages", "Component: main", "Release: "+codename))
+	mirror, _, _ := strings.Cut(targets, "\n")
+	if mirror == "" {
+		return errors.Join(fmt.Errorf("apt has no source for the suite %q", codename), err)
+	}
+	key := "/usr/share/keyrings/" + osRelease("ID") + "-archive-keyring.gpg"
+	a.otherSuite = true
+	for _, suite := range suites {
+		// Ubuntu has the servers in universe. Debian has no such component, which causes only a warning.
+		source := fmt.Sprintf("deb [signed-by=%s] %s %s main universe\n", key, mirror, suite)
+		if err := os.WriteFile(filepath.Join(a.dir, "sources.list"), []byte(source), 0o600); err != nil {
+			return err
+		}
+		if err := a.update(ctx); err != nil || a.updateLog == "" {
+			return err
+		}
+	}
+	return fmt.Errorf("the mirror has none of the suites %s: %s", enumerate(suites), a.updateLog)
+}
+
+// needed matches the dependencies that a program needs when it is started by hand. These are its libraries, and for
+// PostgreSQL the packages of the present version. The others add users, services and configuration files.
+var needed = regexp.MustCompile(`^(lib[\w.+-]+|zlib1g|postgresql(-client)?-\d+)$`)
+
+// download saves the packages and the dependencies that they need in dir.
+func (a *apt) download(ctx context.Context, dir string, packages []string) error {
+	out, err := run(ctx, a.command("apt-cache", append([]string{"depends", "--important", "--recurse"}, packages...)...))
+	if err == nil {
+		all := closure(packages, parseDependencies(out), func(name string) bool {
+			// The system's dynamic loader works only with the system's C library. LLVM is larger than all the rest,
+			// and serves only PostgreSQL's JIT compiler, which we switch off.
+			return needed.MatchString(name) && (name != "libc6" || a.otherSuite) && !strings.HasPrefix(name, "libllvm")
+		})
+		cmd := a.command("apt-get", append([]string{"download"}, all...)...)
+		cmd.Dir = dir
+		_, err = run(ctx, cmd)
+	}
+	if err != nil && a.updateLog != "" {
+		return fmt.Errorf("%s; %w", a.updateLog, err)
+	}
+	return err
+}
+
+// parseDependencies reads the output of apt-cache depends. Of several alternatives it keeps the first, and in place of
+// a virtual package the first package that provides it.
+func parseDependencies(output string) map[string][]string {
+	dependencies := map[string][]string{}
+	var owner string
+	var afterAlternative, wantProvider bool
+	for line := range strings.Lines(output) {
+		switch kind, name, isDependency := strings.Cut(strings.TrimSpace(line), ": "); {
+		case line[0] != ' ':
+			owner = kind
+		case isDependency:
+			wantProvider = !afterAlternative && name[0] == '<'
+			if !afterAlternative && !wantProvider {
+				dependencies[owner] = append(dependencies[owner], name)
+			}
+			afterAlternative = kind[0] == '|'
+		case wantProvider:
+			dependencies[owner], wantProvider = append(dependencies[owner], kind), false
+		}
+	}
+	return dependencies
+}
+
+// closure returns the packages, and all that can be reached from them through dependencies that follow accepts.
+func closure(packages []string, dependencies map[string][]string, follow func(name string) bool) []string {
+	all := slices.Clone(packages)
+	for i := 0; i < len(all); i++ {
+		for _, name := range dependencies[all[i]] {
+			if follow(name) && !slices.Contains(all, name) {
+				all = append(all, name)
+			}
+		}
+	}
+	return all
+}
+
+// run returns the standard output of a command. If that fails, the error has its first few messages. The command and
+// its children are killed when ctx ends, or if this process dies.
+func run(ctx context.Context, cmd *exec.Cmd) (string, error) {
+	var stdout, stderr bytes.Buffer
+	cmd.Stdout, cmd.Stderr, cmd.Env = &stdout, &stderr, append(cmd.Environ(), "LC_ALL=C")
+	exited, err := child.Start(cmd, child.Options{NewGroup: true, KillGroup: true})
+	if err != nil {
+		return "", err
+	}
+	select {
+	case <-exited:
+	case <-ctx.Done():
+		_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL)
+		<-exited
+		return "", context.Cause(ctx)
+	}
+	if cmd.ProcessState.Success() {
+		return stdout.String(), nil
+	}
+	const maxMessages = 2 // apt repeats itself for each source and each package
+	messages := strings.Split(strings.TrimSpace(stderr.String()), "\n")
+	return "", fmt.Errorf("%s %s (%v): %s", filepath.Base(cmd.Path), cmd.Args[1], cmd.ProcessState,
+		strings.Join(messages[:min(len(messages), maxMessages)], "; "))
+}

@@ -1,0 +1,175 @@
+package programs
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/gofrs/flock"
+)
+
+// FetchEnv is the environment variable that switches fetching off if its value is "off".
+const FetchEnv = "LOCKCOST_FETCH"
+
+// A Finder locates an executable, as a Program does. If a package is missing, its error is a *MissingError.
+type Finder interface{ Find() (string, error) }
+
+// Ensure fetches what the finders lack. Before it downloads anything, it passes notify one sentence that says what it
+// fetches and where to. If notify is nil, the sentence goes to standard error.
+//
+// If a program cannot be had, the error is one *MissingError for all that are missing. It is safe to call Ensure in
+// several processes at once, and to kill it: a package appears in the cache either completely or not at all.
+func Ensure(ctx context.Context, notify func(string), finders ...Finder) error {
+	var missing []Program
+	for _, f := range finders {
+		_, err := f.Find()
+		if e, ok := errors.AsType[*MissingError](err); ok {
+			missing = append(missing, e.Programs...)
+		} else if err != nil {
+			return err
+		}
+	}
+	packages := packagesOf(missing)
+	switch {
+	case missing == nil:
+		return nil
+	case slices.ContainsFunc(packages, func(p Package) bool { return p.Name == "" }):
+		return &MissingError{Programs: missing}
+	case os.Getenv(FetchEnv) == "off":
+		return &MissingError{missing, errors.New(FetchEnv + " is off")}
+	case !usesAPT():
+		return &MissingError{missing, errors.New("lockcost can fetch programs only on Debian and Ubuntu")}
+	}
+	if notify == nil {
+		notify = func(sentence string) { fmt.Fprintln(os.Stderr, sentence) }
+	}
+	switch err := fetch(ctx, packages, notify); {
+	case err == nil:
+		return nil
+	case ctx.Err() != nil:
+		return fmt.Errorf("fetching %s: %w", titles(packages), context.Cause(ctx))
+	default:
+		return &MissingError{missing, fmt.Errorf("fetching failed: %w", withCacheHint(err))}
+	}
+}
+
+// fetch unpacks the system's own version of each package into its directory, unless that exists.
+func fetch(ctx context.Context, packages []Package, notify func(string)) error {
+	cache, err := CacheDir()
+	if err != nil {
+		return err
+	}
+	parent := filepath.Join(cache, "servers")
+	work, err := openWorkDir(ctx, parent)
+	if err != nil {
+		return err
+	}
+	defer work.close()
+	// Another process may have fetched them while we waited for the lock.
+	packages = slices.DeleteFunc(slices.Clone(packages), func(p Package) bool {
+		dir, _ := p.dir()
+		return exists(filepath.Join(dir, "bin"))
+	})
+	if len(packages) == 0 {
+		return nil
+	}
+	notify(fmt.Sprintf("Fetching %s from this system's package sources into %s (%s=off prevents this).",
+		titles(packages), parent, FetchEnv))
+	apt, err := newAPT(ctx, work.path)
+	if err != nil {
+		return err
+	}
+	if err := apt.update(ctx); err != nil {
+		return err
+	}
+	for _, p := range packages {
+		dir, _ := p.dir()
+		if err := work.publish(dir, func(tree string) error { return apt.unpack(ctx, tree, strings.Fields(p.APT)) }); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// UnpackSuite unpacks Debian packages into dir, unless that exists. They come from the first of the suites that the
+// system's mirror has, with their own C library, so the suite may be newer than the system. The programs are in
+// dir/bin.
+func UnpackSuite(ctx context.Context, dir string, suites, packages []string) error {
+	work, err := openWorkDir(ctx, filepath.Dir(dir))
+	if err != nil {
+		return err
+	}
+	defer work.close()
+	if exists(dir) {
+		return nil
+	}
+	apt, err := newAPT(ctx, work.path)
+	if err != nil {
+		return err
+	}
+	if err := apt.switchSuite(ctx, suites); err != nil {
+		return err
+	}
+	return work.publish(dir, func(tree string) error { return apt.unpack(ctx, tree, packages) })
+}
+
+// workDir holds everything that is unfinished. Only one process at a time has it.
+type workDir struct {
+	path string
+	lock *flock.Flock
+}
+
+// openWorkDir waits until no other process is fetching into parent, and removes what a killed one has left.
+func openWorkDir(ctx context.Context, parent string) (*workDir, error) {
+	if err := os.MkdirAll(parent, 0o755); err != nil {
+		return nil, err
+	}
+	w := &workDir{filepath.Join(parent, ".unfinished"), flock.New(filepath.Join(parent, ".lock"))}
+	if _, err := w.lock.TryLockContext(ctx, 200*time.Millisecond); err != nil {
+		return nil, err
+	}
+	if err := errors.Join(os.RemoveAll(w.path), os.Mkdir(w.path, 0o700)); err != nil {
+		w.close()
+		return nil, err
+	}
+	return w, nil
+}
+
+func (w *workDir) close() {
+	_ = os.RemoveAll(w.path) // the next fetch tries again
+	_ = w.lock.Close()
+	// The kernel would otherwise write what is left half a minute later, during a measurement.
+	syscall.Sync()
+}
+
+// publish lets fill create a directory, and then moves that to dir.
+func (w *workDir) publish(dir string, fill func(tree string) error) error {
+	tree := filepath.Join(w.path, "tree")
+	if err := fill(tree); err != nil {
+		return err
+	}
+	syscall.Sync() // so that dir is complete even after a power failure
+	return os.Rename(tree, dir)
+}
+
+// withCacheHint adds advice to an error that another cache directory would avoid.
+func withCacheHint(err error) error {
+	_, noCache := CacheDir()
+	full := strings.Contains(strings.ToLower(err.Error()), syscall.ENOSPC.Error()) // also in the output of apt
+	if full || noCache != nil || errors.Is(err, fs.ErrPermission) || errors.As(err, new(*fs.PathError)) {
+		return fmt.Errorf("%w; set XDG_CACHE_HOME to a directory that you can write to and that has 500 MB free", err)
+	}
+	return err
+}
+
+func exists(path string) bool {
+	_, err := os.Stat(path)
+	return err == nil
+}
