@@ -27,6 +27,9 @@ func currentPrimary(ctx context.Context, r env.Redis) (_ string, failed error) {
 			return "", fmt.Errorf("%w; Sentinel at %s announces %s: to dial another address, add --nat-map %[3]s=HOST:PORT",
 				err, addr, announced)
 		}
+		if err := checkNotReplica(ctx, r, addr, announced); err != nil {
+			return "", err
+		}
 		if r.Primary != "" && r.Primary != primary {
 			given, _ := serverInfo(ctx, r, "", r.Primary) // the given primary may be down
 			found, _ := serverInfo(ctx, r, "", primary)
@@ -49,13 +52,32 @@ func checkSentinel(ctx context.Context, r env.Redis, addr string, primary map[st
 	}
 	server := "Sentinel at " + addr
 	if id := primary["run_id"]; id != "" && m["runid"] != id {
-		return fmt.Errorf("%s monitors %s as %s, not %s",
-			server, net.JoinHostPort(m["ip"], m["port"]), r.MasterName, r.Primary)
+		announced := net.JoinHostPort(m["ip"], m["port"])
+		return cmp.Or(checkNotReplica(ctx, r, addr, announced),
+			fmt.Errorf("%s monitors %s as %s, not %s", server, announced, r.MasterName, r.Primary))
 	}
 	if m["flags"] != "master" {
 		return fmt.Errorf("%s reports %s as %q: wait until it is up again", server, r.MasterName, m["flags"])
 	}
 	return checkSentinelACL(ctx, r, addr)
+}
+
+// checkNotReplica returns an error if the server that the Sentinel at addr announces as the primary says that it is
+// a replica. A server that does not answer passes, because other checks explain that better.
+func checkNotReplica(ctx context.Context, r env.Redis, addr, announced string) error {
+	dialed := r.DialAddr(announced)
+	info, _ := serverInfo(ctx, r, "", dialed)
+	if info["role"] != "slave" {
+		return nil
+	}
+	primary := net.JoinHostPort(info["master_host"], info["master_port"])
+	if dialed != announced {
+		return fmt.Errorf("the Sentinel at %s names %s as the primary of %s, but --nat-map leads to %s, which is a "+
+			"replica of %s: correct --nat-map or the Sentinel", addr, announced, r.MasterName, dialed, primary)
+	}
+	return fmt.Errorf("the Sentinel at %s names %s as the primary of %s, but that is a replica of %s: "+
+		"wait if a failover is under way, or correct the Sentinel's \"sentinel monitor\" setting",
+		addr, announced, r.MasterName, primary)
 }
 
 // sentinelMaster returns the reply to SENTINEL MASTER.

@@ -82,6 +82,26 @@ func TestSentinel_MissingACLRule(t *testing.T) {
 	})
 }
 
+func TestSentinel_NamesReplica(t *testing.T) {
+	primary := processtest.Redis(t)
+	replica := processtest.Redis(t, "replicaof "+configAddr(primary))
+	right := processtest.Sentinel(t, "sentinel monitor mymaster "+configAddr(primary)+" 2")
+	wrong := processtest.Sentinel(t, "sentinel monitor mymaster "+configAddr(replica)+" 2")
+	awaitStart(t, external.Provider{Sentinels: []string{right}}, env.Spec{})
+	for name, provider := range map[string]external.Provider{
+		"alone":                   {Sentinels: []string{wrong}},
+		"first":                   {Sentinels: []string{wrong, right}},
+		"last":                    {Sentinels: []string{right, wrong}},
+		"after one that is down":  {Sentinels: []string{unusedAddr(t), wrong, right}},
+		"first, with the primary": {Sentinels: []string{wrong, right}, Redis: primary},
+		"last, with the primary":  {Sentinels: []string{right, wrong}, Redis: primary},
+	} {
+		t.Run(name, func(t *testing.T) {
+			wantError(t, provider, env.Spec{}, "Sentinel at "+wrong+" names "+replica, "is a replica of "+primary)
+		})
+	}
+}
+
 func TestNATMap_RemapsPrimary(t *testing.T) {
 	s := processtest.Start(t, env.Spec{Replicas: 1, Sentinels: 1})
 	l := proxytest.New(t, s.Redis.Primary)
