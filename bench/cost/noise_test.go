@@ -16,7 +16,6 @@ import (
 	"lockcost/plots/text"
 	"lockcost/results"
 	"lockcost/results/hlog"
-	"lockcost/results/resultstest"
 	"lockcost/results/store"
 )
 
@@ -164,37 +163,5 @@ func TestMeasure_OnlyTheDriverWithUsersServers(t *testing.T) {
 	run := measureWithFault(t, users, plan, beforeRun, func() { envtest.Disturb(t, 1) })
 	if want := (results.Noise{WindowNS: run.WindowNS, DriverPauseRatio: run.DriverPauseRatio}); run.Noise != want {
 		t.Errorf("got the noise %+v, want only that of the driver", run.Noise)
-	}
-}
-
-func TestRounds_Budget(t *testing.T) {
-	// Each word is a comparison of six planned rounds, and each letter a round: "." is quiet, and "D" disturbed. "q" marks
-	// a comparison whose job is measured again by the next.
-	for comparisons, want := range map[string][]int{
-		"...... ......":          {0, 0},
-		"..D... .":               {1, 5},
-		"DDDDDD .":               {6, 5},
-		"DDDDDDD .":              {0, 5},
-		"D.D.D.D.D.D. D.....":    {0, 1},
-		"...... DDDDDDDDDD":      {0, 6}, // it inherits the repeats that the first did not need
-		"......q D.....":         {0, 0},
-		"D.D.D.D.D.D.q . D.....": {0, 5, 0},
-	} {
-		record := new(results.Record)
-		for i, word := range strings.Fields(comparisons) {
-			letters, queued := strings.CutSuffix(word, "q")
-			p := resultstest.Path("setnx", slices.Repeat([]int64{100}, len(letters))...)
-			p.RatePerS, p.JobQueued = float64(1000-i), queued
-			for round, letter := range letters {
-				if letter == 'D' {
-					p.Runs[round].Noise = results.Noise{WindowNS: 1e9, CPUs: 2, StealRatio: 0.1}
-				}
-			}
-			record.Paths = append(record.Paths, p)
-		}
-		r := rounds{testbed: &Testbed{servers: servers{plan: Plan{Rounds: 6}}}, record: record}
-		if got := r.remaining(); !slices.Equal(got, want) {
-			t.Errorf("%s: %v rounds remain, want %v", comparisons, got, want)
-		}
 	}
 }

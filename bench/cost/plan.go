@@ -10,8 +10,9 @@
 // Start reading at Run. Each of these parts uses only those below it:
 //
 //   - Run (run.go) creates a record, or resumes one.
-//   - planEntries (rates.go) chooses the rates, and the type rounds (rounds.go) measures the rounds. It repeats
-//     those in which the machine was disturbed.
+//   - A runner (rounds.go) asks what is measured next, measures it and records it, until nothing is left.
+//   - The answer comes from planner.next (next.go), a pure function of the plan and of what has been measured. It
+//     chooses the rates (rates.go), and repeats the rounds in which the machine was disturbed.
 //   - A Testbed (testbed.go) holds the prepared servers. Its Measure method runs one Schedule (measurement.go).
 //     It also calibrates the driver (pacing.go) and warms up servers and lock libraries (warmup.go).
 //   - The type servers (servers.go) connects paths to the servers. Its pools are sized in pools.go, and

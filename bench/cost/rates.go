@@ -1,248 +1,200 @@
 package cost
 
 import (
-	"cmp"
-	"context"
 	"math"
 	"slices"
 	"time"
 
-	"lockcost/bench/internal/experiment"
 	"lockcost/results"
 	"lockcost/results/analysis"
-	"lockcost/workloads"
 )
-
-const (
-	minSolo = 500 * time.Millisecond
-	maxSolo = 5 * time.Second
-	// soloAttempts is how many times trySolo may measure a path at one rate. A single stall can make an attempt
-	// fail.
-	soloAttempts = 3
-	// maxDisturbedSolos is how many attempts of all paths together are not counted because the machine was disturbed.
-	maxDisturbedSolos = 8
-	// maxHalvings limits how far the job's rate is lowered.
-	maxHalvings = 6
-)
-
-// minLoweredRate is below LowRate, because a VM that loses much of its time to steal can queue even there. It still
-// yields enough jobs for a P99.
-const minLoweredRate = 100
 
 // MaxSyncedRate is the highest rate, in jobs per second, that is used while the ledger syncs its commits (see
 // Plan.LedgerSync).
 const MaxSyncedRate = 250
 
-// On a slow disk, the rate with synced commits is halved until the disk is idle half of the time, but not below
-// minSyncedRate.
-const (
-	minSyncedRate      = 25
-	maxDiskUtilization = 0.5
-)
+// minSyncedRate is the lowest rate to which a busy disk lowers it.
+const minSyncedRate = 25
 
-// planEntries chooses the rates, and returns an entry for each path under each of the conditions to measure
-// (see Testbed.Entries). They are in the order in which they will be measured.
-func planEntries(ctx context.Context, t *Testbed) (all []results.Path, err error) {
-	var planned []results.Conditions
-	for _, network := range t.plan.Networks() {
-		planned = append(planned, t.plan.Conditions(network))
+// plannedRate returns the rate before it is lowered.
+func (p Plan) plannedRate(synced bool) float64 {
+	if synced && p.Keys == 0 {
+		return min(p.Rate, MaxSyncedRate)
 	}
-	// Measure with synced commits last, because the disk writes can disturb whatever follows.
-	if t.plan.LedgerSync {
-		synced := planned[0]
-		synced.LedgerSync = true
-		if t.plan.Keys == 0 {
-			synced.RatePerS = min(synced.RatePerS, MaxSyncedRate)
+	return p.Rate
+}
+
+// plannedConditions returns the conditions to measure, in order. Synced commits come last, because their disk writes
+// can disturb whatever follows.
+func (p Plan) plannedConditions() (all []results.Conditions) {
+	for _, network := range p.Networks() {
+		all = append(all, p.Conditions(network))
+	}
+	if p.LedgerSync {
+		synced := all[0]
+		synced.LedgerSync, synced.RatePerS = true, p.plannedRate(true)
+		all = append(all, synced)
+	}
+	return all
+}
+
+// chooseEntries returns the entries of a new record, in the order in which they are measured. The choice is final
+// only if there are no untested entries, which have to run alone first.
+func (p planner) chooseEntries(solos soloRuns) (all, untested []results.Path) {
+	for _, c := range p.plannedConditions() {
+		if p.Share.Count > 0 { // all drivers must follow the same plan
+			all = append(all, p.newEntries(c)...)
+			continue
 		}
-		planned = append(planned, synced)
-	}
-	for _, c := range planned {
-		rates, err := planRates(ctx, t, c)
-		if err != nil {
-			return nil, err
+		rates := []float64{c.RatePerS}
+		if p.Utilizations != nil { // the rates depend on how long the first path holds its lock
+			const minRate = 50 // enough jobs for a median
+			estimate, _ := p.rateRange()
+			c.RatePerS = max(estimate, minRate)
+			first := p.entries(c, solos)[0]
+			if first.Solo == nil {
+				return nil, append(untested, first)
+			}
+			rates = p.utilizationRates(*first.Solo)
 		}
 		for _, rate := range rates {
 			c.RatePerS = rate
-			entries, err := planComparisons(ctx, t, c)
-			if err != nil {
-				return nil, err
+			jobs := p.jobEntries(c, solos)
+			acquires := p.acquireEntries(c, jobs, solos)
+			untested = append(untested, withoutSolo(jobs)...)
+			// A path that keeps up with whole jobs also keeps up with their acquires.
+			if jobs[0].RatePerS < rate || slices.ContainsFunc(jobs, tooHighAlone) {
+				untested = append(untested, withoutSolo(acquires)...)
 			}
 			// Two rates may have been lowered to the same one.
-			if !slices.ContainsFunc(all, func(p results.Path) bool { return p.Conditions == entries[0].Conditions }) {
-				all = append(all, entries...)
+			if !slices.ContainsFunc(all, func(e results.Path) bool { return e.Conditions == jobs[0].Conditions }) {
+				all = slices.Concat(all, acquires, jobs)
 			}
 		}
 	}
-	return all, nil
+	return all, untested
 }
 
-// planRates returns the rates to measure under the conditions. That is just c.RatePerS, unless the plan has
-// Utilizations. In that case, planRates measures how long a job of the first path holds its lock, and derives a
-// rate for each utilization.
-func planRates(ctx context.Context, t *Testbed, c results.Conditions) (rates []float64, err error) {
-	if t.plan.Utilizations == nil {
-		return []float64{c.RatePerS}, nil
-	}
-	const jobs, minRate = 100, 50
-	c.RatePerS, _ = t.plan.rateRange()
-	c.RatePerS = max(c.RatePerS, minRate)
-	s := Schedule{Paths: t.Paths[:1], Conditions: c, Duration: time.Duration(jobs / c.RatePerS * float64(time.Second))}
-	runs, err := t.Measure(ctx, s, func(experiment.Interval) {})
-	if err = cmp.Or(err, ctx.Err()); err != nil {
-		return nil, err
-	}
-	job, _ := runs[0].Spans[results.SpanJob].At(results.P50) // use medians, because one stall could double a mean
-	acquire, _ := runs[0].Spans[results.SpanAcquire].At(results.P50)
-	service := max(time.Duration(job-acquire), t.plan.Hold, 100*time.Microsecond)
-	for _, utilization := range t.plan.Utilizations {
-		rate := t.plan.rateFor(utilization, service)
+// utilizationRates returns a rate for each of p.Utilizations, given a solo run of the first path.
+func (p Plan) utilizationRates(solo results.Run) (rates []float64) {
+	job, _ := solo.Spans[results.SpanJob].At(results.P50) // use medians, because one stall could double a mean
+	acquire, _ := solo.Spans[results.SpanAcquire].At(results.P50)
+	service := max(time.Duration(job-acquire), p.Hold, 100*time.Microsecond)
+	for _, utilization := range p.Utilizations {
+		rate := p.rateFor(utilization, service)
 		digits := math.Pow(10, 1-math.Floor(math.Log10(rate))) // round to two significant digits
 		rates = append(rates, math.Round(rate*digits)/digits)
 	}
-	return rates, nil
+	return rates
 }
 
-// planComparisons returns the entries to measure for the planned conditions. If the rate of whole jobs has to
-// be lowered, or if the jobs would delay each other's acquires, they are preceded by entries that measure only the
-// acquire, at the planned rate and without the ledger.
-func planComparisons(ctx context.Context, t *Testbed, c results.Conditions) ([]results.Path, error) {
-	if t.plan.Share.Count > 0 { // all drivers must follow the same plan
-		return t.Entries(c), nil
+// jobEntries returns the entries for the planned conditions, at a rate that is halved until no solo run shows it to be
+// too high.
+func (p planner) jobEntries(c results.Conditions, solos soloRuns) []results.Path {
+	const maxHalvings = 6
+	if p.JobRate > 0 {
+		c.RatePerS = p.JobRate
 	}
-	jobs, err := chooseRate(ctx, t, c)
-	if err != nil || c.LedgerSync || t.plan.Keys > 0 || t.plan.OneRate {
-		return jobs, err
-	}
-	if jobs[0].RatePerS == c.RatePerS && !ledgerDelaysAcquire(t, c) {
-		return jobs, nil
-	}
-	if i := slices.IndexFunc(t.Paths, isSubject); i >= 0 && t.Paths[i].NeedsLedger() {
-		return jobs, nil // the first path, with which the others are compared, cannot run without the ledger
-	}
-	c.Effect = results.EffectNone
-	acquires := t.Entries(c)
-	// A path that keeps up with whole jobs also keeps up with their acquires.
-	if jobs[0].RatePerS < c.RatePerS || slices.ContainsFunc(jobs, rateTooHigh) {
-		acquires, _, err = trySolo(ctx, t, c, true)
-	}
-	for i, job := range jobs {
-		jobs[i].JobOnly = slices.ContainsFunc(acquires, func(p results.Path) bool { return p.Name() == job.Name() })
-	}
-	return append(acquires, jobs...), err
-}
-
-// ledgerDelaysAcquire reports whether an acquire may arrive while the ledger works on the job before it, on the only
-// CPU that the servers have. How often it does depends on the speed of the machine, which drifts from minute to minute.
-// The P99 of the acquire would follow that drift, and a path with a longer job would seem to have a slower lock.
-func ledgerDelaysAcquire(t *Testbed, c results.Conditions) bool {
-	const maxSharedRate = 500 // a job takes up to 1.5 ms on a slow VM, so it ends before the next one is due
-	return t.stack.Owned && len(t.Environment.Placement.ServerCPUs) == 1 &&
-		c.Effect == results.EffectCharge && c.RatePerS > maxSharedRate
-}
-
-// chooseRate halves the rate of a job until it is not too high for any path, and returns the
-// entries at that rate.
-func chooseRate(ctx context.Context, t *Testbed, c results.Conditions) ([]results.Path, error) {
-	fixed := c.Effect != results.EffectCharge
-	if t.plan.JobRate > 0 {
-		c.RatePerS, fixed = t.plan.JobRate, true
-	}
-	for halvings := 0; ; halvings++ {
-		last := fixed || halvings == maxHalvings || c.RatePerS/2*t.plan.Duration.Seconds() < 1
-		entries, ok, err := trySolo(ctx, t, c, last)
-		if ok || err != nil {
-			return entries, err
+	for range maxHalvings {
+		if !p.mayHalve(c) || !slices.ContainsFunc(p.entries(c, solos), tooHighAlone) {
+			break
 		}
 		c.RatePerS /= 2
 	}
+	return p.entries(c, solos)
 }
 
-// trySolo runs each path alone and without hot keys, stores that run in the Solo field of its entry, and
-// returns the entries. The paths run alone because taking turns in short slices would hide that one of them
-// cannot keep up. Unless last is set, trySolo stops and returns false at the first path for which the rate is
-// too high.
-func trySolo(ctx context.Context, t *Testbed, c results.Conditions, last bool) (_ []results.Path, ok bool, _ error) {
-	total := time.Duration(t.plan.Rounds) * t.plan.Duration
-	length := min(max(total/10, minSolo), maxSolo)
-	if t.plan.Keys > 0 { // with hot keys, the rounds themselves are long enough to show an overload
-		length = min(length, time.Second)
+// acquireEntries returns entries that measure only the acquire, at the planned rate and without the ledger, and marks
+// the same paths in jobs as JobOnly. It returns nil if the jobs can measure their acquires themselves, or have to.
+func (p planner) acquireEntries(c results.Conditions, jobs []results.Path, solos soloRuns) []results.Path {
+	// On a single CPU, an acquire may have to wait for the job before it. How often it does drifts with the speed of the
+	// machine, and a path with a longer job would seem to have a slower lock.
+	const maxSharedRate = 500 // a job takes up to 1.5 ms on a slow VM, so it ends before the next one is due
+	needed := jobs[0].RatePerS != c.RatePerS || p.oneServerCPU && c.RatePerS > maxSharedRate
+	if !needed || c.Effect != results.EffectCharge || c.LedgerSync || p.Keys > 0 || p.OneRate {
+		return nil
 	}
-	entries := t.Entries(c)
-	for i := range entries {
-		entry := &entries[i]
-		if entry.Control {
-			continue
-		}
-		entry.NeedsHeadroom = t.stack.Owned && t.plan.Keys == 0 && c.Effect == results.EffectCharge
-		s := Schedule{Paths: []workloads.Path{t.Path(*entry)}, Conditions: c, Duration: length}
-		for attempts := 1; ; attempts++ {
-			runs, err := t.Measure(ctx, s, func(experiment.Interval) {})
-			if err = cmp.Or(err, ctx.Err()); err != nil {
-				return nil, false, err
-			}
-			entry.Solo = &runs[0]
-			entry.Solo.Disturbance = analysis.Disturbance(runs[0])
-			if entry.Solo.Verdict == results.Valid && !rateTooHigh(*entry) {
-				break
-			}
-			if entry.Solo.Disturbance != "" && t.disturbedSolos < maxDisturbedSolos {
-				t.disturbedSolos++
-				attempts--
-			}
-			if attempts == soloAttempts {
-				break
-			}
-		}
-		if !last && rateTooHigh(*entry) {
-			return nil, false, nil
-		}
+	c.Effect = results.EffectNone
+	acquires := p.entries(c, solos)
+	hasAcquire := func(job results.Path) bool {
+		return slices.ContainsFunc(acquires, func(e results.Path) bool { return e.Name() == job.Name() })
 	}
-	return entries, true, nil
+	if baseline := results.Comparisons(jobs)[0].Baseline(); baseline != nil && !hasAcquire(*baseline) {
+		return nil // the path with which the others are compared cannot run without the ledger
+	}
+	for i := range jobs {
+		jobs[i].JobOnly = hasAcquire(jobs[i])
+	}
+	return acquires
 }
 
-// rateTooHigh reports whether the rate has to be lowered, judging by the run in which the path was measured
-// alone (see trySolo).
-func rateTooHigh(p results.Path) bool {
+// entries returns an entry for each path under the conditions, with its solo run if it has had one that counts.
+func (p planner) entries(c results.Conditions, solos soloRuns) []results.Path {
+	entries := p.newEntries(c)
+	for i, e := range entries {
+		entries[i].NeedsHeadroom = !e.Control && p.ownServers && p.Keys == 0 && c.Effect == results.EffectCharge
+		entries[i].Solo = solos.find(e)
+	}
+	return entries
+}
+
+func withoutSolo(entries []results.Path) []results.Path {
+	return slices.DeleteFunc(slices.Clone(entries), func(e results.Path) bool { return e.Control || e.Solo != nil })
+}
+
+// soloRuns has an entry for every attempt to measure a path alone, in order, with the result in Solo. The paths run
+// alone because taking turns in short slices would hide that one of them cannot keep up.
+type soloRuns []results.Path
+
+// find returns the solo run that counts for an entry, or nil if another attempt is needed. That is the first one that
+// passed, or else the third, because a single stall can make an attempt fail.
+func (s soloRuns) find(entry results.Path) *results.Run {
+	attempts := 3
+	excuses := 8 // for all paths together: so many failures on a disturbed machine are not counted
+	for _, solo := range s {
+		passed := solo.Solo.Verdict == results.Valid && !tooHighAlone(solo)
+		switch {
+		case !passed && solo.Solo.Disturbance != "" && excuses > 0:
+			excuses--
+		case solo.Conditions == entry.Conditions && solo.Name() == entry.Name():
+			if attempts--; passed || attempts == 0 {
+				return solo.Solo
+			}
+		}
+	}
+	return nil
+}
+
+// mayHalve reports whether the rate may be lowered at all, and would still leave a job for each round.
+func (p Plan) mayHalve(c results.Conditions) bool {
+	return c.Effect == results.EffectCharge && p.JobRate == 0 && c.RatePerS/2*p.Duration.Seconds() >= 1
+}
+
+// tooHighAlone reports whether the solo run of an entry shows that its rate has to be lowered.
+func tooHighAlone(e results.Path) bool {
 	switch {
 	// On the user's servers, lower the rate only if the ledger is the bottleneck. If the lock is, that is a
 	// result to report.
-	case analysis.Saturated(p):
-		return p.NeedsHeadroom || p.Solo.AcquireVerdict == results.Valid ||
-			p.Solo.Spans[results.SpanEffect].MeanNS > p.Solo.Spans[results.SpanAcquireService].MeanNS
-	case !p.NeedsHeadroom:
+	case analysis.Saturated(e):
+		return e.NeedsHeadroom || e.Solo.AcquireVerdict == results.Valid ||
+			e.Solo.Spans[results.SpanEffect].MeanNS > e.Solo.Spans[results.SpanAcquireService].MeanNS
+	case e.Solo == nil || !e.NeedsHeadroom:
 		return false
-	// Judge a synced ledger by how busy its disk is, because group commit keeps the queue short even if the
-	// disk is never idle.
-	case p.LedgerSync:
-		return p.RatePerS/2 >= minSyncedRate && p.RatePerS*analysis.ServiceTime(p).Seconds() > maxDiskUtilization
+	// The disk of a synced ledger has to be idle half of the time. Its queue says little, because group commit
+	// keeps that short even if the disk is never idle.
+	case e.LedgerSync:
+		return e.RatePerS/2 >= minSyncedRate && e.RatePerS*analysis.ServiceTime(e).Seconds() > 0.5
 	}
-	return p.RatePerS/2 >= LowRate && analysis.NearLimit(p)
+	return e.RatePerS/2 >= LowRate && analysis.NearLimit(e)
 }
 
-// jobsQueue reports whether the job of a comparison has to be measured again at a lower rate, because this machine
-// has become too slow for the rate that chooseRate found.
-func (p Plan) jobsQueue(c results.Comparison) bool {
-	lowest := float64(minLoweredRate)
+// tooHighInRounds reports whether the job of a comparison has to be measured again at a lower rate, because this
+// machine has become slower since the solo runs.
+func (p Plan) tooHighInRounds(c results.Comparison) bool {
+	lowest := LowRate / 2.0 // a VM that loses much of its time to steal can queue even at LowRate
 	if c.LedgerSync {
 		lowest = minSyncedRate
 	}
-	if p.JobRate > 0 || c.RatePerS/2 < lowest || c.Paths[0].JobQueued {
-		return false
-	}
-	return slices.ContainsFunc(c.Subjects(), func(entry *results.Path) bool { return analysis.Queued(*entry) != "" })
-}
-
-// lowerJobRate returns the paths with new entries after those of c, which measure its job at half the rate. The
-// entries of c still measure the acquire.
-func lowerJobRate(paths []results.Path, c results.Comparison) []results.Path {
-	var lowered []results.Path
-	for _, p := range c.Paths {
-		entry := *p
-		entry.RatePerS /= 2
-		entry.JobOnly, entry.Runs, entry.Discarded = !c.LedgerSync, []results.Run{}, nil
-		lowered = append(lowered, entry)
-		p.JobQueued = true
-	}
-	first := slices.IndexFunc(paths, func(p results.Path) bool { return p.Conditions == c.Conditions })
-	return slices.Insert(paths, first+len(c.Paths), lowered...)
+	return p.mayHalve(c.Conditions) && c.RatePerS/2 >= lowest && !c.Paths[0].JobQueued &&
+		slices.ContainsFunc(c.Subjects(), func(e *results.Path) bool { return analysis.Queued(*e) != "" })
 }

@@ -160,3 +160,14 @@ func TestPlan_Duration(t *testing.T) {
 		}
 	}
 }
+
+func TestPlan_DurationWithOneRate(t *testing.T) {
+	const ms = time.Millisecond
+	plan := Plan{Rate: 500, Duration: 1250 * ms, OneRate: true}
+	for rate, want := range map[float64]time.Duration{500: 1250 * ms, 250: 2500 * ms, 125: 3125 * ms} {
+		entry := results.Path{Conditions: results.Conditions{RatePerS: rate}}
+		if got := plan.duration(results.Comparisons([]results.Path{entry})[0]); got != want {
+			t.Errorf("%v/s is measured for %v, want %v", rate, got, want)
+		}
+	}
+}

@@ -1,6 +1,7 @@
 package cost
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"math/rand/v2"
@@ -20,27 +21,6 @@ import (
 // counts however much the machine was disturbed.
 const RepeatEnv = monitor.RepeatEnv
 
-// duration returns the measured time of each path in a round of the comparison.
-func (p Plan) duration(c results.Comparison) time.Duration {
-	if p.OneRate && c.RatePerS != p.Rate {
-		jobs := min(p.Rate*p.Duration.Seconds(), roundSamples*5/4)
-		return max(p.Duration, time.Duration(jobs/max(c.RatePerS, LowRate)*float64(time.Second)))
-	}
-	if p.JobDuration == 0 || measuresAcquire(c) {
-		return p.Duration
-	}
-	planned := p.Rate
-	if c.LedgerSync {
-		planned = min(planned, MaxSyncedRate)
-	}
-	sameJobs := time.Duration(float64(p.JobDuration) * planned / c.RatePerS)
-	return max(p.JobDuration, min(sameJobs, p.Duration))
-}
-
-func measuresAcquire(c results.Comparison) bool {
-	return slices.ContainsFunc(c.Paths, func(p *results.Path) bool { return p.Measures(results.SpanAcquire) })
-}
-
 // isolated reports whether a path must be measured alone, instead of taking turns with the others in short
 // slices. It then gets a schedule of its own in each round, which begins with a warm-up and lasts until all its
 // operations have ended.
@@ -54,146 +34,71 @@ func (p Plan) isolated(path workloads.Path, entry results.Path, duration time.Du
 		p.slice(entry.Conditions) > duration
 }
 
-// rounds measures the paths of a record on a testbed, round by round. Paths with the same conditions form a
-// comparison (see results.Comparison), and are measured in the same rounds.
-type rounds struct {
+// A runner measures on a testbed what the planner asks for, and adds it to a record.
+type runner struct {
 	testbed *Testbed
-	record  *results.Record // its paths must come from Testbed.Entries
+	record  *results.Record // its paths, if any, must come from Testbed.Entries
+	solos   soloRuns
 	logDir  string
-	save    func() error // called whenever the record has changed
+	save    func() error // called before the first round, and after each schedule of a round
 	watch   func(experiment.Progress)
 
-	start    time.Time
+	start    time.Time     // of the first round
 	expected time.Duration // the sum of roundLength over the rounds since start
 }
 
-// measure adds runs to the record until no comparison needs another round. When ctx ends it returns without an error.
-func (r *rounds) measure(ctx context.Context) error {
-	r.start = time.Now()
-	for i := 0; i < len(results.Comparisons(r.record.Paths)) && ctx.Err() == nil; {
-		c := results.Comparisons(r.record.Paths)[i]
+// measure takes steps until the record is complete. When ctx ends it returns without an error.
+func (r *runner) measure(ctx context.Context) error {
+	planner := r.testbed.planner()
+	for ctx.Err() == nil {
+		s := planner.next(r.record.Paths, r.solos)
+		r.record.Paths = s.entries
+		var err error
 		switch {
-		case r.testbed.plan.jobsQueue(c) && (r.remaining()[i] == 0 || onlyQueue(c)):
-			r.record.Paths = lowerJobRate(r.record.Paths, c)
-		case r.remaining()[i] > 0:
-			progress := r.progress()
-			r.watch(progress)
-			if err := r.round(ctx, c, progress); err != nil && ctx.Err() == nil {
-				abort(c, err)
-				return err
+		case s.solo != nil:
+			err = r.solo(ctx, *s.solo)
+		case s.round != nil:
+			if err = r.round(ctx, *s.round, r.progress(s.left)); err != nil && ctx.Err() == nil {
+				abort(*s.round, err)
 			}
-			r.expected += r.testbed.plan.roundLength(c)
 		default:
-			i++
+			r.watch(r.progress(s.left))
+			return nil
+		}
+		if err != nil && ctx.Err() == nil {
+			return err
 		}
 	}
-	r.watch(r.progress())
 	return nil
 }
 
-// onlyQueue reports whether further rounds of a comparison whose jobs queue would show nothing but that queue.
-func onlyQueue(c results.Comparison) bool {
-	const enoughRounds = 4 // one slow round of four is not yet a queue
-	return c.Rounds() >= enoughRounds && !c.Paths[0].Disturbed() && !measuresAcquire(c)
+// solo measures the path of an entry alone and without hot keys.
+func (r *runner) solo(ctx context.Context, entry results.Path) error {
+	t := r.testbed
+	s := Schedule{Paths: []workloads.Path{t.Path(entry)}, Conditions: entry.Conditions, Duration: t.plan.soloDuration()}
+	runs, err := t.Measure(ctx, s, func(experiment.Interval) {})
+	if err = cmp.Or(err, ctx.Err()); err != nil {
+		return err
+	}
+	entry.Solo = &runs[0]
+	entry.Solo.Disturbance = analysis.Disturbance(runs[0])
+	r.solos = append(r.solos, entry)
+	return nil
 }
 
-// remaining returns how many more rounds each comparison needs, as far as is known.
-//
-// Each planned comparison adds twice its number of rounds to a budget, from which all rounds are paid. Only the rounds
-// at a lowered rate may overdraw it, because the job would have no cost without them.
-func (r *rounds) remaining() (counts []int) {
-	plan := r.testbed.plan
-	budget, lowered := 0, false
-	for _, c := range results.Comparisons(r.record.Paths) {
-		if !lowered {
-			budget += 2 * plan.Rounds
+// round measures one round of a comparison, and saves the record after each of its schedules.
+func (r *runner) round(ctx context.Context, c results.Comparison, progress experiment.Progress) error {
+	if r.start.IsZero() {
+		if err := r.save(); err != nil {
+			return err
 		}
-		lowered = c.Paths[0].JobQueued
-		budget -= c.Rounds() + c.Discarded()
-		// The measurement with synced commits comes last and has no P99, so the one before it may use its repeats.
-		loan := 0
-		if networks := plan.Networks(); plan.LedgerSync && !c.LedgerSync && c.Network == networks[len(networks)-1] {
-			loan = plan.Rounds
-		}
-		n := plan.remaining(c, budget+loan)
-		budget -= n
-		counts = append(counts, n)
+		r.start = time.Now()
 	}
-	return counts
-}
-
-// remaining returns how many more rounds the comparison needs, if budget rounds are left. A round is repeated only if
-// it was interrupted or the machine was disturbed, and never because of its verdict.
-func (p Plan) remaining(c results.Comparison, budget int) int {
-	planned := max(0, p.Rounds-c.Rounds()-c.Discarded())
-	switch {
-	case c.Superseded():
-		return 0
-	case p.Share.Count > 0: // all drivers must follow the same plan
-		return planned
-	}
-	missing := analysis.SelectRounds(c, p.Rounds)
-	undisturbed := 0
-	for _, run := range c.Paths[0].Runs {
-		if run.Disturbance == "" && !run.Interrupted {
-			undisturbed++
-		}
-	}
-	if undisturbed+budget < analysis.EnoughRounds(p.Rounds) { // it is too late for the machine to calm down
-		return planned
-	}
-	return max(planned, min(missing, budget))
-}
-
-// roundLength returns for how long a round of the comparison sends load.
-func (p Plan) roundLength(c results.Comparison) time.Duration {
-	paths, each := time.Duration(len(c.Paths)), p.duration(c)
-	if p.Share.Count > 0 { // each path has a schedule of its own
-		return paths * (startDelay + p.Warmup + each)
-	}
-	return p.Warmup + paths*each
-}
-
-func (r *rounds) progress() experiment.Progress {
-	plan, remaining := r.testbed.plan, r.remaining()
-	p := experiment.Progress{Step: "measuring", Unit: "rounds"}
-	for i, c := range results.Comparisons(r.record.Paths) {
-		each := plan.roundLength(c)
-		if r.expected > 0 { // connecting, auditing and saving take time too
-			each = time.Duration(float64(each) * float64(time.Since(r.start)) / float64(r.expected))
-		}
-		p.Done += c.Rounds() + c.Discarded()
-		p.Total += c.Rounds() + c.Discarded() + remaining[i]
-		p.Remaining += each * time.Duration(remaining[i])
-	}
-	return p
-}
-
-// round measures one round of a comparison. Each isolated path gets a schedule of its own, and all other paths
-// share one. The schedules run in random order.
-func (r *rounds) round(ctx context.Context, c results.Comparison, progress experiment.Progress) error {
-	t, number := r.testbed, 0
-	groups := make([][]*results.Path, 1)
-	for _, entry := range c.Paths {
-		for _, run := range entry.AllRuns() {
-			number = max(number, run.Round+1)
-		}
-		if t.plan.isolated(t.Path(*entry), *entry, t.plan.duration(c)) {
-			groups = append(groups, []*results.Path{entry})
-		} else {
-			groups[0] = append(groups[0], entry)
-		}
-	}
-	// Shuffle the paths of the shared schedule too, because their order decides which one connects and warms up
-	// last.
-	random := rand.New(rand.NewPCG(t.plan.Seed, uint64(number)))
-	shuffle(random, groups[0])
-	shuffle(random, groups)
-
+	t := r.testbed
+	r.watch(progress)
+	r.expected += t.plan.roundLength(c)
+	number, groups := t.arrange(c)
 	for _, group := range groups {
-		if len(group) == 0 {
-			continue
-		}
 		s := Schedule{Conditions: c.Conditions, Duration: t.plan.duration(c), Round: number, LogDir: r.logDir}
 		s.Hot = t.plan.Keys > 0
 		for _, entry := range group {
@@ -211,6 +116,28 @@ func (r *rounds) round(ctx context.Context, c results.Comparison, progress exper
 		}
 	}
 	return nil
+}
+
+// arrange returns the number of a comparison's next round, and the entries of each of its schedules, in random order.
+// Each isolated path gets a schedule of its own, and all other paths share one.
+func (t *Testbed) arrange(c results.Comparison) (number int, groups [][]*results.Path) {
+	groups = make([][]*results.Path, 1)
+	for _, entry := range c.Paths {
+		for _, run := range entry.AllRuns() {
+			number = max(number, run.Round+1)
+		}
+		if t.plan.isolated(t.Path(*entry), *entry, t.plan.duration(c)) {
+			groups = append(groups, []*results.Path{entry})
+		} else {
+			groups[0] = append(groups[0], entry)
+		}
+	}
+	// Shuffle the paths of the shared schedule too, because their order decides which one connects and warms up
+	// last.
+	random := rand.New(rand.NewPCG(t.plan.Seed, uint64(number)))
+	shuffle(random, groups[0])
+	shuffle(random, groups)
+	return number, slices.DeleteFunc(groups, func(group []*results.Path) bool { return len(group) == 0 })
 }
 
 func shuffle[T any](random *rand.Rand, s []T) {
@@ -238,4 +165,28 @@ func abort(c results.Comparison, err error) {
 			run.Interrupted, run.Aborted = true, reason
 		}
 	}
+}
+
+// roundLength returns for how long a round of the comparison sends load.
+func (p Plan) roundLength(c results.Comparison) time.Duration {
+	paths, each := time.Duration(len(c.Paths)), p.duration(c)
+	if p.Share.Count > 0 { // each path has a schedule of its own
+		return paths * (startDelay + p.Warmup + each)
+	}
+	return p.Warmup + paths*each
+}
+
+// progress estimates the rest of the run, given how many rounds each comparison has left.
+func (r *runner) progress(left []int) experiment.Progress {
+	p := experiment.Progress{Step: "measuring", Unit: "rounds"}
+	for i, c := range results.Comparisons(r.record.Paths) {
+		each := r.testbed.plan.roundLength(c)
+		if r.expected > 0 { // connecting, auditing and saving take time too
+			each = time.Duration(float64(each) * float64(time.Since(r.start)) / float64(r.expected))
+		}
+		p.Done += c.Rounds() + c.Discarded()
+		p.Total += c.Rounds() + c.Discarded() + left[i]
+		p.Remaining += each * time.Duration(left[i])
+	}
+	return p
 }

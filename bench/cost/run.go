@@ -48,8 +48,9 @@ func Run(
 
 	record = previous
 	if record == nil {
-		if record, err = newRecord(ctx, t); err != nil {
-			return new(results.Record), err // not nil, because the deferred function adds anomalies to it
+		record = &results.Record{
+			Schema: results.Schema, StartedAt: time.Now().UTC(), Interrupted: true, // until Run has ended
+			Environment: t.Environment, Driver: t.Driver, Plan: t.Plan(),
 		}
 	} else if changed := ResumeConflict(previous.Plan, t.Plan(), previous.Environment, t.Environment); changed != "" {
 		return previous, fmt.Errorf("cannot resume %s: %s", dir.Name(), changed)
@@ -64,10 +65,10 @@ func Run(
 		}
 		return nil
 	}
-	if err := save(); err != nil {
-		return record, err
+	err = (&runner{testbed: t, record: record, logDir: dir.Name(), save: save, watch: watch}).measure(ctx)
+	if len(record.Paths) == 0 { // the solo runs did not end, so there is nothing to resume
+		return record, cmp.Or(err, ctx.Err())
 	}
-	err = (&rounds{testbed: t, record: record, logDir: dir.Name(), save: save, watch: watch}).measure(ctx)
 	record.Interrupted = err != nil || ctx.Err() != nil
 	return record, errors.Join(err, save())
 }
@@ -77,16 +78,6 @@ func Run(
 func (p Plan) needsAllCPUs(stack *env.Stack) bool {
 	schedule := p.load(Schedule{Conditions: p.Conditions(results.Network{})})
 	return p.Share.Count > 0 || !stack.Owned && !stack.SharesDriverCPUs() && !load.Spins(schedule)
-}
-
-func newRecord(ctx context.Context, t *Testbed) (*results.Record, error) {
-	record := &results.Record{
-		Schema: results.Schema, StartedAt: time.Now().UTC(), Interrupted: true, // until Run has ended
-		Environment: t.Environment, Driver: t.Driver, Plan: t.Plan(),
-	}
-	var err error
-	record.Paths, err = planEntries(ctx, t)
-	return record, err
 }
 
 // ResumeConflict describes the change of plan or environment that prevents resuming a

@@ -26,12 +26,11 @@ type Testbed struct {
 	Paths       []workloads.Path // the control and the plan's paths, except those that the servers cannot run
 
 	servers
-	skipped        []string // the paths that cannot run, each with the reason
-	replicas       *int     // number of Redis replicas; nil if unknown
-	meter          *usage.Meter
-	primary        *monitor.Primary
-	anomalies      []results.Anomaly
-	disturbedSolos int // see maxDisturbedSolos
+	skipped   []string // the paths that cannot run, each with the reason
+	replicas  *int     // number of Redis replicas; nil if unknown
+	meter     *usage.Meter
+	primary   *monitor.Primary
+	anomalies []results.Anomaly
 }
 
 // NewTestbed prepares the stack for the plan. It calls watch before steps that take long.
@@ -157,6 +156,13 @@ func (t *Testbed) Plan() results.Plan {
 	plan.Sentinels = len(t.stack.Redis.Sentinels)
 	plan.NotRun = t.skipped
 	return plan
+}
+
+func (t *Testbed) planner() planner {
+	return planner{
+		Plan: t.plan, newEntries: t.Entries, ownServers: t.stack.Owned,
+		oneServerCPU: t.stack.Owned && len(t.Environment.Placement.ServerCPUs) == 1,
+	}
 }
 
 // Entries returns an entry for each path that can run under the conditions. An entry is the results.Path in

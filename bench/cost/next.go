@@ -1,0 +1,144 @@
+package cost
+
+import (
+	"slices"
+	"time"
+
+	"lockcost/results"
+	"lockcost/results/analysis"
+)
+
+// A planner decides what a run measures. It measures nothing itself, and never changes.
+type planner struct {
+	Plan
+	newEntries   func(results.Conditions) []results.Path // see Testbed.Entries
+	ownServers   bool                                    // lockcost has started the servers on this machine
+	oneServerCPU bool                                    // they share a single CPU
+}
+
+// A step says what is measured next: a solo run, a round, or nothing if the run is complete.
+type step struct {
+	solo  *results.Path       // the entry to measure alone
+	round *results.Comparison // the comparison to measure for one round; it points into entries
+
+	entries []results.Path // the paths of the record from now on; nil until the solo runs have ended
+	left    []int          // how many more rounds each of their comparisons needs, as far as is known
+}
+
+// next returns what is measured next, given the entries of the record and the solo runs so far. It changes neither.
+//
+//  1. Each path runs alone, and the rate of the job is halved until it is not too high for any of them. That decides
+//     the entries (see chooseEntries). A resumed record has them already.
+//  2. The comparisons get their rounds one after the other, including the repeats of disturbed ones.
+//  3. If jobs queue in those rounds after all, a comparison at half the rate is inserted.
+func (p planner) next(entries []results.Path, solos soloRuns) step {
+	entries = slices.Clone(entries)
+	if len(entries) == 0 {
+		var untested []results.Path
+		if entries, untested = p.chooseEntries(solos); len(untested) > 0 {
+			return step{solo: &untested[0]}
+		}
+	}
+	comparisons := results.Comparisons(entries)
+	left := p.roundsLeft(comparisons)
+	for i, c := range comparisons {
+		switch {
+		case p.tooHighInRounds(c) && (left[i] == 0 || showsOnlyQueue(c)):
+			return p.next(withHalfRate(entries, c), solos)
+		case left[i] > 0:
+			return step{round: &c, entries: entries, left: left}
+		}
+	}
+	return step{entries: entries, left: left}
+}
+
+// showsOnlyQueue reports whether further rounds of a comparison whose jobs queue would show nothing but that queue.
+func showsOnlyQueue(c results.Comparison) bool {
+	const enoughRounds = 4 // one slow round of four is not yet a queue
+	return c.Rounds() >= enoughRounds && !c.Paths[0].Disturbed() && !measuresAcquire(c)
+}
+
+func measuresAcquire(c results.Comparison) bool {
+	return slices.ContainsFunc(c.Paths, func(p *results.Path) bool { return p.Measures(results.SpanAcquire) })
+}
+
+// withHalfRate returns the entries with new ones after those of c, which measure its job at half the rate. It marks
+// those of c, which then count only for the acquire.
+func withHalfRate(entries []results.Path, c results.Comparison) []results.Path {
+	var lowered []results.Path
+	for _, p := range c.Paths {
+		entry := *p
+		entry.RatePerS /= 2
+		entry.JobOnly, entry.Runs, entry.Discarded = !c.LedgerSync, []results.Run{}, nil
+		lowered = append(lowered, entry)
+		p.JobQueued = true
+	}
+	first := slices.IndexFunc(entries, func(p results.Path) bool { return p.Conditions == c.Conditions })
+	return slices.Insert(entries, first+len(c.Paths), lowered...)
+}
+
+// roundsLeft returns how many more rounds each comparison needs. Repeats end when the run has had twice the rounds
+// that were planned up to that comparison, so the repeats that one does not need are left for the next.
+func (p Plan) roundsLeft(comparisons []results.Comparison) (left []int) {
+	planned, spent, networks := 0, 0, p.Networks()
+	for i, c := range comparisons {
+		if i == 0 || !comparisons[i-1].Paths[0].JobQueued { // otherwise c comes from withHalfRate, and was not planned
+			planned += p.Rounds
+		}
+		limit := 2 * planned
+		if p.LedgerSync && !c.LedgerSync && c.Network == networks[len(networks)-1] {
+			limit += p.Rounds // the synced commits that follow have no P99, so they need their repeats less
+		}
+		spent += c.Rounds() + c.Discarded()
+		left = append(left, p.roundsNeeded(c, limit-spent))
+		spent += left[i]
+	}
+	return left
+}
+
+// roundsNeeded selects the rounds of c that count, and returns how many more it needs. It always gets Plan.Rounds, and
+// repeats as far as they fit into allowed. A round is repeated only if it was interrupted or the machine was
+// disturbed, and never because of its verdict.
+func (p Plan) roundsNeeded(c results.Comparison, allowed int) int {
+	planned := max(0, p.Rounds-c.Rounds()-c.Discarded())
+	switch {
+	case c.Superseded():
+		return 0
+	case p.Share.Count > 0: // all drivers must follow the same plan
+		return planned
+	}
+	missing := analysis.SelectRounds(c, p.Rounds)
+	undisturbed := 0
+	for _, run := range c.Paths[0].Runs {
+		if run.Disturbance == "" && !run.Interrupted {
+			undisturbed++
+		}
+	}
+	if undisturbed+allowed < analysis.EnoughRounds(p.Rounds) { // it is too late for the machine to calm down
+		return planned
+	}
+	return max(planned, min(missing, allowed))
+}
+
+// duration returns the measured time of each path in a round of the comparison. At a lowered rate it grows, up to a
+// limit, so that the round keeps its number of jobs.
+func (p Plan) duration(c results.Comparison) time.Duration {
+	usual, longest := p.Duration, p.Duration
+	if p.JobDuration > 0 && !measuresAcquire(c) {
+		usual = p.JobDuration
+	}
+	if p.OneRate {
+		longest = roundSamples * time.Second / LowRate * 5 / 4 // a driver stall may exclude some samples
+	}
+	sameJobs := time.Duration(float64(usual) * p.plannedRate(c.LedgerSync) / c.RatePerS)
+	return max(usual, min(sameJobs, longest))
+}
+
+// soloDuration returns the measured time of a solo run.
+func (p Plan) soloDuration() time.Duration {
+	shortest, longest := 500*time.Millisecond, 5*time.Second
+	if p.Keys > 0 { // with hot keys, the rounds themselves are long enough to show an overload
+		longest = time.Second
+	}
+	return min(max(time.Duration(p.Rounds)*p.Duration/10, shortest), longest)
+}
