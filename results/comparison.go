@@ -108,6 +108,25 @@ type Latency struct {
 	// LowerBound is set if the true value is higher, because operations timed out or a
 	// backlog kept growing.
 	LowerBound bool `json:"lower_bound,omitempty"`
+	// Interval is the 95 % confidence interval of a P99 or a P99.9 of one of the Metrics. It is nil with fewer than
+	// MinRounds.
+	Interval *Interval `json:"interval,omitempty"`
+}
+
+// Interval is a confidence interval in nanoseconds.
+type Interval struct {
+	LowNS  int64 `json:"low_ns"`
+	HighNS int64 `json:"high_ns"`
+}
+
+// Including returns the interval, widened if necessary to contain ns.
+func (i Interval) Including(ns int64) *Interval {
+	return &Interval{min(i.LowNS, ns), max(i.HighNS, ns)}
+}
+
+// Uncertain reports whether the confidence interval extends more than a quarter of the value to either side.
+func (l Latency) Uncertain() bool {
+	return l.Interval != nil && 4*max(l.ValueNS-l.Interval.LowNS, l.Interval.HighNS-l.ValueNS) > l.ValueNS
 }
 
 // Bound tells how a measured value relates to the true one.
@@ -134,27 +153,22 @@ func (l Latency) Bound() Bound {
 // MinRounds is the number of rounds that a 95 % confidence interval needs.
 const MinRounds = 6
 
-// Cost is how much a path's percentile exceeds that of the baseline in a typical round, in nanoseconds. The
-// difference is taken in each round, and DiffNS is the interquartile mean of those differences.
+// Cost is how much a path's percentile exceeds that of the baseline, in nanoseconds. In the tail (see
+// Percentile.InTail), DiffNS is the difference between the percentiles of all operations. Below that, it is the
+// difference in a typical round: the interquartile mean of the differences in each round.
 type Cost struct {
 	Rounds int   `json:"rounds"`
 	DiffNS int64 `json:"diff_ns"`
-	// MarginNS is the half-width of the 95 % confidence interval around
-	// DiffNS. It is nil with fewer than MinRounds.
-	MarginNS *int64 `json:"margin_ns"`
-}
-
-// Interval returns the ends of the confidence interval, if there is one.
-func (c Cost) Interval() (low, high int64, ok bool) {
-	if c.MarginNS == nil {
-		return 0, 0, false
-	}
-	return c.DiffNS - *c.MarginNS, c.DiffNS + *c.MarginNS, true
+	// Interval is the 95 % confidence interval of DiffNS. It is nil with fewer than MinRounds.
+	Interval *Interval `json:"interval"`
 }
 
 // Resolved reports whether the cost has a confidence interval that excludes zero.
 // An unresolved cost is not the same as no cost.
 func (c Cost) Resolved() bool {
-	low, high, ok := c.Interval()
-	return ok && (low > 0 || high < 0)
+	return c.Interval != nil && (c.Interval.LowNS > 0 || c.Interval.HighNS < 0)
 }
+
+// BoundNS returns the largest size that the confidence interval allows for the difference, in either direction. The
+// cost must have an interval.
+func (c Cost) BoundNS() int64 { return max(-c.Interval.LowNS, c.Interval.HighNS) }

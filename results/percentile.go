@@ -18,6 +18,9 @@ func (p Percentile) Quantile() float64 { return quantiles[p] }
 // Valid reports whether p is one of Percentiles.
 func (p Percentile) Valid() bool { return p.Quantile() > 0 }
 
+// InTail reports whether the percentile is P99 or higher, and so is decided by rare events.
+func (p Percentile) InTail() bool { return p.Quantile() >= P99.Quantile() }
+
 // ParsePercentile accepts both the display form (p99.9) and the JSON key (p99_9).
 func ParsePercentile(text string) (Percentile, error) {
 	p := Percentile(strings.ReplaceAll(strings.ToLower(strings.TrimSpace(text)), ".", "_"))

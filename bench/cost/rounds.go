@@ -111,7 +111,7 @@ func (r *runner) round(ctx context.Context, c results.Comparison, progress exper
 		if t.plan.Share.Count == 0 {
 			analysis.SelectRounds(c, t.plan.Rounds)
 		}
-		if err = errors.Join(err, r.save()); err != nil || ctx.Err() != nil {
+		if err = errors.Join(err, analysis.SummarizeComparison(c), r.save()); err != nil || ctx.Err() != nil {
 			return err
 		}
 	}

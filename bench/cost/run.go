@@ -60,7 +60,7 @@ func Run(
 	save := func() error {
 		record.EndedAt = time.Now().UTC()
 		t.Report(&record.Anomalies, &record.Environment)
-		if err := errors.Join(analysis.Summarize(record.Paths), dir.Save(record)); err != nil {
+		if err := dir.Save(record); err != nil {
 			return fmt.Errorf("saving the results: %w", err)
 		}
 		return nil
@@ -70,7 +70,7 @@ func Run(
 		return record, cmp.Or(err, ctx.Err())
 	}
 	record.Interrupted = err != nil || ctx.Err() != nil
-	return record, errors.Join(err, save())
+	return record, errors.Join(err, analysis.Summarize(record.Paths), save())
 }
 
 // needsAllCPUs reports whether the driver should give up its pinning. That keeps it apart from servers on this machine,

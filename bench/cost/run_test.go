@@ -151,7 +151,7 @@ func testRunLedgerStall(t *testing.T, times *envtest.Times) {
 		}
 	}
 	for _, metric := range results.Metrics {
-		if cost := record.Paths[2].Cost[metric][results.P50]; cost.MarginNS == nil || cost.DiffNS > int64(plan.OpTimeout/20) {
+		if cost := record.Paths[2].Cost[metric][results.P50]; cost.Interval == nil || cost.DiffNS > int64(plan.OpTimeout/20) {
 			times.Errorf("%s: cost %s, want that of a round without a stall", metric, text.Cost(cost))
 		}
 	}

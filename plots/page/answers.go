@@ -329,9 +329,6 @@ func (r review) costOfSafeguards(subject string) string {
 	if !r.conclusive(remedy) {
 		return work + "; its latency is inconclusive."
 	}
-	if p50, p99 := remedy.Cost[results.P50], remedy.Cost[results.P99]; !p50.Resolved() && !p99.Resolved() {
-		return fmt.Sprintf("%s, and no measurable time (%s at P50).", work, r.difference(remedy, results.P50))
-	}
 	if remedy.Disturbed {
 		return fmt.Sprintf("%s, and adds %s to an order at P50.", work, r.difference(remedy, results.P50))
 	}

@@ -37,9 +37,9 @@ func (r review) cost() text.Section {
 			"Redis commands a second", "commits a second", "busy connections",
 		}},
 		Notes: []string{
-			fmt.Sprintf("The latencies were measured at %s orders a second, without the call to the provider; ± is the 95 "+
-				"%% confidence interval. The database did not fsync its commits, so add our disk's fsync time for each extra "+
-				"commit.",
+			fmt.Sprintf("The latencies were measured at %s orders a second, without the call to the provider. A range is the 95 "+
+				"%% confidence interval, and \"less than\" marks a difference that could not be told from zero. The database "+
+				"did not fsync its commits, so add our disk's fsync time for each extra commit.",
 				units.Rate(r.CostRatePerS)),
 			"The number of extra busy connections is our order rate times the added latency at P50.",
 		},
@@ -104,22 +104,22 @@ func (r review) connections(remedy analysis.Remedy) string {
 	case !r.conclusive(remedy):
 		return "inconclusive"
 	case !cost.Resolved():
-		return "0"
+		return "less than " + amount(r.Service.RatePerS*time.Duration(cost.BoundNS()).Seconds())
 	}
 	return signed(r.Service.RatePerS * time.Duration(cost.DiffNS).Seconds())
 }
 
 func (r review) conclusive(remedy analysis.Remedy) bool {
-	return remedy.Problem == "" && r.Remedies[0].Problem == "" && remedy.Cost[results.P50].MarginNS != nil
+	return remedy.Problem == "" && r.Remedies[0].Problem == "" && remedy.Cost[results.P50].Interval != nil
 }
 
-// difference formats what a remedy adds to a percentile in a typical round.
+// difference formats what a remedy adds to a percentile.
 func (r review) difference(remedy analysis.Remedy, at results.Percentile) string {
 	cost := remedy.Cost[at]
-	if !r.conclusive(remedy) || cost.MarginNS == nil {
+	if !r.conclusive(remedy) || cost.Interval == nil {
 		return "inconclusive"
 	}
-	return units.PlusMinus(cost.DiffNS, *cost.MarginNS)
+	return text.Cost(cost)
 }
 
 func signed(n float64) string {

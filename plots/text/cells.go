@@ -12,32 +12,55 @@ import (
 	"lockcost/results/units"
 )
 
-// Cost formats a difference from the baseline with its 95 % confidence interval, such
-// as "+64 ± 2 µs". With too few rounds there is no interval. The zero Cost is "–".
-func Cost(c results.Cost) string {
+// Cost is CostMillis with its unit.
+func Cost(c results.Cost) string { return InMillis(CostMillis(c)) }
+
+// CostMillis formats a difference from the baseline as its 95 % confidence interval in milliseconds, such as
+// "1.2 to 2.6". One that is not resolved is given as a bound, such as "less than 0.30", or as "unresolved" if there
+// were too few rounds for an interval. The zero Cost is "–".
+func CostMillis(c results.Cost) string {
 	switch {
 	case c.Rounds == 0:
 		return absent
-	case c.MarginNS != nil:
-		return units.PlusMinus(c.DiffNS, *c.MarginNS)
-	case c.DiffNS > 0:
-		return "+" + units.Duration(c.DiffNS)
+	case c.Interval == nil:
+		return "unresolved"
+	case !c.Resolved():
+		return "less than " + units.MillisUp(c.BoundNS())
 	}
-	return units.Duration(c.DiffNS)
+	return units.MillisRange(c.Interval.LowNS, c.Interval.HighNS)
 }
+
+// LatencyMillis is like Latency, but in milliseconds and without a unit. It gives an uncertain percentile as its
+// confidence interval, such as "1.2–6.0".
+func LatencyMillis(l results.Latency) string {
+	switch {
+	case l.Samples == 0:
+		return absent
+	case l.Uncertain() && l.Bound() == results.Exact:
+		return units.Millis(l.Interval.LowNS, 2) + "–" + units.MillisUp(l.Interval.HighNS)
+	case l.Interval != nil && 20*(l.Interval.HighNS-l.Interval.LowNS) > l.ValueNS: // a third digit would be noise
+		return boundSigns[l.Bound()] + units.Millis(l.ValueNS, 2)
+	}
+	return boundSigns[l.Bound()] + units.Millis(l.ValueNS, 3)
+}
+
+// InMillis adds the unit to a result of CostMillis or LatencyMillis, unless that is not a number.
+func InMillis(text string) string {
+	if strings.ContainsAny(text, "0123456789") {
+		return text + " ms"
+	}
+	return text
+}
+
+var boundSigns = map[results.Bound]string{results.LowerBound: "≥", results.UpperBound: "≤"}
 
 // Latency formats a percentile. It has ≥ in front if it is a lower bound, and ≤ if
 // driver stalls may have inflated it. The zero Latency is "–".
 func Latency(l results.Latency) string {
-	switch {
-	case l.Samples == 0:
+	if l.Samples == 0 {
 		return absent
-	case l.LowerBound:
-		return "≥" + units.Duration(l.ValueNS)
-	case l.Bound() == results.UpperBound:
-		return "≤" + units.Duration(l.ValueNS)
 	}
-	return units.Duration(l.ValueNS)
+	return boundSigns[l.Bound()] + units.Duration(l.ValueNS)
 }
 
 // Network describes a network of the plan, such as "loopback" or "injected RTT of 1 ms to
@@ -97,7 +120,7 @@ func List(names []string, conjunction string) string { return english.WordSeries
 
 // Heading describes the rates and the network of a table, such as "1,000 jobs/s, loopback".
 func Heading(plan results.Plan, t results.Table) string {
-	if t.Acquire.Conditions == t.Job.Conditions {
+	if t.Acquire.Conditions == t.Job.Conditions || t.Acquire.Paths == nil {
 		return Conditions(plan, t.Job.Conditions)
 	}
 	acquires := " acquires/s"

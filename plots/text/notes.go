@@ -17,7 +17,7 @@ func Notes(r *results.Record) []string {
 	if r.Plan.Keys > 0 {
 		return nonEmpty(append(notes, hotKeyNotes(r)...))
 	}
-	return nonEmpty(append(notes, extraWork(r), JoinNonEmpty(" ", ranking(r), syncHint(r)), legend(r)))
+	return nonEmpty(append(notes, Differences(r), extraWork(r), JoinNonEmpty(" ", ranking(r), syncHint(r)), legend(r)))
 }
 
 // ranking returns a sentence that names the remedies that are among the cheapest in every comparison, or "" if the
@@ -115,12 +115,6 @@ func ExtraWork(p, base results.Path) string {
 	add("replica round trip", a.ReplicaRoundTrips, b.ReplicaRoundTrips)
 	add("ledger round trip", a.LedgerRoundTrips, b.LedgerRoundTrips)
 	add("commit", a.Commits, b.Commits)
-	clause := func(verb string, things []string) string {
-		if things == nil {
-			return ""
-		}
-		return verb + " " + List(things, "and")
-	}
 	return JoinNonEmpty(" but ", clause("adds", more), clause("saves", fewer))
 }
 
@@ -136,7 +130,8 @@ func ledgerCommits(paths []results.Path) string {
 
 // legend explains the notation that the table uses.
 func legend(r *results.Record) string {
-	var interval, control, few, lower, upper string
+	const rangeLegend = "Ranges and \"less than\" are 95 % confidence intervals."
+	var baseline, control, ranges, few, lower, upper string
 	for _, p := range r.Paths {
 		if p.Path == "ping" {
 			control = "ping takes no lock."
@@ -144,23 +139,20 @@ func legend(r *results.Record) string {
 		for _, c := range summaryColumns(r) {
 			cost, latency := p.Cost[c.span][c.at], p.Summary[c.span][c.at]
 			switch {
-			case !p.Measures(c.span), c.synced != p.LedgerSync:
+			case !c.shows(&p):
 			case !c.cost && latency.LowerBound:
 				lower = "≥ marks a lower bound, due to timeouts or a growing backlog."
 			case !c.cost && latency.Bound() == results.UpperBound:
 				upper = "≤ marks a value that a stall of the load generator may have raised."
+			case !c.cost && latency.Uncertain():
+				ranges = rangeLegend
 			case !c.cost || cost.Rounds == 0:
-			case cost.MarginNS == nil:
-				few = fmt.Sprintf("A confidence interval needs %d rounds with enough samples; "+
-					"a difference without one may be noise.", results.MinRounds)
+			case cost.Interval == nil:
+				few = fmt.Sprintf("It takes %d rounds to resolve a difference.", results.MinRounds)
 			default:
-				interval = "Differences are for a typical round, with a 95 % confidence interval."
+				baseline, ranges = "The baseline is "+BaselineName(r)+".", rangeLegend
 			}
 		}
 	}
-	baseline := ""
-	if name := BaselineName(r); name != baselineHeader(r) {
-		baseline = "Baseline: " + name + "."
-	}
-	return JoinNonEmpty(" ", baseline, control, interval, few, lower, upper)
+	return JoinNonEmpty(" ", baseline, control, ranges, few, lower, upper)
 }

@@ -88,6 +88,9 @@ func latencies(c results.Comparison, title string, span results.SpanName) Sectio
 			if l.Bound() == results.UpperBound {
 				pooled = units.Duration(l.LowNS) + " to " + units.Duration(l.ValueNS)
 			}
+			if l.Uncertain() && l.Bound() == results.Exact {
+				pooled += " (" + LatencyMillis(l) + " ms)"
+			}
 			if l.TypicalNS > 0 {
 				typical = units.Duration(l.TypicalNS)
 			}

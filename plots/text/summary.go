@@ -12,7 +12,7 @@ import (
 )
 
 // WriteSummary writes the latencies and costs of a summarized record, with what a reader must know to
-// trust them. The summary of make plots fits in 30 lines of 100 columns.
+// trust them. The summary of make plots fits in 100 columns.
 func WriteSummary(w io.Writer, r *results.Record) error {
 	var lines []string
 	for _, lead := range anomalySection(r.Anomalies, r.Environment).Lead {
@@ -88,74 +88,77 @@ func replication(r *results.Record) string {
 
 // column is a column of the summary.
 type column struct {
-	span   results.SpanName
-	at     results.Percentile
-	cost   bool
-	synced bool
+	span results.SpanName
+	at   results.Percentile
+	cost bool // it holds differences from the baseline instead of totals
 }
 
-// summaryColumns returns the columns of the summary. It omits the difference in job P99, which depends on rare
-// stalls. If synced commits were measured, a column for them replaces the difference in acquire P99. Both omitted
-// differences are in the details and in summary.csv.
+// summaryColumns returns the columns of the summary. The last is a cost at P50, which resolves far smaller
+// differences than a P99 can.
 func summaryColumns(r *results.Record) []column {
 	acquire, job := results.SpanAcquire, results.SpanJob
-	columns := []column{
-		{span: acquire, at: results.P50}, {span: acquire, at: results.P99},
-		{span: job, at: results.P50}, {span: job, at: results.P99},
-		{span: acquire, at: results.P50, cost: true},
+	if r.Plan.Effect != results.EffectCharge {
+		return []column{
+			{acquire, results.P50, false}, {acquire, results.P99, false},
+			{acquire, results.P99, true}, {acquire, results.P50, true},
+		}
 	}
-	jobCost := column{span: job, at: results.P50, cost: true}
-	if r.Plan.LedgerSync {
-		return append(columns, jobCost, column{span: job, at: results.P50, cost: true, synced: true})
+	return []column{
+		{acquire, results.P50, false}, {acquire, results.P99, false}, {job, results.P50, false}, {job, results.P99, false},
+		{acquire, results.P99, true}, {job, results.P99, true}, {job, results.P50, true},
 	}
-	return append(columns, column{span: acquire, at: results.P99, cost: true}, jobCost)
-}
-
-// path returns the results.Path in t from which this column takes its value for the named path, or nil.
-func (c column) path(t results.Table, name string) *results.Path {
-	switch {
-	case c.synced:
-		return t.Synced.Find(name)
-	case c.span == results.SpanAcquire:
-		return t.Acquire.Find(name)
-	}
-	return t.Job.Find(name)
 }
 
 func (c column) cell(t results.Table, name string) string {
-	p := c.path(t, name)
-	switch {
-	case p == nil || !p.Measures(c.span):
+	switch p := t.Of(c.span).Find(name); {
+	case p == nil || !c.shows(p):
 		return ""
-	case !c.cost, c.synced && p == t.Synced.Baseline(): // no other column shows the synced baseline
-		return Latency(p.Summary[c.span][c.at])
+	case !c.cost:
+		return LatencyMillis(p.Summary[c.span][c.at])
 	case p.Cost == nil:
 		return ""
+	default:
+		return CostMillis(p.Cost[c.span][c.at])
 	}
-	return Cost(p.Cost[c.span][c.at])
 }
 
-func (c column) header(r *results.Record, first results.Table) (top, bottom string) {
-	switch {
-	case c.synced:
-		return "job P50, synced", "at " + units.Rate(first.Synced.RatePerS) + " jobs/s"
-	case c.cost:
-		return string(c.span) + " " + c.at.Title(), "vs " + baselineHeader(r)
+// shows reports whether the column has a value of a path. With synced commits, the tail is that of the disk, and the
+// rounds are too short for it.
+func (c column) shows(p *results.Path) bool {
+	return p.Measures(c.span) && (!p.LedgerSync || c.at == results.P50)
+}
+
+func (c column) header() (top, bottom string) {
+	if c.cost {
+		return "added to", string(c.span) + " " + c.at.Title()
 	}
 	return string(c.span), c.at.Title()
 }
 
-// summaryTable returns one table with a heading for each network.
-func summaryTable(r *results.Record) []string {
+// CostTables returns the tables of the summary, which are those of the networks and then those with synced commits.
+// The latter have no acquire, and leave out the control.
+func CostTables(r *results.Record) []results.Table {
 	tables := results.Tables(r.Paths)
+	for _, t := range tables {
+		if t.Synced.Paths != nil {
+			t.Synced.Paths = t.Synced.Subjects()
+			tables = append(tables, results.Table{Job: t.Synced})
+		}
+	}
+	return tables
+}
+
+// summaryTable returns the CostTables as one, with a heading for each.
+func summaryTable(r *results.Record) []string {
+	tables := CostTables(r)
 	columns := slices.DeleteFunc(summaryColumns(r), func(c column) bool {
 		return !slices.ContainsFunc(tables, func(t results.Table) bool {
 			return slices.ContainsFunc(t.Job.Paths, func(p *results.Path) bool { return c.cell(t, p.Name()) != "" })
 		})
 	})
-	header := [][]string{{""}, {""}}
+	header := [][]string{{"all times"}, {"in ms"}}
 	for _, c := range columns {
-		top, bottom := c.header(r, tables[0])
+		top, bottom := c.header()
 		header[0], header[1] = append(header[0], top), append(header[1], bottom)
 	}
 	var groups []rowGroup
@@ -199,14 +202,6 @@ func BaselineName(r *results.Record) string {
 		if base := c.Baseline(); base != nil {
 			return base.Name()
 		}
-	}
-	return "baseline"
-}
-
-// baselineHeader is the baseline's name if it fits in the header of a column.
-func baselineHeader(r *results.Record) string {
-	if name := BaselineName(r); len(name) <= 12 {
-		return name
 	}
 	return "baseline"
 }

@@ -151,15 +151,16 @@ func rttNote(paths []*results.Path) string {
 }
 
 // stallNote reports the stalls of the acquire. It reports those of the job too, unless they are just the same
-// stalls. It blames a server only for a stall that this machine's noise cannot explain.
+// stalls. It blames a server only for a stall that this machine's noise cannot explain, and otherwise only
+// says how slow the slowest operation was.
 func stallNote(r *results.Record) string {
-	var stalls []string
+	var stalls, outliers []string
 	var example string
 	var reportedNS int64
 	subject, caveat := "A server", ""
 	for _, span := range results.Metrics {
 		s := analysis.FindStalls(r.Paths, span)
-		if s.Significant() && s.LongestNS > 2*reportedNS {
+		if s.LongestNS > 2*reportedNS {
 			reportedNS = s.LongestNS
 			switch {
 			case s.Ambiguous:
@@ -169,6 +170,10 @@ func stallNote(r *results.Record) string {
 				subject, caveat = "Something", "It may have been a process that lockcost cannot see from here."
 			}
 			stalls = append(stalls, fmt.Sprintf("during the %s, for up to %s", span, units.Duration(s.LongestNS)))
+		} else if o := s.Slowest; o.NS > 2*reportedNS {
+			reportedNS = o.NS
+			outliers = append(outliers, fmt.Sprintf("the slowest %s took %s (%s, %s times its P50)",
+				span, units.Duration(o.NS), o.Path.Name(), units.Int(o.NS/o.MedianNS)))
 		}
 		if s.Worst == nil || example != "" || Disturbed(r) != "" {
 			continue
@@ -178,10 +183,14 @@ func stallNote(r *results.Record) string {
 				span, s.Worst.Name(), Latency(p99), units.Duration(p99.TypicalNS))
 		}
 	}
-	if stalls == nil {
-		return example
+	var sentences []string
+	if stalls != nil {
+		sentences = append(sentences, subject+" stalled "+strings.Join(stalls, ", and ")+".", caveat)
 	}
-	return JoinNonEmpty(" ", subject+" stalled "+strings.Join(stalls, ", and ")+".", caveat, example)
+	if outliers != nil {
+		sentences = append(sentences, "T"+strings.Join(outliers, ", and ")[1:]+".")
+	}
+	return JoinNonEmpty(" ", append(sentences, example)...)
 }
 
 // notableRatio is the share of samples that can decide a P99.

@@ -187,7 +187,7 @@ func TestSelectRounds_Consequences(t *testing.T) {
 		if cost[results.P50].Rounds != 6 || (cost[results.P99].Rounds == 0) != c.disturbed {
 			t.Errorf("%s: costs %v, want one at P50, and one at P99 unless the machine stayed disturbed", c.rounds, cost)
 		}
-		if got := FindStalls(r.Paths, results.SpanAcquire).Significant(); got != c.stalled {
+		if got := FindStalls(r.Paths, results.SpanAcquire).LongestNS > 0; got != c.stalled {
 			t.Errorf("%s: a server stalled = %v, want %v", c.rounds, got, c.stalled)
 		}
 	}

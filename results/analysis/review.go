@@ -9,7 +9,7 @@ import (
 )
 
 // ReviewSchema is the schema of review.json.
-const ReviewSchema = "lockcost/review/v2"
+const ReviewSchema = "lockcost/review/v3"
 
 // Review is the content of review.json: all that the page of a review shows. It is computed
 // from the runs and trials in the directories beside it.

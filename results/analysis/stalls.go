@@ -2,8 +2,6 @@ package analysis
 
 import (
 	"cmp"
-	"slices"
-	"time"
 
 	"lockcost/results"
 	"lockcost/results/hlog"
@@ -16,8 +14,6 @@ const (
 	// maxNormalTail limits what counts as the normal P99 to this multiple of the P50. The limit matters if every
 	// round has a stall, so that no round shows the normal P99.
 	maxNormalTail = 10
-	// longStall is the length from which a stall is reported even if it does not affect the P99.
-	longStall = 100 * time.Millisecond
 )
 
 // Stalls describes the stalls in one metric.
@@ -29,15 +25,21 @@ type Stalls struct {
 	OthersHidden bool
 	// Ambiguous is set if noise can explain that stall, but the servers' own work may have caused the noise.
 	Ambiguous bool
+	// Slowest is the operation that took longest, if that was far longer than is normal for its path, whatever the
+	// cause was. Its Path is nil otherwise.
+	Slowest Outlier
 	// Worst is the path whose P99 the stalls raised most. It is nil if they did not double the P99 of any path.
 	Worst *results.Path
 }
 
-// Significant reports whether a summary must mention the stalls.
-func (s Stalls) Significant() bool { return s.Worst != nil || s.LongestNS >= int64(longStall) }
+// An Outlier is an operation that took far longer than the median of its path.
+type Outlier struct {
+	Path         *results.Path
+	NS, MedianNS int64 // without the stalls of the driver
+}
 
 // FindStalls finds the stalls of summarized paths. It ignores the rounds in which the machine was disturbed, and the
-// measurement with synced commits, whose P99 no summary shows.
+// measurement with synced commits, whose tail is that of the disk.
 func FindStalls(paths []results.Path, span results.SpanName) (found Stalls) {
 	worst := float64(stallFactor)
 	for _, p := range paths {
@@ -47,10 +49,17 @@ func FindStalls(paths []results.Path, span results.SpanName) (found Stalls) {
 		if !p.Measures(span) || p.LedgerSync || normal == 0 {
 			continue
 		}
-		for _, run := range slices.DeleteFunc(p.Usable(), func(run results.Run) bool { return !stalled(run) }) {
-			_, adjusted, err := hlog.MergeRuns([]results.Run{run}, span)
-			if err == nil && adjusted.Quantile(1) > max(stallFactor*normal, median+int64(delaySlack), found.LongestNS) {
-				found.LongestNS = adjusted.Quantile(1)
+		for _, run := range p.Usable() {
+			_, adjusted, _ := hlog.Buckets(run, span) // summarizing p has checked the histograms
+			if adjusted == nil {
+				continue
+			}
+			longest := adjusted[len(adjusted)-1].NS
+			if longest > max(stallFactor*normal, maxNormalTail*median, found.Slowest.NS) && !p.Control {
+				found.Slowest = Outlier{&p, longest, median}
+			}
+			if stalled(run) && longest > max(stallFactor*normal, median+int64(delaySlack), found.LongestNS) {
+				found.LongestNS = longest
 				found.OthersHidden, found.Ambiguous = run.OthersHidden, !delayedBeyond(run, run.Noise)
 			}
 		}

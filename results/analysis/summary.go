@@ -16,16 +16,27 @@ import (
 // idempotent. It returns an error if a stored histogram is corrupt.
 func Summarize(paths []results.Path) error {
 	for _, c := range results.Comparisons(paths) {
-		base := c.Baseline()
-		for _, p := range c.Paths {
-			var err error
-			if p.Summary, err = pool(*p); err != nil {
-				return fmt.Errorf("%s: %w", p.Label(), err)
-			}
-			p.Cost, p.HotKey = nil, hotKeyOf(*p)
-			if base != nil && p != base && !p.Control {
-				p.Cost = costs(p, base)
-			}
+		if err := SummarizeComparison(c); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// SummarizeComparison is Summarize for the paths of one comparison.
+func SummarizeComparison(c results.Comparison) (err error) {
+	for _, p := range c.Paths {
+		if p.Summary, err = pool(*p); err != nil {
+			return fmt.Errorf("%s: %w", p.Label(), err)
+		}
+		p.Cost, p.HotKey = nil, hotKeyOf(*p)
+	}
+	for _, p := range c.Subjects() {
+		if p == c.Baseline() {
+			continue
+		}
+		if p.Cost, err = costs(p, c.Baseline()); err != nil {
+			return fmt.Errorf("%s: %w", p.Label(), err)
 		}
 	}
 	return nil
@@ -62,11 +73,33 @@ func pool(path results.Path) (map[results.SpanName]map[results.Percentile]result
 				Samples: observed.Count(), LowerBound: censored(runs, span, ns), TypicalNS: Typical(runs, span, p),
 			}
 		}
+		if err := addIntervals(latencies, runs, span); err != nil {
+			return nil, err
+		}
 		if len(latencies) > 0 {
 			summary[span] = latencies
 		}
 	}
 	return summary, nil
+}
+
+// addIntervals gives the percentiles in the tail of a metric their confidence intervals.
+func addIntervals(latencies map[results.Percentile]results.Latency, runs []results.Run, span results.SpanName) error {
+	if len(runs) < results.MinRounds || !slices.Contains(results.Metrics, span) {
+		return nil
+	}
+	observed, _, err := tailsOf(runs, span)
+	if err != nil {
+		return err
+	}
+	for at, l := range latencies {
+		if at.InTail() {
+			pooled := func(weights []int64) int64 { return observed.percentile(at, weights) }
+			l.Interval = bootstrap(len(runs), pooled).Including(l.ValueNS)
+			latencies[at] = l
+		}
+	}
+	return nil
 }
 
 // mostlyFailed reports whether more than half of the operations have no sample in a span because they failed or were
@@ -95,59 +128,6 @@ func censored(runs []results.Run, span results.SpanName, ns int64) bool {
 	return 2*behind >= len(runs)
 }
 
-func costs(p, base *results.Path) map[results.SpanName]map[results.Percentile]results.Cost {
-	all := map[results.SpanName]map[results.Percentile]results.Cost{}
-	for _, span := range results.Metrics {
-		if !p.Measures(span) || !base.Measures(span) || mostlyFailed(p.Usable(), span) || mostlyFailed(base.Usable(), span) {
-			continue
-		}
-		if span == results.SpanJob && Queued(*p)+Queued(*base) != "" {
-			continue
-		}
-		all[span] = map[results.Percentile]results.Cost{}
-		for _, at := range results.Percentiles {
-			if at != results.P50 && p.Disturbed() { // the tail is the machine's
-				continue
-			}
-			if c, ok := cost(p.Usable(), base.Usable(), span, at); ok {
-				all[span][at] = c
-			}
-		}
-	}
-	return all
-}
-
-// cost computes how much a percentile of runs exceeds that of base, by comparing the complete runs of the same
-// round. ok is false if no round has both, or if the result depends on a value that is only a lower bound.
-func cost(runs, base []results.Run, span results.SpanName, at results.Percentile) (c results.Cost, ok bool) {
-	baseline := map[int]bounds{}
-	for _, run := range base {
-		if value, ok := valueOf(run, span, at); ok && !run.Interrupted {
-			baseline[run.Round] = value
-		}
-	}
-	var lows, highs []float64
-	for _, run := range runs {
-		a, ok := valueOf(run, span, at)
-		if b, paired := baseline[run.Round]; ok && paired && !run.Interrupted {
-			lows, highs = append(lows, a.low-b.limit()), append(highs, a.limit()-b.low)
-		}
-	}
-	if len(lows) == 0 {
-		return c, false
-	}
-	low, lowMargin := trimmedMean(lows)
-	high, highMargin := trimmedMean(highs)
-	if math.IsInf(low, 0) || math.IsInf(high, 0) {
-		return c, false
-	}
-	c = results.Cost{Rounds: len(lows), DiffNS: round((low + high) / 2)}
-	if c.Rounds >= results.MinRounds {
-		c.MarginNS = new(round((high-low)/2 + max(lowMargin, highMargin)))
-	}
-	return c, true
-}
-
 // CheapestRemedies returns the path with the cheapest job at P50, followed by those whose confidence
 // intervals overlap its own. It does not rank variants of the baseline, and does not compare a lock
 // client, whose latency includes IPC, with a built-in lock. It returns nil unless there are at least
@@ -161,7 +141,7 @@ func CheapestRemedies(c results.Comparison) []*results.Path {
 		case Problem(*p, results.SpanJob) != "", base.Kind == results.KindGuarded: // the baseline may be the cheapest
 			return nil
 		case p.Path == base.Path && p.Options["guard"] == base.Options["guard"], p.IsClient() != base.IsClient():
-		case cost(p).MarginNS == nil:
+		case cost(p).Interval == nil:
 			return nil
 		default:
 			ranked = append(ranked, p)
@@ -171,11 +151,8 @@ func CheapestRemedies(c results.Comparison) []*results.Path {
 		return nil
 	}
 	slices.SortStableFunc(ranked, func(a, b *results.Path) int { return cmp.Compare(cost(a).DiffNS, cost(b).DiffNS) })
-	_, limit, _ := cost(ranked[0]).Interval()
-	return slices.DeleteFunc(ranked, func(p *results.Path) bool {
-		low, _, _ := cost(p).Interval()
-		return low > limit
-	})
+	limit := cost(ranked[0]).Interval.HighNS
+	return slices.DeleteFunc(ranked, func(p *results.Path) bool { return cost(p).Interval.LowNS > limit })
 }
 
 func round(x float64) int64 { return int64(math.Round(x)) }

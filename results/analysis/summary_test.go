@@ -32,8 +32,8 @@ func TestSummarize_PairsByRound(t *testing.T) {
 	fencing := resultstest.Path("fencing", 165, 266, 364, 465, 566, 664)
 	slices.Reverse(fencing.Runs)
 	paths := summarized(t, resultstest.Path("setnx", 100, 200, 300, 400, 500, 600), fencing)
-	if c := paths[1].Cost[results.SpanJob][results.P50]; c.DiffNS != 65_000 || *c.MarginNS > 3000 {
-		t.Errorf("cost %d ± %d ns, want 65 µs within 3 despite the drift", c.DiffNS, *c.MarginNS)
+	if c := paths[1].Cost[results.SpanJob][results.P50]; c.DiffNS != 65_000 || c.BoundNS() > 68_000 {
+		t.Errorf("cost %d ns in %v, want 65 µs within 3 despite the drift", c.DiffNS, c.Interval)
 	}
 }
 
@@ -54,8 +54,42 @@ func TestSummarize_StallInOneRound(t *testing.T) {
 	if l := p.Summary[results.SpanAcquire][results.P99]; l.ValueNS != 80e6 || l.TypicalNS != 150e3 {
 		t.Errorf("P99 = %+v, want 80 ms, and 150 µs in a typical round", l)
 	}
-	if c := p.Cost[results.SpanAcquire][results.P99]; c.DiffNS != 50e3 || !c.Resolved() {
-		t.Errorf("cost = %+v, want the 50 µs of the other rounds", c)
+	if l := p.Summary[results.SpanAcquire][results.P99]; !l.Uncertain() || l.Interval.LowNS > 150e3 {
+		t.Errorf("P99 in %v, want an interval that admits a run without the stall", l.Interval)
+	}
+	costs := p.Cost[results.SpanAcquire]
+	if c := costs[results.P50]; c.DiffNS != 50e3 || !c.Resolved() {
+		t.Errorf("cost at P50 = %+v, want the 50 µs of the other rounds", c)
+	}
+	if in := costs[results.P99].Interval; in.LowNS < 49e3 || in.LowNS > 51e3 || in.HighNS < 79e6 {
+		t.Errorf("cost at P99 in %v, want from 50 µs to the length of the stall", in)
+	}
+}
+
+func TestSummarize_FasterNeedsNineRoundsOfTen(t *testing.T) {
+	for slowRounds, want := range []bool{true, true, false} {
+		other := steady("fencing", 50)
+		for round := range slowRounds {
+			other.Runs[round] = steady("fencing", 101).Runs[round]
+		}
+		if c := summarized(t, steady("setnx", 100), other)[1].Cost[results.SpanJob][results.P50]; c.Resolved() != want {
+			t.Errorf("slower in %d rounds: cost in %v, want it to be resolved: %v", slowRounds, c.Interval, want)
+		}
+	}
+}
+
+// The pause is far too short to affect a P99.
+func TestFindStalls_AgainstOwnLatency(t *testing.T) {
+	for _, c := range []struct {
+		medianUS, pauseMS int64
+		server, outlier   bool
+	}{{100, 70, true, true}, {100, 5, false, true}, {2000, 5, false, false}, {50_000, 70, false, false}} {
+		p := steady("setnx", c.medianUS)
+		p.Runs[3] = resultstest.Run(3, append(slices.Repeat([]int64{c.medianUS * 1e3}, 499), c.pauseMS*1e6)...)
+		s := FindStalls(summarized(t, p), results.SpanAcquire)
+		if (s.LongestNS > 0) != c.server || (s.Slowest.Path != nil) != c.outlier {
+			t.Errorf("%+v: got a stall of %d ns, and an outlier of %d ns", c, s.LongestNS, s.Slowest.NS)
+		}
 	}
 }
 
@@ -81,7 +115,7 @@ func TestSummarize_InvalidRun(t *testing.T) {
 	if l := p.Summary[results.SpanAcquire][results.P99]; l.ValueNS != 110e3 || CountOutcomes(&p).Excluded != 500 {
 		t.Errorf("P99 = %+v with %+v, want the invalid run excluded", l, CountOutcomes(&p))
 	}
-	if c := p.Cost[results.SpanAcquire][results.P99]; c.Rounds != 5 || c.MarginNS != nil {
+	if c := p.Cost[results.SpanAcquire][results.P99]; c.Rounds != 5 || c.Interval != nil {
 		t.Errorf("cost = %+v, want 5 rounds and no interval", c)
 	}
 }
@@ -129,11 +163,12 @@ func TestSummarize_RoundsThatTimedOut(t *testing.T) {
 func TestSummarize_DriverStallsWidenInterval(t *testing.T) {
 	fencing := steady("fencing", 150)
 	editSpans(fencing, results.SpanAcquire, func(s *results.Span) {
-		s.AdjustedNS = map[results.Percentile]int64{results.P99: 90e3}
+		s.AdjustedHistogram = resultstest.Run(0, slices.Repeat([]int64{90e3}, 500)...).Spans[results.SpanAcquire].Histogram
 	})
 	costs := summarized(t, steady("setnx", 100), fencing)[1].Cost[results.SpanAcquire]
-	if low, high, _ := costs[results.P99].Interval(); low != -10e3 || high != 50e3 || !costs[results.P50].Resolved() {
-		t.Errorf("P99 cost from %d to %d ns, want -10 to 50 µs and a resolved P50", low, high)
+	in := costs[results.P99].Interval
+	if round(float64(in.LowNS)/1e3) != -10 || round(float64(in.HighNS)/1e3) != 50 || !costs[results.P50].Resolved() {
+		t.Errorf("P99 cost in %v ns, want -10 to 50 µs and a resolved P50", in)
 	}
 }
 

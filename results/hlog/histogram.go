@@ -192,20 +192,50 @@ func Record(name results.SpanName, observed, adjusted *Histogram) results.Span {
 func MergeRuns(runs []results.Run, name results.SpanName) (observed, adjusted *Histogram, err error) {
 	observed, adjusted = NewHistogram(), NewHistogram()
 	for _, run := range runs {
-		span := run.Spans[name]
-		if span.Histogram == "" {
-			continue
-		}
-		all, err := hdrhistogram.DecodePacked([]byte(span.Histogram))
-		short := all
-		if err == nil && span.AdjustedHistogram != "" {
-			short, err = hdrhistogram.DecodePacked([]byte(span.AdjustedHistogram))
-		}
+		all, short, err := decode(run, name)
 		if err != nil {
-			return nil, nil, fmt.Errorf("the %s histogram of round %d is corrupt: %w", name, run.Round, err)
+			return nil, nil, err
 		}
-		observed.Add(&Samples{all, span.MaxNS})
-		adjusted.Add(&Samples{short, span.MaxNS})
+		observed.Add(all)
+		adjusted.Add(short)
 	}
 	return observed, adjusted, nil
+}
+
+// A Bucket counts the samples that a histogram cannot tell from NS nanoseconds.
+type Bucket struct{ NS, Count int64 }
+
+// Buckets returns the occupied buckets of the histograms that Record stored for one span of a run, in ascending order.
+// It returns an error if one of them is corrupt.
+func Buckets(run results.Run, name results.SpanName) (observed, adjusted []Bucket, err error) {
+	all, short, err := decode(run, name)
+	if err != nil {
+		return nil, nil, err
+	}
+	return all.buckets(), short.buckets(), nil
+}
+
+func (s *Samples) buckets() (all []Bucket) {
+	s.packed.ForEachBucket(func(ns, count int64) bool {
+		all = append(all, Bucket{ns, count})
+		return true
+	})
+	return all
+}
+
+// decode returns the samples that Record stored for one span of a run.
+func decode(run results.Run, name results.SpanName) (observed, adjusted *Samples, err error) {
+	span := run.Spans[name]
+	if span.Histogram == "" {
+		return newSamples(), newSamples(), nil
+	}
+	all, err := hdrhistogram.DecodePacked([]byte(span.Histogram))
+	short := all
+	if err == nil && span.AdjustedHistogram != "" {
+		short, err = hdrhistogram.DecodePacked([]byte(span.AdjustedHistogram))
+	}
+	if err != nil {
+		return nil, nil, fmt.Errorf("the %s histogram of round %d is corrupt: %w", name, run.Round, err)
+	}
+	return &Samples{all, span.MaxNS}, &Samples{short, span.MaxNS}, nil
 }

@@ -1,6 +1,7 @@
 package store
 
 import (
+	"cmp"
 	"encoding/csv"
 	"fmt"
 	"io"
@@ -12,11 +13,11 @@ import (
 )
 
 // WriteCSV writes summary.csv for a summarized record: one row for each path, network,
-// metric and percentile that was measured. An unknown value is empty.
+// metric and percentile that was measured. An unknown value is empty, and so is a difference that is not resolved.
 func WriteCSV(w io.Writer, r *results.Record) error {
 	rows := [][]string{{
 		"path", "rate_per_s", "replica_rtt_ns", "ledger_rtt_ns", "client_rtt_ns", "metric", "percentile",
-		"value_ns", "diff_ns", "diff_low_ns", "diff_high_ns", "ops", "errors", "bound",
+		"value_ns", "diff_ns", "diff_low_ns", "diff_high_ns", "ops", "errors", "value_low_ns", "value_high_ns", "bound",
 	}}
 	for _, p := range r.Paths {
 		metrics := results.Metrics
@@ -43,8 +44,8 @@ func csvRow(p results.Path, span results.SpanName, at results.Percentile) []stri
 		return fmt.Sprint(n)
 	}
 	latency, hasLatency := p.Summary[span][at]
-	cost, hasCost := p.Cost[span][at]
-	low, high, hasInterval := cost.Interval()
+	cost := p.Cost[span][at]
+	level, diff := cmp.Or(latency.Interval, &results.Interval{}), cmp.Or(cost.Interval, &results.Interval{})
 	outcomes := analysis.CountOutcomes(&p)
 	metric := string(span)
 	if p.LedgerSync { // its network also has rows without synced commits
@@ -53,8 +54,9 @@ func csvRow(p results.Path, span results.SpanName, at results.Percentile) []stri
 	return []string{
 		p.Name(), formatFloat(p.RatePerS), fmt.Sprint(p.ReplicaRTTNS), fmt.Sprint(p.LedgerRTTNS), fmt.Sprint(p.ClientRTTNS),
 		metric, strings.ToLower(at.Title()),
-		optional(latency.ValueNS, hasLatency), optional(cost.DiffNS, hasCost),
-		optional(low, hasInterval), optional(high, hasInterval),
-		fmt.Sprint(outcomes.Offered), fmt.Sprint(outcomes.Errors), string(latency.Bound()),
+		optional(latency.ValueNS, hasLatency), optional(cost.DiffNS, cost.Resolved()),
+		optional(diff.LowNS, cost.Interval != nil), optional(diff.HighNS, cost.Interval != nil),
+		fmt.Sprint(outcomes.Offered), fmt.Sprint(outcomes.Errors),
+		optional(level.LowNS, latency.Interval != nil), optional(level.HighNS, latency.Interval != nil), string(latency.Bound()),
 	}
 }

@@ -78,31 +78,48 @@ func Count(n int, noun string) string {
 	return Int(int64(n)) + " " + noun + "s"
 }
 
-func abs(ns int64) int64 { return max(ns, -ns) }
+// The functions below format nanoseconds as milliseconds without a unit, for tables in which all times share it. They
+// show nothing finer than a microsecond.
 
-// PlusMinus formats a difference with its margin of error, such as +64 ± 2 µs. The margin is
-// rounded up, with as many decimals as it takes to show that an interval excludes zero. The
-// unit is µs below 10 ms, so that most rows of a table share it.
-func PlusMinus(ns, margin int64) string {
-	unit := durationUnit{"µs", 1e3}
-	if max(abs(ns), margin) >= 10e6 {
-		unit = durationUnit{"ms", 1e6}
+// Millis formats a duration with the given number of significant digits, or more if it needs no decimals: 0.214, 1.08.
+func Millis(ns int64, digits int) string {
+	return fmt.Sprintf("%.*f", decimals(ns, digits), float64(ns)/1e6)
+}
+
+// MillisUp formats an upper bound, which it rounds up to two significant digits.
+func MillisUp(ns int64) string {
+	places := decimals(ns, 2)
+	return fmt.Sprintf("%.*f", places, roundUp(ns, places))
+}
+
+// MillisRange formats a confidence interval that excludes zero, such as "1.2 to 2.6". It rounds outward, but not to
+// zero, and shows two digits of the interval's width, or three of its ends if those are fewer.
+func MillisRange(low, high int64) string {
+	sign, near, far := 1.0, low, high
+	if high < 0 {
+		sign, near, far = -1, -high, -low
 	}
-	places := 0
-	if float64(margin) < 3*unit.ns && float64(abs(ns)) < 100*unit.ns {
-		places = 1
-	}
-	for ; ; places++ {
-		scale := math.Pow10(places)
-		value := math.Round(float64(ns)*scale/unit.ns) / scale
-		if value == 0 {
-			value = 0 // not -0
-		}
-		rounded := max(1, math.Ceil(float64(margin)*scale/unit.ns)) / scale
-		if abs(ns) <= margin || math.Abs(value) > rounded || scale >= unit.ns {
-			return fmt.Sprintf("%+.*f ± %.*f %s", places, value, places, rounded, unit.name)
-		}
-	}
+	places := max(min(decimals(far-near, 2), decimals(far, 3)), decimals(near, 1))
+	a, b := sign*roundDown(near, places), sign*roundUp(far, places)
+	return fmt.Sprintf("%.*f to %.*f", places, min(a, b), places, max(a, b))
+}
+
+const maxDecimals = 3
+
+// decimals returns how many decimals a duration in milliseconds needs to have that many significant digits.
+func decimals(ns int64, digits int) int {
+	magnitude := int(math.Floor(math.Log10(float64(max(ns, 1)) / 1e6)))
+	return min(max(digits-1-magnitude, 0), maxDecimals)
+}
+
+// roundUp returns a duration in milliseconds, rounded up to a positive number with that many decimals.
+func roundUp(ns int64, places int) float64 {
+	return max(1, math.Ceil(float64(ns)/math.Pow10(6-places))) / math.Pow10(places)
+}
+
+// roundDown is like roundUp in the other direction.
+func roundDown(ns int64, places int) float64 {
+	return max(1, math.Floor(float64(ns)/math.Pow10(6-places))) / math.Pow10(places)
 }
 
 // Lease formats a configured duration, such as a TTL. Such values are round, so it uses at most one decimal: 10

@@ -18,10 +18,11 @@ func TestDuration(t *testing.T) {
 
 func TestFormat_Rounding(t *testing.T) {
 	for got, want := range map[string]string{
-		PlusMinus(1_150_400, 31_000): "+1150 ± 31 µs", PlusMinus(260_000, 82_000): "+260 ± 82 µs",
-		PlusMinus(-3400, 3100): "-3.4 ± 3.1 µs", PlusMinus(3100, 3400): "+3 ± 4 µs",
-		PlusMinus(1_150_400, 700): "+1150 ± 1 µs",
-		PlusMinus(-20, 1210):      "+0.0 ± 1.3 µs", PlusMinus(12e6, 1e6): "+12.0 ± 1.0 ms",
+		MillisRange(1_207_000, 2_579_000): "1.2 to 2.6", MillisRange(1_084_000, 1_098_000): "1.08 to 1.10",
+		MillisRange(6_400, 152_000): "0.006 to 0.152", MillisRange(-370_100, -282_000): "-0.371 to -0.282",
+		MillisRange(300, 900): "0.001 to 0.001", MillisRange(12e6, 450e6): "12 to 450",
+		MillisUp(301_000): "0.31", MillisUp(300_000): "0.30", MillisUp(0): "0.001", MillisUp(123e6): "123",
+		Millis(214_400, 3): "0.214", Millis(1_079_900, 3): "1.08", Millis(97_200, 3): "0.097", Millis(2500e6, 2): "2500",
 		Percent(0.9996): "99.96 %", Percent(0.99999): "100 %", Percent(0.5): "50.0 %", Percent(0.0123): "1.23 %",
 		Rate(172.0 / 3): "57.33", Rate(99.999): "100", Rate(0.1 + 0.2): "0.3",
 		Rate(62.5): "62.5", Rate(1411.2): "1,411", Rate(1e6): "1,000,000",

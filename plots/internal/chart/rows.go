@@ -2,15 +2,18 @@ package chart
 
 import (
 	"cmp"
+	"fmt"
 	"image/color"
 	"slices"
+	"strings"
 
 	"gonum.org/v1/plot/plotter"
+	"gonum.org/v1/plot/text"
 	"gonum.org/v1/plot/vg"
 	"gonum.org/v1/plot/vg/draw"
 )
 
-// Rows is a table in which each row has a name and one stacked bar per column.
+// Rows is a table in which each row has a name and one bar per column.
 type Rows struct {
 	Columns []Column
 	Rows    []Row
@@ -19,7 +22,6 @@ type Rows struct {
 // Column is a column beside the names.
 type Column struct {
 	Title  string
-	Legend []Part  // the names and colors of the parts
 	Weight float64 // relative width; 0 means 1
 }
 
@@ -33,34 +35,33 @@ type Row struct {
 
 // Cell is the content of one row in one column. All durations are in nanoseconds.
 type Cell struct {
-	Text  string
-	Parts []Part // from left to right
+	Text      string
+	Bold      bool
+	Value     float64     // the end of the bar, which begins at zero
+	Fill      color.Color // nil for no bar
+	Low, High float64     // the ends of an error bar, which is drawn if they differ
 }
 
-// Part is one part of a stacked bar, in nanoseconds.
-type Part struct {
-	Name   string // for a legend
-	Length float64
-	Fill   color.Color
+// extent returns the ends of what the cell draws.
+func (c Cell) extent() (left, right float64) { return min(0, c.Value, c.Low), max(0, c.Value, c.High) }
+
+func (c Cell) style() text.Style {
+	if c.Bold {
+		return bold(textStyle(rowFont, textColor))
+	}
+	return textStyle(rowFont, textColor)
 }
 
 // Sizes of the rows, in points.
 const (
 	maxRowName   vg.Length = 128
 	rowGap       vg.Length = 14 // between two columns
+	rowHead      vg.Length = 20
 	rowFoot      vg.Length = 18
 	rowMinHeight vg.Length = 18
 	rowNameFont  vg.Length = 10.5
 	rowFont      vg.Length = 9
 )
-
-// headerHeight returns the height of the column titles, and of the legend below them if there is one.
-func (r Rows) headerHeight() vg.Length {
-	if slices.ContainsFunc(r.Columns, func(c Column) bool { return c.Legend != nil }) {
-		return 33
-	}
-	return 20
-}
 
 // layout returns the text at the start of the row, and the heights of its heading and of the rest.
 func (row Row) layout() (name block, heading, height vg.Length) {
@@ -75,7 +76,7 @@ func (row Row) layout() (name block, heading, height vg.Length) {
 }
 
 func (r Rows) height() vg.Length {
-	total := r.headerHeight() + rowFoot
+	total := rowHead + rowFoot
 	for _, row := range r.Rows {
 		_, heading, height := row.layout()
 		total += heading + height
@@ -94,7 +95,7 @@ func (r Rows) draw(c draw.Canvas) {
 	}
 	muted, headings := textStyle(rowFont, mutedColor), bold(textStyle(rowFont+0.5, mutedColor))
 	centers := make([]vg.Length, len(r.Rows))
-	bottom := c.Max.Y - r.headerHeight()
+	bottom := c.Max.Y - rowHead
 	for i, row := range r.Rows {
 		name, heading, height := row.layout()
 		top := bottom - heading
@@ -114,61 +115,62 @@ func (r Rows) draw(c draw.Canvas) {
 	all := c.Max.X - left + rowGap - 4
 	for i, column := range r.Columns {
 		right := left + all*vg.Length(cmp.Or(column.Weight, 1)/weights)
-		area := box(left, bottom, right-rowGap, c.Max.Y-r.headerHeight())
-		column.drawHeader(c, area)
+		area := box(left, bottom, right-rowGap, c.Max.Y-rowHead)
+		drawText(c, bold(textStyle(rowFont, textColor)), left, c.Max.Y-3-rowFont, column.Title)
 		r.drawBars(c, i, area, centers)
 		left = right
 	}
 }
 
-// drawHeader writes the title at the top of c, and the legend just above the area.
-func (column Column) drawHeader(c draw.Canvas, area vg.Rectangle) {
-	left, style := area.Min.X, textStyle(rowFont, mutedColor)
-	drawText(c, bold(textStyle(rowFont, textColor)), left, c.Max.Y-3-rowFont, column.Title)
-	for _, part := range column.Legend {
-		part.draw(c, box(left, area.Max.Y+5, left+7, area.Max.Y+12))
-		drawText(c, style, left+10, area.Max.Y+5.5, part.Name)
-		left += style.Width(part.Name) + 20
-	}
-}
-
 // drawBars draws the axis of a column, and its bars, each with its text at the end.
 func (r Rows) drawBars(c draw.Canvas, column int, area vg.Rectangle, centers []vg.Length) {
-	style := textStyle(rowFont, textColor)
-	cells, totals := make([]Cell, len(r.Rows)), make([]float64, len(r.Rows))
-	right := area.Max.X
+	cells := make([]Cell, len(r.Rows))
+	var ends []float64
+	edge := area.Max.X
 	for i, row := range r.Rows {
 		if column < len(row.Cells) {
 			cells[i] = row.Cells[column]
 		}
-		for _, part := range cells[i].Parts {
-			totals[i] += part.Length
-		}
-		area.Max.X = min(area.Max.X, right-style.Width(cells[i].Text))
+		left, right := cells[i].extent()
+		ends = append(ends, left, right)
+		area.Max.X = min(area.Max.X, edge-cells[i].style().Width(cells[i].Text))
 	}
-	if !slices.ContainsFunc(totals, func(total float64) bool { return total > 0 }) { // an axis would have no scale
+	if !slices.ContainsFunc(ends, func(end float64) bool { return end != 0 }) { // an axis would have no scale
 		for i, cell := range cells {
-			drawTextCentered(c, style, area.Min.X+4, centers[i], cell.Text)
+			drawTextCentered(c, cell.style(), area.Min.X+4, centers[i], cell.Text)
 		}
 		return
 	}
 	p := newPlot(&plotter.Grid{Vertical: gridLine})
 	p.HideY()
 	p.Y.Min, p.Y.Max = 0, 1
-	Linear("", Duration, totals...).applyX(&p.X, area.Size().X)
+	Linear("", milliseconds, ends...).applyX(&p.X, area.Size().X)
 	x, _ := place(p, c, area)
+	c.StrokeLine2(Stroke(0.5, mutedColor), x(0), area.Min.Y, x(0), area.Max.Y)
 	for i, cell := range cells {
-		from := 0.0
-		for _, part := range cell.Parts {
-			part.draw(c, box(x(from), centers[i]-0.6*rowFont, x(from+part.Length), centers[i]+0.6*rowFont))
-			from += part.Length
-		}
-		drawTextCentered(c, style, x(from)+4, centers[i], cell.Text)
+		cell.draw(c, x, centers[i])
 	}
 }
 
-func (p Part) draw(c draw.Canvas, r vg.Rectangle) {
-	fill(c, p.Fill, r)
-	c.SetLineStyle(Stroke(0.5, textColor))
-	c.Stroke(r.Path())
+// milliseconds labels a tick in the unit of the cells' texts.
+func milliseconds(ns float64) string {
+	if ns == 0 {
+		return "0"
+	}
+	return strings.Replace(fmt.Sprintf("%.6g ms", ns/1e6), "-", "−", 1)
+}
+
+func (c Cell) draw(canvas draw.Canvas, x func(float64) vg.Length, y vg.Length) {
+	if c.Fill != nil {
+		fill(canvas, c.Fill, box(x(min(0, c.Value)), y-0.6*rowFont, x(max(0, c.Value)), y+0.6*rowFont))
+	}
+	if c.Low != c.High {
+		line := Stroke(0.8, textColor)
+		canvas.StrokeLine2(line, x(c.Low), y, x(c.High), y)
+		for _, end := range []float64{c.Low, c.High} {
+			canvas.StrokeLine2(line, x(end), y-2.5, x(end), y+2.5)
+		}
+	}
+	_, right := c.extent()
+	drawTextCentered(canvas, c.style(), x(right)+4, y, c.Text)
 }

@@ -1,0 +1,134 @@
+package analysis
+
+import (
+	"math"
+	"slices"
+
+	"lockcost/results"
+)
+
+// costs returns what a summarized path adds to the percentiles of a summarized baseline.
+func costs(p, base *results.Path) (map[results.SpanName]map[results.Percentile]results.Cost, error) {
+	all := map[results.SpanName]map[results.Percentile]results.Cost{}
+	for _, span := range results.Metrics {
+		if !p.Measures(span) || !base.Measures(span) || mostlyFailed(p.Usable(), span) || mostlyFailed(base.Usable(), span) {
+			continue
+		}
+		if span == results.SpanJob && Queued(*p)+Queued(*base) != "" {
+			continue
+		}
+		all[span] = map[results.Percentile]results.Cost{}
+		runs, baseRuns := paired(p.Usable(), base.Usable())
+		for _, at := range results.Percentiles {
+			level, baseLevel := p.Summary[span][at], base.Summary[span][at]
+			var c results.Cost
+			var err error
+			switch {
+			case at != results.P50 && p.Disturbed(): // the tail is the machine's
+			case !at.InTail():
+				c = typicalCost(runs, baseRuns, span, at)
+			case level.Samples > 0 && baseLevel.Samples > 0 && !level.LowerBound && !baseLevel.LowerBound:
+				c, err = pooledCost(runs, baseRuns, span, at)
+			}
+			if err != nil {
+				return nil, err
+			}
+			if c.Rounds > 0 {
+				all[span][at] = c
+			}
+		}
+	}
+	return all, nil
+}
+
+// paired returns the runs of the rounds that two paths have both completed, in the same order.
+func paired(a, b []results.Run) (fromA, fromB []results.Run) {
+	for _, run := range a {
+		i := slices.IndexFunc(b, func(other results.Run) bool { return other.Round == run.Round && !other.Interrupted })
+		if i >= 0 && !run.Interrupted {
+			fromA, fromB = append(fromA, run), append(fromB, b[i])
+		}
+	}
+	return fromA, fromB
+}
+
+// typicalCost returns the interquartile mean of the differences between paired runs. The drift of the machine cancels
+// out in each difference, and a rare stall is trimmed away. It returns the zero Cost if no pair has the percentile, or
+// if the result depends on a value that is only a lower bound.
+func typicalCost(runs, base []results.Run, span results.SpanName, at results.Percentile) results.Cost {
+	var lows, highs []float64
+	faster := 0
+	for i := range runs {
+		a, okA := valueOf(runs[i], span, at)
+		b, okB := valueOf(base[i], span, at)
+		if okA && okB {
+			lows, highs = append(lows, a.low-b.limit()), append(highs, a.limit()-b.low)
+			if a.middle() < b.middle() {
+				faster++
+			}
+		}
+	}
+	if len(lows) == 0 {
+		return results.Cost{}
+	}
+	low, lowMargin := trimmedMean(lows)
+	high, highMargin := trimmedMean(highs)
+	if math.IsInf(low, 0) || math.IsInf(high, 0) {
+		return results.Cost{}
+	}
+	margin := max(lowMargin, highMargin)
+	interval := results.Interval{LowNS: round(low - margin), HighNS: round(high + margin)}
+	return newCost(len(lows), faster, round((low+high)/2), interval)
+}
+
+// pooledCost returns the difference between the pooled percentiles of paired runs. A typical round would not do for the
+// tail, because a remedy that stalls in only a few rounds still raises the P99.
+func pooledCost(runs, base []results.Run, span results.SpanName, at results.Percentile) (results.Cost, error) {
+	observed, adjusted, err := tailsOf(runs, span)
+	if err != nil {
+		return results.Cost{}, err
+	}
+	baseObserved, baseAdjusted, err := tailsOf(base, span)
+	if err != nil {
+		return results.Cost{}, err
+	}
+	// An operation that overlapped a stall of the driver took something between its adjusted and its observed time.
+	least := func(weights []int64) int64 {
+		return adjusted.percentile(at, weights) - baseObserved.percentile(at, weights)
+	}
+	most := func(weights []int64) int64 {
+		return observed.percentile(at, weights) - baseAdjusted.percentile(at, weights)
+	}
+
+	n, faster := len(runs), 0
+	for i := range n {
+		only := make([]int64, n)
+		only[i] = 1
+		if least(only)+most(only) < 0 {
+			faster++
+		}
+	}
+	var interval results.Interval
+	if n >= results.MinRounds {
+		interval = results.Interval{LowNS: bootstrap(n, least).LowNS, HighNS: bootstrap(n, most).HighNS}
+	}
+	each := slices.Repeat([]int64{1}, n)
+	return newCost(n, faster, (least(each)+most(each))/2, interval), nil
+}
+
+// newCost returns the cost of a path that was faster than the baseline in some of its rounds. It drops the interval if
+// the rounds are too few.
+//
+// A summary has some twenty intervals, so that one of them often misses by chance. That misleads most if it recommends
+// a path as faster than the baseline. An interval therefore lies below zero only if the path was also faster in nine
+// rounds of ten.
+func newCost(rounds, faster int, diffNS int64, interval results.Interval) results.Cost {
+	c := results.Cost{Rounds: rounds, DiffNS: diffNS}
+	if rounds >= results.MinRounds {
+		if 10*faster < 9*rounds {
+			interval.HighNS = max(interval.HighNS, 0)
+		}
+		c.Interval = interval.Including(diffNS)
+	}
+	return c
+}
