@@ -85,7 +85,7 @@ func totalCell(p *results.Path, metric results.SpanName, at results.Percentile) 
 		return chart.Cell{Text: w}
 	}
 	latency := p.Summary[metric][at]
-	label := text.InMillis(text.LatencyMillis(latency))
+	label := text.InMillis(text.LatencyMillis(latency, at))
 	return withInterval(chart.Cell{Text: label, Value: float64(latency.ValueNS), Fill: chart.LightGray}, latency.Interval)
 }
 

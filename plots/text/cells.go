@@ -32,13 +32,14 @@ func CostMillis(c results.Cost) string {
 
 // LatencyMillis is like Latency, but in milliseconds and without a unit. It gives an uncertain percentile as its
 // confidence interval, such as "1.2–6.0".
-func LatencyMillis(l results.Latency) string {
+func LatencyMillis(l results.Latency, at results.Percentile) string {
 	switch {
 	case l.Samples == 0:
 		return absent
 	case l.Uncertain() && l.Bound() == results.Exact:
 		return units.Millis(l.Interval.LowNS, 2) + "–" + units.MillisUp(l.Interval.HighNS)
-	case l.Interval != nil && 20*(l.Interval.HighNS-l.Interval.LowNS) > l.ValueNS: // a third digit would be noise
+	case at.InTail() && (l.Interval == nil || 20*(l.Interval.HighNS-l.Interval.LowNS) > l.ValueNS):
+		// A third digit would be noise.
 		return boundSigns[l.Bound()] + units.Millis(l.ValueNS, 2)
 	}
 	return boundSigns[l.Bound()] + units.Millis(l.ValueNS, 3)

@@ -89,7 +89,7 @@ func latencies(c results.Comparison, title string, span results.SpanName) Sectio
 				pooled = units.Duration(l.LowNS) + " to " + units.Duration(l.ValueNS)
 			}
 			if l.Uncertain() && l.Bound() == results.Exact {
-				pooled += " (" + LatencyMillis(l) + " ms)"
+				pooled += " (" + LatencyMillis(l, at) + " ms)"
 			}
 			if l.TypicalNS > 0 {
 				typical = units.Duration(l.TypicalNS)

@@ -114,7 +114,7 @@ func (c column) cell(t results.Table, name string) string {
 	case p == nil || !c.shows(p):
 		return ""
 	case !c.cost:
-		return LatencyMillis(p.Summary[c.span][c.at])
+		return LatencyMillis(p.Summary[c.span][c.at], c.at)
 	case p.Cost == nil:
 		return ""
 	default:
