@@ -73,7 +73,7 @@ func Durability(plan results.Plan, paths []results.Path) string {
 
 // latencies returns a table of one span, with a row for each path and percentile.
 func latencies(c results.Comparison, title string, span results.SpanName) Section {
-	rows := [][]string{{"path", "", "all rounds", "typical round", "from intended start", "difference"}}
+	rows := [][]string{{"path", "", "all rounds", "typical round", "from intended start", "added, in ms"}}
 	if c.Discarded() > 0 {
 		rows[0] = slices.Replace(rows[0], 2, 3, "kept rounds", "all rounds")
 	}
@@ -88,16 +88,13 @@ func latencies(c results.Comparison, title string, span results.SpanName) Sectio
 			if l.Bound() == results.UpperBound {
 				pooled = units.Duration(l.LowNS) + " to " + units.Duration(l.ValueNS)
 			}
-			if l.Uncertain() && l.Bound() == results.Exact {
-				pooled += " (" + LatencyMillis(l, at) + " ms)"
-			}
 			if l.TypicalNS > 0 {
 				typical = units.Duration(l.TypicalNS)
 			}
 			if span.Intended() != span {
 				intended = Latency(p.Summary[span.Intended()][at])
 			}
-			row := []string{name, at.Title(), pooled, typical, intended, Cost(p.Cost[span][at])}
+			row := []string{name, at.Title(), pooled, typical, intended, CostMillis(p.Cost[span][at])}
 			if c.Discarded() > 0 {
 				row = slices.Insert(row, 3, units.Duration(l.WithDiscardedNS))
 			}
