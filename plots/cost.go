@@ -16,11 +16,13 @@ func (s *runPlotter) cost() chart.Page {
 	for _, t := range text.CostTables(s.record) {
 		panels = append(panels, s.costPanel(t))
 	}
-	page := s.page("What each remedy costs at P99", text.Differences(s.record), panels)
+	page := s.page("What each remedy adds to the latency of "+text.BaselineName(s.record), text.Differences(s.record), panels)
 	page.Wide = s.hasJob()
-	note := "A blue bar is what a path adds to " + text.BaselineName(s.record) + ". " +
-		"Each line is a 95 % confidence interval, and \"less than\" marks a difference that this run cannot tell from zero. " +
-		"ping sends a PING instead of taking a lock."
+	note := "Gray bars are totals, and blue bars are what a remedy adds. A line is a 95 % confidence interval. " +
+		"\"Less than\" marks a difference that this run cannot tell from zero. ping sends a PING instead of taking a lock."
+	if s.hasJob() {
+		note += " The job acquires the lock, charges an order in a SQL database (the ledger), and releases the lock."
+	}
 	if analysis.Problems(s.record.Paths) != "" {
 		note += " The summary of the run says why some results are inconclusive."
 	}
@@ -66,7 +68,7 @@ func (s *runPlotter) costPanel(t results.Table) chart.Titled {
 			switch p := t.Of(c.metric).Find(job.Name()); {
 			case row.Placeholder != "":
 			case c.added:
-				row.Cells = append(row.Cells, costCell(p, c.metric, c.at))
+				row.Cells = append(row.Cells, costCell(t, p, c.metric, c.at))
 			default:
 				row.Cells = append(row.Cells, totalCell(p, c.metric, c.at))
 			}
@@ -99,8 +101,8 @@ func withInterval(cell chart.Cell, interval *results.Interval) chart.Cell {
 
 // costCell draws what a path, which may be nil, adds to a percentile. A cost that is not resolved gets no bar,
 // because the lengths of such bars would rank the paths by chance.
-func costCell(p *results.Path, metric results.SpanName, at results.Percentile) chart.Cell {
-	if p == nil || p.Cost == nil || !p.Measures(metric) || warning(*p, metric) != "" {
+func costCell(t results.Table, p *results.Path, metric results.SpanName, at results.Percentile) chart.Cell {
+	if p == nil || p.Cost == nil || !p.Measures(metric) || text.Incomparable(t, p, metric) {
 		return chart.Cell{}
 	}
 	cost := p.Cost[metric][at]

@@ -169,6 +169,7 @@ func (c Cost) Resolved() bool {
 	return c.Interval != nil && (c.Interval.LowNS > 0 || c.Interval.HighNS < 0)
 }
 
-// BoundNS returns the largest size that the confidence interval allows for the difference, in either direction. The
-// cost must have an interval.
-func (c Cost) BoundNS() int64 { return max(-c.Interval.LowNS, c.Interval.HighNS) }
+// BoundNS returns a duration that the cost is below. That is the upper end of its confidence interval, which it must
+// have, but at least half of the interval's width. An upper end that is near zero by chance would make an uncertain
+// cost look exact.
+func (c Cost) BoundNS() int64 { return max(c.Interval.HighNS, (c.Interval.HighNS-c.Interval.LowNS)/2) }

@@ -57,6 +57,7 @@ Dir::State::status "{dir}/status";
 Dir::Cache "{dir}";
 Dir::Cache::srcpkgcache "";
 Dir::Log "{dir}";
+Dir::Etc::preferences "{dir}/preferences";
 Dir::Etc::main "/dev/null";
 Dir::Etc::parts "{dir}/empty";
 APT::Sandbox::User "root";
@@ -64,6 +65,13 @@ Acquire::Languages "none";
 Acquire::GzipIndexes "false";
 Acquire::Retries "1";
 Acquire::http::Timeout "20";
+`
+
+// ownPreferences precede the system's. Only root can read the credentials for the packages of Ubuntu Pro.
+const ownPreferences = `Package: *
+Pin: release o=UbuntuESM*
+Pin-Priority: -1
+
 `
 
 // newAPT returns an apt that writes only to dir.
@@ -79,7 +87,9 @@ func newAPT(ctx context.Context, dir string) (*apt, error) {
 		}
 	}
 	config.WriteString(strings.ReplaceAll(ownSettings, "{dir}", dir))
+	preferences, _ := os.ReadFile("/etc/apt/preferences") // most systems have none
 	return &apt{dir: dir}, errors.Join(
+		os.WriteFile(filepath.Join(dir, "preferences"), append([]byte(ownPreferences), preferences...), 0o600),
 		os.WriteFile(filepath.Join(dir, "apt.conf"), []byte(config.String()), 0o600),
 		os.WriteFile(filepath.Join(dir, "status"), nil, 0o600),
 		os.MkdirAll(filepath.Join(dir, "lists", "partial"), 0o700),
@@ -139,7 +149,9 @@ var needed = regexp.MustCompile(`^(lib[\w.+-]+|zlib1g|postgresql(-client)?-\d+)$
 // download saves the packages and the dependencies that they need in dir.
 func (a *apt) download(ctx context.Context, dir string, packages []string) error {
 	out, err := run(ctx, a.command("apt-cache", append([]string{"depends", "--important", "--recurse"}, packages...)...))
-	if err == nil {
+	if err != nil {
+		err = fmt.Errorf("no apt source offers %s, which Ubuntu has in universe: %w", packages[0], err)
+	} else {
 		all := closure(packages, parseDependencies(out), func(name string) bool {
 			// The system's dynamic loader works only with the system's C library. LLVM is larger than all the rest,
 			// and serves only PostgreSQL's JIT compiler, which we switch off.
@@ -210,8 +222,27 @@ func run(ctx context.Context, cmd *exec.Cmd) (string, error) {
 	if cmd.ProcessState.Success() {
 		return stdout.String(), nil
 	}
-	const maxMessages = 2 // apt repeats itself for each source and each package
-	messages := strings.Split(strings.TrimSpace(stderr.String()), "\n")
-	return "", fmt.Errorf("%s %s (%v): %s", filepath.Base(cmd.Path), cmd.Args[1], cmd.ProcessState,
-		strings.Join(messages[:min(len(messages), maxMessages)], "; "))
+	return "", fmt.Errorf("%s %s (%v): %s", filepath.Base(cmd.Path), cmd.Args[1], cmd.ProcessState, gist(stderr.String()))
+}
+
+// gist returns the first messages of a command that has failed. Those about a full disk come first, and apt's warnings
+// last, because it repeats itself for each source and each package.
+func gist(stderr string) string {
+	const maxMessages = 2
+	rank := func(message string) int {
+		switch {
+		case mentionsFullDisk(message):
+			return 0
+		case strings.HasPrefix(message, "W: "):
+			return 2
+		}
+		return 1
+	}
+	messages := strings.Split(strings.TrimSpace(stderr), "\n")
+	slices.SortStableFunc(messages, func(a, b string) int { return rank(a) - rank(b) })
+	return strings.Join(messages[:min(len(messages), maxMessages)], "; ")
+}
+
+func mentionsFullDisk(message string) bool {
+	return strings.Contains(strings.ToLower(message), syscall.ENOSPC.Error())
 }

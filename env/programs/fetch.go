@@ -48,9 +48,9 @@ func Ensure(ctx context.Context, notify func(string), finders ...Finder) error {
 		return &MissingError{missing, errors.New("lockcost can fetch programs only on Debian and Ubuntu")}
 	}
 	if notify == nil {
-		notify = func(sentence string) { fmt.Fprintln(os.Stderr, sentence) }
+		notify = toStderr
 	}
-	switch err := fetch(ctx, packages, notify); {
+	switch err := fetch(ctx, missing, notify); {
 	case err == nil:
 		return nil
 	case ctx.Err() != nil:
@@ -60,28 +60,34 @@ func Ensure(ctx context.Context, notify func(string), finders ...Finder) error {
 	}
 }
 
-// fetch unpacks the system's own version of each package into its directory, unless that exists.
-func fetch(ctx context.Context, packages []Package, notify func(string)) error {
+func toStderr(sentence string) { fmt.Fprintln(os.Stderr, sentence) }
+
+// fetch unpacks the system's own version of the programs' packages into their directories.
+func fetch(ctx context.Context, missing []Program, notify func(string)) error {
 	cache, err := CacheDir()
 	if err != nil {
 		return err
 	}
 	parent := filepath.Join(cache, "servers")
-	work, err := openWorkDir(ctx, parent)
+	work, err := openWorkDir(ctx, parent, notify)
 	if err != nil {
 		return err
 	}
 	defer work.close()
 	// Another process may have fetched them while we waited for the lock.
-	packages = slices.DeleteFunc(slices.Clone(packages), func(p Package) bool {
-		dir, _ := p.dir()
-		return exists(filepath.Join(dir, "bin"))
-	})
+	packages := packagesOf(slices.DeleteFunc(slices.Clone(missing), func(p Program) bool {
+		_, err := p.Find()
+		return err == nil
+	}))
 	if len(packages) == 0 {
 		return nil
 	}
 	notify(fmt.Sprintf("Fetching %s from this system's package sources into %s (%s=off prevents this).",
 		titles(packages), parent, FetchEnv))
+	// Debian builds PostgreSQL to read the system's zones, from a path that cannot be changed.
+	if slices.Contains(packages, postgreSQL) && !exists("/usr/share/zoneinfo/UTC") {
+		notify("PostgreSQL will know no time zone but GMT, because this system lacks the package tzdata.")
+	}
 	apt, err := newAPT(ctx, work.path)
 	if err != nil {
 		return err
@@ -91,7 +97,8 @@ func fetch(ctx context.Context, packages []Package, notify func(string)) error {
 	}
 	for _, p := range packages {
 		dir, _ := p.dir()
-		if err := work.publish(dir, func(tree string) error { return apt.unpack(ctx, tree, strings.Fields(p.APT)) }); err != nil {
+		unpack := func(tree string) error { return apt.unpack(ctx, tree, strings.Fields(p.APT)) }
+		if err := work.publish(dir, unpack); err != nil {
 			return err
 		}
 	}
@@ -102,7 +109,7 @@ func fetch(ctx context.Context, packages []Package, notify func(string)) error {
 // system's mirror has, with their own C library, so the suite may be newer than the system. The programs are in
 // dir/bin.
 func UnpackSuite(ctx context.Context, dir string, suites, packages []string) error {
-	work, err := openWorkDir(ctx, filepath.Dir(dir))
+	work, err := openWorkDir(ctx, filepath.Dir(dir), toStderr)
 	if err != nil {
 		return err
 	}
@@ -127,12 +134,21 @@ type workDir struct {
 }
 
 // openWorkDir waits until no other process is fetching into parent, and removes what a killed one has left.
-func openWorkDir(ctx context.Context, parent string) (*workDir, error) {
+func openWorkDir(ctx context.Context, parent string, notify func(string)) (*workDir, error) {
+	// These have a meaning in a list of paths, in apt's configuration, or in the shell commands of initdb.
+	if i := strings.IndexAny(parent, ":;\"$`\\\n"); i >= 0 {
+		return nil, &fs.PathError{Op: "use", Path: parent, Err: fmt.Errorf("the path contains %q", parent[i])}
+	}
 	if err := os.MkdirAll(parent, 0o755); err != nil {
 		return nil, err
 	}
 	w := &workDir{filepath.Join(parent, ".unfinished"), flock.New(filepath.Join(parent, ".lock"))}
-	if _, err := w.lock.TryLockContext(ctx, 200*time.Millisecond); err != nil {
+	locked, err := w.lock.TryLock()
+	if err == nil && !locked {
+		notify("Waiting for another process that is fetching into " + parent + ".")
+		_, err = w.lock.TryLockContext(ctx, 200*time.Millisecond)
+	}
+	if err != nil {
 		return nil, err
 	}
 	if err := errors.Join(os.RemoveAll(w.path), os.Mkdir(w.path, 0o700)); err != nil {
@@ -149,10 +165,13 @@ func (w *workDir) close() {
 	syscall.Sync()
 }
 
-// publish lets fill create a directory, and then moves that to dir.
+// publish lets fill create a directory, and then moves that to dir, in place of what may be left of an earlier one.
 func (w *workDir) publish(dir string, fill func(tree string) error) error {
 	tree := filepath.Join(w.path, "tree")
 	if err := fill(tree); err != nil {
+		return err
+	}
+	if err := os.RemoveAll(dir); err != nil {
 		return err
 	}
 	syscall.Sync() // so that dir is complete even after a power failure
@@ -162,9 +181,9 @@ func (w *workDir) publish(dir string, fill func(tree string) error) error {
 // withCacheHint adds advice to an error that another cache directory would avoid.
 func withCacheHint(err error) error {
 	_, noCache := CacheDir()
-	full := strings.Contains(strings.ToLower(err.Error()), syscall.ENOSPC.Error()) // also in the output of apt
-	if full || noCache != nil || errors.Is(err, fs.ErrPermission) || errors.As(err, new(*fs.PathError)) {
-		return fmt.Errorf("%w; set XDG_CACHE_HOME to a directory that you can write to and that has 500 MB free", err)
+	if mentionsFullDisk(err.Error()) || noCache != nil || errors.As(err, new(*fs.PathError)) {
+		return fmt.Errorf("%w; set XDG_CACHE_HOME to a directory with 500 MB free, "+
+			"in which you can write files and run programs", err)
 	}
 	return err
 }

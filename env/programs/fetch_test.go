@@ -86,11 +86,18 @@ func TestEnsure_FetchesOnce(t *testing.T) {
 	m := newMirror(t, trusted)
 	cache, _ := CacheDir()
 	install(t, cache+"/servers/.unfinished/tree/bin", "left-by-a-kill")
+	halfDeleted, _ := greeter.Package.dir()
+	install(t, halfDeleted+"/bin", "left-by-a-kill")
 	var notices atomic.Int32
+	count := func(sentence string) {
+		if strings.HasPrefix(sentence, "Fetching") {
+			notices.Add(1)
+		}
+	}
 	var runs sync.WaitGroup
 	for range 3 {
 		runs.Go(func() {
-			if err := Ensure(t.Context(), func(string) { notices.Add(1) }, greeter); err != nil {
+			if err := Ensure(t.Context(), count, greeter); err != nil {
 				t.Error(err)
 			}
 		})
@@ -119,6 +126,8 @@ func TestEnsure_Failures(t *testing.T) {
 		{"no network", trusted, func(_ *testing.T, m *mirror) { m.Close() }, "Failed to fetch"},
 		{"switched off", trusted, func(t *testing.T, _ *mirror) { t.Setenv(FetchEnv, "off") }, FetchEnv + " is off"},
 		{"another system", trusted, func(t *testing.T, _ *mirror) { t.Setenv("PATH", "") }, "only on Debian and Ubuntu"},
+		{"colon in the path", trusted, func(t *testing.T, _ *mirror) { t.Setenv("XDG_CACHE_HOME", t.TempDir()+"/a:b") },
+			"contains ':'; set XDG_CACHE_HOME"},
 		{"no writable cache", trusted, func(t *testing.T, _ *mirror) { t.Setenv("XDG_CACHE_HOME", "/dev/null") },
 			"set XDG_CACHE_HOME"},
 	} {

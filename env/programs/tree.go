@@ -40,7 +40,8 @@ func (a *apt) unpack(ctx context.Context, tree string, packages []string) error 
 // launcher is a script that runs a program of the tree in which it lies. It gets the directories of the libraries,
 // and the command. The last two variables tell MariaDB and its client where their other files are.
 const launcher = `#!/bin/sh
-root=${0%%/*}/../root
+root=$(readlink -f "$0")
+root=${root%%/bin/*}/root
 export LD_LIBRARY_PATH="%s"
 export MY_BASEDIR_VERSION="$root/usr" MARIADB_PLUGIN_DIR="$root/%s"
 exec %s "$@"

@@ -36,7 +36,7 @@ func LatencyMillis(l results.Latency, at results.Percentile) string {
 	switch {
 	case l.Samples == 0:
 		return absent
-	case l.Uncertain() && l.Bound() == results.Exact:
+	case l.Uncertain() && !l.LowerBound:
 		return units.Millis(l.Interval.LowNS, 2) + "–" + units.MillisUp(l.Interval.HighNS)
 	case at.InTail() && (l.Interval == nil || 20*(l.Interval.HighNS-l.Interval.LowNS) > l.ValueNS):
 		// A third digit would be noise.
@@ -124,12 +124,12 @@ func Heading(plan results.Plan, t results.Table) string {
 	if t.Acquire.Conditions == t.Job.Conditions || t.Acquire.Paths == nil {
 		return Conditions(plan, t.Job.Conditions)
 	}
-	acquires := " acquires/s"
+	acquires, then := " acquires/s", ""
 	if t.Acquire.Effect != results.EffectCharge {
-		acquires += " without a job"
+		acquires, then = " acquires/s without a job", "then "
 	}
-	return fmt.Sprintf("%s, %s jobs/s, %s",
-		units.Rate(t.Acquire.RatePerS)+acquires, units.Rate(t.Job.RatePerS), Network(plan, t.Job.Network))
+	return fmt.Sprintf("%s, %s%s jobs/s, %s",
+		units.Rate(t.Acquire.RatePerS)+acquires, then, units.Rate(t.Job.RatePerS), Network(plan, t.Job.Network))
 }
 
 // rowGroup is a part of a table below a heading. Each row begins with the name of a path.

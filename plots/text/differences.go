@@ -1,6 +1,7 @@
 package text
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/dustin/go-humanize/english"
@@ -12,13 +13,16 @@ import (
 // none of them has a confidence interval.
 func Differences(r *results.Record) string {
 	tables := results.Tables(r.Paths)
-	var clauses []string
+	var clauses, unknown []string
 	unresolved := false
 	for _, t := range tables {
 		var effects []string // in order of first appearance
 		subjects := map[string][]string{}
 		for _, name := range names(t.Job.Subjects()) {
-			effect, open := effectAtP99(t, name)
+			effect, open, missing := effectAtP99(t, name)
+			if missing && !slices.Contains(unknown, name) {
+				unknown = append(unknown, name)
+			}
 			if effect != "" && subjects[effect] == nil {
 				effects = append(effects, effect)
 			}
@@ -34,33 +38,39 @@ func Differences(r *results.Record) string {
 	switch {
 	case clauses == nil && !unresolved:
 		return ""
-	case clauses == nil:
+	case clauses == nil && unknown == nil:
 		return "At P99, this run cannot tell any path from " + BaselineName(r) + "."
-	case unresolved:
+	case unknown != nil:
+		clauses = append(clauses, "a cost of "+List(unknown, "and")+" is unknown")
+	}
+	if unresolved {
 		clauses = append(clauses, "every other difference is within the noise")
 	}
 	return "At P99, " + strings.Join(clauses, "; ") + "."
 }
 
 // effectAtP99 describes the resolved differences of a path, such as "slower in the acquire and the job", or returns ""
-// if it has none. It also reports whether the path has a difference whose interval includes zero.
-func effectAtP99(t results.Table, name string) (effect string, unresolved bool) {
+// if it has none. It also reports whether the path has a difference whose interval includes zero, and whether it
+// lacks one that it should have.
+func effectAtP99(t results.Table, name string) (effect string, unresolved, missing bool) {
 	var slower, faster []string
 	for _, metric := range results.Metrics {
 		p := t.Of(metric).Find(name)
-		if p == nil {
+		if p == nil || p.Cost == nil || !p.Measures(metric) {
 			continue
 		}
 		switch cost := p.Cost[metric][results.P99]; {
+		case cost.Interval == nil, Incomparable(t, p, metric):
+			missing = true
 		case !cost.Resolved():
-			unresolved = unresolved || cost.Interval != nil
+			unresolved = true
 		case cost.DiffNS > 0:
 			slower = append(slower, "the "+string(metric))
 		default:
 			faster = append(faster, "the "+string(metric))
 		}
 	}
-	return JoinNonEmpty(" but ", clause("slower in", slower), clause("faster in", faster)), unresolved
+	return JoinNonEmpty(" but ", clause("slower in", slower), clause("faster in", faster)), unresolved, missing
 }
 
 // networkPhrase tells one of the tables from the others in few words, which end in a space. It returns "" if there are

@@ -142,10 +142,10 @@ func legend(r *results.Record) string {
 			case !c.shows(&p):
 			case !c.cost && latency.LowerBound:
 				lower = "≥ marks a lower bound, due to timeouts or a growing backlog."
-			case !c.cost && latency.Bound() == results.UpperBound:
-				upper = "≤ marks a value that a stall of the load generator may have raised."
 			case !c.cost && latency.Uncertain():
 				ranges = rangeLegend
+			case !c.cost && latency.Bound() == results.UpperBound:
+				upper = "≤ marks a value that a stall of the load generator may have raised."
 			case !c.cost || cost.Rounds == 0:
 			case cost.Interval == nil:
 				few = fmt.Sprintf("It takes %d rounds to resolve a difference.", results.MinRounds)

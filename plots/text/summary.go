@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"lockcost/results"
+	"lockcost/results/analysis"
 	"lockcost/results/units"
 )
 
@@ -117,6 +118,8 @@ func (c column) cell(t results.Table, name string) string {
 		return LatencyMillis(p.Summary[c.span][c.at], c.at)
 	case p.Cost == nil:
 		return ""
+	case Incomparable(t, p, c.span):
+		return inconclusive
 	default:
 		return CostMillis(p.Cost[c.span][c.at])
 	}
@@ -126,6 +129,11 @@ func (c column) cell(t results.Table, name string) string {
 // rounds are too short for it.
 func (c column) shows(p *results.Path) bool {
 	return p.Measures(c.span) && (!p.LedgerSync || c.at == results.P50)
+}
+
+// Incomparable reports whether the result of a path, or that of its baseline, is too doubtful to compare them.
+func Incomparable(t results.Table, p *results.Path, metric results.SpanName) bool {
+	return analysis.Problem(*p, metric)+analysis.Problem(*t.Of(metric).Baseline(), metric) != ""
 }
 
 func (c column) header() (top, bottom string) {

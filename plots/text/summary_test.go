@@ -179,3 +179,23 @@ func checkWidth(t *testing.T, text string) {
 		}
 	}
 }
+
+// A path whose P99 is at its timeout has no cost, which must not read as a cost within the noise.
+func TestDifferences_UnknownCost(t *testing.T) {
+	r := fourPaths()
+	r.Paths = []results.Path{r.Paths[0], r.Paths[2], r.Paths[3]}
+	run := resultstest.Run(0, slices.Concat(slices.Repeat([]int64{280e3}, 480), slices.Repeat([]int64{1e9}, 20))...)
+	for _, metric := range results.Metrics {
+		span := run.Spans[metric]
+		span.TimedOutNS = 1e9
+		run.Spans[metric] = span
+	}
+	r.Paths[1].Runs[0] = run
+	if err := analysis.Summarize(r.Paths); err != nil {
+		t.Fatal(err)
+	}
+	const want = "At P99, a cost of fencing is unknown; every other difference is within the noise."
+	if got := Differences(r); got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

@@ -152,7 +152,7 @@ func rttNote(paths []*results.Path) string {
 
 // stallNote reports the stalls of the acquire. It reports those of the job too, unless they are just the same
 // stalls. It blames a server only for a stall that this machine's noise cannot explain, and otherwise only
-// says how slow the slowest operation was.
+// names the operation that took longest.
 func stallNote(r *results.Record) string {
 	var stalls, outliers []string
 	var example string
@@ -172,8 +172,8 @@ func stallNote(r *results.Record) string {
 			stalls = append(stalls, fmt.Sprintf("during the %s, for up to %s", span, units.Duration(s.LongestNS)))
 		} else if o := s.Slowest; o.NS > 2*reportedNS {
 			reportedNS = o.NS
-			outliers = append(outliers, fmt.Sprintf("the slowest %s took %s (%s, %s times its P50)",
-				span, units.Duration(o.NS), o.Path.Name(), units.Int(o.NS/o.MedianNS)))
+			outliers = append(outliers, fmt.Sprintf("%s of %s took %s (%s times its P50)",
+				span, o.Path.Name(), units.Duration(o.NS), units.Int(o.NS/o.MedianNS)))
 		}
 		if s.Worst == nil || example != "" || Disturbed(r) != "" {
 			continue
@@ -188,7 +188,7 @@ func stallNote(r *results.Record) string {
 		sentences = append(sentences, subject+" stalled "+strings.Join(stalls, ", and ")+".", caveat)
 	}
 	if outliers != nil {
-		sentences = append(sentences, "T"+strings.Join(outliers, ", and ")[1:]+".")
+		sentences = append(sentences, "One "+strings.Join(outliers, ", and one ")+".")
 	}
 	return JoinNonEmpty(" ", append(sentences, example)...)
 }

@@ -16,7 +16,8 @@ import (
 // number would be far too narrow. The rounds are independent. The bootstrap in this file therefore draws whole rounds,
 // with replacement, and computes the pooled percentile again for each such resample.
 
-const resamples = 2000
+// resamples is high because each end of an interval rests on about a two-hundredth of them.
+const resamples = 10_000
 
 // tail holds the samples of some rounds for computing high percentiles of their resamples.
 type tail struct {
@@ -29,13 +30,16 @@ type roundBucket struct {
 	round int // an index into samples
 }
 
-// tailsOf returns the samples of a span as they were observed, and with the stalls of the driver subtracted.
+// tailsOf returns the samples of a span as they were observed, and with the stalls of the driver subtracted. Those
+// are the most and the least that they can have been. An acquire whose WAIT has timed out has no sample, but it was among
+// the slowest, so the former include it.
 func tailsOf(runs []results.Run, span results.SpanName) (observed, adjusted tail, err error) {
 	for _, run := range runs {
 		all, short, err := hlog.Buckets(run, span)
 		if err != nil {
 			return tail{}, tail{}, err
 		}
+		all = append(all, hlog.Bucket{NS: run.Spans[results.SpanRefused].MaxNS, Count: run.Unreplicated})
 		observed.addRound(all)
 		adjusted.addRound(short)
 	}

@@ -20,15 +20,17 @@ func costs(p, base *results.Path) (map[results.SpanName]map[results.Percentile]r
 		all[span] = map[results.Percentile]results.Cost{}
 		runs, baseRuns := paired(p.Usable(), base.Usable())
 		for _, at := range results.Percentiles {
-			level, baseLevel := p.Summary[span][at], base.Summary[span][at]
 			var c results.Cost
 			var err error
 			switch {
 			case at != results.P50 && p.Disturbed(): // the tail is the machine's
 			case !at.InTail():
 				c = typicalCost(runs, baseRuns, span, at)
-			case level.Samples > 0 && baseLevel.Samples > 0 && !level.LowerBound && !baseLevel.LowerBound:
+			case bounded(p, span, at) && bounded(base, span, at):
 				c, err = pooledCost(runs, baseRuns, span, at)
+				if c.Interval != nil { // a round that only one path has completed is in its percentile too
+					c.Interval = c.Interval.Including(p.Summary[span][at].ValueNS - base.Summary[span][at].ValueNS)
+				}
 			}
 			if err != nil {
 				return nil, err
@@ -39,6 +41,12 @@ func costs(p, base *results.Path) (map[results.SpanName]map[results.Percentile]r
 		}
 	}
 	return all, nil
+}
+
+// bounded reports whether a path has a percentile whose confidence interval does not reach into its timeouts.
+func bounded(p *results.Path, span results.SpanName, at results.Percentile) bool {
+	l := p.Summary[span][at]
+	return l.Samples > 0 && !l.LowerBound && (l.Interval == nil || !censored(p.Usable(), span, l.Interval.HighNS))
 }
 
 // paired returns the runs of the rounds that two paths have both completed, in the same order.

@@ -25,8 +25,8 @@ type Stalls struct {
 	OthersHidden bool
 	// Ambiguous is set if noise can explain that stall, but the servers' own work may have caused the noise.
 	Ambiguous bool
-	// Slowest is the operation that took longest, if that was far longer than is normal for its path, whatever the
-	// cause was. Its Path is nil otherwise.
+	// Slowest is the longest of the operations that took far longer than is normal for their path, whatever the
+	// cause was. Its Path is nil if there is none.
 	Slowest Outlier
 	// Worst is the path whose P99 the stalls raised most. It is nil if they did not double the P99 of any path.
 	Worst *results.Path

@@ -95,7 +95,7 @@ func addIntervals(latencies map[results.Percentile]results.Latency, runs []resul
 	for at, l := range latencies {
 		if at.InTail() {
 			pooled := func(weights []int64) int64 { return observed.percentile(at, weights) }
-			l.Interval = bootstrap(len(runs), pooled).Including(l.ValueNS)
+			l.Interval = bootstrap(len(runs), pooled).Including(l.ValueNS).Including(l.LowNS)
 			latencies[at] = l
 		}
 	}
@@ -118,7 +118,8 @@ func mostlyFailed(runs []results.Run, span results.SpanName) bool {
 func censored(runs []results.Run, span results.SpanName, ns int64) bool {
 	behind := 0
 	for _, run := range runs {
-		if timeout := run.Spans[span].TimedOutNS; timeout > 0 && ns >= timeout {
+		// A histogram may round a value down by a thousandth.
+		if timeout := run.Spans[span].TimedOutNS; timeout > 0 && ns >= timeout-timeout/1000 {
 			return true
 		}
 		if fellBehind(run, span) {

@@ -66,6 +66,25 @@ func TestSummarize_StallInOneRound(t *testing.T) {
 	}
 }
 
+// These operations are in no histogram of both paths, but the cost at P99 must not be shown as small.
+func TestSummarize_SlowOperationsOutsideThePairs(t *testing.T) {
+	for name, edit := range map[string]func(*results.Run){
+		"WAIT timed out": func(run *results.Run) {
+			run.Unreplicated, run.Spans[results.SpanRefused] = 40, resultstest.SpanOf(100e6)
+		},
+		"interrupted round": func(run *results.Run) {
+			*run = resultstest.Run(run.Round, slices.Repeat([]int64{100e6}, 500)...)
+			run.Interrupted = true
+		},
+	} {
+		other := steady("setnx-wait", 100)
+		edit(&other.Runs[9])
+		if c := summarized(t, steady("setnx", 100), other)[1].Cost[results.SpanAcquire][results.P99]; c.BoundNS() < 99e6 {
+			t.Errorf("%s: cost in %v, want an interval that reaches 100 ms", name, c.Interval)
+		}
+	}
+}
+
 func TestSummarize_FasterNeedsNineRoundsOfTen(t *testing.T) {
 	for slowRounds, want := range []bool{true, true, false} {
 		other := steady("fencing", 50)

@@ -99,6 +99,10 @@ func (f *envFlags) check(c *cobra.Command, command []string) error {
 	if c.Flags().Changed("format") {
 		return errors.New("--format: env prints nothing when it runs a command")
 	}
+	f.processes.Tools = programs.Mentioned(command...)
+	if programs.Mentioned(command[0]) != nil {
+		return nil
+	}
 	_, err := exec.LookPath(command[0])
 	return err
 }
@@ -201,7 +205,13 @@ func runWithServers(stack *env.Stack, command []string, stdout, stderr io.Writer
 	signal.Notify(signals, syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGPIPE)
 	defer signal.Stop(signals)
 
-	c := exec.Command(command[0], command[1:]...)
+	program := command[0]
+	if tool := programs.Mentioned(program); tool != nil && tool[0].Names[0] == program { // it may not be on our PATH
+		if program, err = tool[0].Find(); err != nil {
+			return exitFailed, err
+		}
+	}
+	c := exec.Command(program, command[1:]...)
 	c.Stdin, c.Stdout, c.Stderr = os.Stdin, stdout, stderr
 	set := variables(stack)
 	set["PATH"] = programs.Path()
