@@ -18,7 +18,8 @@ var (
 	rate     = regexp.MustCompile(`^[\d,]+ (jobs|acquires)/s`)
 	quantity = regexp.MustCompile(`[-+−≤≥]?(` + duration + `|\d[\d.,]*)`)
 	// An axis tick, a value, an interval, a fitted line, or the time of an event.
-	measured = regexp.MustCompile(`^([-+−≤≥±×\d., ]|[nµm]?s|k?B|/s|to|less than|–|RTT|\(unconfirmed\))+$|^[a-z ]+ ` + duration + `$`)
+	measured = regexp.MustCompile(`^([-+−≤≥±×\d., ]|[nµm]?s|k?B|/s|to|less than|–|RTT|\(unconfirmed\))+$` +
+		`|^[a-z ]+ ` + duration + `$`)
 )
 
 // mask hides the numbers that change when a reference is measured again.

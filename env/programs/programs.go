@@ -62,6 +62,14 @@ func (p Package) dir() (string, error) {
 	return filepath.Join(cache, "servers", p.Name+"-"+systemName()), err
 }
 
+// Tool returns the client or tool with that name, such as psql or curl, if lockcost can fetch it.
+func Tool(name string) (_ Program, fetchable bool) {
+	if i := slices.IndexFunc(tools, func(p Program) bool { return p.Names[0] == name }); i >= 0 {
+		return tools[i], true
+	}
+	return Program{}, false
+}
+
 // word matches the words of a shell command that could be the name of a program. An option, a path and a URL are
 // each one word, so that mysql://host does not count as mysql.
 var word = regexp.MustCompile(`[\w./:=@-]+`)

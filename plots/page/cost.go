@@ -37,9 +37,9 @@ func (r review) cost() text.Section {
 			"Redis commands a second", "commits a second", "busy connections",
 		}},
 		Notes: []string{
-			fmt.Sprintf("The latencies were measured at %s orders a second, without the call to the provider. A range is the 95 "+
-				"%% confidence interval, and \"less than\" marks a difference that could not be told from zero. The database "+
-				"did not fsync its commits, so add our disk's fsync time for each extra commit.",
+			fmt.Sprintf("The latencies were measured at %s orders a second, without the call to the provider. A range is "+
+				"the 95 %% confidence interval, and \"less than\" marks a difference that could not be told from zero. The "+
+				"database did not fsync its commits, so add our disk's fsync time for each extra commit.",
 				units.Rate(r.CostRatePerS)),
 			"The number of extra busy connections is our order rate times the added latency at P50.",
 		},

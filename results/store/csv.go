@@ -57,6 +57,7 @@ func csvRow(p results.Path, span results.SpanName, at results.Percentile) []stri
 		optional(latency.ValueNS, hasLatency), optional(cost.DiffNS, cost.Resolved()),
 		optional(diff.LowNS, cost.Interval != nil), optional(diff.HighNS, cost.Interval != nil),
 		fmt.Sprint(outcomes.Offered), fmt.Sprint(outcomes.Errors),
-		optional(level.LowNS, latency.Interval != nil), optional(level.HighNS, latency.Interval != nil), string(latency.Bound()),
+		optional(level.LowNS, latency.Interval != nil), optional(level.HighNS, latency.Interval != nil),
+		string(latency.Bound()),
 	}
 }

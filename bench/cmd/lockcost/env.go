@@ -100,7 +100,7 @@ func (f *envFlags) check(c *cobra.Command, command []string) error {
 		return errors.New("--format: env prints nothing when it runs a command")
 	}
 	f.processes.Tools = programs.Mentioned(command...)
-	if programs.Mentioned(command[0]) != nil {
+	if _, fetchable := programs.Tool(command[0]); fetchable {
 		return nil
 	}
 	_, err := exec.LookPath(command[0])
@@ -206,8 +206,8 @@ func runWithServers(stack *env.Stack, command []string, stdout, stderr io.Writer
 	defer signal.Stop(signals)
 
 	program := command[0]
-	if tool := programs.Mentioned(program); tool != nil && tool[0].Names[0] == program { // it may not be on our PATH
-		if program, err = tool[0].Find(); err != nil {
+	if tool, fetchable := programs.Tool(program); fetchable { // it may not be on our PATH
+		if program, err = tool.Find(); err != nil {
 			return exitFailed, err
 		}
 	}

@@ -25,7 +25,8 @@ func TestFromEnvironment(t *testing.T) {
 	}
 	t.Setenv("LOCKCOST_KEY_PREFIX", "team:")
 	t.Setenv("LOCKCOST_MAX_CONNECTIONS", "7")
-	if p, err := FromEnvironment(); err != nil || p.KeyPrefix != "team:" || len(p.Sentinels) != 2 || p.MaxConnections != 7 {
+	p, err := FromEnvironment()
+	if err != nil || p.KeyPrefix != "team:" || len(p.Sentinels) != 2 || p.MaxConnections != 7 {
 		t.Errorf("got %+v, %v; want the values of the variables", p, err)
 	}
 }
