@@ -16,7 +16,8 @@ func (s *runPlotter) cost() chart.Page {
 	for _, t := range text.CostTables(s.record) {
 		panels = append(panels, s.costPanel(t))
 	}
-	page := s.page("What each remedy adds to the latency of "+text.BaselineName(s.record), text.Differences(s.record), panels)
+	title := "What each remedy adds to the latency of " + text.BaselineName(s.record)
+	page := s.page(title, text.Differences(s.record), panels)
 	page.Wide = s.hasJob()
 	note := "Gray bars are totals, and blue bars are what a remedy adds. A line is a 95 % confidence interval. " +
 		"\"Less than\" marks a difference that this run cannot tell from zero. ping sends a PING instead of taking a lock."

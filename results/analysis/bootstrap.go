@@ -31,8 +31,8 @@ type roundBucket struct {
 }
 
 // tailsOf returns the samples of a span as they were observed, and with the stalls of the driver subtracted. Those
-// are the most and the least that they can have been. An acquire whose WAIT has timed out has no sample, but it was among
-// the slowest, so the former include it.
+// are the most and the least that they can have been. An acquire whose WAIT has timed out has no sample, but it was
+// among the slowest, so the former include it.
 func tailsOf(runs []results.Run, span results.SpanName) (observed, adjusted tail, err error) {
 	for _, run := range runs {
 		all, short, err := hlog.Buckets(run, span)
