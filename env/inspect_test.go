@@ -21,7 +21,7 @@ func TestInspect(t *testing.T) {
 		"sentinel-1": {
 			"down-after-milliseconds": "5000", "failover-timeout": "60000", "quorum": "1",
 		},
-		"ledger": {"innodb_flush_log_at_trx_commit": "1", "log_bin": "OFF"},
+		"ledger": {"innodb_flush_log_at_trx_commit": "1"},
 	}
 	for _, v := range servers {
 		if err := env.CheckFields(v.Settings, want[v.Name]); err != nil {
@@ -32,9 +32,10 @@ func TestInspect(t *testing.T) {
 		t.Errorf("the primary's save is %q, not its default", save)
 	}
 	ledger := servers[len(servers)-1]
-	if ledger.Kind != "MariaDB" ||
+	logBin, known := map[string]string{"MariaDB": "OFF", "MySQL": "ON"}[ledger.Kind]
+	if !known || ledger.Settings["log_bin"] != logBin ||
 		ledger.Settings["tx_isolation"]+ledger.Settings["transaction_isolation"] != "REPEATABLE-READ" {
-		t.Errorf("got ledger %+v, want MariaDB with REPEATABLE-READ", ledger)
+		t.Errorf("got ledger %+v, want MariaDB or MySQL with its own default for log_bin, and REPEATABLE-READ", ledger)
 	}
 	envtest.Kill(t, s, "primary")
 	if _, err := env.Inspect(t.Context(), s); err == nil || !strings.Contains(err.Error(), "primary at "+s.Redis.Primary) {

@@ -81,7 +81,8 @@ func (a Address) Explain(err error) error {
 		message = "timed out"
 	case Classify(err) == ConnectionLost:
 		message = "connection failed (" + err.Error() + "): check that a " + string(a.Engine) + " server is running there"
-	case strings.Contains(err.Error(), "received unexpected message"): // pgx has no type for it
+	// pgx has no type for these. MariaDB causes the first, and MySQL the second.
+	case strings.Contains(err.Error(), "received unexpected message"), strings.Contains(err.Error(), "body must have"):
 		message = "unexpected reply: check that a " + string(a.Engine) + " server is running there"
 	default:
 		message = err.Error()

@@ -44,7 +44,8 @@ func TestSentinel_MutualTLSAndACL(t *testing.T) {
 		servers := envtest.Inspect(t, s)
 		kind, version, _ := strings.Cut(v.Name, "-")
 		for _, server := range servers[:1] {
-			if strings.ToLower(server.Kind) != kind || !strings.HasPrefix(server.Version, version) {
+			otherKind := v != processtest.Installed && strings.ToLower(server.Kind) != kind // either may be installed
+			if otherKind || !strings.HasPrefix(server.Version, version) {
 				t.Errorf("got %s %s, want %s", server.Kind, server.Version, v.Name)
 			}
 		}

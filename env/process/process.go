@@ -28,8 +28,9 @@ import (
 	"github.com/shirou/gopsutil/v4/disk"
 )
 
-// readyTimeout bounds startup, including retries.
-const readyTimeout = 30 * time.Second
+// readyTimeout bounds startup, including retries. MySQL needs most of a minute to create its system tables on a busy
+// machine.
+const readyTimeout = 2 * time.Minute
 
 // Provider starts stacks as child processes. The zero value is ready.
 type Provider struct {
@@ -45,8 +46,8 @@ type Provider struct {
 
 var _ env.Provider = Provider{}
 
-// Start starts the servers of spec and waits up to 30 s until they are ready. The error names the server that was not
-// ready and includes the tail of its log. It is a *programs.MissingError if a program could not be had.
+// Start starts the servers of spec and waits up to 2 minutes until they are ready. The error names the server that was
+// not ready and includes the tail of its log. It is a *programs.MissingError if a program could not be had.
 func (p Provider) Start(ctx context.Context, spec env.Spec) (*env.Stack, error) {
 	if err := spec.Check(); err != nil {
 		return nil, err

@@ -41,6 +41,7 @@ case $("$server" --no-defaults --version) in
 	}
 	;;
 *)
+	server=$(readlink -f "$server") # it looks for its other files relative to this path
 	set -- "$@" --loose-mysqlx=OFF --secure-file-priv=NULL
 	make() { "$server" "$@" --initialize-insecure; }
 	text="DROP USER 'root'@'localhost';
