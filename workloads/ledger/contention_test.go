@@ -144,8 +144,7 @@ func TestCharge_DeadlockIsRetried(t *testing.T) {
 				t.Errorf("order %d: %v, want one charged and one duplicate", id, counts)
 			}
 		}
-		const deadlocks = "SELECT variable_value FROM information_schema.global_status " +
-			"WHERE variable_name = 'Innodb_deadlocks'"
+		const deadlocks = "SELECT count FROM information_schema.innodb_metrics WHERE name = 'lock_deadlocks'"
 		if f.server == mysqlServer && f.count(t, deadlocks) == 0 {
 			t.Error("got no deadlock, want at least one")
 		}
