@@ -28,6 +28,7 @@ func (h host) Prepare(inst *env.Instance, kind env.Kind, service *env.Service) (
 	inst.Dir = filepath.Join(h.stackDir, inst.Name)
 	inst.File = filepath.Join(inst.Dir, string(kind)+".conf")
 	u := &runner{inst: *inst, pin: h.pin, log: inst.Dir + ".log", command: assembly.Command(*inst, kind, service)}
+	u.hasHelpers = kind == env.KindLedger
 	var err error
 	if u.program, err = h.provider.program(kind, service).Find(); err != nil {
 		return nil, err
@@ -53,6 +54,7 @@ type runner struct {
 	command     []string
 	program     string              // the executable that the command's script runs
 	writeConfig bool                // write the configuration to a file instead of passing it to a script
+	hasHelpers  bool                // its script runs other programs first, which must not outlive the driver either
 	credential  *syscall.Credential // nil for the current user
 	pin         []int
 	log         string // beside the server's directory, because some servers need an empty one
@@ -73,7 +75,8 @@ func (u *runner) Start(_ context.Context, text string) (*assembly.Process, error
 	} else {
 		cmd.Env = append(os.Environ(), env.ConfigVariable+"="+text, assembly.ProgramVariable+"="+u.program)
 	}
-	exited, err := child.Start(cmd, child.Options{CPUs: u.pin, NewGroup: true, Credential: u.credential})
+	options := child.Options{CPUs: u.pin, NewGroup: true, KillGroup: u.hasHelpers, Credential: u.credential}
+	exited, err := child.Start(cmd, options)
 	if err != nil {
 		return nil, err
 	}
