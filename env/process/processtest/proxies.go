@@ -61,7 +61,8 @@ func Twemproxy(t testing.TB, backends ...string) (addr string) {
 	for _, backend := range backends {
 		config += "    - " + backend + ":1\n"
 	}
-	addr = Serve(t, "nutcracker", "nutcracker", config, "-a", "127.0.0.1", "-s", freePort(t), "-c", configFile)
+	addr = Serve(t, "nutcracker", "nutcracker", config,
+		"-a", "127.0.0.1", "-s", freePort(t), "-o", "log", "-c", configFile)
 	envtest.Eventually(t, "twemproxy answers", func() error {
 		_, err := env.Probe(t.Context(), env.Redis{Primary: addr})
 		return err
