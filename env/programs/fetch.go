@@ -9,7 +9,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/gofrs/flock"
@@ -161,8 +160,6 @@ func openWorkDir(ctx context.Context, parent string, notify func(string)) (*work
 func (w *workDir) close() {
 	_ = os.RemoveAll(w.path) // the next fetch tries again
 	_ = w.lock.Close()
-	// The kernel would otherwise write what is left half a minute later, during a measurement.
-	syscall.Sync()
 }
 
 // publish lets fill create a directory, and then moves that to dir, in place of what may be left of an earlier one.
@@ -171,11 +168,25 @@ func (w *workDir) publish(dir string, fill func(tree string) error) error {
 	if err := fill(tree); err != nil {
 		return err
 	}
-	if err := os.RemoveAll(dir); err != nil {
+	if err := errors.Join(syncFiles(tree), os.RemoveAll(dir)); err != nil {
 		return err
 	}
-	syscall.Sync() // so that dir is complete even after a power failure
 	return os.Rename(tree, dir)
+}
+
+// syncFiles writes the files below dir to the disk. The kernel would otherwise do so half a minute later, during a
+// measurement. Syncing the whole machine would stall other programs.
+func syncFiles(dir string) error {
+	return filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
+		if err != nil || !entry.Type().IsRegular() {
+			return err
+		}
+		file, err := os.Open(path)
+		if err != nil {
+			return err
+		}
+		return errors.Join(file.Sync(), file.Close())
+	})
 }
 
 // withCacheHint adds advice to an error that another cache directory would avoid.
