@@ -42,7 +42,7 @@ plots: build ## latency of the four paths, with figures (2 to 4 min; RUN_FLAGS='
 review: build ## one page for your service (3 min; REVIEW_FLAGS='--config service.yaml')
 	$(BIN) review --out $(RUN) $(REVIEW_FLAGS) $(OR_INCONCLUSIVE)
 
-CHECK = $(BIN) check --config bench/safety/check/examples/go/lockcost.yaml --quiet
+CHECK = $(BIN) check --config bench/check/examples/go/lockcost.yaml --quiet
 
 check: build ## check a small service with two bugs, and then its fixed version (1 min)
 	$(CHECK); [ $$? -eq 4 ]
@@ -101,12 +101,12 @@ deps: ## the other lock services: ZooKeeper (apt), and etcd from source
 clients: ## lock libraries such as Redisson and redis-py (apt)
 	@sh workloads/clients/install.sh
 
-EXAMPLES := bench/safety/check/examples
+EXAMPLES := bench/check/examples
 
 examples: $(EXAMPLES)/spring/target/shop.jar $(EXAMPLES)/python/.venv/installed ## the Spring Boot and Python services for lockcost check (apt)
 
 # The simulated provider is tested with Stripe's libraries. Those for Java and Python come with the examples.
-STRIPE := bench/safety/check/internal/provider/testdata
+STRIPE := bench/check/internal/provider/testdata
 
 stripe-libraries: examples
 	@sh env/deps.sh node=nodejs npm=npm

@@ -12,7 +12,7 @@ import (
 	"lockcost/results/units"
 )
 
-// payCode is an excerpt of bench/safety/check/examples/go/pay.go.
+// payCode is an excerpt of bench/check/examples/go/pay.go.
 //
 //go:embed pay.go.txt
 var payCode string

@@ -58,7 +58,7 @@ func TestSave_Reference(t *testing.T) {
 
 // The advice is the code that lockcost check passes.
 func TestPayCode(t *testing.T) {
-	if !strings.Contains(read(t, "../../bench/safety/check/examples/go", "pay.go"), payCode) {
+	if !strings.Contains(read(t, "../../bench/check/examples/go", "pay.go"), payCode) {
 		t.Error("pay.go.txt is no longer an excerpt of the example")
 	}
 }

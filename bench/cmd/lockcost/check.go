@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"lockcost/bench/safety/check"
+	"lockcost/bench/check"
 	"lockcost/env"
 	"lockcost/plots/text"
 	"lockcost/results"

@@ -17,7 +17,7 @@ import (
 	"lockcost/results"
 )
 
-const examplesDir = "../../safety/check/examples"
+const examplesDir = "../../check/examples"
 
 // TestCheck_Examples runs the examples that pay an order; make check runs the other one. To save time, a buggy version
 // gets only the faults that show something about its libraries. The fixed Spring version is killed only at its payment,

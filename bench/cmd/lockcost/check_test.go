@@ -16,7 +16,7 @@ import (
 func TestCheck_Accept(t *testing.T) {
 	needServers(t)
 	dir := t.TempDir()
-	shop := exec.Command("go", "build", "-buildvcs=false", "-o", dir, "../../safety/check/testdata/shop")
+	shop := exec.Command("go", "build", "-buildvcs=false", "-o", dir, "../../check/testdata/shop")
 	if output, err := shop.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, output)
 	}

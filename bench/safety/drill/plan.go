@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"lockcost/bench/internal/experiment"
+	"lockcost/bench/internal/shell"
 	"lockcost/bench/load"
-	"lockcost/bench/safety/internal/shell"
 	"lockcost/workloads"
 	"lockcost/workloads/lock"
 )

@@ -9,7 +9,7 @@ import (
 	"syscall"
 	"time"
 
-	"lockcost/bench/safety/internal/shell"
+	"lockcost/bench/internal/shell"
 	"lockcost/env/child"
 )
 

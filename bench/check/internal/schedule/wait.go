@@ -1,0 +1,182 @@
+package schedule
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"lockcost/bench/check/internal/service"
+	"lockcost/bench/check/internal/trace"
+	"lockcost/env/poll"
+)
+
+// doubt is the error for a schedule that has not happened as planned.
+type doubt struct {
+	reason   string
+	timedOut bool // so that another attempt would take long
+}
+
+func (d doubt) Error() string { return d.reason }
+
+func doubtf(format string, args ...any) error { return doubt{reason: fmt.Sprintf(format, args...)} }
+
+// wait reports whether the condition has become true within the timeout. The condition is called with t.mu held.
+func (t *trial) wait(ctx context.Context, timeout time.Duration, condition func() bool) bool {
+	for deadline := time.Now().Add(timeout); ; {
+		t.mu.Lock()
+		met := condition()
+		t.mu.Unlock()
+		if met || time.Now().After(deadline) || poll.Sleep(ctx, 5*time.Millisecond) != nil {
+			return met
+		}
+	}
+}
+
+// await is wait with the user's timeout. problem says what has happened if the condition stays false.
+func (t *trial) await(ctx context.Context, problem string, condition func() bool) error {
+	if t.wait(ctx, t.Timeout, condition) {
+		return nil
+	}
+	return doubt{fmt.Sprintf("%s within %v (--timeout)", problem, t.Timeout), true}
+}
+
+// now evaluates a condition once.
+func (t *trial) now(condition func() bool) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return condition()
+}
+
+// quiet reports whether nothing has happened for some time, and no step is waiting for its server.
+func (t *trial) quiet(d time.Duration) bool {
+	atServer := func(x *exchange) bool { return !x.sent.IsZero() }
+	return time.Since(t.active) >= d && !slices.ContainsFunc(t.inFlight, atServer)
+}
+
+// finished reports whether a request has been answered, and the work that it has started is over.
+func (t *trial) finished(r *request) bool { return r.answered && t.quiet(t.settle) }
+
+// awaitIdle waits until all requests are answered, and nothing has happened for at least d.
+func (t *trial) awaitIdle(ctx context.Context, d time.Duration) error {
+	t.mu.Lock()
+	requests := slices.Clone(t.requests)
+	t.mu.Unlock()
+	for _, r := range requests {
+		if err := t.await(ctx, r.command.Flag+" was not answered", func() bool { return r.answered }); err != nil {
+			return err
+		}
+	}
+	d = max(d, t.settle)
+	if t.wait(ctx, t.Timeout+d, func() bool { return t.quiet(d) }) {
+		return nil
+	}
+	return doubt{fmt.Sprintf("the service did not become idle within %v (--timeout)", t.Timeout), true}
+}
+
+// reach sends the first request, and returns when it is held at the schedule's step.
+func (t *trial) reach(ctx context.Context, s Schedule, after bool) (*breakpoint, *request, error) {
+	if err := t.precede(ctx, s); err != nil {
+		return nil, nil, err
+	}
+	b := t.breakAt(breakpoint{Position: s.At.Position, after: after})
+	r := t.send(t.A, s.First, false)
+	err := t.await(ctx, "the request did not get to its step", func() bool { return b.instance != nil || t.finished(r) })
+	if err == nil && !t.reached(b) {
+		err = doubtf("the request ended before it got to %s", s.At.Event.Step.Text)
+	}
+	return b, r, err
+}
+
+// precede runs the user's request to its end, if the schedule is about the webhooks that follow it.
+func (t *trial) precede(ctx context.Context, s Schedule) error {
+	if s.First.Number != trace.FollowUp {
+		return nil
+	}
+	t.send(t.A, t.Commands()[0], false)
+	return t.awaitIdle(ctx, 0)
+}
+
+func (t *trial) reached(b *breakpoint) bool { return t.now(func() bool { return b.instance != nil }) }
+
+// Holding a step takes real time, in which leases run out. So a request that waits must be recognized early.
+const (
+	// blockedAfter is how long a step must go without a reply, or a request must be silent after a failed acquire.
+	blockedAfter = 250 * time.Millisecond
+	// silentAfter is how long a request must be silent for no visible reason.
+	silentAfter = 2 * time.Second
+	// spins is how many times a request must repeat a step beyond what a serial run does.
+	spins = 2
+)
+
+// awaitStop waits until a request has ended, waits for another, or is held at a breakpoint. If it has been silent for
+// the given time, it counts as waiting.
+func (t *trial) awaitStop(ctx context.Context, r *request, silence time.Duration) error {
+	from, since := t.run().Log.Last().Index, time.Now()
+	return t.await(ctx, "a request neither ended nor waited", func() bool {
+		if slices.ContainsFunc(t.breakpoints, func(b *breakpoint) bool { return b.holds(r) }) {
+			return true
+		}
+		if i := slices.IndexFunc(t.inFlight, func(x *exchange) bool { return x.event.Request == r.number }); i >= 0 {
+			return !t.inFlight[i].sent.IsZero() && min(time.Since(t.inFlight[i].sent), time.Since(since)) >= blockedAfter
+		}
+		steps := t.log.Steps().By(r.number)
+		last := steps.Last()
+		silent := min(time.Since(since), time.Since(t.start.Add(last.At)))
+		switch {
+		case len(steps.After(from).Like(last.Shape)) >= t.profile.Count(last.Shape)+spins && !last.Durable():
+			return true
+		case r.answered:
+			return !t.profile.Asynchronous && r.command.Number != trace.FollowUp || min(silent, time.Since(t.active)) >= t.settle
+		case t.profile.Refused(last, t.id):
+			return silent >= blockedAfter
+		}
+		return silent >= max(silence, 3*t.longestGap)
+	})
+}
+
+// contend sends the second request to an instance, and lets it run until it stops. It verifies that the request has
+// got far enough to meet the first.
+func (t *trial) contend(ctx context.Context, in *service.Instance, c service.Command) (*request, error) {
+	before := t.OutsideSteps()
+	r := t.send(in, c, false)
+	if err := t.awaitStop(ctx, r, silentAfter); err != nil {
+		return r, err
+	}
+	met := t.now(func() bool {
+		// A queue may drop the job as a duplicate, or keep it until the first is done.
+		enqueued := t.profile.Asynchronous && r.answered && r.err == nil && t.OutsideSteps() > before
+		ignored := c.IsWebhook() && r.answered && r.err == nil // the service may have no use for these events
+		waits := slices.ContainsFunc(t.inFlight, func(x *exchange) bool { return x.event.Request == r.number })
+		return enqueued || ignored || waits || t.profile.Arrived(trace.Run{ID: t.id, Log: t.log}, r.number)
+	})
+	if !met {
+		return r, doubtf("the second request did not get to the lock or the data. It may have met a rate limit, " +
+			"or a lock that is not in lockcost's Redis")
+	}
+	return r, nil
+}
+
+// locks returns the keys that are locks, still exist, and would have been released by a serial run.
+func (t *trial) locks() []trace.Change {
+	t.Redis.Sync()
+	return slices.DeleteFunc(t.run().Log.Keys(), func(c trace.Change) bool {
+		lock := t.profile.Lock(c.Key, t.id)
+		return lock == nil || !lock.Released
+	})
+}
+
+// expiring returns the keys that would expire within some time.
+func (t *trial) expiring(within time.Duration) []trace.Change {
+	return slices.DeleteFunc(t.run().Log.Keys(), func(c trace.Change) bool { return c.TTL == 0 || c.TTL > within })
+}
+
+// remove deletes keys, and logs an event of the given kind for each.
+func (t *trial) remove(ctx context.Context, keys []trace.Change, kind trace.EventKind) error {
+	for _, c := range keys {
+		if err := t.Redis.Delete(ctx, c.Key, func() { t.record(trace.Event{Kind: kind, Key: c.Key}) }); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,196 @@
+package verdict
+
+import (
+	"fmt"
+	"time"
+
+	"lockcost/bench/check/internal/trace"
+	"lockcost/results"
+	"lockcost/results/units"
+)
+
+// names lists the name of every cause that was declared with bug, guard or limit below.
+var names []string
+
+// CauseNames returns the names of all causes.
+func CauseNames() []string { return names }
+
+func cause(kind results.CauseKind, name, text string) results.Cause {
+	names = append(names, name)
+	return results.Cause{Name: name, Kind: kind, Text: text}
+}
+
+func bug(name, text string) results.Cause   { return cause(results.CauseBug, name, text) }
+func guard(name, text string) results.Cause { return cause(results.CauseGuard, name, text) }
+func limit(name, text string) results.Cause { return cause(results.CauseLimit, name, text) }
+
+// with fills in the verbs in the text of a cause.
+func with(c results.Cause, args ...any) results.Cause {
+	c.Text = fmt.Sprintf(c.Text, args...)
+	return c
+}
+
+// Causes that are mistakes in the lock code.
+var (
+	notIdempotent = bug("not-idempotent",
+		"The request takes effect again when it is repeated, even without any concurrency. Check whether it has been "+
+			"done, and stop if it has. If each repetition is meant to count, as with a deposit, set --repeatable. "+
+			"The search ends here, because every other schedule would fail for the same reason.")
+	noLock = bug("no-lock",
+		"Nothing keeps a second request out between the read and the write, and no lock was seen in Redis. Lock the "+
+			"row with SELECT … FOR UPDATE, or let a unique key or a conditional UPDATE refuse the second write. "+
+			"For data in Redis, read and write in one script.")
+	outsideLock = bug("outside-lock",
+		"The lock does not cover all steps that must run together. Take it before the first read, in every request "+
+			"that changes this data, and release it after the last write. With a lock in the database, a read "+
+			"from an earlier snapshot is outside the lock too.")
+	sameInstance = bug("same-instance",
+		"Two requests to the same instance get past each other. If those to different instances do not, give "+
+			"each request its own lock owner and its own database connection.")
+	releasedBeforeCommit = bug("released-before-commit",
+		"The lock is released before the commit. Release it after the transaction.")
+	releasedBeforePayment = bug("released-before-payment",
+		"The lock is released before the payment. Hold it until the payment is recorded.")
+	releaseWithoutOwner = bug("release-without-owner-check",
+		"One request deletes the lock of another. Store a unique value in the lock, and delete it, in a script, "+
+			"only if it still has that value.")
+	ignoredRedisError = bug("ignored-redis-error",
+		"The service goes on without the lock when Redis fails. Refuse the request if the lock cannot be taken.")
+	ignoredLock = bug("ignored-lock",
+		"A request goes on although it has not got the lock. Check the result of the acquire, also after a timeout.")
+	lockNotAtomic = bug("lock-not-atomic",
+		"The lock is read and then set, so two requests can both find it free. Take it with one SET … NX PX.")
+	staleRead = bug("stale-read",
+		"A request reads before it has the lock, and relies on that. Read again once the lock is held, in a "+
+			"transaction that begins after it.")
+	lockNeverExpires = bug("lock-never-expires",
+		"The lock was left without a lease, so it keeps every request out forever. Take it with one SET … NX PX, and "+
+			"not with SETNX and a separate EXPIRE.")
+	lockRenewedForever = bug("lock-renewed-forever",
+		"A request has failed without releasing the lock, and its lease is still being renewed. Release it on every path.")
+	lockNotReleased = bug("lock-not-released",
+		"A request has ended without releasing the lock, so the next one has to wait for the whole lease. Release it on "+
+			"every path, even if the caller has gone.")
+	busyTakenForDone = bug("busy-taken-for-done",
+		"A retry finds the lock taken and reports success, although the holder has failed. Answer with an error while "+
+			"the lock is taken, so that the caller asks again.")
+	ownKeyTakenForDuplicate = bug("own-key-taken-for-duplicate",
+		"The client sent a command again after its reply was lost, and found its own key. The service took that for a "+
+			"duplicate, and reported success. Report success only for work that is recorded as done.")
+	webhookRace = bug("webhook-race",
+		"A webhook arrives while the request is still running, and they get in each other's way. Let both finish the "+
+			"order with the same conditional UPDATE. Answer a webhook with an error if its order is not recorded yet.")
+	webhookTwice = bug("webhook-twice",
+		"The provider may send a webhook more than once, in any order, and to two instances at a time. Write only if a "+
+			"conditional UPDATE has changed the order, or insert the event's ID under a unique key in the same transaction. "+
+			"Never let an event move an order back to an earlier status.")
+
+	differentLocks = bug("lock-keys-differ",
+		"The requests take different locks, %s and %s. Name the lock after the thing that both of them change.")
+	shortLease = bug("lease-too-short",
+		"The lease is only %s, and ends before the work does. Check its unit: PX takes milliseconds, and EX seconds.")
+	longLease = bug("lease-too-long",
+		"The lock stays for %s after its holder has died. Check its unit: EX takes seconds, and PX milliseconds.")
+)
+
+func lockKeysDiffer(a, b trace.Key) results.Cause {
+	return with(differentLocks, trace.Printable(a.Name), trace.Printable(b.Name))
+}
+
+func leaseTooShort(lease time.Duration) results.Cause { return with(shortLease, showLease(lease)) }
+func leaseTooLong(lease time.Duration) results.Cause  { return with(longLease, showLease(lease)) }
+func leaseEnded(lease time.Duration) results.Cause    { return with(endedLease, showLease(lease)) }
+
+func showLease(lease time.Duration) string { return units.Lease(int64(RoundLease(lease))) }
+
+// RoundLease returns the lease that was probably set, given the TTL that remained a moment later.
+func RoundLease(ttl time.Duration) time.Duration {
+	unit := 10 * time.Millisecond
+	if ttl > 900*time.Millisecond {
+		unit = 100 * time.Millisecond
+	}
+	return (ttl + unit - 1).Truncate(unit)
+}
+
+// storeIntent is the recipe that survives every fault at the provider.
+const storeIntent = "Create a payment intent without confirming it, store its ID with the order, and confirm or " +
+	"retrieve only that intent. Or let a webhook or a reconciling job record the payment; see --webhook and --reconcile."
+
+// Causes that can occur with a correct lock too.
+var (
+	lockLost = limit("lock-lost",
+		"The lock is gone while its holder still runs, as after a long pause or an eviction. No lock can prevent that.")
+	endedLease = limit("lease-ended",
+		"The lease of %s ends before the holder is done. Renewing it makes that rarer.")
+	slowStep = limit("slow-step",
+		"A step takes so long that the holder, or the second request, stops waiting.")
+	holderKilled = limit("holder-killed", "The holder dies between two steps. No lock can prevent that.")
+	replyLost    = limit("reply-lost",
+		"A step takes effect, but the service cannot know that. No lock can prevent that.")
+	unreachable = limit("unreachable", "A server fails between two steps. No lock can prevent that.")
+	hangUp      = limit("hang-up",
+		"The service abandons the work when its caller hangs up, and that caller may never retry. Once the first step "+
+			"has taken effect, go on without the request's context or cancellation.")
+	lostInFailover = limit("lost-in-failover",
+		"A key is lost in the failover, because Redis replicates asynchronously. WAIT makes that rarer.")
+	providerError = limit("provider-error",
+		"The provider answers with status 500, which does not say whether money has moved. It repeats that reply for the "+
+			"same key, and another key may pay again. "+storeIntent)
+	keyInUse = limit("key-in-use",
+		"The provider is slow, and refuses a retry with status 409 while the first call is still running. That is not a "+
+			"failure of the payment. Keep the key, and try again later.")
+	keysExpired = limit("keys-expired",
+		"The retry comes after the provider has forgotten its idempotency key, as Stripe may after 24 hours. "+storeIntent)
+)
+
+// Causes that are missing or wrong safeguards.
+var (
+	noConditionalWrite = guard("no-conditional-write",
+		"The database accepts the second write. Add a unique key, or write only if a conditional UPDATE, such as "+
+			"… WHERE NOT done, has changed a row in the same transaction.")
+	notResumed = guard("not-resumed",
+		"No retry finishes the work. That happens if a marker or a status is written before the work, and apart from "+
+			"it. Write both in one transaction, or let a retry resume. If the service does that by itself after a "+
+			"while, set --recovery.")
+	jobNotRetried = guard("job-not-retried",
+		"The caller was told that the work will be done, but nothing runs it again after it has failed. Store the job "+
+			"before you answer, and let the queue retry it.")
+	recordedWithoutPayment = guard("recorded-without-payment",
+		"The payment is recorded before it is made, or although it has failed. Record it only once it has succeeded, "+
+			"and send an idempotency key.")
+	noKey = guard("no-key",
+		"The provider gets no idempotency key. Send one that is derived from the order.")
+	keysDiffer = guard("keys-differ",
+		"The payments have different idempotency keys; if you pass none, Stripe's libraries generate one for each call. "+
+			"Create one payment intent for each order, store its ID, and confirm only that intent. Without intents, derive "+
+			"the key from the order and an attempt number, and raise that number only after a decline.")
+	keyIgnoredByStub = guard("key-ignored-by-stub",
+		"Both payments have the same idempotency key, but your stub has answered them as two. If the real provider "+
+			"does not, let the stub repeat its first reply, or answer with an error.")
+	intentsDiffer = guard("intents-differ",
+		"Each request creates a payment intent of its own. Store the intent's ID with a conditional UPDATE, such as "+
+			"… WHERE intent IS NULL, and confirm only the one that is stored.")
+	refundWithoutKey = guard("refund-without-key",
+		"The provider takes the refunds for separate ones. Send an idempotency key that is derived from your own record of "+
+			"the refund, and list the payment's refunds before you retry.")
+	onlyPaymentRefunded = guard("only-payment-refunded",
+		"The service refunds what it takes for a duplicate, but that is the payment that it has recorded. Compare their IDs.")
+	challengeIgnored = guard("3d-secure",
+		"The card needs 3-D Secure, so the provider answers with status 200, but no money has moved. Record a payment only "+
+			"if the status of its intent is succeeded.")
+	keyReusedAfterDecline = guard("key-reused-after-decline",
+		"The second card is sent with the idempotency key of the declined one, which the provider does not accept. "+
+			"Create one payment intent for each order, and confirm it with either card. Or put an attempt number in the "+
+			"key, and raise it only when that attempt was declined.")
+	parametersDiffer = guard("parameters-differ",
+		"The retry has the same idempotency key but other parameters, which the provider rejects. "+
+			"Leave timestamps and request IDs out of the call.")
+	recordNeedsRedis = guard("record-needs-redis",
+		"If Redis fails after the payment, the payment is not recorded. Commit before the next call to Redis, or catch "+
+			"that error.")
+	declineIgnored = guard("decline-ignored",
+		"The card is declined, but the payment is recorded. Record it only if it has succeeded.")
+	declineIsFinal = guard("decline-is-final",
+		"After a decline, another card does not lead to the outcome of an ordinary payment. Answer a decline with an "+
+			"error, and undo what the request has written before it.")
+)

@@ -1,0 +1,377 @@
+package verdict
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"lockcost/bench/check/internal/provider"
+	"lockcost/bench/check/internal/trace"
+	"lockcost/results"
+)
+
+// evidence is a run, with what is known about its service. Each of its methods that looks for a cause returns the
+// zero Cause if the log does not show it.
+type evidence struct {
+	*Profile
+	trace.Run
+	held []tenure // of the locks
+}
+
+// causes returns the cause of a harm, followed by the safeguards that would have prevented it.
+func (e evidence) causes(harm string) []results.Cause {
+	var main results.Cause
+	if harm != notDone && harm != stuck {
+		main = cmp.Or(e.ignoredChallenge(), e.repeatedSerially(), e.releasedEarly(), e.withoutLock(), e.lockFlaw(),
+			e.needsRedis())
+	}
+	if !excess(harm) {
+		main = cmp.Or(e.stuckLock(), e.declineFlaw(harm), e.refusedByOwnKey(harm), e.acknowledgedBusy(), main)
+	}
+	causes := []results.Cause{cmp.Or(main, e.fault(), e.race())}
+	for _, c := range append(e.bugs(), e.key(harm), e.guard(harm, causes[0])) {
+		if c.Name != "" && !slices.Contains(causes, c) {
+			causes = append(causes, c)
+		}
+	}
+	return causes
+}
+
+// bugs returns the mistakes in the lock code that need no harm as evidence.
+func (e evidence) bugs() (bugs []results.Cause) {
+	candidates := []results.Cause{e.leaseFlaw()}
+	if e.attributable() {
+		candidates = append(candidates, e.releasedInTransaction(), e.withoutLock(), e.foreignRelease(), e.leftOver())
+	}
+	for _, c := range candidates {
+		if c.Name != "" {
+			bugs = append(bugs, c)
+		}
+	}
+	return bugs
+}
+
+// attributable reports whether it is certain which request has made each step. Only its instance is known of a step.
+func (e evidence) attributable() bool { return !e.Asynchronous && !e.sameInstance() }
+
+func (e evidence) sameInstance() bool {
+	sent := e.Log.Of(trace.Sent)
+	return len(sent) > 1 && !sent[1].Retry && sent[0].Instance == sent[1].Instance
+}
+
+func (e evidence) repeatedSerially() (none results.Cause) {
+	switch {
+	case e.Log.Of(trace.Held).Any() || e.Log.Interrupted() || e.declined():
+		return none
+	case e.redelivered():
+		return webhookTwice
+	}
+	return notIdempotent
+}
+
+func (e evidence) redelivered() bool {
+	return e.Log.Of(trace.FollowedUp).Where(func(f trace.Event) bool { return f.Retry }).Any()
+}
+
+func (e evidence) ignoredChallenge() (none results.Cause) {
+	if e.Log.With(provider.Challenged).Any() {
+		return challengeIgnored
+	}
+	return none
+}
+
+// fault returns what lockcost has done, or what has happened meanwhile, that no lock can prevent.
+func (e evidence) fault() (none results.Cause) {
+	for _, t := range e.held {
+		if t.ended.Kind == trace.Expired && e.Log.By(t.taken.Request).After(t.end()).Steps().Any() {
+			return cmp.Or(e.leaseFlaw(), leaseEnded(e.Lock(t.key, e.ID).Lease))
+		}
+	}
+	switch {
+	case e.Log.Of(trace.KeysExpired).Any():
+		return keysExpired
+	case e.Log.With(provider.InProgress).Any():
+		return keyInUse
+	case e.Log.Where(func(e trace.Event) bool { return e.Reply.Call.ServerError }).Any():
+		return providerError
+	case e.Log.Of(trace.FailedOver).Any():
+		return lostInFailover
+	case e.Log.Of(trace.Lost).Any():
+		return lockLost
+	case e.Log.Of(trace.Killed).Any():
+		return holderKilled
+	case e.Log.Of(trace.HungUp).Any():
+		return hangUp
+	case e.Log.Of(trace.Blocked).Any():
+		return unreachable
+	case e.Log.Where(func(e trace.Event) bool { return e.ReplyLost }).Any():
+		return replyLost
+	case e.Log.Of(trace.Slow).Any():
+		return slowStep
+	}
+	return none
+}
+
+// race explains a harm that needed no fault.
+func (e evidence) race() results.Cause {
+	switch resumed := e.Log.Of(trace.Resumed); {
+	case e.redelivered():
+		return webhookTwice
+	case resumed.Any() && e.Log.Before(resumed[0].Index).Of(trace.FollowedUp).Any():
+		return webhookRace
+	case e.sameInstance():
+		return sameInstance
+	case e.Locks == nil && !e.Log.Where(func(s trace.Event) bool { return s.Step.Kind == trace.Query }).Any():
+		return noLock
+	}
+	for _, t := range e.held {
+		for _, read := range e.Log.By(t.taken.Request).Before(t.taken.Index).Steps() {
+			overtaken := e.Log.NotBy(read.Request).After(read.Index).Before(t.taken.Index).Where(trace.Event.Durable)
+			if !read.Durable() && !e.onLock(read.Step, e.ID) && overtaken.Any() {
+				return staleRead
+			}
+		}
+	}
+	return outsideLock
+}
+
+// releasedEarly finds that another request has run between a release and the end of the work.
+func (e evidence) releasedEarly() (none results.Cause) {
+	for _, t := range e.held {
+		if t.ended.Kind != trace.Executed || t.ended.Request != t.taken.Request {
+			continue
+		}
+		later := e.Log.After(t.end()).Steps()
+		work := later.By(t.taken.Request).Where(func(w trace.Event) bool {
+			return w.Durable() && !e.onLock(w.Step, e.ID) && !e.Repeated[w.Shape] && !e.locked(w.Shape) &&
+				later.NotBy(w.Request).Before(w.Index).Any()
+		})
+		switch {
+		case work.Where(trace.Event.MovedMoney).Any():
+			return releasedBeforePayment
+		case work.To(trace.Database).Any():
+			return releasedBeforeCommit
+		}
+	}
+	return none
+}
+
+// locked reports whether a serial run holds a lock for every step with a shape.
+func (e evidence) locked(shape string) bool {
+	return !slices.ContainsFunc(e.allSteps(), func(s Step) bool { return s.Shape == shape && !s.Locked })
+}
+
+// releasedInTransaction finds a release between a write and its commit.
+func (e evidence) releasedInTransaction() (none results.Cause) {
+	for _, t := range e.held {
+		steps := e.Log.By(t.taken.Request).Steps().To(trace.Database)
+		last, next := steps.Before(t.end()).Last(), steps.After(t.end())
+		if t.ended.Kind == trace.Executed && t.ended.Request == t.taken.Request && last.Wrote() &&
+			last.Reply.InTransaction && t.covers(last) && next.Any() && next[0].Step.Kind == trace.Commit {
+			return releasedBeforeCommit
+		}
+	}
+	return none
+}
+
+// withoutLock finds a request that has not got the lock, and has done what a serial run does only with it.
+func (e evidence) withoutLock() (none results.Cause) {
+	for _, sent := range e.Log.Of(trace.Sent) {
+		own := e.Log.By(sent.Request)
+		tried := own.Where(func(s trace.Event) bool { return e.onLock(s.Step, e.ID) })
+		if !tried.Any() || tried.Where(holds).Any() || !e.attributable() {
+			continue
+		}
+		for _, s := range e.Steps[sent.Command] {
+			switch {
+			case !s.Locked || !s.Event.Wrote() || !own.After(tried[0].Index).Like(s.Shape).Any():
+			case tried[0].Kind == trace.Blocked || tried[0].Reply.Error != "":
+				return ignoredRedisError
+			default:
+				return ignoredLock
+			}
+		}
+	}
+	return none
+}
+
+// holds reports whether a step has set a key.
+func holds(e trace.Event) bool {
+	return slices.ContainsFunc(e.Reply.Changes, func(c trace.Change) bool { return c.Exists })
+}
+
+// lockFlaw finds two requests that both believed to hold the lock, although it was not lost.
+func (e evidence) lockFlaw() (none results.Cause) {
+	for i, a := range e.held {
+		if a.overwritten && !e.Log.Of(trace.Lost, trace.Slow, trace.Killed).Any() {
+			return lockNotAtomic
+		}
+		for _, b := range e.held[i+1:] {
+			shared := slices.ContainsFunc(e.held, func(t tenure) bool {
+				return t.taken.Request == b.taken.Request && t.key == a.key
+			})
+			if a.taken.Request != b.taken.Request && a.covers(b.taken) && !shared &&
+				a.taken.Step.Operation == b.taken.Step.Operation &&
+				e.fault().Name == "" {
+				return lockKeysDiffer(a.key, b.key)
+			}
+		}
+	}
+	return none
+}
+
+// foreignRelease finds that one request has deleted the lock of another that was still running.
+func (e evidence) foreignRelease() (none results.Cause) {
+	for _, t := range e.held {
+		running := !e.Log.By(t.taken.Request).Before(t.end()).Of(trace.Answered).Any()
+		if t.ended.Kind == trace.Executed && t.ended.Instance != t.taken.Instance && running && !t.overwritten {
+			return releaseWithoutOwner
+		}
+	}
+	return none
+}
+
+// needsRedis finds a payment that was not recorded because Redis failed after it.
+func (e evidence) needsRedis() (none results.Cause) {
+	for _, blocked := range e.Log.Of(trace.Blocked).To(trace.Redis) {
+		own := e.Log.By(blocked.Request)
+		if paid := own.Before(blocked.Index).Where(trace.Event.MovedMoney); paid.Any() &&
+			!own.After(paid[0].Index).To(trace.Database).Where(trace.Event.Durable).Any() {
+			return recordNeedsRedis
+		}
+	}
+	return none
+}
+
+// A lease outside these limits is taken for a mistake in its unit.
+const (
+	minLease = time.Second
+	maxLease = time.Hour
+)
+
+func (e evidence) leaseFlaw() (none results.Cause) {
+	for _, t := range e.held {
+		lock := e.Lock(t.key, e.ID)
+		switch {
+		case t.ended.Kind == trace.Expired && lock.Released && RoundLease(lock.Lease) < minLease:
+			return leaseTooShort(lock.Lease)
+		case t.ended.Kind == trace.LeaseEnded && lock.Lease >= maxLease && e.Log.Of(trace.Killed).Any():
+			return leaseTooLong(lock.Lease)
+		}
+	}
+	return none
+}
+
+// stuckLock finds a lock that will keep all requests out forever.
+func (e evidence) stuckLock() (none results.Cause) {
+	if e.Log.Of(trace.KeptAlive).Any() {
+		return lockRenewedForever
+	}
+	for _, t := range e.held {
+		if t.ended.Kind == 0 && t.lease == 0 {
+			return lockNeverExpires
+		}
+	}
+	return none
+}
+
+// leftOver finds a lock that a request has not released, although it could have.
+func (e evidence) leftOver() (none results.Cause) {
+	if e.Log.Of(trace.LeftOver).Any() && !e.Log.Of(trace.KeptAlive).Any() {
+		return lockNotReleased
+	}
+	return none
+}
+
+// refusedByOwnKey finds a command that was sent again after its reply was lost, and that then found its own key.
+func (e evidence) refusedByOwnKey(harm string) (none results.Cause) {
+	for _, lost := range e.Log.Steps().To(trace.Redis) {
+		again := e.Log.By(lost.Request).After(lost.Index).Like(lost.Shape)
+		if harm == notDone && lost.ReplyLost && holds(lost) && again.Any() && !holds(again[0]) {
+			return ownKeyTakenForDuplicate
+		}
+	}
+	return none
+}
+
+// acknowledgedBusy finds a retry that has found the lock taken, and was answered as done.
+func (e evidence) acknowledgedBusy() (none results.Cause) {
+	sent := e.Log.Of(trace.Sent).Last()
+	own := e.Log.By(sent.Request)
+	tried := own.Steps().Where(func(s trace.Event) bool { return e.onLock(s.Step, e.ID) })
+	if sent.Retry && own.Of(trace.Answered).Last().Done && tried.Any() && !tried.Where(holds).Any() {
+		return busyTakenForDone
+	}
+	return none
+}
+
+// calls returns the calls to the provider that were about money, or that have failed.
+func (e evidence) calls() trace.Log {
+	return e.Log.Where(func(c trace.Event) bool { return c.Reply.Call.Outcome != "" })
+}
+
+func (e evidence) declined() bool { return e.Log.With(provider.Declined).Any() }
+
+func (e evidence) declineFlaw(harm string) (none results.Cause) {
+	switch last := e.calls().Last().Reply.Call.Outcome; {
+	case !e.declined():
+		return none
+	case last == provider.ReplayedDecline || last == provider.Mismatch:
+		return keyReusedAfterDecline
+	case harm == notPaid:
+		return declineIgnored
+	}
+	return declineIsFinal
+}
+
+// key finds what is wrong with the idempotency keys.
+func (e evidence) key(harm string) (none results.Cause) {
+	payments := e.Log.With(provider.Charged, provider.Authorized)
+	if harm == refundedTwice {
+		return refundWithoutKey
+	}
+	if harm != chargedTwice && harm != holdLeftOpen || len(payments) < 2 {
+		if e.calls().Last().Reply.Call.Outcome == provider.Mismatch && !e.declined() {
+			return parametersDiffer
+		}
+		return none
+	}
+	switch first, second := payments[0].Reply.Call, payments[1].Reply.Call; {
+	case e.Log.Of(trace.KeysExpired).Any():
+		return none
+	case first.Stubbed && first.Key != "" && first.Key == second.Key:
+		return keyIgnoredByStub
+	case first.Intent != second.Intent:
+		return intentsDiffer
+	case first.Key == "" || second.Key == "":
+		return noKey
+	}
+	return keysDiffer
+}
+
+// guard returns the safeguard that is missing in the database, for a harm that a correct lock cannot prevent.
+func (e evidence) guard(harm string, main results.Cause) (none results.Cause) {
+	sent := e.Log.Of(trace.Sent)
+	concurrent := len(sent) > 1 && !sent[1].Retry
+	usesDatabase := slices.ContainsFunc(e.Steps[0], func(s Step) bool { return s.Event.Step.Server == trace.Database })
+	switch {
+	case main.Kind != results.CauseLimit || main == hangUp || main == keysExpired:
+		return none
+	case main == providerError && harm != notPaid:
+		return none
+	case harm == chargedTwice || harm == refundedTwice || harm == wrongAmount || harm == holdLeftOpen:
+		return none
+	case harm == notPaid && e.Log.Where(trace.Event.Refunded).Any():
+		return onlyPaymentRefunded
+	case e.Repeatable || !usesDatabase:
+		return none
+	case harm == notPaid || harm == notRefunded:
+		return recordedWithoutPayment
+	case harm == notDone && e.Asynchronous:
+		return jobNotRetried
+	case excess(harm) || strings.HasPrefix(harm, wrongState) && concurrent:
+		return noConditionalWrite
+	}
+	return notResumed
+}

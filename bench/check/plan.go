@@ -1,0 +1,96 @@
+// Package check tests whether a user's own service can do the work of one request twice, or lose it.
+//
+// It starts Redis, a database, a payment provider and two instances of the service, and records the steps of a request:
+// its commands, statements and calls. It then tries a race or a fault at each step, and compares the outcome with those
+// of serial runs. The work is divided among these internal packages:
+//
+//   - service runs the instances and the user's commands.
+//   - proxy splits the traffic of an instance into steps, which trace defines.
+//   - provider simulates Stripe, and httpsproxy brings the calls to its real address there.
+//   - replicaset runs the failovers, and sees what each Redis command changes.
+//   - schedule has the faults, and plays them.
+//   - verdict judges a recorded run, and explains it.
+//
+// This package decides which schedules to play, and makes the report.
+package check
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"lockcost/bench/check/internal/schedule"
+	"lockcost/bench/check/internal/service"
+	"lockcost/bench/check/internal/verdict"
+	"lockcost/bench/internal/experiment"
+	"lockcost/env"
+)
+
+// Service describes the user's service by the commands that operate it.
+type Service = service.Description
+
+// OutputError is an error of one of the user's commands.
+type OutputError = service.OutputError
+
+// Plan describes a service and the search to run on it.
+type Plan struct {
+	Service
+
+	// Only lists the faults to try, and the findings to replay. If it is empty, all faults are tried.
+	Only []string
+	// Accept lists the findings that are known, and the faults whose schedules may be inconclusive.
+	Accept []string
+	// Budget is the time after which no further schedule is begun.
+	Budget time.Duration
+}
+
+// DefaultPlan returns a plan that lacks only the commands.
+func DefaultPlan() Plan {
+	return Plan{
+		Service: Service{Topology: env.TopologyEndpoint, StartTimeout: 5 * time.Minute, Timeout: 30 * time.Second},
+		Budget:  10 * time.Minute,
+	}
+}
+
+// Validate returns an error, in terms of the command's flags, if the plan cannot run.
+func (p Plan) Validate() error {
+	return cmp.Or(
+		p.Service.Validate(),
+		checkNames("--only", p.Only),
+		checkNames("--accept", p.Accept),
+		experiment.ErrorIf(slices.ContainsFunc(p.Accept, func(name string) bool { return cause(name) == "not-idempotent" }),
+			"--accept: not-idempotent ends the search, so it cannot be accepted; set --repeatable, or leave the repeated "+
+				"effect out of --state"),
+		experiment.ErrorIf(p.Budget <= 0, "--budget %v: must be positive", p.Budget),
+	)
+}
+
+// Faults returns the names of all faults, in the order of the search.
+func Faults() (names []string) {
+	for _, f := range schedule.Faults() {
+		if !slices.Contains(names, f.Name) {
+			names = append(names, f.Name)
+		}
+	}
+	return names
+}
+
+// formerFaults maps the names that faults had in earlier versions to their present ones.
+var formerFaults = map[string]string{"lost-reply": "reply-lost", "crash-unreplicated": "crash-disconnected"}
+
+func checkNames(flag string, names []string) error {
+	for _, name := range names {
+		if renamed := formerFaults[cause(name)]; renamed != "" {
+			return fmt.Errorf("%s: %s is now called %s", flag, cause(name), renamed)
+		}
+		cause, harm, hasHarm := strings.Cut(name, "/")
+		isFinding := slices.Contains(verdict.CauseNames(), cause) && (verdict.IsHarm(harm) || !hasHarm)
+		if !isFinding && !slices.Contains(Faults(), name) {
+			return fmt.Errorf("%s: unknown name %q: give a finding as the output names it, such as "+
+				"holder-killed/charged-twice, or one of the faults %s", flag, name, strings.Join(Faults(), ", "))
+		}
+	}
+	return nil
+}

@@ -1,0 +1,138 @@
+package check
+
+import (
+	"slices"
+
+	"lockcost/bench/check/internal/schedule"
+	"lockcost/bench/check/internal/verdict"
+	"lockcost/results"
+)
+
+// report sums up the search. complete is false if an error has ended it.
+func (s *search) report(complete bool) *results.CheckReport {
+	profile := &s.runner.Profile
+	r := &results.CheckReport{
+		Asynchronous: profile.Asynchronous, StateCompared: s.plan.State != "", RefusedHosts: s.runner.RefusedHosts(),
+		Checks: []results.Check{}, Findings: s.findings(),
+	}
+	for _, step := range profile.Steps[0] {
+		r.Steps = append(r.Steps, results.ServiceStep{Server: string(step.Event.Step.Server), Text: step.Event.Step.Text})
+	}
+	r.UncountedCalls = profile.UncountedCalls()
+	if profile.Locks != nil {
+		lock := profile.Locks[max(0, slices.IndexFunc(profile.Locks, func(l verdict.Lock) bool { return l.Released }))]
+		r.Lock = &results.ServiceLock{Key: lock.Pattern, DB: lock.DB, LeaseNS: int64(verdict.RoundLease(lock.Lease))}
+	}
+	for _, c := range s.checks {
+		if c.Schedules > 0 || c.Reason != "" {
+			r.Checks = append(r.Checks, s.sumUp(*c, r.Findings))
+			complete = complete && c.NotReached == 0
+		}
+	}
+	for _, name := range s.plan.Accept {
+		needed := slices.ContainsFunc(r.Findings, func(f results.Finding) bool { return f.Name == name }) ||
+			slices.ContainsFunc(r.Checks, func(c results.Check) bool { return c.Name == name && c.Accepted })
+		if complete && len(s.plan.Only) == 0 && !s.over() && !needed {
+			r.UnusedAccepts = append(r.UnusedAccepts, name)
+		}
+	}
+	return r
+}
+
+// sumUp adds the results of its schedules to a check.
+func (s *search) sumUp(c results.Check, findings []results.Finding) results.Check {
+	for _, r := range s.results {
+		if r.Fault != c.Name {
+			continue
+		}
+		switch r.Result {
+		case results.CheckFailed:
+			c.Failed++
+		case results.CheckInconclusive:
+			if c.Inconclusive++; c.Reason == "" {
+				c.Reason, c.Timeline = r.Reason, s.runner.Profile.Timeline(r.Run)
+			}
+		}
+		for _, name := range findingNames(r) {
+			reported := slices.ContainsFunc(findings, func(f results.Finding) bool { return f.Name == name })
+			if reported && !slices.Contains(c.Findings, name) {
+				c.Findings = append(c.Findings, name)
+			}
+		}
+	}
+	doubts := c.Inconclusive+c.NotReached > 0
+	c.Accepted = doubts && slices.Contains(s.plan.Accept, c.Name)
+	switch {
+	case c.Failed > 0:
+		c.Verdict = results.CheckFailed
+	case doubts:
+		c.Verdict = results.CheckInconclusive
+	case c.Schedules == 0:
+		c.Verdict = results.CheckNotTested
+	case c.Findings != nil:
+		c.Verdict = results.CheckWarning
+	default:
+		c.Verdict = results.CheckOK
+	}
+	return c
+}
+
+// findingNames returns the name of a result's harm, or those of the bugs that it has shown without harm.
+func findingNames(r schedule.Result) (names []string) {
+	if r.Harm != "" {
+		return []string{r.Causes[0].Name + "/" + r.Harm}
+	}
+	for _, bug := range r.Bugs {
+		names = append(names, bug.Name)
+	}
+	return names
+}
+
+// findings groups the results by their names, with the failures first. A bug that a failure mentions gets no warning.
+func (s *search) findings() []results.Finding {
+	failures, warnings := []results.Finding{}, []results.Finding{}
+	for _, r := range s.results {
+		for i, name := range findingNames(r) {
+			f := results.Finding{
+				Name: name, Verdict: r.Result, Reason: r.Reason, Causes: r.Causes, Fault: r.Fault, Schedules: 1,
+				Timeline: s.runner.Profile.Timeline(r.Run), Accepted: slices.Contains(s.plan.Accept, name),
+			}
+			if r.Harm != "" {
+				failures = merge(failures, f)
+			} else {
+				f.Causes = r.Bugs[i : i+1]
+				warnings = merge(warnings, f)
+			}
+		}
+	}
+	for i, f := range failures { // a bug with a finding of its own only distracts from another cause
+		failures[i].Causes = slices.DeleteFunc(slices.Clone(f.Causes), func(c results.Cause) bool {
+			return c.Kind == results.CauseBug && c != f.Causes[0] &&
+				slices.ContainsFunc(failures, func(other results.Finding) bool { return cause(other.Name) == c.Name })
+		})
+	}
+	return append(failures, slices.DeleteFunc(warnings, func(w results.Finding) bool {
+		return slices.ContainsFunc(failures, func(f results.Finding) bool { return slices.Contains(f.Causes, w.Causes[0]) })
+	})...)
+}
+
+// merge adds a finding with one schedule to the others. Among schedules with the same fault, the shortest stands for
+// all. That of an earlier fault is simpler, even if it is longer.
+func merge(findings []results.Finding, f results.Finding) []results.Finding {
+	i := slices.IndexFunc(findings, func(other results.Finding) bool { return other.Name == f.Name })
+	if i < 0 {
+		return append(findings, f)
+	}
+	known := findings[i]
+	if f.Fault != known.Fault || len(known.Timeline) <= len(f.Timeline) {
+		f, known = known, f
+	}
+	f.Schedules += known.Schedules
+	for _, c := range known.Causes {
+		if !slices.ContainsFunc(f.Causes, func(other results.Cause) bool { return other.Name == c.Name }) {
+			f.Causes = append(slices.Clip(f.Causes), c)
+		}
+	}
+	findings[i] = f
+	return findings
+}

@@ -1,0 +1,239 @@
+package check
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"lockcost/bench/check/internal/schedule"
+	"lockcost/bench/check/internal/service"
+	"lockcost/bench/check/internal/verdict"
+	"lockcost/bench/internal/experiment"
+	"lockcost/env"
+	"lockcost/results"
+)
+
+// Run starts the servers and the service, runs the search of a valid plan, and stops everything again. After
+// cancellation or an error it returns what it has found until then, or nil if the search had not begun. An error of
+// one of the user's commands is an *OutputError.
+func Run(
+	ctx context.Context, plan Plan, servers env.Provider, progress func(experiment.Progress),
+) (_ *results.CheckReport, err error) {
+	progress(experiment.Progress{Step: "starting the servers"})
+	stack, err := servers.Start(ctx, plan.Spec())
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, stack.Close()) }()
+	if err := useUnicode(ctx, stack.Ledger); err != nil {
+		return nil, err
+	}
+	ctx, fail := context.WithCancelCause(ctx)
+	defer fail(nil)
+	svc, err := service.New(plan.Service, stack, fail)
+	if err != nil {
+		return nil, err
+	}
+	defer svc.Close()
+
+	if plan.Setup != "" {
+		progress(experiment.Progress{Step: "running the setup command"})
+	}
+	s := &search{plan: plan, runner: &schedule.Runner{Service: svc}, progress: progress}
+	if err = svc.SetUp(ctx); err == nil {
+		progress(experiment.Progress{Step: "starting the service and recording serial runs"})
+		err = s.runner.Learn(ctx)
+	}
+	var schema verdict.Schema
+	if err == nil { // only now, because the service may create its tables when it starts
+		schema, err = readSchema(ctx, stack.Ledger)
+	}
+	if err != nil {
+		return nil, preferCause(ctx, err)
+	}
+	s.runner.Profile.SetSchema(schema)
+	err = s.run(ctx)
+	return s.report(err == nil), preferCause(ctx, err)
+}
+
+// preferCause returns the reason for a cancellation instead of an error that merely follows from it.
+func preferCause(ctx context.Context, err error) error {
+	if cause := context.Cause(ctx); err != nil && cause != nil && !errors.Is(err, cause) {
+		return cause
+	}
+	return err
+}
+
+// search plays the schedules of one fault after another, and collects the results.
+type search struct {
+	plan     Plan
+	runner   *schedule.Runner
+	progress func(experiment.Progress)
+
+	deadline time.Time
+	results  []schedule.Result
+	checks   []*results.Check
+}
+
+// task is a schedule that waits for its turn.
+type task struct {
+	fault    schedule.Fault
+	schedule schedule.Schedule
+}
+
+// run plays the likely schedules of each fault, and then the unlikely ones. Those that it does not get to stay counted
+// as not reached.
+func (s *search) run(ctx context.Context) (err error) {
+	s.deadline = time.Now().Add(s.plan.Budget)
+	var unlikely []task
+	faults := s.faults()
+	for i, f := range faults {
+		if s.over() {
+			break
+		}
+		if len(s.plan.Only) > 0 && !slices.Contains(s.plan.Only, f.Name) && s.replayed() {
+			continue
+		}
+		var likely []task
+		for _, t := range s.tasks(f) {
+			if t.schedule.Unlikely() {
+				unlikely = append(unlikely, t)
+			} else {
+				likely = append(likely, t)
+			}
+		}
+		if err == nil {
+			err = s.play(ctx, likely, len(unlikely)+s.estimate(faults[i+1:]))
+		}
+	}
+	if err != nil {
+		return err
+	}
+	return s.play(ctx, unlikely, 0)
+}
+
+// faults returns the faults that the plan selects. A finding can come from any fault, so a replay takes them all, and
+// begins with the likeliest.
+func (s *search) faults() []schedule.Fault {
+	var first, others []schedule.Fault
+	for _, f := range schedule.Faults() {
+		if len(s.plan.Only) == 0 || slices.ContainsFunc(s.plan.Only, func(name string) bool { return f.Shows(cause(name)) }) {
+			first = append(first, f)
+		} else if s.replays() != nil {
+			others = append(others, f)
+		}
+	}
+	return append(first, others...)
+}
+
+// cause returns the part of a finding's name before its harm.
+func cause(finding string) string {
+	name, _, _ := strings.Cut(finding, "/")
+	return name
+}
+
+// replays returns the names of the findings that the plan asks for.
+func (s *search) replays() (names []string) {
+	for _, name := range s.plan.Only {
+		if !slices.Contains(Faults(), name) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// over reports whether further schedules would add nothing. If a request takes effect twice even without concurrency,
+// they would all fail for that reason.
+func (s *search) over() bool {
+	if slices.ContainsFunc(s.results, func(r schedule.Result) bool { return r.Fault == schedule.Repeat && r.Harm != "" }) {
+		return true
+	}
+	return len(s.plan.Only) > 0 && len(s.replays()) == len(s.plan.Only) && s.replayed()
+}
+
+// replayed reports whether each finding that the plan asks for has been found.
+func (s *search) replayed() bool {
+	findings := s.findings()
+	return !slices.ContainsFunc(s.replays(), func(name string) bool {
+		return !slices.ContainsFunc(findings, func(f results.Finding) bool { return strings.HasPrefix(f.Name, name) })
+	})
+}
+
+func (s *search) known() schedule.Known {
+	return schedule.Known{Description: s.plan.Service, Profile: &s.runner.Profile, Results: s.results}
+}
+
+// estimate returns how many schedules the faults have, as far as that is known.
+func (s *search) estimate(faults []schedule.Fault) (n int) {
+	for _, f := range faults {
+		if plan := f.Plan(s.known()); plan.Obstacle == "" {
+			n += len(plan.Schedules)
+		}
+	}
+	return n
+}
+
+// tasks plans the schedules of a fault, and adds them to its check.
+func (s *search) tasks(f schedule.Fault) (tasks []task) {
+	plan := f.Plan(s.known())
+	if plan.Schedules == nil && plan.Obstacle == "" {
+		if f.Summary == "" || !slices.Contains(s.plan.Only, f.Name) {
+			return nil
+		}
+		plan.Obstacle = "it applies to no step of the request"
+	}
+	c := s.check(f)
+	c.Schedules += len(plan.Schedules)
+	if plan.Obstacle != "" {
+		c.Inconclusive, c.Reason = len(plan.Schedules), plan.Obstacle
+		return nil
+	}
+	if plan.Omission != "" {
+		c.Schedules, c.Inconclusive, c.Reason = c.Schedules+1, c.Inconclusive+1, plan.Omission
+	}
+	c.NotReached += len(plan.Schedules)
+	for _, planned := range plan.Schedules {
+		tasks = append(tasks, task{f, planned})
+	}
+	return tasks
+}
+
+func (s *search) check(f schedule.Fault) *results.Check {
+	if i := slices.IndexFunc(s.checks, func(c *results.Check) bool { return c.Name == f.Name }); i >= 0 {
+		return s.checks[i]
+	}
+	s.checks = append(s.checks, &results.Check{Name: f.Name, Summary: f.Summary})
+	return s.checks[len(s.checks)-1]
+}
+
+// play plays schedules while the budget lasts. About later more will follow them.
+func (s *search) play(ctx context.Context, tasks []task, later int) error {
+	for i, t := range tasks {
+		c, start := s.check(t.fault), time.Now()
+		if s.over() || s.known().Superseded(t.fault, t.schedule) {
+			c.Schedules, c.NotReached = c.Schedules-1, c.NotReached-1
+			continue
+		}
+		if start.After(s.deadline) {
+			return nil
+		}
+		done, left := len(s.results), len(tasks)-i+later
+		p := experiment.Progress{Step: t.fault.Name, Unit: "schedules", Done: done, Total: done + left}
+		if done > 0 {
+			each := (s.plan.Budget - time.Until(s.deadline)) / time.Duration(done)
+			p.Remaining = min(each*time.Duration(left), time.Until(s.deadline))
+		}
+		s.progress(p)
+		result, err := s.runner.Play(ctx, t.fault, t.schedule)
+		if err != nil {
+			return fmt.Errorf("%s: %w", t.fault.Name, err)
+		}
+		s.results = append(s.results, result)
+		c.NotReached--
+		c.DurationNS += int64(time.Since(start))
+	}
+	return nil
+}
