@@ -126,5 +126,7 @@ func (s *stripe) createRefund(r *Request) *Reply {
 	refund.take(r, "reason")
 	s.emit("refund.created", refund)
 	s.emit("charge.refunded", charge)
+	s.emit("refund.updated", refund) // Stripe sends these two when the card's network has confirmed the refund
+	s.emit("charge.refund.updated", refund)
 	return s.retrieve(r, refund).as(outcome)
 }

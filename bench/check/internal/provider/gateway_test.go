@@ -191,6 +191,26 @@ var scenarios = map[string]func(*client){
 		c.expect("GET /v1/customers", "", 200, "", `"data":[]`)
 		c.expect("GET /v1/customers/cus_seeded", "", 200, "", "cus_seeded")
 	},
+	"subscriptions": func(c *client) {
+		const post, plan = "POST /v1/subscriptions", "customer=cus_7&items[0][price]=price_1&items[0][quantity]=2"
+		first, second := c.expect(post, plan, 200, Charged, `"active"`), c.expect(post, plan, 200, Charged, "")
+		c.with(Decline).expect(post, plan, 200, Declined, "incomplete")
+		c.with(Decline).expect(post, plan+"&payment_behavior=error_if_incomplete", 402, Declined, "card_declined")
+		c.expect(post+"/"+first, "cancel_at_period_end=true", 200, "", `"cancel_at_period_end":true`)
+		c.expect("DELETE /v1/subscriptions/"+second, "", 200, "", canceled)
+		c.expect("GET /v1/subscriptions/"+second, "", 200, "", canceled)
+		c.expect("GET /v1/subscriptions?customer=cus_7&status=active", "", 200, "", first)
+		c.expectMoney(4*unknownPrice, 0)
+	},
+	"what an application reads": func(c *client) {
+		c.expect("POST /v1/webhook_endpoints", "url=https://shop.example/hook", 200, "", WebhookSecret)
+		c.expect("GET /v1/webhook_endpoints", "", 200, "", "shop.example")
+		charge := c.expect(postCharge, price, 200, Charged, `"dispute":null`)
+		c.expect("POST /v1/refunds", "charge="+charge, 200, Refunded, "")
+		if !slices.Contains(c.Events(All), "charge.refund.updated") {
+			c.t.Errorf("got the events %q", c.Events(All))
+		}
+	},
 	"Checkout": func(c *client) {
 		const items = "mode=payment&line_items[0][quantity]=2&line_items[0][price_data][unit_amount]=50"
 		paid := c.expect("POST /v1/checkout/sessions", items, 200, "", `"amount_total":100`)

@@ -73,6 +73,15 @@ var routes = []struct {
 	{"GET", "/v1/checkout/sessions/*", on(kindSession, (*stripe).retrieve)},
 	{"POST", "/v1/checkout/sessions/*/expire", on(kindSession, (*stripe).expireSession)},
 
+	{"POST", "/v1/subscriptions", (*stripe).createSubscription},
+	{"GET", "/v1/subscriptions", list(kindSubscription)},
+	{"GET", "/v1/subscriptions/*", on(kindSubscription, (*stripe).retrieve)},
+	{"POST", "/v1/subscriptions/*", on(kindSubscription, (*stripe).updateSubscription)},
+	{"DELETE", "/v1/subscriptions/*", on(kindSubscription, (*stripe).cancelSubscription)},
+
+	{"POST", "/v1/webhook_endpoints", (*stripe).createEndpoint},
+	{"GET", "/v1/webhook_endpoints", list(kindEndpoint)},
+
 	// These stand for what a customer does on Stripe's own pages.
 	{"POST", "/browser/pay/*", on(kindSession, (*stripe).paySession)},
 	{"POST", "/browser/authenticate/*", on(kindIntent, (*stripe).authenticate)},
@@ -136,8 +145,8 @@ func create(k *kind) handler {
 
 func (s *stripe) update(r *Request, o object) *Reply {
 	o.take(r, "description", "email", "name", "phone", "receipt_email")
-	if name := "invoice_settings.default_payment_method"; r.params.Has(name) {
-		o["invoice_settings"] = object{"default_payment_method": r.params.Get(name)}
+	if r.params.Has("invoice_settings.default_payment_method") {
+		o["invoice_settings"] = withParameters(o["invoice_settings"], r, "invoice_settings.")
 	}
 	return s.retrieve(r, o)
 }

@@ -19,10 +19,12 @@ import (
 const WebhookSecret = "whsec_lockcost"
 
 var eventTypes = []string{
-	"charge.captured", "charge.failed", "charge.refunded", "charge.succeeded",
+	"charge.captured", "charge.failed", "charge.refund.updated", "charge.refunded", "charge.succeeded",
 	"checkout.session.completed", "checkout.session.expired",
+	"customer.subscription.created", "customer.subscription.deleted", "customer.subscription.updated",
 	"payment_intent.amount_capturable_updated", "payment_intent.canceled", "payment_intent.created",
-	"payment_intent.payment_failed", "payment_intent.requires_action", "payment_intent.succeeded", "refund.created",
+	"payment_intent.payment_failed", "payment_intent.requires_action", "payment_intent.succeeded",
+	"refund.created", "refund.updated",
 }
 
 // event is something that has happened to an object, and that a webhook reports.

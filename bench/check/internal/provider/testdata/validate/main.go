@@ -11,6 +11,7 @@ import (
 	"os"
 	"path"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/santhosh-tekuri/jsonschema/v6"
@@ -25,6 +26,7 @@ func main() {
 	}
 	must(0, json.NewDecoder(os.Stdin).Decode(&replies))
 	spec := must(jsonschema.UnmarshalJSON(bytes.NewReader(embedded.OpenAPISpec))).(map[string]any)
+	requireNullable(spec)
 	allowNull(spec)
 	compiler := jsonschema.NewCompiler()
 	must(0, compiler.AddResource("stripe.json", spec))
@@ -57,6 +59,23 @@ func template(spec map[string]any, called string) string {
 		}
 	}
 	return called
+}
+
+// requireNullable makes the fields of the main objects required if they may be null, since Stripe sends them all.
+func requireNullable(spec map[string]any) {
+	schemas := spec["components"].(map[string]any)["schemas"].(map[string]any)
+	const names = "charge checkout.session customer payment_intent payment_method price refund subscription " +
+		"subscription_item webhook_endpoint billing_details payment_method_card payment_method_details_card"
+	for name := range strings.FieldsSeq(names) {
+		schema := schemas[name].(map[string]any)
+		required, _ := schema["required"].([]any)
+		for field, property := range schema["properties"].(map[string]any) {
+			if property.(map[string]any)["nullable"] == true && !slices.Contains(required, any(field)) {
+				required = append(required, field)
+			}
+		}
+		schema["required"] = required
+	}
 }
 
 // allowNull rewrites OpenAPI's keyword nullable, which JSON Schema does not have.
