@@ -7,9 +7,10 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"crypto/x509/pkix"
-	_ "embed"
+	"embed"
 	"encoding/pem"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"time"
@@ -21,16 +22,13 @@ import (
 const (
 	certificateFile = "ca.pem"
 	trustStoreFile  = "truststore.p12"
-	preloadFile     = "preload.cjs"
-	siteFile        = "sitecustomize.py"
+	phpSettingsFile = "lockcost.ini"
 )
 
-var (
-	//go:embed preload.cjs
-	preload []byte
-	//go:embed sitecustomize.py
-	site []byte
-)
+// preloads are the files that make the runtimes of some languages use the proxy.
+//
+//go:embed preload.cjs preload.php preload.rb sitecustomize.py
+var preloads embed.FS
 
 // Authority is a certificate authority that has signed one certificate, and whose key is then thrown away. So it can
 // never vouch for another host, even to a process that goes on trusting it.
@@ -64,10 +62,17 @@ func NewAuthority(dir string, hosts []string) (*Authority, error) {
 
 	a := &Authority{Dir: dir, certificate: tls.Certificate{Certificate: [][]byte{leaf.Raw}, PrivateKey: key, Leaf: leaf}}
 	err = errors.Join(os.MkdirAll(dir, 0o755), os.Chmod(dir, 0o755))
-	for name, content := range map[string][]byte{
+	files := map[string][]byte{
 		certificateFile: pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: root.Raw}),
-		trustStoreFile:  trustStore, preloadFile: preload, siteFile: site,
-	} {
+		trustStoreFile:  trustStore,
+		phpSettingsFile: fmt.Appendf(nil, "auto_prepend_file = '%s'\ncurl.cainfo = '%s'\nopenssl.cafile = '%[2]s'\n",
+			a.file("preload.php"), a.file(certificateFile)),
+	}
+	entries, _ := preloads.ReadDir(".") // embedded files can always be read
+	for _, entry := range entries {
+		files[entry.Name()], _ = preloads.ReadFile(entry.Name())
+	}
+	for name, content := range files {
 		err = errors.Join(err, os.WriteFile(a.file(name), content, 0o644), os.Chmod(a.file(name), 0o644)) // despite a umask
 	}
 	if err != nil {

@@ -2,7 +2,7 @@
 // api.stripe.com. It answers them itself or refuses them, and never connects to another machine.
 //
 // Environment variables send a program's calls to the proxy, and make it trust a throwaway certificate authority. They
-// work for Go on Linux, Python, the JVM, Node.js and curl.
+// work for Go on Linux, Python, the JVM, Node.js, Ruby, PHP and curl.
 package httpsproxy
 
 import (
@@ -65,8 +65,11 @@ func (s *Server) Variables() map[string]string {
 		"HTTPS_PROXY": s.URL(), "https_proxy": s.URL(), "NO_PROXY": local, "no_proxy": local,
 		"SSL_CERT_FILE": ca, "CURL_CA_BUNDLE": ca, "REQUESTS_CA_BUNDLE": ca, "NODE_EXTRA_CA_CERTS": ca,
 		"LOCKCOST_TLS_PORT": port(s.secure),
-		"NODE_OPTIONS":      extend("NODE_OPTIONS", " ", fmt.Sprintf("--require %q", a.file(preloadFile))),
+		"NODE_OPTIONS":      extend("NODE_OPTIONS", " ", fmt.Sprintf("--require %q", a.file("preload.cjs"))),
 		"PYTHONPATH":        extend("PYTHONPATH", ":", a.Dir),
+		"RUBYOPT":           extend("RUBYOPT", " ", "-r"+a.file("preload.rb")),
+		// An empty entry stands for PHP's own directory.
+		"PHP_INI_SCAN_DIR": os.Getenv("PHP_INI_SCAN_DIR") + ":" + a.Dir,
 		// The last option of the JVM wins.
 		"JAVA_TOOL_OPTIONS": strings.TrimSpace(fmt.Sprintf(
 			"%s -Dhttps.proxyHost=127.0.0.1 -Dhttps.proxyPort=%s -Djavax.net.ssl.trustStore=%q",
