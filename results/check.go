@@ -4,6 +4,11 @@ package results
 type CheckReport struct {
 	// Steps are the steps of the user's request in a run without a fault.
 	Steps []ServiceStep `json:"steps"`
+	// Serial is the run with which the schedules are compared: a new thing, the request, and the other request or a
+	// repetition.
+	Serial []SerialOutcome `json:"serial"`
+	// Inferred describes, in sentences, what was concluded from a few runs and taken to be true of all others.
+	Inferred []string `json:"inferred"`
 	// Lock is nil if the service was not seen to take a lock in Redis.
 	Lock *ServiceLock `json:"lock"`
 	// Asynchronous reports whether the service answers a request before it has done the work.
@@ -13,9 +18,15 @@ type CheckReport struct {
 	// UncountedCalls lists the writes to the user's stubs if none of them counts as a payment, as "METHOD host/path".
 	UncountedCalls []string `json:"uncounted_calls,omitempty"`
 	// RefusedHosts lists the hosts that the service has tried to call, and that are neither the provider nor a stub.
-	RefusedHosts []string  `json:"refused_hosts,omitempty"`
-	Checks       []Check   `json:"checks"`
-	Findings     []Finding `json:"findings"`
+	RefusedHosts []string `json:"refused_hosts,omitempty"`
+	// DirectCalls lists the addresses of other machines to which the service was seen to connect without the proxy.
+	DirectCalls []string `json:"direct_calls,omitempty"`
+	// Restarts says, for each time that an instance has died by itself and was started again, how it has died.
+	Restarts []string  `json:"restarts,omitempty"`
+	Checks   []Check   `json:"checks"`
+	Findings []Finding `json:"findings"`
+	// Changes groups the failures by what cures them. Those that need no fault come first, and the accepted ones last.
+	Changes []Change `json:"changes"`
 	// UnusedAccepts lists the names that the user has accepted, but that a complete search did not need.
 	UnusedAccepts []string `json:"unused_accepts,omitempty"`
 }
@@ -24,6 +35,19 @@ type CheckReport struct {
 type ServiceStep struct {
 	Server string `json:"server"` // redis, database or provider
 	Text   string `json:"text"`
+	// Omitted reports that no fault was tried at the step, because it lies within many repetitions of it.
+	Omitted bool `json:"omitted,omitempty"`
+}
+
+// SerialOutcome is the outcome of a serial run after one more request.
+type SerialOutcome struct {
+	Request string `json:"request,omitempty"` // request, other-request or webhook; "" before the first
+	Done    bool   `json:"done"`              // its command has exited with status 0
+	Output  string `json:"output,omitempty"`  // the last line that its command has printed
+	State   string `json:"state"`
+	// Paid and Held are what the customer has paid so far, and what is held on the card, in the currency's smallest unit.
+	Paid int64 `json:"paid,omitempty"`
+	Held int64 `json:"held,omitempty"`
 }
 
 // ServiceLock is the lock of a service, as observed in the commands that Redis received.
@@ -53,6 +77,9 @@ type Check struct {
 	DurationNS int64    `json:"duration_ns"`
 }
 
+// BurstCheck is the name of the Check whose runs are random. They are not schedules that the search has explored.
+const BurstCheck = "burst"
+
 // Finding stands for all schedules with the same cause and the same harm.
 type Finding struct {
 	// Name is the same in every run. It is that of the first cause, followed by a slash and the harm if there was one.
@@ -65,6 +92,22 @@ type Finding struct {
 	Schedules int         `json:"schedules"`
 	Fault     string      `json:"fault"`
 	Timeline  []CheckStep `json:"timeline"`
+}
+
+// Change is one change to the service, with the failures that it cures.
+type Change struct {
+	Name   string `json:"name"`
+	Advice string `json:"advice"`
+	// Harm and Timeline belong to the simplest schedule that fails.
+	Harm     string      `json:"harm"`
+	Timeline []CheckStep `json:"timeline"`
+	// Mistakes describes, in a sentence each, the mistakes in the lock code that have led to the failures.
+	Mistakes []string `json:"mistakes,omitempty"`
+	// WithoutFault lists the checks that have shown the harm although nothing has failed, and Faults lists the others.
+	WithoutFault []string `json:"without_fault,omitempty"`
+	Faults       []string `json:"faults,omitempty"`
+	Findings     []string `json:"findings"`           // their names
+	Accepted     bool     `json:"accepted,omitempty"` // all of them are
 }
 
 // CheckVerdict is the conclusion from one or more schedules.
@@ -100,6 +143,7 @@ const (
 type CheckStep struct {
 	AtNS     int64  `json:"at_ns"`              // since the first request
 	Instance string `json:"instance,omitempty"` // "A" or "B"; "" for what lockcost or Redis does
+	Server   string `json:"server,omitempty"`   // as in ServiceStep, if the line is a step
 	Text     string `json:"text"`
 }
 

@@ -9,12 +9,18 @@ import (
 	"lockcost/env/database"
 )
 
-// useUnicode gives MariaDB the default character set of MySQL 8, which an application's schema may rely on.
-func useUnicode(ctx context.Context, dsn string) error {
-	if ledger, err := database.Parse(dsn); err != nil || ledger.Engine != database.MySQL {
+// configureLedger makes the database behave like one in production, where that matters to a service.
+func configureLedger(ctx context.Context, dsn string) error {
+	ledger, err := database.Parse(dsn)
+	if err != nil {
 		return err
 	}
-	return env.ExecLedger(ctx, dsn, "ALTER DATABASE CHARACTER SET utf8mb4", "SET GLOBAL character_set_server = utf8mb4")
+	if ledger.Engine == database.MySQL { // an application's schema may rely on the default character set of MySQL 8
+		return env.ExecLedger(ctx, dsn, "ALTER DATABASE CHARACTER SET utf8mb4", "SET GLOBAL character_set_server = utf8mb4")
+	}
+	// A write stays invisible until its commit has reached the disk. A burst needs that time for a race within a statement.
+	const set = "ALTER ROLE CURRENT_USER SET "
+	return env.ExecLedger(ctx, dsn, set+"synchronous_commit = on", set+"commit_delay = 2000", set+"commit_siblings = 0")
 }
 
 // Each of these queries returns the names of the user's tables, views and functions, with 1 for those that belong in

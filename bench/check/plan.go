@@ -42,15 +42,20 @@ type Plan struct {
 	Only []string
 	// Accept lists the findings that are known, and the faults whose schedules may be inconclusive.
 	Accept []string
-	// Budget is the time after which no further schedule is begun.
+	// Expect is the state in which a serial run of two requests must end, or "" if any is right. The second of them is
+	// the other request if there is one.
+	Expect string
+	// Budget is the time after which no further schedule is begun. If it is 0, it is ten minutes, plus enough for a
+	// few dozen schedules to wait for the service's recovery.
 	Budget time.Duration
 }
+
+func (p Plan) budget() time.Duration { return cmp.Or(p.Budget, 10*time.Minute+60*p.Recovery) }
 
 // DefaultPlan returns a plan that lacks only the commands.
 func DefaultPlan() Plan {
 	return Plan{
 		Service: Service{Topology: env.TopologyEndpoint, StartTimeout: 5 * time.Minute, Timeout: 30 * time.Second},
-		Budget:  10 * time.Minute,
 	}
 }
 
@@ -63,7 +68,10 @@ func (p Plan) Validate() error {
 		experiment.ErrorIf(slices.ContainsFunc(p.Accept, func(name string) bool { return cause(name) == "not-idempotent" }),
 			"--accept: not-idempotent ends the search, so it cannot be accepted; set --repeatable, or leave the repeated "+
 				"effect out of --state"),
-		experiment.ErrorIf(p.Budget <= 0, "--budget %v: must be positive", p.Budget),
+		experiment.ErrorIf(p.Budget < 0, "--budget %v: must not be negative", p.Budget),
+		experiment.ErrorIf(slices.ContainsFunc(p.Accept, func(name string) bool { return cause(name) == schedule.Expect }),
+			"--accept: a failure of --expect ends the search, so it cannot be accepted; leave out --expect instead"),
+		experiment.ErrorIf(p.Expect != "" && p.State == "", "--expect needs --state"),
 	)
 }
 
@@ -77,14 +85,8 @@ func Faults() (names []string) {
 	return names
 }
 
-// formerFaults maps the names that faults had in earlier versions to their present ones.
-var formerFaults = map[string]string{"lost-reply": "reply-lost", "crash-unreplicated": "crash-disconnected"}
-
 func checkNames(flag string, names []string) error {
 	for _, name := range names {
-		if renamed := formerFaults[cause(name)]; renamed != "" {
-			return fmt.Errorf("%s: %s is now called %s", flag, cause(name), renamed)
-		}
 		cause, harm, hasHarm := strings.Cut(name, "/")
 		isFinding := slices.Contains(verdict.CauseNames(), cause) && (verdict.IsHarm(harm) || !hasHarm)
 		if !isFinding && !slices.Contains(Faults(), name) {

@@ -2,8 +2,10 @@ package check
 
 import (
 	"slices"
+	"strings"
 
 	"lockcost/bench/check/internal/schedule"
+	"lockcost/bench/check/internal/trace"
 	"lockcost/bench/check/internal/verdict"
 	"lockcost/results"
 )
@@ -13,11 +15,15 @@ func (s *search) report(complete bool) *results.CheckReport {
 	profile := &s.runner.Profile
 	r := &results.CheckReport{
 		Asynchronous: profile.Asynchronous, StateCompared: s.plan.State != "", RefusedHosts: s.runner.RefusedHosts(),
-		Checks: []results.Check{}, Findings: s.findings(),
+		Checks: []results.Check{}, Findings: s.findings(), Changes: s.changes(),
 	}
 	for _, step := range profile.Steps[0] {
-		r.Steps = append(r.Steps, results.ServiceStep{Server: string(step.Event.Step.Server), Text: step.Event.Step.Text})
+		r.Steps = append(r.Steps, results.ServiceStep{
+			Server: string(step.Event.Step.Server), Text: step.Event.Step.Text, Omitted: step.Omitted,
+		})
 	}
+	r.Inferred, r.Serial = profile.Sentences(), s.serialRun()
+	r.DirectCalls, r.Restarts = s.directCalls, s.runner.Deaths
 	r.UncountedCalls = profile.UncountedCalls()
 	if profile.Locks != nil {
 		lock := profile.Locks[max(0, slices.IndexFunc(profile.Locks, func(l verdict.Lock) bool { return l.Released }))]
@@ -37,6 +43,20 @@ func (s *search) report(complete bool) *results.CheckReport {
 		}
 	}
 	return r
+}
+
+// serialRun returns the outcome of a new thing, and those of the two requests that follow.
+func (s *search) serialRun() []results.SerialOutcome {
+	outcomes := []results.SerialOutcome{{State: s.runner.Profile.Initial}}
+	for _, run := range s.runner.Pair {
+		sent, money := run.Log.Of(trace.Sent).Last(), run.Log.Money()
+		answer := run.Log.By(sent.Request).Of(trace.Answered).Last()
+		outcomes = append(outcomes, results.SerialOutcome{
+			Request: strings.TrimPrefix(s.plan.Commands()[sent.Command].Flag, "--"), Done: answer.Done, Output: answer.Text,
+			State: run.State, Paid: money.Paid, Held: money.Held,
+		})
+	}
+	return outcomes
 }
 
 // sumUp adds the results of its schedules to a check.
@@ -114,6 +134,49 @@ func (s *search) findings() []results.Finding {
 	return append(failures, slices.DeleteFunc(warnings, func(w results.Finding) bool {
 		return slices.ContainsFunc(failures, func(f results.Finding) bool { return slices.Contains(f.Causes, w.Causes[0]) })
 	})...)
+}
+
+// changes groups the failures by their remedies.
+func (s *search) changes() []results.Change {
+	failures := slices.DeleteFunc(slices.Clone(s.results), func(r schedule.Result) bool { return r.Harm == "" })
+	accepted := func(r schedule.Result) bool { return slices.Contains(s.plan.Accept, findingNames(r)[0]) }
+	rank := func(r schedule.Result) int {
+		return slices.Index([]bool{!accepted(r) && schedule.NeedsNoFault(r.Fault), !accepted(r), true}, true)
+	}
+	slices.SortStableFunc(failures, func(a, b schedule.Result) int { return rank(a) - rank(b) })
+
+	changes, simplest := []results.Change{}, map[string]schedule.Result{}
+	for _, r := range failures {
+		i := slices.IndexFunc(changes, func(c results.Change) bool { return c.Name == r.Remedy.Name })
+		if i < 0 {
+			i, simplest[r.Remedy.Name] = len(changes), r
+			changes = append(changes, results.Change{Name: r.Remedy.Name, Advice: r.Remedy.Advice, Accepted: accepted(r)})
+		}
+		c, first := &changes[i], simplest[r.Remedy.Name]
+		if r.Fault == first.Fault && accepted(r) == accepted(first) {
+			if timeline := s.runner.Profile.Timeline(r.Run); c.Timeline == nil || len(timeline) < len(c.Timeline) {
+				c.Harm, c.Timeline = r.Reason, timeline
+			}
+		}
+		addOnce(&c.Findings, findingNames(r)[0])
+		if schedule.NeedsNoFault(r.Fault) {
+			addOnce(&c.WithoutFault, r.Fault)
+		} else {
+			addOnce(&c.Faults, r.Fault)
+		}
+		for _, cause := range r.Causes {
+			if mistake, _, _ := strings.Cut(cause.Text, ". "); cause.Kind == results.CauseBug && cause.Name != c.Name {
+				addOnce(&c.Mistakes, mistake+".")
+			}
+		}
+	}
+	return changes
+}
+
+func addOnce(list *[]string, item string) {
+	if !slices.Contains(*list, item) {
+		*list = append(*list, item)
+	}
 }
 
 // merge adds a finding with one schedule to the others. Among schedules with the same fault, the shortest stands for

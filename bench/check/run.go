@@ -28,7 +28,7 @@ func Run(
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, stack.Close()) }()
-	if err := useUnicode(ctx, stack.Ledger); err != nil {
+	if err := configureLedger(ctx, stack.Ledger); err != nil {
 		return nil, err
 	}
 	ctx, fail := context.WithCancelCause(ctx)
@@ -42,7 +42,7 @@ func Run(
 	if plan.Setup != "" {
 		progress(experiment.Progress{Step: "running the setup command"})
 	}
-	s := &search{plan: plan, runner: &schedule.Runner{Service: svc}, progress: progress}
+	s := &search{plan: plan, runner: schedule.NewRunner(svc), progress: progress}
 	if err = svc.SetUp(ctx); err == nil {
 		progress(experiment.Progress{Step: "starting the service and recording serial runs"})
 		err = s.runner.Learn(ctx)
@@ -55,7 +55,10 @@ func Run(
 		return nil, preferCause(ctx, err)
 	}
 	s.runner.Profile.SetSchema(schema)
-	err = s.run(ctx)
+	s.directCalls = svc.DirectCalls()
+	if err = s.run(ctx); err == nil {
+		err = s.runner.Recheck(ctx, s.results)
+	}
 	return s.report(err == nil), preferCause(ctx, err)
 }
 
@@ -73,6 +76,8 @@ type search struct {
 	runner   *schedule.Runner
 	progress func(experiment.Progress)
 
+	directCalls []string // after the serial runs
+
 	deadline time.Time
 	results  []schedule.Result
 	checks   []*results.Check
@@ -87,7 +92,8 @@ type task struct {
 // run plays the likely schedules of each fault, and then the unlikely ones. Those that it does not get to stay counted
 // as not reached.
 func (s *search) run(ctx context.Context) (err error) {
-	s.deadline = time.Now().Add(s.plan.Budget)
+	s.deadline = time.Now().Add(s.plan.budget())
+	s.judgeSerialRun()
 	var unlikely []task
 	faults := s.faults()
 	for i, f := range faults {
@@ -113,6 +119,17 @@ func (s *search) run(ctx context.Context) (err error) {
 		return err
 	}
 	return s.play(ctx, unlikely, 0)
+}
+
+// judgeSerialRun compares the serial run of two requests with what the user expects of it.
+func (s *search) judgeSerialRun() {
+	if expected := strings.TrimSpace(s.plan.Expect); expected != "" {
+		run := s.runner.Pair[1]
+		s.check(schedule.Fault{Name: schedule.Expect, Summary: "two requests run one after the other"}).Schedules++
+		s.results = append(s.results, schedule.Result{
+			Fault: schedule.Expect, Run: run, Verdict: verdict.JudgeSerial(run, expected),
+		})
+	}
 }
 
 // faults returns the faults that the plan selects. A finding can come from any fault, so a replay takes them all, and
@@ -145,10 +162,12 @@ func (s *search) replays() (names []string) {
 	return names
 }
 
-// over reports whether further schedules would add nothing. If a request takes effect twice even without concurrency,
-// they would all fail for that reason.
+// over reports whether further schedules would add nothing. If the outcome is wrong even without concurrency, they would
+// all fail for that reason, or be compared with that outcome.
 func (s *search) over() bool {
-	if slices.ContainsFunc(s.results, func(r schedule.Result) bool { return r.Fault == schedule.Repeat && r.Harm != "" }) {
+	if slices.ContainsFunc(s.results, func(r schedule.Result) bool {
+		return r.Harm != "" && (r.Fault == schedule.Repeat || r.Fault == schedule.Expect)
+	}) {
 		return true
 	}
 	return len(s.plan.Only) > 0 && len(s.replays()) == len(s.plan.Only) && s.replayed()
@@ -156,9 +175,12 @@ func (s *search) over() bool {
 
 // replayed reports whether each finding that the plan asks for has been found.
 func (s *search) replayed() bool {
-	findings := s.findings()
+	var found []string
+	for _, r := range s.results {
+		found = append(found, findingNames(r)...)
+	}
 	return !slices.ContainsFunc(s.replays(), func(name string) bool {
-		return !slices.ContainsFunc(findings, func(f results.Finding) bool { return strings.HasPrefix(f.Name, name) })
+		return !slices.ContainsFunc(found, func(finding string) bool { return strings.HasPrefix(finding, name) })
 	})
 }
 
@@ -191,9 +213,6 @@ func (s *search) tasks(f schedule.Fault) (tasks []task) {
 		c.Inconclusive, c.Reason = len(plan.Schedules), plan.Obstacle
 		return nil
 	}
-	if plan.Omission != "" {
-		c.Schedules, c.Inconclusive, c.Reason = c.Schedules+1, c.Inconclusive+1, plan.Omission
-	}
 	c.NotReached += len(plan.Schedules)
 	for _, planned := range plan.Schedules {
 		tasks = append(tasks, task{f, planned})
@@ -212,18 +231,18 @@ func (s *search) check(f schedule.Fault) *results.Check {
 // play plays schedules while the budget lasts. About later more will follow them.
 func (s *search) play(ctx context.Context, tasks []task, later int) error {
 	for i, t := range tasks {
-		c, start := s.check(t.fault), time.Now()
+		c := s.check(t.fault)
 		if s.over() || s.known().Superseded(t.fault, t.schedule) {
 			c.Schedules, c.NotReached = c.Schedules-1, c.NotReached-1
 			continue
 		}
-		if start.After(s.deadline) {
+		if time.Now().After(s.deadline) {
 			return nil
 		}
 		done, left := len(s.results), len(tasks)-i+later
 		p := experiment.Progress{Step: t.fault.Name, Unit: "schedules", Done: done, Total: done + left}
 		if done > 0 {
-			each := (s.plan.Budget - time.Until(s.deadline)) / time.Duration(done)
+			each := (s.plan.budget() - time.Until(s.deadline)) / time.Duration(done)
 			p.Remaining = min(each*time.Duration(left), time.Until(s.deadline))
 		}
 		s.progress(p)
@@ -233,7 +252,7 @@ func (s *search) play(ctx context.Context, tasks []task, later int) error {
 		}
 		s.results = append(s.results, result)
 		c.NotReached--
-		c.DurationNS += int64(time.Since(start))
+		c.DurationNS += int64(result.Duration)
 	}
 	return nil
 }

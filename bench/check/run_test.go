@@ -38,8 +38,8 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-var buildShop = sync.OnceValues(func() ([]byte, error) {
-	cmd := exec.Command("go", "build", "-buildvcs=false", "-o", binDir, "./testdata/shop")
+var buildServices = sync.OnceValues(func() ([]byte, error) {
+	cmd := exec.Command("go", "build", "-buildvcs=false", "-o", binDir, "./testdata/shop", "./testdata/wallet")
 	if !testing.Short() {
 		cmd.Env = append(os.Environ(), "CGO_ENABLED=0") // so that it runs in a container too
 	}
@@ -49,7 +49,7 @@ var buildShop = sync.OnceValues(func() ([]byte, error) {
 // shop returns the plan for the service in testdata/shop, with the given traits. Some traits change the plan instead.
 func shop(t *testing.T, traits string, only ...string) Plan {
 	t.Helper()
-	if output, err := buildShop(); err != nil {
+	if output, err := buildServices(); err != nil {
 		t.Fatalf("%v: %s", err, output)
 	}
 	p := DefaultPlan()
@@ -67,8 +67,6 @@ func shop(t *testing.T, traits string, only ...string) Plan {
 			p.Repeatable = true
 		case "recovery":
 			p.Recovery = 5 * time.Second
-		case "outbox":
-			p.Settle = 500 * time.Millisecond
 		case "browser":
 			p.Create += " && ./shop confirm"
 		case "webhook":
@@ -106,7 +104,7 @@ func run(ctx context.Context, t *testing.T, p Plan, progress func(experiment.Pro
 	if err := p.Validate(); err != nil {
 		t.Fatal(err)
 	}
-	report, err := Run(ctx, p, ledger{p.Start}, progress)
+	report, err := Run(ctx, p, ledger{p.Start + p.Setup}, progress)
 	processtest.SkipIfMissing(t, err)
 	return report, err
 }
@@ -205,6 +203,7 @@ func TestRun_Bugs(t *testing.T) {
 		{"no-provider conditional busy-is-duplicate", "holder-killed", "busy-taken-for-done/not-done"},
 		{"no-provider setnx-then-expire", "holder-killed", "lock-never-expires/stuck"},
 		{"no-lease key", "holder-killed", "lock-never-expires/stuck; lock-never-expires/not-recorded"},
+		{"no-provider conditional lease-in-hours", "lease-too-long", "lease-too-long/stuck"},
 		{"queue no-lock", "holder-killed", "holder-killed?"},
 		{"queue no-lock recovery", "holder-killed/charged-twice", "holder-killed/charged-twice no-key"},
 
@@ -250,11 +249,9 @@ func TestRun_Bugs(t *testing.T) {
 		// The key and the conditional UPDATE cover these bugs.
 		{"two-cards conditional key short-lease no-release-on-error", "decline", "lock-not-released"},
 		{
-			"conditional intent plain-delete release-before-commit ignore-errors lease-in-hours",
-			"lock-lost unreachable holder-killed",
-			"released-before-commit; release-without-owner-check; ignored-redis-error; lease-too-long",
+			"conditional intent plain-delete release-before-commit ignore-errors", "lock-lost unreachable",
+			"released-before-commit; release-without-owner-check; ignored-redis-error",
 		},
-		{"outbox", "race", "race?"},
 		// The second request never gets to the lock, which therefore has not been tested.
 		{"rate-limit polls ignore-result", "race", "race?"},
 	} {

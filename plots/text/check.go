@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode"
 
 	"lockcost/results"
 	"lockcost/results/units"
@@ -23,26 +24,200 @@ var verdictLabels = map[results.CheckVerdict]string{
 
 const checkIndent = "      "
 
-// WriteCheck writes the results of `lockcost check`: a line for each fault, and then the findings. A cause is explained
-// where it first appears, with the schedule of that finding. With details, every finding has its schedule.
+// WriteCheck writes the results of `lockcost check`: the serial run, the result of each fault, and the changes that are
+// needed. With details, it adds the steps, what was inferred, and each finding with its schedule.
 func WriteCheck(w io.Writer, r *results.CheckReport, details bool) error {
 	lines := Wrap("", "", describeSteps(r.Steps)+" "+describeLock(r.Lock))
+	if details {
+		lines = append(lines, detailLines(r)...)
+	}
+	lines = append(lines, serialHeading)
+	for _, row := range serialRows(r, details) {
+		lines = append(lines, labeled(checkIndent+row[0], 26, row[1])...)
+	}
+	lines = slices.Concat(lines, []string{""}, faultLines(r.Checks, details), changeLines(r))
+	if details {
+		lines = append(lines, findingLines(r.Findings)...)
+	} else {
+		for _, f := range warnings(r) {
+			lines = slices.Concat(lines, []string{""}, labeled("warn", len(checkIndent), f.Name+": "+f.Causes[0].Text))
+		}
+	}
+	for _, c := range distinctDoubts(r.Checks) {
+		lines = slices.Concat(lines, []string{""}, doubtLines(c))
+	}
+	lines = slices.Concat(lines, []string{""}, Wrap("", "", strings.Join(checkNotes(r), " ")))
+	_, err := fmt.Fprintln(w, strings.Join(lines, "\n"))
+	return err
+}
+
+// labeled wraps a text beside a label that takes some columns.
+func labeled(label string, columns int, text string) []string {
+	return Wrap(fmt.Sprintf("%-*s", columns, label), strings.Repeat(" ", columns), text)
+}
+
+// faultLines has a line for each fault with details, and otherwise one for each result.
+func faultLines(checks []results.Check, details bool) (lines []string) {
+	if details {
+		for _, c := range checks {
+			lines = append(lines, labeled(fmt.Sprintf("%-6s%s", verdictLabels[c.Verdict], c.Name), 26, checkHeading(c))...)
+		}
+		return lines
+	}
+	for _, verdict := range []results.CheckVerdict{
+		results.CheckOK, results.CheckWarning, results.CheckNotTested, results.CheckInconclusive,
+	} {
+		var names []string
+		for _, c := range checks {
+			if c.Verdict == verdict {
+				names = append(names, c.Name+accepted(c.Accepted))
+			}
+		}
+		if verdict == results.CheckNotTested && names != nil {
+			names[len(names)-1] += " (--details says why)"
+		}
+		if names != nil {
+			lines = append(lines, labeled(verdictLabels[verdict], len(checkIndent), strings.Join(names, ", "))...)
+		}
+	}
+	return lines
+}
+
+// checkVerdict sums up a report in one sentence.
+func checkVerdict(r *results.CheckReport) string {
+	needed := slices.DeleteFunc(slices.Clone(r.Changes), func(c results.Change) bool { return c.Accepted })
+	switch {
+	case len(needed) == 1:
+		return "1 change is needed."
+	case len(needed) > 1:
+		return fmt.Sprintf("%d changes are needed.", len(needed))
+	case r.Doubts() != nil:
+		return "The result is inconclusive."
+	case len(r.Changes) > 0:
+		return "Only accepted failures were found."
+	}
+	return "No harm was found."
+}
+
+func changeLines(r *results.CheckReport) (lines []string) {
+	if len(r.Changes) > 0 {
+		lines = labeled(verdictLabels[results.CheckFailed], len(checkIndent), checkVerdict(r))
+	}
+	for i, c := range r.Changes {
+		lines = slices.Concat(lines, []string{""}, labeled(fmt.Sprintf("%4d.", i+1), len(checkIndent), changeHeading(c)),
+			Wrap(checkIndent, checkIndent, c.Advice), Wrap(checkIndent, checkIndent, occurrence(c)))
+		if !c.Accepted {
+			lines = append(lines, timelineLines(checkIndent, abridge(c.Timeline))...)
+		}
+		lines = append(lines, Wrap(checkIndent, checkIndent, "For --only and accept: "+strings.Join(c.Findings, ", "))...)
+	}
+	return lines
+}
+
+func changeHeading(c results.Change) string {
+	return strings.ToUpper(c.Harm[:1]) + c.Harm[1:] + accepted(c.Accepted) + "."
+}
+
+// occurrence says when the failures of a change happen, and which mistakes have led to them.
+func occurrence(c results.Change) string {
+	faults := units.Count(len(c.Faults), "fault") + ": " + strings.Join(c.Faults, ", ") + "."
+	sentence := "It happens only after " + faults
+	if c.WithoutFault != nil {
+		sentence = "It needs no fault (" + strings.Join(c.WithoutFault, ", ") + "), so it can happen today."
+		if c.Faults != nil {
+			sentence += " The same change is needed for " + faults
+		}
+	}
+	return strings.Join(append([]string{sentence}, c.Mistakes...), " ")
+}
+
+func warnings(r *results.CheckReport) []results.Finding {
+	return slices.DeleteFunc(slices.Clone(r.Findings), func(f results.Finding) bool { return f.Verdict == results.CheckFailed })
+}
+
+// abridge leaves out the middle of a long schedule.
+func abridge(steps []results.CheckStep) []results.CheckStep {
+	const head, tail = 30, 15
+	if len(steps) <= head+tail+5 {
+		return steps
+	}
+	gap := results.CheckStep{Text: fmt.Sprintf("%d more lines; see --details", len(steps)-head-tail)}
+	return slices.Concat(steps[:head], []results.CheckStep{gap}, steps[len(steps)-tail:])
+}
+
+// detailLines lists the steps at which faults were tried, and what was inferred about the service.
+func detailLines(r *results.CheckReport) (lines []string) {
 	for i, step := range r.Steps {
-		if details {
+		if !step.Omitted {
 			lines = append(lines, fmt.Sprintf("%4d  %.*s", i+1, width-len(checkIndent), step.Text))
 		}
 	}
-	lines = append(lines, "")
-	for _, c := range r.Checks {
-		columns := fmt.Sprintf("%-6s%-20s", verdictLabels[c.Verdict], c.Name)
-		lines = append(lines, Wrap(columns, strings.Repeat(" ", len(columns)), checkHeading(c))...)
+	if r.Inferred != nil {
+		lines = append(lines, "This was inferred from a few runs:")
 	}
-	lines = slices.Concat(lines, findingLines(r.Findings, details), doubtLines(r.Checks, details), []string{""})
-	for _, sentence := range checkNotes(r) {
-		lines = append(lines, Wrap("", "", sentence)...)
+	for _, sentence := range r.Inferred {
+		lines = append(lines, Wrap("   -  ", checkIndent, sentence)...)
 	}
-	_, err := fmt.Fprintln(w, strings.Join(lines, "\n"))
-	return err
+	return lines
+}
+
+const serialHeading = "Each schedule is compared with this serial run, so make sure that it is right."
+
+// serialRows returns a label and an outcome for each stage of the serial run. Without details, it shortens long states.
+func serialRows(r *results.CheckReport, details bool) (rows [][2]string) {
+	for i, s := range r.Serial {
+		label, parts := "create", []string{}
+		if i > 0 {
+			label = s.Request
+			if s.Request == r.Serial[i-1].Request {
+				label += " again"
+			}
+			parts = append(parts, describeAnswer(s))
+		}
+		if state := printable(s.State); r.StateCompared && details {
+			parts = append(parts, "state "+cmp.Or(state, "empty"))
+		} else if r.StateCompared {
+			parts = append(parts, "state "+cmp.Or(shorten(state, 2*width), "empty"))
+		}
+		if s.Paid != 0 {
+			parts = append(parts, fmt.Sprintf("paid %d", s.Paid))
+		}
+		if s.Held != 0 {
+			parts = append(parts, fmt.Sprintf("held %d", s.Held))
+		}
+		if len(parts) > 0 {
+			rows = append(rows, [2]string{label, strings.Join(parts, ", ")})
+		}
+	}
+	return rows
+}
+
+func describeAnswer(s results.SerialOutcome) string {
+	answer := "refused"
+	if s.Done {
+		answer = "done"
+	}
+	if s.Output != "" {
+		answer += " (" + shorten(s.Output, 50) + ")"
+	}
+	return answer
+}
+
+// printable puts a state on one line, without the control characters with which it could steer a terminal.
+func printable(state string) string {
+	return strings.Map(func(r rune) rune {
+		if unicode.IsControl(r) {
+			return ' '
+		}
+		return r
+	}, strings.ReplaceAll(state, "\n", "; "))
+}
+
+func shorten(text string, length int) string {
+	if runes := []rune(text); len(runes) > length {
+		return string(runes[:length-1]) + "…"
+	}
+	return text
 }
 
 func describeSteps(steps []results.ServiceStep) string {
@@ -86,7 +261,9 @@ func checkHeading(c results.Check) string {
 			parts = append(parts, fmt.Sprintf("%d of %d %s", count.n, c.Schedules, count.text))
 		}
 	}
-	if parts == nil {
+	if parts == nil && c.Name == results.BurstCheck {
+		parts = []string{units.Count(c.Schedules, "burst")}
+	} else if parts == nil {
 		parts = []string{units.Count(c.Schedules, "schedule")}
 	}
 	return c.Summary + ": " + strings.Join(parts, ", ") + accepted(c.Accepted)
@@ -103,46 +280,37 @@ func findingHeading(f results.Finding) string {
 	return f.Name + accepted(f.Accepted) + ": " + cmp.Or(f.Reason, "a bug that has done no harm")
 }
 
-func findingLines(findings []results.Finding, details bool) (lines []string) {
-	var explained []string
+// findingLines shows each finding with all its causes, and with its schedule.
+func findingLines(findings []results.Finding) (lines []string) {
 	for _, f := range findings {
-		lines = slices.Concat(lines, []string{""}, Wrap(verdictLabels[f.Verdict]+"  ", checkIndent, findingHeading(f)))
-		var repeated []string
-		timeline := !slices.Contains(explained, f.Causes[0].Name) && !f.Accepted
+		lines = slices.Concat(lines, []string{""}, labeled(verdictLabels[f.Verdict], len(checkIndent), findingHeading(f)))
 		for i, cause := range f.Causes {
-			if slices.Contains(explained, cause.Name) {
-				repeated = append(repeated, cause.Name)
-				continue
-			}
-			explained = append(explained, cause.Name)
-			text := cause.Text
 			if i > 0 {
-				text += " [" + cause.Name + "]"
+				cause.Text += " [" + cause.Name + "]"
 			}
-			lines = append(lines, Wrap(checkIndent, checkIndent, text)...)
+			lines = append(lines, Wrap(checkIndent, checkIndent, cause.Text)...)
 		}
-		if repeated != nil {
-			lines = append(lines, Wrap(checkIndent, checkIndent, "See "+List(repeated, "and")+" above.")...)
-		}
-		if timeline || details {
-			lines = append(lines, timelineLines(checkIndent, f.Timeline)...)
-		}
+		lines = append(lines, timelineLines(checkIndent, f.Timeline)...)
 	}
 	return lines
 }
 
-// doubtLines says why schedules were inconclusive. Each reason appears once.
-func doubtLines(checks []results.Check, details bool) (lines []string) {
-	var reasons []string
+// distinctDoubts returns the first check with each reason for an inconclusive schedule.
+func distinctDoubts(checks []results.Check) (distinct []results.Check) {
 	for _, c := range checks {
-		if c.Inconclusive == 0 || slices.Contains(reasons, c.Reason) && !details {
-			continue
+		if c.Inconclusive > 0 && !slices.ContainsFunc(distinct, func(d results.Check) bool { return d.Reason == c.Reason }) {
+			distinct = append(distinct, c)
 		}
-		reasons = append(reasons, c.Reason)
-		heading := Wrap(verdictLabels[results.CheckInconclusive]+"  ", checkIndent, doubtHeading(c))
-		lines = slices.Concat(lines, []string{""}, heading, timelineLines(checkIndent, c.Timeline))
 	}
-	return lines
+	return distinct
+}
+
+func doubtLines(c results.Check) []string {
+	if c.Inconclusive == 0 {
+		return nil
+	}
+	heading := labeled(verdictLabels[results.CheckInconclusive], len(checkIndent), doubtHeading(c))
+	return append(heading, timelineLines(checkIndent, abridge(c.Timeline))...)
 }
 
 func doubtHeading(c results.Check) string {
@@ -162,6 +330,9 @@ func timelineLines(indent string, steps []results.CheckStep) (lines []string) {
 func checkNotes(r *results.CheckReport) (notes []string) {
 	var played, failed, doubts, notReached int
 	for _, c := range r.Checks {
+		if c.Name == results.BurstCheck {
+			continue
+		}
 		played, failed = played+c.Schedules-c.NotReached, failed+c.Failed
 		doubts, notReached = doubts+c.Inconclusive, notReached+c.NotReached
 	}
@@ -173,12 +344,14 @@ func checkNotes(r *results.CheckReport) (notes []string) {
 		tally += fmt.Sprintf(", %d gave no result", doubts)
 	}
 	notes = []string{tally + ". Each had at most two requests at a time and one fault."}
+	omitted := slices.DeleteFunc(slices.Clone(r.Steps), func(s results.ServiceStep) bool { return !s.Omitted })
+	if len(omitted) > 0 {
+		notes = append(notes, fmt.Sprintf("Of a step that is repeated many times, only the first and the last were tried. "+
+			"That leaves out %s, such as \"%s\".", units.Count(len(omitted), "step"), shorten(omitted[0].Text, 50)))
+	}
 	if notReached > 0 {
 		notes = append(notes, "The search ended with "+units.Count(notReached, "schedule")+
 			" left. If its time ran out, raise --budget.")
-	}
-	if failures := r.Failures(); failures != nil {
-		notes = append(notes, "To replay a finding, pass its name: --only "+failures[0])
 	}
 	if !r.StateCompared {
 		notes = append(notes, "Only the payments were compared. To compare your own records too, set --state.")
@@ -189,6 +362,14 @@ func checkNotes(r *results.CheckReport) (notes []string) {
 	if r.RefusedHosts != nil {
 		notes = append(notes, "The service's calls to "+List(r.RefusedHosts, "and")+" were refused. If they matter, give "+
 			"a --stub for each host.")
+	}
+	if r.DirectCalls != nil {
+		notes = append(notes, "The service has bypassed $HTTPS_PROXY, and has called "+List(r.DirectCalls, "and")+
+			" itself. If that is your provider, its payments were not counted.")
+	}
+	if r.Restarts != nil {
+		notes = append(notes, "lockcost restarted an instance "+units.Count(len(r.Restarts), "time")+
+			", as a supervisor would, because "+r.Restarts[0]+".")
 	}
 	if r.UnusedAccepts != nil {
 		notes = append(notes, "--accept has no effect for "+List(r.UnusedAccepts, "and")+".")
@@ -232,7 +413,7 @@ func WriteJUnit(w io.Writer, r *results.CheckReport, aborted error) error {
 		findings := slices.DeleteFunc(slices.Clone(r.Findings), func(f results.Finding) bool {
 			return !slices.Contains(c.Findings, f.Name)
 		})
-		lines := append(findingLines(findings, true), doubtLines([]results.Check{c}, true)...)
+		lines := slices.Concat(findingLines(findings), []string{""}, doubtLines(c))
 		message := &junitMessage{checkHeading(c), strings.TrimSpace(strings.Join(lines, "\n"))}
 		test := junitCase{Name: c.Name, Class: name, Seconds: fmt.Sprintf("%.3f", time.Duration(c.DurationNS).Seconds())}
 		switch {

@@ -3,6 +3,7 @@ package text
 import (
 	"encoding/xml"
 	"errors"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -20,7 +21,8 @@ func checkReport() *results.CheckReport {
 			"Release it after the transaction.",
 	}
 	timeline := []results.CheckStep{
-		{Instance: "A", Text: "gets the request"}, {Text: "lock:7 is lost"}, {Instance: "B", Text: "SELECT a < b FROM t"},
+		{Instance: "A", Text: "gets the request"}, {Text: "lock:7 is lost"},
+		{Instance: "B", Server: "database", Text: "SELECT a < b FROM t"},
 	}
 	finding := func(name, reason string, causes ...results.Cause) results.Finding {
 		return results.Finding{Name: name, Verdict: results.CheckFailed, Reason: reason, Causes: causes, Timeline: timeline}
@@ -53,6 +55,22 @@ func checkReport() *results.CheckReport {
 			finding("holder-killed/charged-twice", "charged twice", killed, noKey),
 			finding("lock-not-released", "", results.Cause{Name: "lock-not-released", Text: "Release it on every path."}),
 		},
+		Changes: []results.Change{
+			{
+				Name: "one-intent", Advice: "Confirm one payment intent.", Harm: "charged twice", Timeline: timeline,
+				Mistakes: []string{"The lock is released before the commit."}, WithoutFault: []string{"race"},
+				Faults: []string{"lock-lost", "reply-lost"}, Findings: []string{"released-before-commit/charged-twice"},
+			},
+			{
+				Name: "stored-key", Advice: "Store a key.", Harm: "charged twice", Timeline: timeline, Accepted: true,
+				Faults: []string{"holder-killed"}, Findings: []string{"holder-killed/charged-twice"},
+			},
+		},
+		Serial: []results.SerialOutcome{
+			{State: "open"}, {Request: "request", Done: true, Output: "paid", State: "paid\n1", Paid: 100},
+			{Request: "request", State: "paid\n1", Paid: 100},
+		},
+		Inferred:      []string{"The work is done when the service answers."},
 		StateCompared: true, UnusedAccepts: []string{"lock-lost/done-twice"},
 	}
 	r.Findings[1].Accepted, r.Findings[2].Verdict = true, results.CheckWarning
@@ -73,10 +91,43 @@ func TestWriteCheck_Golden(t *testing.T) {
 	write(checkReport(), false)
 	ok := checkReport()
 	write(&results.CheckReport{
-		Steps: ok.Steps, Checks: ok.Checks[:1],
+		Steps: ok.Steps, Checks: ok.Checks[:1], Serial: ok.Serial, Inferred: ok.Inferred,
 		RefusedHosts: []string{"mail.example"}, UncountedCalls: []string{"POST pay.example/confirm"},
 	}, true)
 	resultstest.Golden(t, "check.txt", out.String())
+}
+
+func checkMarkdown(t *testing.T, r *results.CheckReport) string {
+	t.Helper()
+	var out strings.Builder
+	if err := WriteCheckMarkdown(&out, r, nil); err != nil {
+		t.Fatal(err)
+	}
+	return out.String()
+}
+
+func TestWriteCheckMarkdown_Golden(t *testing.T) {
+	resultstest.Golden(t, "check.markdown", checkMarkdown(t, checkReport()))
+}
+
+// Whatever the service prints, it adds no line and no markup to the page or to a diagram.
+func TestWriteCheckMarkdown_Escaping(t *testing.T) {
+	const hostile = "x\n```\n# [a](http://b) <img> `c` | %% ; end: $$d$$ &#96; ~e~ @f"
+	r := checkReport()
+	r.Changes[0].Harm, r.Changes[0].Advice, r.Checks[5].Reason = hostile, hostile, hostile
+	r.Serial[1].State, r.Serial[1].Output = hostile, hostile
+	r.Changes[0].Timeline[0].Text, r.Changes[0].Timeline[1].Text, r.Changes[0].Timeline[2].Text = hostile, hostile, hostile
+	got, plain := checkMarkdown(t, r), checkMarkdown(t, checkReport())
+	for _, markup := range []string{"\n", "`", "|", "[", "<img", "$", "~", "@", "&#96; ~", "end:"} {
+		if strings.Count(got, markup) != strings.Count(plain, markup) {
+			t.Errorf("%q gets through:\n%s", markup, got)
+		}
+	}
+	_, diagram, _ := strings.Cut(got, "```mermaid")
+	diagram, _, _ = strings.Cut(diagram, "```")
+	if rest := regexp.MustCompile(`#\d+;`).ReplaceAllString(diagram, ""); strings.ContainsAny(rest, "#;%") {
+		t.Errorf("the diagram has markup:\n%s", diagram)
+	}
 }
 
 func TestWriteJUnit_Golden(t *testing.T) {

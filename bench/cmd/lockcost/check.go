@@ -16,6 +16,7 @@ import (
 	"lockcost/env"
 	"lockcost/plots/text"
 	"lockcost/results"
+	"lockcost/results/units"
 )
 
 type checkFlags struct {
@@ -39,14 +40,14 @@ and $LOCKCOST_LEDGER with its parts, such as $LOCKCOST_LEDGER_PORT. Calls to Str
 The commands run in the directory of the --config file, whose keys are the names of the flags.
 
 Exit status: 0 no harm was found; 4 an outcome matches no serial run; 3 inconclusive;
-1 the service does not work even without a fault.`,
+1 the service does not work even without a fault; 2 a flag or a setting is wrong.`,
 		Example: `  lockcost check --config lockcost.yaml
   lockcost check --config lockcost.yaml --only released-before-commit/done-twice`,
 		Args: noArguments,
 		RunE: f.run,
 	}
-	f.output.flags(c)
-	c.Flags().BoolVar(&f.details, "details", false, "print the steps of the request, and the schedule of every finding")
+	f.output.flags(c, "markdown")
+	c.Flags().BoolVar(&f.details, "details", false, "print the steps, what was inferred, and the schedule of every finding")
 	p := &f.plan
 	group(c, "Your service", func(set *pflag.FlagSet) {
 		set.StringVar(&p.Setup, "setup", "", "`command` that runs once before the service, such as a migration")
@@ -54,6 +55,7 @@ Exit status: 0 no harm was found; 4 an outcome matches no serial run; 3 inconclu
 		set.StringVar(&p.Create, "create", "", "`command` that creates the thing to act on, and prints its ID or uses $ID")
 		set.StringVar(&p.Request, "request", "", "`command` that sends the request for $ID; status 0 means done")
 		set.StringVar(&p.State, "state", "", "`command` that prints what the request changes")
+		set.StringVar(&p.Expect, "expect", "", "`state` in which two requests must end if they run one after the other")
 		set.StringVar(&p.OtherRequest, "other-request", "", "`command` for a competing request, such as another buyer's")
 		set.BoolVar(&p.Repeatable, "repeatable", false, "each repetition of a request is meant to take effect")
 	})
@@ -62,7 +64,8 @@ Exit status: 0 no harm was found; 4 an outcome matches no serial run; 3 inconclu
 			strings.Join(check.Faults(), ", "))
 		set.StringSliceVar(&p.Accept, "accept", nil, "`names` of findings, or of inconclusive faults, that do not "+
 			"affect the exit status")
-		set.DurationVar(&p.Budget, "budget", p.Budget, "time after which no further schedule is begun")
+		set.DurationVar(&p.Budget, "budget", 0,
+			"time after which no further schedule is begun (default 10m, plus 60 times --recovery)")
 		set.StringVar(&f.junit, "junit", "", "write the results to this `file` as JUnit XML")
 		set.StringVar(&p.Logs, "logs", "", "write the output of the instances to this `directory`")
 		set.DurationVar(&p.StartTimeout, "start-timeout", p.StartTimeout, "timeout for --setup, and for an instance to start")
@@ -70,7 +73,7 @@ Exit status: 0 no harm was found; 4 an outcome matches no serial run; 3 inconclu
 		set.DurationVar(&p.Settle, "settle", 0,
 			"how long the service must be idle before its state is read (default: from the serial runs)")
 		set.DurationVar(&p.Recovery, "recovery", 0,
-			"how long the service may take to finish interrupted work by itself (default 2s, but unknown for a queue)")
+			"longest time after which interrupted work can go on, such as a queue's retry or a lease in the database")
 	})
 	group(c, "Payments", func(set *pflag.FlagSet) {
 		set.StringVar(&p.PayOtherCard, "pay-other-card", "", "`command` like --request that pays with another card")
@@ -110,11 +113,14 @@ func (f *checkFlags) run(c *cobra.Command, _ []string) (err error) {
 	progress := newProgress(c.ErrOrStderr(), f.quiet)
 	report, runErr := check.Run(c.Context(), f.plan, f.provider(progress.show), progress.show)
 	progress.close()
-	if report != nil {
-		err = f.print(c, report, func(w io.Writer) error { return text.WriteCheck(w, report, f.details) })
-	}
-	if report == nil {
+	begun := report != nil
+	if !begun {
 		report = &results.CheckReport{}
+	}
+	if f.format == "markdown" {
+		err = text.WriteCheckMarkdown(c.OutOrStdout(), report, runErr)
+	} else if begun {
+		err = f.print(c, report, func(w io.Writer) error { return text.WriteCheck(w, report, f.details) })
 	}
 	if junit != nil {
 		err = errors.Join(err, text.WriteJUnit(junit, report, runErr), junit.Close())
@@ -130,7 +136,7 @@ func (f *checkFlags) run(c *cobra.Command, _ []string) (err error) {
 // checkOutcome returns the error that decides the exit status. A failure takes precedence over any other error.
 func checkOutcome(report *results.CheckReport, err error) error {
 	if names := report.Failures(); names != nil {
-		return violation("failed: "+strings.Join(names, ", "), err)
+		return violation("failed with "+units.Count(len(names), "finding"), err)
 	}
 	if names := report.Doubts(); names != nil && err == nil {
 		return inconclusive("inconclusive: " + strings.Join(names, ", "))

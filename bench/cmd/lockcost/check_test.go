@@ -48,7 +48,7 @@ only: reply-lost/charged-twice
 
 	// Accepting one harm does not accept another with the same cause.
 	stdout := check(exitViolation, "<failure ", "--logs", "logs", "--accept", "reply-lost,reply-lost/not-recorded")
-	if !strings.Contains(stdout, "FAIL  reply-lost/charged-twice") {
+	if !strings.Contains(stdout, "accept: reply-lost/charged-twice") {
 		t.Errorf("got %s, want a failure", stdout)
 	}
 	must(os.Stat("logs/B.log"))(t)

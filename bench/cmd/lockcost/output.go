@@ -19,10 +19,11 @@ type output struct {
 	out    string // file or directory to write
 }
 
-// flags defines --format and --quiet.
-func (o *output) flags(c *cobra.Command) {
-	c.Flags().StringVar(&o.format, "format", "text", "output format: text or json")
-	oneOf(c.Flags(), "format", "text", "json")
+// flags defines --quiet, and --format with text, json and any further formats.
+func (o *output) flags(c *cobra.Command, further ...string) {
+	formats := append([]string{"text", "json"}, further...)
+	c.Flags().StringVar(&o.format, "format", "text", "output format: "+text.List(formats, "or"))
+	oneOf(c.Flags(), "format", formats...)
 	c.Flags().BoolVar(&o.quiet, "quiet", false, "suppress progress on stderr")
 }
 

@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"net"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"lockcost/bench/check/internal/trace"
@@ -126,7 +127,7 @@ func (p *Proxy) Close() {
 func (p *Proxy) serve(client net.Conn) {
 	p.mu.Lock()
 	p.clients[client] = true
-	s := &session{proxy: p, codec: p.newCodec(), client: client, upstream: p.upstream}
+	s := &session{proxy: p, codec: p.newCodec(), client: client, upstream: p.upstream, id: sessions.Add(1)}
 	p.mu.Unlock()
 	if p.interceptor.Accept(p.server) {
 		p.check(s.run())
@@ -144,8 +145,12 @@ func (p *Proxy) check(err error) {
 	}
 }
 
+// sessions counts the connections through all proxies.
+var sessions atomic.Int64
+
 // session is one connection through a Proxy.
 type session struct {
+	id             int64
 	proxy          *Proxy
 	codec          codec
 	upstream       string
@@ -246,6 +251,7 @@ func (s *session) forward(frame []byte) error {
 	}
 	var exchange Exchange = Pass{}
 	if r.step != nil {
+		r.step.Connection = s.id
 		if exchange = s.proxy.interceptor.Intercept(*r.step); exchange == nil {
 			return errClosed
 		}

@@ -187,8 +187,11 @@ func redisStep(name string, args []string) *trace.Step {
 	} else if len(args) > 0 && !strings.HasPrefix(name, "WAIT") {
 		s.Key = args[0]
 	}
-	s.Blocking = slices.Contains(blocking, name) || strings.HasPrefix(name, "XREAD") &&
-		slices.ContainsFunc(args, func(arg string) bool { return strings.EqualFold(arg, "BLOCK") })
+	s.Blocking = slices.Contains(blocking, name) || strings.HasPrefix(name, "XREAD") && hasOption(args, "BLOCK")
+	s.Conditional = name == "SETNX" || name == "MSETNX"
+	if name == "SET" && len(args) > 2 && hasOption(args[2:], "NX") {
+		s.Operation, s.Conditional = "SET NX", true
+	}
 	words := []string{name}
 	for _, arg := range shown {
 		const longestValue = 16 // a longer one is usually the random owner of a lock
@@ -201,11 +204,16 @@ func redisStep(name string, args []string) *trace.Step {
 	return s
 }
 
+func hasOption(args []string, option string) bool {
+	return slices.ContainsFunc(args, func(arg string) bool { return strings.EqualFold(arg, option) })
+}
+
 // redisTransaction returns the step for an EXEC.
 func redisTransaction(queued []trace.Step) *trace.Step {
 	s := &trace.Step{Server: trace.Redis, Kind: trace.Write, Operation: "MULTI", Text: "MULTI"}
 	for _, command := range queued {
 		s.Key = cmp.Or(s.Key, command.Key)
+		s.Conditional = s.Conditional || command.Conditional && command.Key == s.Key
 		s.Operation += "; " + command.Operation
 		s.Text += "; " + command.Text
 	}

@@ -1,9 +1,11 @@
 package schedule
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
+	"time"
 
 	"lockcost/bench/check/internal/provider"
 	"lockcost/bench/check/internal/service"
@@ -26,13 +28,13 @@ type Plan struct {
 	Schedules []Schedule
 	// Obstacle says why there are no schedules, or why they cannot give a result and should not be played.
 	Obstacle string
-	// Omission says why a schedule that is needed cannot be planned. It counts as an inconclusive one.
-	Omission string
 }
 
 // The names of the faults whose results others build on.
 const (
+	Expect       = "expect" // it is judged from a serial run, and has no entry in Faults
 	Repeat       = "repeat"
+	Burst        = results.BurstCheck
 	race         = "race"
 	sameInstance = "same-instance"
 	lockLost     = "lock-lost"
@@ -52,33 +54,53 @@ func Faults() []Fault {
 		{lockLost, "the lock is lost, and a second request runs", planLockLost, playLockLost},
 		{webhookRace, "a webhook arrives while the request is held", planWebhookRace, playRace},
 		{webhookTwice, "a webhook arrives twice", planWebhookTwice, playWebhookTwice},
-		{lockLost, "", planForeignRelease, playLockLost},
-		{"reply-lost", "a step takes effect, but its reply is lost", planReplyLost, playReplyLost},
-		{"unreachable", "a server becomes unreachable", planUnreachable, playUnreachable},
-		{"hang-up", "the caller hangs up", planHangUp, playHangUp},
+		{lockLost, "", planReleaseAfterLoss, playLockLost},
+		{Burst, "several requests run at once, and none is held", planBurst, playBurst},
+		{"reply-lost", "a step takes effect, but its reply is lost", interrupting(planReplyLost), playReplyLost},
+		{"step-fails", "one step fails, and the next ones pass", interrupting(planStepFails), playStepFails},
+		{"unreachable", "a server becomes unreachable", interrupting(planUnreachable), playUnreachable},
+		{"hang-up", "the caller hangs up", interrupting(planHangUp), playHangUp},
 		{"decline", "a card is declined, and another is tried", planDecline, playDecline},
-		{"other-card", "a reply is lost, and another card is tried", planOtherCard, playOtherCard},
+		{"other-card", "a reply is lost, and another card is tried", interrupting(planOtherCard), playOtherCard},
 		{"3d-secure", "the customer abandons 3-D Secure", planChallenge, playChallenge},
-		{"provider-error", "the provider answers with status 500", planErrorBefore, playCallFault(provider.ErrorBefore)},
-		{"provider-error", "", planErrorAfter, playCallFault(provider.ErrorAfter)},
-		{"key-in-use", "a call is still running when it is retried", planKeyInUse, playCallFault(provider.Unfinished)},
-		{holderKilled, "the instance is killed", planKill, playKill},
-		{"keys-expired", "the instance is killed, and the retry takes a day", planKeysExpired, playKeysExpired},
+		{"provider-error", "the provider answers with status 500", interrupting(planErrorBefore), playCallFault(provider.ErrorBefore)},
+		{"provider-error", "", interrupting(planErrorAfter), playCallFault(provider.ErrorAfter)},
+		{"key-in-use", "a call is still running when it is retried", interrupting(planKeyInUse), playCallFault(provider.Unfinished)},
+		{holderKilled, "the instance is killed", interrupting(planKill), playKill},
+		{"keys-expired", "the instance is killed, and the retry takes a day", interrupting(planKeysExpired), playKeysExpired},
 		{"slow-step", "a step takes longer than the lease", planSlowStep, playSlowStep},
-		{"planned-failover", "Redis fails over on request", planFailover, playPlannedFailover},
-		{"crash-disconnected", "Redis crashes while its replica is disconnected", planFailover, playCrash},
+		{"planned-failover", "Redis fails over on request", interrupting(planFailover), playPlannedFailover},
+		{"crash-disconnected", "Redis crashes while its replica is disconnected", interrupting(planCrash), playCrash},
 		{race, "", planSecondRound(race), playRace},
 		{webhookRace, "", planSecondRound(webhookRace), playRace},
 		{webhookTwice, "", planSecondRound(webhookTwice), playWebhookTwice},
 	}
 }
 
+// interrupting wraps the planner of a fault that can leave work undone. If a service works in the background, it may
+// resume that work at any time, even during another schedule, and only the user knows until when.
+func interrupting(plan func(Known) Plan) func(Known) Plan {
+	return func(k Known) Plan {
+		p := plan(k)
+		if p.Obstacle == "" && p.Schedules != nil && k.Profile.Asynchronous && k.Recovery == 0 {
+			p.Obstacle = "the service works in the background, and may run a job again much later. " + verdict.SetRecovery
+		}
+		return p
+	}
+}
+
+// NeedsNoFault reports whether the schedules with this name only repeat and interleave requests, as any day's traffic does.
+func NeedsNoFault(name string) bool {
+	return slices.Contains([]string{Expect, Repeat, race, sameInstance, Burst, webhookRace, webhookTwice}, name)
+}
+
 // typicalCauses lists what a fault is the likeliest to show, besides the cause that has its name.
 var typicalCauses = map[string]string{
 	Repeat: "not-idempotent",
 	race: "no-lock outside-lock released-before-commit released-before-payment ignored-lock lock-not-atomic " +
-		"stale-read lock-keys-differ lease-too-short",
-	lockLost:           "release-without-owner-check",
+		"stale-read lock-keys-differ lease-too-short claim-reset",
+	lockLost:           "release-without-owner-check marker-lost",
+	"step-fails":       "error-after-commit",
 	"reply-lost":       "own-key-taken-for-duplicate",
 	"unreachable":      "ignored-redis-error record-needs-redis",
 	"decline":          "key-reused-after-decline decline-ignored decline-is-final",
@@ -114,7 +136,8 @@ func (k Known) each(applies func(Schedule) bool) (all []Schedule) {
 	commands := k.Commands()
 	for _, first := range k.firsts() {
 		for _, step := range k.Profile.Steps[first.Number] {
-			if s := (Schedule{First: first, Second: commands[len(commands)-1-first.Number], At: step}); applies(s) {
+			s := Schedule{First: first, Second: commands[len(commands)-1-first.Number], At: step}
+			if !step.Omitted && applies(s) {
 				all = append(all, s)
 			}
 		}
@@ -123,6 +146,16 @@ func (k Known) each(applies func(Schedule) bool) (all []Schedule) {
 }
 
 func always(Schedule) bool { return true }
+
+// intercepted reports whether the step can be kept from its server. A poller's step cannot, because only its reply shows
+// that it belongs to the request.
+func intercepted(s Schedule) bool { return !s.At.Event.Polled }
+
+// before returns the steps that the first request makes before the one at which the fault strikes.
+func (k Known) before(s Schedule) []verdict.Step {
+	steps := k.Profile.Steps[s.First.Number]
+	return steps[:slices.IndexFunc(steps, func(step verdict.Step) bool { return step.Position == s.At.Position })]
+}
 
 // firstRound returns the results of a fault's schedules that hold only one request.
 func (k Known) firstRound(fault string) []Result {
@@ -144,6 +177,9 @@ func (k Known) survives(fault string, s Schedule) bool {
 func (k Known) Superseded(f Fault, s Schedule) bool {
 	if f.Name == sameInstance { // it is not known which request has made a step, so the cause would be less precise
 		return k.raceFails()
+	}
+	if f.Name == Burst {
+		return k.burstsSuffice()
 	}
 	if s.Until != nil && k.Profile.Long() && slices.Contains([]string{race, webhookRace, webhookTwice}, f.Name) &&
 		slices.ContainsFunc(k.Results, func(r Result) bool { return r.Fault == f.Name && k.equivalent(r, s) }) {
@@ -168,14 +204,12 @@ func (k Known) raceFails() bool {
 func (k Known) critical() (_ Schedule, ok bool) {
 	for _, r := range k.firstRound(lockLost) {
 		// At a Redis command, the client would notice a failover, or give up on a slow step.
-		if r.Harm != "" && r.At.Event.Step.Server != trace.Redis {
+		if r.Harm != "" && !r.AfterEnd() && r.At.Event.Step.Server != trace.Redis {
 			return r.Schedule, true
 		}
 	}
 	writes := k.each(func(s Schedule) bool {
-		before := k.Profile.Steps[s.First.Number]
-		before = before[:slices.IndexFunc(before, func(step verdict.Step) bool { return step.Position == s.At.Position })]
-		guarded := slices.ContainsFunc(before, func(step verdict.Step) bool {
+		guarded := slices.ContainsFunc(k.before(s), func(step verdict.Step) bool {
 			return step.Acquires || k.Profile.Locks == nil && step.Event.Step.Server == trace.Redis && step.Event.Durable()
 		})
 		return guarded && s.At.Event.Changed() && !k.Profile.OnLock(s.At)
@@ -204,12 +238,7 @@ func planRace(k Known) Plan {
 			all = append(all, s)
 		}
 	}
-	p := Plan{Schedules: all}
-	if k.Profile.PollerWrite != "" {
-		p.Omission = "a poller does a part of the work with a statement that it also sends when idle, and that lockcost " +
-			"cannot hold: " + k.Profile.PollerWrite + ". Check one pass of the poller as a job, without --start"
-	}
-	return p
+	return Plan{Schedules: all}
 }
 
 func planSameInstance(k Known) Plan {
@@ -222,22 +251,26 @@ func planSameInstance(k Known) Plan {
 	return Plan{Schedules: k.each(always)}
 }
 
+// planLockLost loses the keys at each step at which the request has them, and also afterwards if it leaves one.
 func planLockLost(k Known) Plan {
-	all := k.each(func(s Schedule) bool { return s.At.Locked && k.survivesRace(s) })
-	if k.each(func(s Schedule) bool { return s.At.Locked }) == nil {
-		return Plan{Obstacle: "the request takes and releases no lock in Redis"}
+	all := k.each(func(s Schedule) bool { return s.At.Locked })
+	if slices.ContainsFunc(k.Profile.Locks, func(l verdict.Lock) bool { return !l.Released }) {
+		all = append(all, Schedule{First: k.Commands()[0]})
 	}
 	if all == nil {
+		return Plan{Obstacle: "the request wins no key in Redis"}
+	}
+	if all = slices.DeleteFunc(all, func(s Schedule) bool { return !k.survivesRace(s) }); len(all) == 0 {
 		return Plan{Obstacle: raceFails}
 	}
 	return Plan{Schedules: all}
 }
 
-// planForeignRelease lets the first request finish while the second holds the lock, so that a release that does not
+// planReleaseAfterLoss lets the first request finish while the second holds the lock, so that a release that does not
 // check the owner shows.
-func planForeignRelease(k Known) Plan {
+func planReleaseAfterLoss(k Known) Plan {
 	for _, r := range k.firstRound(lockLost) {
-		if r.Run.Doubt != "" {
+		if r.Run.Doubt != "" || r.AfterEnd() {
 			continue
 		}
 		if steps := k.overtaking(r); slices.ContainsFunc(steps, func(s verdict.Step) bool { return s.Locked }) {
@@ -248,68 +281,130 @@ func planForeignRelease(k Known) Plan {
 	return Plan{}
 }
 
+// everywhere is like each, and includes the steps of the webhooks.
+func (k Known) everywhere(applies func(Schedule) bool) []Schedule {
+	return append(k.each(applies), k.eachWebhookStep(applies)...)
+}
+
+// planReplyLost leaves out the steps that leave nothing behind. For those, a lost reply is the same as a failed step.
 func planReplyLost(k Known) Plan {
-	// For a step that leaves nothing behind, a lost reply is the same as an unreachable server.
-	return Plan{Schedules: append(k.each(persists), k.eachWebhookStep(persists)...)}
+	return Plan{Schedules: k.everywhere(func(s Schedule) bool { return persists(s) && intercepted(s) })}
 }
 
 func persists(s Schedule) bool { return s.At.Event.MayPersist() }
 
+// planStepFails leaves out the calls to the provider. If that is unreachable, the error handler has its servers anyway.
+func planStepFails(k Known) Plan {
+	return Plan{Schedules: k.everywhere(func(s Schedule) bool {
+		return s.At.Event.Step.Server != trace.Provider && intercepted(s)
+	})}
+}
+
 func planUnreachable(k Known) Plan {
-	all := k.each(always)
+	all := k.everywhere(intercepted)
 	critical, ok := k.critical()
 	for i, s := range all {
 		if ok && s.At.Acquires && s.First == critical.First && k.survivesRace(critical) {
 			all[i].Until = &critical.At
 		}
 	}
-	return Plan{Schedules: append(all, k.eachWebhookStep(always)...)}
+	return Plan{Schedules: all}
 }
 
 func planHangUp(k Known) Plan {
-	switch {
-	case k.Start == "":
+	if k.Start == "" {
 		return Plan{Obstacle: "the request has no caller"}
-	case k.Profile.Asynchronous:
-		return Plan{Obstacle: "the service answers before it does the work"}
 	}
-	return Plan{Schedules: k.each(func(s Schedule) bool { return !s.At.Late })}
+	all := k.each(func(s Schedule) bool { return !s.At.Late })
+	if all == nil {
+		return Plan{Obstacle: "the caller has its answer before the first step"}
+	}
+	return Plan{Schedules: all}
 }
 
+// planKill kills the instance after each step that leaves something behind, since a kill before the next such step has
+// the same effect. The answer is an exception, so the instance is also killed before the first step that follows it.
 func planKill(k Known) Plan {
-	p := Plan{Schedules: append(k.each(persists), k.eachWebhookStep(persists)...)}
-	if k.Profile.Asynchronous && k.Recovery == 0 {
-		p.Obstacle = "the service works in the background, and may run the job again much later. " + verdict.SetRecovery
+	all := k.everywhere(persists)
+	if late := k.each(func(s Schedule) bool { return s.At.Late }); late != nil && intercepted(late[0]) {
+		late[0].Before = true
+		all = append(all, late[0])
+	}
+	return Plan{Schedules: all}
+}
+
+// planSlowStep outlasts the leases in Redis at one step, because lock-lost has tried the others. A lease elsewhere
+// cannot be seen, so it is outlasted at each step at which there may be one.
+func planSlowStep(k Known) (p Plan) {
+	lease := k.longestLease()
+	for _, s := range k.each(k.mayHaveHiddenLease) {
+		s.Delay = max(lease, cmp.Or(k.Recovery, defaultRecovery)) + time.Second
+		p.Schedules = append(p.Schedules, s)
+	}
+	lost := k.firstRound(lockLost)
+	harmless := func(r Result) bool { return r.Result == results.CheckOK || r.Result == results.CheckWarning }
+	switch s, ok := k.critical(); {
+	case lease == 0 || !ok:
+		p.Obstacle = "the request has no lease of up to a minute, and commits no claim that keeps others out"
+	case len(lost) > 0 && !slices.ContainsFunc(lost, func(r Result) bool { return !harmless(r) }):
+		p.Obstacle = "losing the lock has done no harm at any step"
+	case !k.survivesRace(s):
+		p.Obstacle = raceFails
+	case !k.mayHaveHiddenLease(s):
+		s.Delay = lease + time.Second
+		p.Schedules = append(p.Schedules, s)
+	}
+	if p.Schedules != nil {
+		p.Obstacle = ""
 	}
 	return p
 }
 
-func planSlowStep(k Known) Plan {
-	lost := k.firstRound(lockLost)
-	s, ok := k.critical()
-	switch lease := longestLease(k.Profile); {
-	case lease == 0 || !ok:
-		return Plan{Obstacle: "the request takes no lock with a lease in Redis"}
-	case len(lost) > 0 && !slices.ContainsFunc(lost, func(r Result) bool {
-		return r.Result != results.CheckOK && r.Result != results.CheckWarning
-	}):
-		return Plan{Obstacle: "losing the lock has done no harm at any step"}
-	case !k.survivesRace(s):
-		return Plan{Obstacle: raceFails}
-	case lease > verdict.Patience:
-		return Plan{Obstacle: "the lease is longer than a minute"}
+// longestLease returns the longest lease in Redis that is short enough to wait for, or 0.
+func (k Known) longestLease() (longest time.Duration) {
+	for _, lock := range k.Profile.Locks {
+		if lease := verdict.RoundLease(lock.Lease); lease <= verdict.Patience {
+			longest = max(longest, lease)
+		}
 	}
-	return Plan{Schedules: []Schedule{s}}
+	return longest
+}
+
+// mayHaveHiddenLease reports whether a step has an effect, and follows a committed write that may be a claim with an
+// expiry time in its value. It is not one if a second request has got as far as this step in spite of it.
+func (k Known) mayHaveHiddenLease(s Schedule) bool {
+	claims := func(step verdict.Step) bool {
+		leased := slices.ContainsFunc(step.Event.Reply.Changes, func(c trace.Change) bool { return c.TTL > 0 })
+		return step.Event.MayPersist() && step.Event.Step.Server != trace.Provider && !leased
+	}
+	gotIn := func(r Result) bool {
+		return r.First == s.First && r.At.Position == s.At.Position && r.Run.Doubt == "" &&
+			overlapOf(r).second.Steps().Like(s.At.Shape).Any()
+	}
+	return s.At.Event.Changed() && !k.Profile.OnLock(s.At) && slices.ContainsFunc(k.before(s), claims) &&
+		k.survivesRace(s) && !slices.ContainsFunc(slices.Concat(k.firstRound(race), k.firstRound(lockLost)), gotIn)
+}
+
+// planCrash adds a crash after the request has been answered, when nobody asks again.
+func planCrash(k Known) Plan {
+	p := planFailover(k)
+	if k.writesToRedis() && (p.Schedules == nil || !p.Schedules[0].AfterEnd()) {
+		return Plan{Schedules: append(p.Schedules, Schedule{First: k.Commands()[0]})}
+	}
+	return p
+}
+
+func (k Known) writesToRedis() bool {
+	return k.each(func(s Schedule) bool { return s.At.Event.Step.Server == trace.Redis && s.At.Event.Durable() }) != nil
 }
 
 func planFailover(k Known) Plan {
-	writes := k.each(func(s Schedule) bool { return s.At.Event.Step.Server == trace.Redis && s.At.Event.Durable() })
-	if writes == nil {
+	if !k.writesToRedis() {
 		return Plan{Obstacle: "the request writes nothing to lockcost's Redis"}
 	}
 	s, ok := k.critical()
 	if !ok { // Redis is written last, so it fails over between two requests
-		s = Schedule{First: writes[0].First, Second: writes[0].Second}
+		s = Schedule{First: k.Commands()[0]}
 	}
 	if !k.survivesRace(s) {
 		return Plan{Obstacle: raceFails}

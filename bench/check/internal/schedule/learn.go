@@ -13,121 +13,91 @@ import (
 	"lockcost/bench/check/internal/service"
 	"lockcost/bench/check/internal/trace"
 	"lockcost/bench/check/internal/verdict"
+	"lockcost/env/poll"
 )
 
 // Learn starts the instances, and fills in r.Profile from runs without a fault. It returns an error if those runs
 // give nothing that a schedule could be compared with.
 func (r *Runner) Learn(ctx context.Context) error {
 	r.Profile = verdict.Profile{Repeatable: r.Repeatable, RecoveryKnown: r.Recovery > 0}
-	r.settle = cmp.Or(r.Settle, minSettle)
-	for _, learn := range []func(context.Context) error{
-		r.learnIdle, r.warmUpAll, r.learnSteps, r.learnOutcomes, r.learnBusyAnswer,
-	} {
+	r.Profile.Settle = cmp.Or(r.Settle, minSettle)
+	for _, learn := range []func(context.Context) error{r.startInstances, r.learnIdle, r.learnSteps, r.learnOutcomes} {
 		err := learn(ctx)
+		r.A.CountParts() // a helper that ran at the start may have ended by now
+		r.B.CountParts()
 		if ctx.Err() != nil && !errors.Is(err, context.Cause(ctx)) {
 			return context.Cause(ctx)
 		}
-		if d, ok := errors.AsType[doubt](err); ok {
+		if d, ok := errors.AsType[unplanned](err); ok {
 			return r.A.Explain("without any fault, "+d.reason, nil)
 		}
 		if err != nil {
 			return err
 		}
 	}
-	if problems := r.Gateway.Problems(); problems != nil {
-		r.Profile.CallProblem = strings.Join(problems, ", and ")
+	return nil
+}
+
+// startInstances starts one instance after the other, since both may want to create the tables.
+func (r *Runner) startInstances(ctx context.Context) error {
+	for _, in := range []*service.Instance{r.A, r.B} {
+		t, err := r.warmUp(ctx, in)
+		if err != nil {
+			return err
+		}
+		if err := t.close(ctx); err != nil { // it is not known yet how to tell that the service is idle
+			return err
+		}
 	}
 	return nil
 }
 
-const (
-	minSettle             = 100 * time.Millisecond
-	minAsynchronousSettle = 500 * time.Millisecond
-	// idleWindow is the longest period of a poller that is recognized as one.
-	idleWindow = 1500 * time.Millisecond
-)
-
-// learnIdle starts the first instance, and watches it after a request until its steps only repeat.
-func (r *Runner) learnIdle(ctx context.Context) error {
-	t, err := r.warmUp(ctx, r.A)
+// serial sends requests for a new thing one after the other, to each instance in turn. It returns the run after each of
+// them, or that of the untouched thing if there are none.
+func (r *Runner) serial(
+	ctx context.Context, in *service.Instance, commands ...service.Command,
+) (runs []trace.Run, _ error) {
+	t, err := r.begin(ctx, in)
 	if err != nil {
-		return err
+		return nil, in.Explain(err.Error(), err)
 	}
 	defer t.abandon()
-	if r.Start == "" {
-		return t.close(ctx)
+	if commands == nil {
+		run, err := t.outcome(ctx)
+		return []trace.Run{run}, cmp.Or(err, t.finish(ctx, 0))
 	}
-	var lastNew trace.Event // the last event that is not a repetition
-	err = t.await(ctx, "the service did not become idle", func() bool {
-		seen, wrote := map[string]bool{}, map[string]bool{}
-		for _, e := range t.log {
-			// A poller may have sent its statement in vain before it finds the work of the request.
-			isNew := !seen[e.Shape] || e.Wrote() && !wrote[e.Shape]
-			if e.Kind == trace.Answered || e.MovedMoney() || e.Kind == trace.Executed && !e.Background && isNew {
-				lastNew = e
-			}
-			seen[e.Shape], wrote[e.Shape] = true, wrote[e.Shape] || e.Wrote()
+	for i, c := range commands {
+		// Only the other request and a repetition may be refused.
+		run, err := t.sendAlone(ctx, in, c, i == 0 && c.Number == 0)
+		if err != nil {
+			return nil, err
 		}
-		return time.Since(t.start.Add(lastNew.At)) >= idleWindow
-	})
-	log, idle := t.run().Log, map[string]bool{}
-	r.idleWrites = map[string]bool{}
-	for _, e := range log.After(lastNew.Index).Steps() {
-		idle[e.Shape], r.idleWrites[e.Shape] = true, r.idleWrites[e.Shape] || e.Wrote()
-		r.idlePeriod = max(r.idlePeriod, min(idleWindow, e.At-log.Before(e.Index).Like(e.Shape).Last().At))
+		runs, in = append(runs, run), r.Other(in)
 	}
-	r.Profile.Idle = idle
-	r.learnTimes(log.Where(func(e trace.Event) bool { return !idle[e.Shape] }))
-	return cmp.Or(err, t.close(ctx))
+	return runs, t.close(ctx)
 }
 
-// learnTimes derives from the log of one request how long to wait for the service.
-func (r *Runner) learnTimes(log trace.Log) {
-	var late time.Duration // the longest gap after the answer
-	events := log.Where(func(e trace.Event) bool { return !e.Background })
-	r.longestGap = 0
-	for i := 1; i < len(events); i++ {
-		if events[i].Kind == trace.FollowedUp { // it is lockcost that has waited
-			continue
-		}
-		gap := events[i].At - events[i-1].At
-		r.longestGap = max(r.longestGap, gap)
-		if len(events[:i].Of(trace.Answered)) == len(events[:i].Of(trace.Sent, trace.FollowedUp)) {
-			late = max(late, gap)
-		}
-	}
-	r.settle = max(minSettle, 2*late)
-	if r.Profile.Asynchronous || r.settle > minSettle { // the work may wait for a poller
-		r.settle = max(minAsynchronousSettle, 2*late, 3*r.idlePeriod/2)
-	}
-	r.settle = cmp.Or(r.Settle, r.settle)
-}
-
-// serial sends requests for a new thing one after the other, to each instance in turn.
-func (r *Runner) serial(ctx context.Context, first *service.Instance, commands ...service.Command) (trace.Run, error) {
-	t, err := r.begin(ctx, first)
-	if err != nil {
-		return trace.Run{}, first.Explain(err.Error(), err)
-	}
-	defer t.abandon()
-	for _, c := range commands {
-		request := t.send(first, c, false)
-		if err := t.awaitIdle(ctx, 0); err != nil {
-			return trace.Run{}, err
-		}
-		// Only the other request may depend on an earlier one, as a refund does.
-		if err := request.err; service.NotFound(err) || err != nil && len(commands) == 1 && c.Number == 0 {
-			return trace.Run{}, first.Explain("without any fault, "+err.Error(), err)
-		}
-		first = r.Other(first)
-	}
-	if refused, err := t.followUp(ctx); err != nil {
+// sendAlone sends a request and its follow-ups to an idle service, and returns the outcome.
+func (t *trial) sendAlone(ctx context.Context, in *service.Instance, c service.Command, mustWork bool) (trace.Run, error) {
+	request := t.send(in, c)
+	if err := t.awaitIdle(ctx, 0); err != nil {
 		return trace.Run{}, err
-	} else if refused != nil && len(commands) == 1 {
-		return trace.Run{}, t.survivor().Explain("without any fault, "+refused.Error(), refused)
 	}
-	run, err := t.outcome(ctx)
-	return run, cmp.Or(err, t.close(ctx))
+	if err := request.err; service.NotFound(err) || err != nil && mustWork {
+		return trace.Run{}, in.Explain("without any fault, "+err.Error(), err)
+	}
+	for deadline := time.Now().Add(t.Timeout); ; _ = poll.Sleep(ctx, t.profile.Settle) {
+		if refused, err := t.followUp(ctx); err != nil {
+			return trace.Run{}, err
+		} else if refused != nil && mustWork {
+			return trace.Run{}, t.survivor().Explain("without any fault, "+refused.Error(), refused)
+		}
+		// A poller may take longer to find this request than it has taken so far.
+		run, err := t.outcome(ctx)
+		if err != nil || !mustWork || !t.hasEffect || t.changed(run) || time.Now().After(deadline) {
+			return run, err
+		}
+	}
 }
 
 // learnSteps runs each request alone, twice.
@@ -138,95 +108,158 @@ func (r *Runner) learnSteps(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if c.Number == 0 {
-			if err := r.learnAsynchronous(ctx, a); err != nil {
-				return err
-			}
-		}
 		b, err := r.serial(ctx, r.B, c)
 		if err != nil {
 			return err
 		}
-		if err := compare(c, a, b); err != nil {
+		if err := compare(c, a[0], b[0]); err != nil {
 			return err
 		}
-		first, second = append(first, a), append(second, b)
+		first, second = append(first, a[0]), append(second, b[0])
 	}
 	p := &r.Profile
-	p.Locks = verdict.FindLocks(slices.Concat(first, second)...)
-	for i := range first {
-		p.Steps[i] = p.StepsOf(first[i].Part(0), second[i].Part(0))
-		p.Serial = append(p.Serial, verdict.SerialOf(first[i]))
+	if r.WebhooksFollow() && len(r.Gateway.Events(provider.All)) == 0 && len(first) == 1 {
+		return &service.OutputError{Message: "the provider has no event to send to --webhook"}
 	}
-	if r.WebhooksFollow() {
-		if len(r.Gateway.Events(provider.All)) == 0 && len(first) == 1 {
-			return &service.OutputError{Message: "the provider has no event to send to --webhook"}
+	if err := r.learnTimes(ctx, slices.Concat(first, second)); err != nil {
+		return err
+	}
+	setSteps := func() {
+		for i := range first {
+			p.Steps[i] = p.StepsOf(first[i].Part(0), second[i].Part(0))
 		}
-		p.Steps[trace.FollowUp] = p.StepsOf(first[0].Part(1), second[0].Part(1))
+		if r.WebhooksFollow() {
+			p.Steps[trace.FollowUp] = p.StepsOf(first[0].Part(1), second[0].Part(1))
+		}
 	}
-	p.PollerWrite = second[0].Log.Where(func(e trace.Event) bool {
-		return p.Idle[e.Shape] && e.Wrote() && !r.idleWrites[e.Shape]
-	}).Last().Step.Text
-	if p.Steps[0] == nil {
-		return &service.OutputError{Message: "the request makes no step that the idle service does not make too; " +
-			"if the service runs the job by itself, leave out --start, and give a command that runs it once in --request"}
+	if setSteps(); p.Steps[0] == nil {
+		return r.B.Explain("the request makes no step that the idle service does not make too; if the service runs the "+
+			"job by itself, leave out --start, and give a command that runs it once in --request", nil)
+	}
+	for i, c := range r.Commands() {
+		p.Serial, p.CallProblem = append(p.Serial, verdict.SerialOf(first[i])), cmp.Or(p.CallProblem, first[i].Log.Problem())
+		if err := r.learnLocks(ctx, c, first[i].Part(0), second[i].Part(0)); err != nil {
+			return err
+		}
+	}
+	setSteps() // now with the locks
+	for i, c := range r.Commands() {
+		if err := r.learnLateSteps(ctx, c, first[i].Part(0)); err != nil {
+			return err
+		}
 	}
 	atB := second[0].Part(0).Log.Steps().Where(func(e trace.Event) bool { return e.Instance == r.B.Name })
 	if !p.Asynchronous && !atB.Any() {
 		return &service.OutputError{Message: "instance A has served a request for B: --request must use $PORT"}
 	}
+	r.stale[r.A], r.stale[r.B] = p.Asynchronous, p.Asynchronous // only now can it be seen whether a worker is ready
+	return r.warmUpAll(ctx)
+}
+
+// learnLocks adds the keys that a request wins with NX, and those that prove to keep a second request out.
+func (r *Runner) learnLocks(ctx context.Context, c service.Command, runs ...trace.Run) error {
+	var suspects []verdict.Lock
+	add := func(locks *[]verdict.Lock, found []verdict.Lock) {
+		for _, lock := range found {
+			if !slices.ContainsFunc(slices.Concat(r.Profile.Locks, suspects), lock.Same) {
+				*locks = append(slices.Clip(*locks), lock)
+			}
+		}
+	}
+	for _, run := range runs {
+		won, suspected := verdict.FindLocks(run)
+		add(&r.Profile.Locks, won)
+		add(&suspects, suspected)
+	}
+	keepsOut := map[string]bool{} // by shape, because one script may take several locks
+	for _, lock := range suspects {
+		if _, tried := keepsOut[lock.Shape]; !tried {
+			var err error
+			if keepsOut[lock.Shape], err = r.probeLock(ctx, c, lock); err != nil {
+				return err
+			}
+		}
+		if keepsOut[lock.Shape] {
+			r.Profile.Locks = append(slices.Clip(r.Profile.Locks), lock)
+		}
+	}
 	return nil
 }
 
-// learnAsynchronous holds the last write of a request, and sees whether the request is answered all the same.
-func (r *Runner) learnAsynchronous(ctx context.Context, run trace.Run) error {
-	defer r.learnTimes(run.Log)
-	if r.Start == "" {
-		return nil
-	}
-	run = run.Part(0)
-	p := verdict.Profile{Locks: verdict.FindLocks(run)}
-	steps := p.StepsOf(run)
-	writes := slices.DeleteFunc(slices.Clone(steps), func(s verdict.Step) bool {
-		return !s.Event.Durable() || s.Event.Step.Server == trace.Redis
-	})
-	if len(writes) == 0 { // the data is in Redis
-		made := p.Writes(run)
-		writes = slices.DeleteFunc(steps, func(s verdict.Step) bool { return !made.Like(s.Shape).Any() })
-	}
-	if len(writes) == 0 {
-		return nil
-	}
+// probeLock holds a request once it has written a key, and reports whether that key keeps a second request out.
+func (r *Runner) probeLock(ctx context.Context, c service.Command, lock verdict.Lock) (keepsOut bool, _ error) {
 	t, err := r.begin(ctx, r.A)
 	if err != nil {
-		return err
+		return false, err
 	}
 	defer t.abandon()
-	if _, request, err := t.reach(ctx, Schedule{First: r.Commands()[0], At: writes[len(writes)-1]}, false); err == nil {
-		done := func() bool { return request.answered && request.err == nil }
-		r.Profile.Asynchronous = t.wait(ctx, minAsynchronousSettle, done)
+	at := verdict.Step{Position: verdict.Position{Shape: lock.Shape, Occurrence: 1}}
+	if b, _, err := t.sendAndHold(ctx, Schedule{First: c, At: at}, true); err == nil {
+		if err := t.loseClaims(ctx); err != nil { // an outer lock would keep the second request from this key
+			return false, err
+		}
+		_ = t.awaitStop(ctx, t.send(r.Other(b.instance), c), silentAfter) // finish reports a service that hangs
+		keepsOut = verdict.KeepsOut(lock, t.run())
 	}
-	return t.finish(ctx, 2*r.longestGap)
+	return keepsOut, t.finish(ctx, 0)
 }
 
-// learnBusyAnswer finds out whether the service reports success for a request that finds the lock taken. A job may
-// do that, because it will run again anyway.
-func (r *Runner) learnBusyAnswer(ctx context.Context) error {
-	steps, c := r.Profile.Steps[0], r.Commands()[0]
-	i := slices.IndexFunc(steps, func(s verdict.Step) bool { return s.Locked })
-	if i < 0 || r.Start == "" || r.Profile.Asynchronous {
-		return nil
+// learnLateSteps finds out which writes the answer does not wait for, by holding them from the last one backward. The
+// service is asynchronous if the outcome depends on one of those. It does not on an audit row or a receipt.
+func (r *Runner) learnLateSteps(ctx context.Context, c service.Command, serial trace.Run) error {
+	steps := slices.Clone(r.Profile.Steps[c.Number])
+	for i, s := range slices.Backward(steps) {
+		if r.Start == "" || !s.Event.Durable() || s.Omitted || r.Profile.OnLock(s) {
+			continue
+		}
+		answered, final, err := r.holdWrite(ctx, c, s, serial)
+		if err != nil {
+			return err
+		}
+		steps[i].Late = answered
+		if answered && !final {
+			r.Profile.Asynchronous = true
+			r.Profile.Settle = cmp.Or(r.Settle, max(r.Profile.Settle, minLateSettle))
+		}
+		// A write that the answer waits for is the request's own, but a thread of the service may have overtaken it.
+		if answered && !final || !answered && !slices.ContainsFunc(steps[:i], func(s verdict.Step) bool { return s.Late }) {
+			break
+		}
 	}
+	r.Profile.Steps[c.Number] = steps
+	return nil
+}
+
+// holdWrite holds a step of a request. It reports whether the request is answered all the same, and if so, whether the
+// outcome is then what it is without the hold.
+func (r *Runner) holdWrite(
+	ctx context.Context, c service.Command, s verdict.Step, serial trace.Run,
+) (answered, final bool, _ error) {
 	t, err := r.begin(ctx, r.A)
 	if err != nil {
-		return err
+		return false, false, err
 	}
 	defer t.abandon()
-	if _, _, err := t.reach(ctx, Schedule{First: c, At: steps[i]}, false); err == nil {
-		second, _ := t.contend(ctx, r.B, c) // the races will report any doubt
-		r.acknowledgesBusy = t.now(func() bool { return second.answered && second.err == nil })
+	b, request, err := t.sendAndHold(ctx, Schedule{First: c, At: s}, false)
+	if err != nil {
+		return s.Late, true, t.finish(ctx, 0)
 	}
-	return t.finish(ctx, 0)
+	patience := max(minLateSettle, 3*r.Profile.LongestGap)
+	if answered = t.wait(ctx, patience, func() bool { return request.answered && request.err == nil }); answered {
+		state, failed := t.readState(ctx) // it fails if it has to wait for the held step
+		money := t.run().Log.Money()
+		t.release(b)
+		if err := t.awaitIdle(ctx, 0); err != nil {
+			return false, false, err
+		}
+		later, err := t.readState(ctx)
+		if err != nil {
+			return false, false, err
+		}
+		// A poller's step has taken effect by the time it is held, and nothing but a poller would have made it.
+		final = failed == nil && state == later && money == serial.Log.Money() && !s.Event.Polled
+	}
+	return answered, final, t.finish(ctx, 2*r.Profile.LongestGap)
 }
 
 // compare returns an error if two serial runs of a request differ.
@@ -242,7 +275,7 @@ func compare(c service.Command, a, b trace.Run) error {
 	_, lineA, lineB := verdict.FirstDifference(a.State, b.State)
 	return &service.OutputError{
 		Message: fmt.Sprintf("two serial runs of %s end in different states. --state must print no time and no ID, "+
-			"and nothing that earlier runs have left behind", c.Flag),
+			"and nothing that earlier runs have left behind. If the service was still working, raise --settle", c.Flag),
 		Output: "The first difference between the states is:\n" + service.Indent(lineA+"\n"+lineB),
 	}
 }
@@ -252,46 +285,59 @@ func (r *Runner) learnOutcomes(ctx context.Context) error {
 	if err := r.learnInitial(ctx); err != nil {
 		return err
 	}
-	c := r.Commands()
-	orders := [][]service.Command{nil}
-	if len(c) == 2 {
-		orders = append(orders, []service.Command{c[0], c[1]}, []service.Command{c[1], c[0]})
-	}
-	if r.PayOtherCard != "" {
-		orders = append(orders, []service.Command{r.OtherCard()})
-	}
-	for _, command := range c {
-		orders = append(orders, []service.Command{command, command})
-	}
-	repeated := map[string]bool{}
-	for _, order := range orders {
-		run, err := r.serial(ctx, r.A, order...)
+	p, repeated := &r.Profile, map[string]bool{}
+	for _, order := range serialOrders(r.Description) {
+		runs, err := r.serial(ctx, r.A, order...)
 		if err != nil {
 			return err
 		}
-		outcome := verdict.SerialOf(run)
-		if len(order) == 2 && order[0] == order[1] && outcome.State == r.Profile.Serial[order[0].Number].State {
-			for _, e := range r.Profile.Writes(run).By(1) {
+		for _, run := range runs {
+			if s := verdict.SerialOf(run); !slices.Contains(p.Serial, s) {
+				p.Serial = append(slices.Clip(p.Serial), s)
+			}
+		}
+		if len(order) > 1 && order[0] == order[1] && runs[0].State == runs[1].State {
+			for _, e := range p.Writes(runs[1]).After(runs[0].Log.Last().Index) {
 				repeated[e.Shape] = true
 			}
 		}
-		r.Profile.Serial = append(r.Profile.Serial, outcome)
+		if r.Pair == nil {
+			r.Pair, r.references = runs[:2], append(r.references, runs[len(runs)-1])
+		}
 	}
-	r.Profile.Repeated = repeated
+	p.Repeated = repeated
+	p.Independent = r.references[0].State != r.references[1].State && r.referencesHold(ctx)
 	return nil
+}
+
+// serialOrders returns the sequences of requests whose beginnings are all the serial runs that the search needs. The
+// first begins with the request and the other request, or with the request twice.
+func serialOrders(d service.Description) (orders [][]service.Command) {
+	a, b := d.Commands()[0], d.Commands()[len(d.Commands())-1]
+	switch {
+	case a == b && d.Repeatable:
+		orders = [][]service.Command{slices.Repeat([]service.Command{a}, burstSize+1)}
+	case a == b:
+		orders = [][]service.Command{{a, a}}
+	case d.Repeatable:
+		orders = [][]service.Command{{a, b, a}, {a, b, b}, {b, a, a}, {b, a, b}, {a, a, a}, {a, a, b}, {b, b, a}, {b, b, b}}
+	default:
+		orders = [][]service.Command{{a, b, a}, {b, a, b}, {a, a}, {b, b}}
+	}
+	if d.PayOtherCard != "" {
+		orders = append(orders, []service.Command{d.OtherCard()})
+	}
+	return orders
 }
 
 // learnInitial reads the state of a new thing. It returns an error if the request changes nothing that can be compared.
 func (r *Runner) learnInitial(ctx context.Context) error {
-	t, err := r.begin(ctx, r.A)
-	if err != nil {
-		return r.A.Explain(err.Error(), err)
-	}
-	defer t.abandon()
-	run, err := t.outcome(ctx)
-	if err = cmp.Or(err, t.finish(ctx, 0), r.checkCalls()); err != nil {
+	runs, err := r.serial(ctx, r.A)
+	if err = cmp.Or(err, r.checkCalls()); err != nil {
 		return err
 	}
+	run := runs[0]
+	r.references, r.Profile.Serial = runs, append(r.Profile.Serial, verdict.SerialOf(run))
 	r.Profile.Initial = run.State
 	switch alone := r.Profile.Serial[0]; {
 	case alone.State != run.State || alone.Money != provider.Money{}:

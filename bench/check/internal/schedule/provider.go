@@ -7,7 +7,6 @@ import (
 	"lockcost/bench/check/internal/provider"
 	"lockcost/bench/check/internal/service"
 	"lockcost/bench/check/internal/trace"
-	"lockcost/bench/check/internal/verdict"
 )
 
 // This file has the faults that only a payment provider can have.
@@ -76,19 +75,18 @@ func planChallenge(k Known) Plan {
 
 // playChallenge lets the customer walk away from 3-D Secure.
 func playChallenge(ctx context.Context, t *trial, s Schedule) error {
-	t.noRetry = true
 	return t.failCard(ctx, s, provider.Challenge)
 }
 
 // failCard sends a request whose card has a fault.
 func (t *trial) failCard(ctx context.Context, s Schedule, fault provider.Fault) error {
 	t.disrupt(disruption{provider: fault})
-	t.send(t.A, s.First, false)
+	t.send(t.A, s.First)
 	if err := t.awaitIdle(ctx, 0); err != nil {
 		return err
 	}
 	if !t.run().Log.With(provider.Declined, provider.Challenged).Any() {
-		return doubtf("the request ended before it got to the payment")
+		return unplannedf("the request ended before it got to the payment")
 	}
 	return nil
 }
@@ -107,7 +105,7 @@ func planKeyInUse(k Known) Plan {
 // playCallFault returns the function that plays a fault of one call.
 func playCallFault(fault provider.Fault) func(context.Context, *trial, Schedule) error {
 	return func(ctx context.Context, t *trial, s Schedule) error {
-		b, r, err := t.reach(ctx, s, false)
+		b, r, err := t.sendAndHold(ctx, s, false)
 		if err != nil {
 			return err
 		}
@@ -115,7 +113,6 @@ func playCallFault(fault provider.Fault) func(context.Context, *trial, Schedule)
 		if fault == provider.Unfinished { // the client gives up on the call, which lasts until after the first retry
 			d.lostShape, d.lostReplies = s.At.Shape, 1
 		}
-		t.expectBackgroundRetry(s)
 		t.disrupt(d)
 		t.release(b)
 		return t.await(ctx, "the request did not end", func() bool { return t.finished(r) })
@@ -128,8 +125,10 @@ func planKeysExpired(k Known) Plan {
 	switch {
 	case p.Schedules == nil:
 		return p
-	case k.Repeatable || k.Profile.Asynchronous:
-		return Plan{Obstacle: "the caller does not retry"}
+	case k.Repeatable:
+		return Plan{Obstacle: "a repeatable request is not retried"}
+	case !slices.ContainsFunc(p.Schedules, func(s Schedule) bool { return !s.At.Late }):
+		return Plan{Obstacle: "the caller has its answer before the payment, and does not retry"}
 	}
 	p.Schedules = slices.DeleteFunc(p.Schedules, func(s Schedule) bool { return !k.survives(holderKilled, s) })
 	if len(p.Schedules) == 0 {
@@ -175,7 +174,7 @@ func planWebhookTwice(k Known) Plan {
 func (k Known) eachWebhookStep(applies func(Schedule) bool) (all []Schedule) {
 	webhooks := k.Webhooks(provider.All)
 	for _, step := range k.Profile.Steps[trace.FollowUp] {
-		if s := (Schedule{First: webhooks, Second: webhooks, At: step}); applies(s) {
+		if s := (Schedule{First: webhooks, Second: webhooks, At: step}); !step.Omitted && applies(s) {
 			all = append(all, s)
 		}
 	}
@@ -183,16 +182,16 @@ func (k Known) eachWebhookStep(applies func(Schedule) bool) (all []Schedule) {
 }
 
 func playWebhookTwice(ctx context.Context, t *trial, s Schedule) error {
-	if s.At.Position != (verdict.Position{}) {
+	if !s.AfterEnd() {
 		return playRace(ctx, t, s)
 	}
 	if err := t.precede(ctx, s); err != nil {
 		return err
 	}
-	t.send(t.A, s.First, false)
+	t.send(t.A, s.First)
 	if err := t.awaitIdle(ctx, 0); err != nil {
 		return err
 	}
-	t.send(t.B, s.Second, false)
+	t.send(t.B, s.Second)
 	return nil
 }

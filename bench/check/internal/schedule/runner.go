@@ -22,7 +22,12 @@ type Schedule struct {
 	First, Second service.Command
 	At            verdict.Step  // the step of the first request at which the fault strikes
 	Until         *verdict.Step // a second step to hold, if the fault has a use for one
+	Before        bool          // a kill comes before the step instead of after it
+	Delay         time.Duration // how long a slow step takes
 }
+
+// AfterEnd reports whether the fault strikes at no step, but when the first request has ended.
+func (s Schedule) AfterEnd() bool { return s.At.Position == verdict.Position{} }
 
 // Unlikely reports whether the schedule should come after all others.
 func (s Schedule) Unlikely() bool { return s.At.Unlikely || s.Until != nil && s.Until.Unlikely }
@@ -33,28 +38,39 @@ type Result struct {
 	Schedule
 	Run trace.Run
 	verdict.Verdict
+	Ended    time.Time
+	Duration time.Duration
 }
 
 // Runner plays schedules on a service, one at a time.
 type Runner struct {
 	*service.Service
-	Profile verdict.Profile // set by Learn
+	// Learn sets these.
+	Profile verdict.Profile
+	Pair    []trace.Run // a serial run after the request, and after the other request or a repetition
 
-	settle     time.Duration // how long the service must be idle before it counts as done
-	idlePeriod time.Duration // the longest interval between its steps in the background
-	longestGap time.Duration // the longest time without a step during a serial request
+	Deaths []string // how the instances have died by themselves, and were then started again
 
-	idleWrites map[string]bool // the shapes of the steps in the background that change rows, such as a heartbeat
+	references []trace.Run // an untouched and a finished thing, whose states must not change any more
 
-	acknowledgesBusy bool // a request that finds the lock taken is answered as done
-	stale            bool // the instances may have lost their connections
-	renewsNoLocks    bool // a lock that a request has left behind was not renewed
+	hasEffect bool // a request alone changes the state, or moves money
+	lateWork  bool // the service was seen to make a step well after it had answered
+
+	stale   map[*service.Instance]bool // it may have lost its connections, or has just been started
+	listens map[*service.Instance]bool // it has listened on its port when it was ready
+	standby map[*service.Instance]bool // its worker has got no job for as long as the other was running
+}
+
+// NewRunner returns a Runner for a service whose instances have not been started yet.
+func NewRunner(s *service.Service) *Runner {
+	type set = map[*service.Instance]bool
+	return &Runner{Service: s, stale: set{}, listens: set{}, standby: set{}}
 }
 
 // Play runs a schedule, and judges it. If the schedule does not happen as planned, it gets a second attempt, because
 // the first may have met a connection that an earlier fault had closed.
 func (r *Runner) Play(ctx context.Context, f Fault, s Schedule) (Result, error) {
-	for attempt := 1; ; attempt++ {
+	for attempt, start := 1, time.Now(); ; attempt++ {
 		if err := r.warmUpAll(ctx); err != nil {
 			return Result{}, err
 		}
@@ -67,27 +83,46 @@ func (r *Runner) Play(ctx context.Context, f Fault, s Schedule) (Result, error) 
 			t.abandon()
 			return Result{}, err
 		}
-		result := Result{f.Name, s, run, r.Profile.Judge(run)}
-		r.stale = r.stale || run.Doubt != ""
+		result := Result{f.Name, s, run, r.Profile.Judge(run), time.Now(), time.Since(start)}
+		if run.Doubt != "" {
+			r.stale[r.A], r.stale[r.B] = true, true
+		}
 		if run.Doubt == "" || result.Harm != "" || d.timedOut || attempt == 2 {
 			return result, nil
 		}
 	}
 }
 
-// begin has an instance create a new thing, and starts to observe the service.
-func (r *Runner) begin(ctx context.Context, in *service.Instance) (*trial, error) {
-	id, err := r.NewThing(ctx, in)
-	if err != nil {
-		return nil, err
+// observe starts a trial on a thing.
+func (r *Runner) observe(ctx context.Context, id string) *trial {
+	t := &trial{
+		Runner: r, profile: r.Profile, id: id, lockKeys: map[string]bool{},
+		restarted: map[*service.Instance]bool{}, lastPoll: map[*service.Instance]trace.Event{},
 	}
-	if err := r.Redis.Prepare(ctx); err != nil {
-		return nil, err
-	}
-	t := &trial{Runner: r, profile: r.Profile, id: id}
 	t.ctx, t.cancel = context.WithCancel(ctx)
 	r.Observe(t)
-	return t, nil
+	return t
+}
+
+// begin has an instance create a new thing, and starts a trial on it.
+func (r *Runner) begin(ctx context.Context, in *service.Instance) (*trial, error) {
+	id, err := r.CreateThing(ctx, in)
+	if err == nil && r.Profile.CreateLeavesWork {
+		_, err = r.awaitCreation(ctx, id)
+	}
+	if err = cmp.Or(err, r.Redis.Prepare(ctx)); err != nil {
+		return nil, err
+	}
+	return r.observe(ctx, id), nil
+}
+
+// awaitCreation waits until the service is idle after the user's create command, and returns its steps until then.
+func (r *Runner) awaitCreation(ctx context.Context, id string) (trace.Log, error) {
+	t := r.observe(ctx, id)
+	defer t.abandon()
+	t.record(trace.Event{Kind: trace.Noted})
+	err := t.awaitIdle(ctx, 0)
+	return t.run().Log, err
 }
 
 // abandon ends the faults, and kills the commands that are still running.
@@ -99,19 +134,22 @@ func (t *trial) abandon() {
 	t.Gateway.FinishCalls()
 }
 
-// close ends a trial, and deletes the keys that could keep the next one out if the lock is the same for all things.
+// close ends a trial. A lock or a rate limit may be the same for all things, so it skips the time until those have
+// expired, and removes a lock that would never do so.
 func (t *trial) close(ctx context.Context) error {
 	t.abandon()
-	return t.remove(ctx, slices.Concat(t.locks(), t.expiring(verdict.Patience)), trace.LeaseEnded)
+	return cmp.Or(t.remove(ctx, t.leftLocks(), trace.LeaseEnded), t.skipTime(ctx, verdict.Patience))
 }
 
 // perform injects the fault, and concludes. It returns an error only if the search cannot go on.
-func (t *trial) perform(ctx context.Context, f Fault, s Schedule) (run trace.Run, d doubt, err error) {
+func (t *trial) perform(ctx context.Context, f Fault, s Schedule) (run trace.Run, d unplanned, err error) {
 	if err := f.play(ctx, t, s); err != nil && !errors.As(err, &d) {
 		return run, d, err
 	}
-	run, err = t.conclude(ctx)
-	if unfinished, ok := errors.AsType[doubt](err); ok {
+	if run, err = t.conclude(ctx); err == nil && d.void {
+		run.Unfinished = true
+	}
+	if unfinished, ok := errors.AsType[unplanned](err); ok {
 		run, d, err = t.run(), cmp.Or(d, unfinished), nil
 		run.Unfinished = true
 		t.A.Kill() // a request that is stuck could finish during the next trial

@@ -35,7 +35,7 @@ func planSecondRound(fault string) func(Known) Plan {
 			}
 			needless := verdict.Positions(overlaps[i].second.Steps())[:covered]
 			for n, step := range k.overtaking(r) {
-				if n > 0 && !waitsForReplica(step) && !slices.Contains(needless, step.Position) {
+				if n > 0 && !step.Omitted && !waitsForReplica(step) && !slices.Contains(needless, step.Position) {
 					r.Schedule.Until = &step
 					p.Schedules = append(p.Schedules, r.Schedule)
 				}
@@ -59,8 +59,10 @@ type overlap struct {
 
 func overlapOf(r Result) overlap {
 	log := r.Run.Log.Before(r.Run.Log.Of(trace.Resumed)[0].Index)
-	second := log.Of(trace.Sent, trace.FollowedUp).Last().Request
-	return overlap{r.Schedule, log.NotBy(second).Steps(), log.By(second)}
+	held := log.Of(trace.Held)[0].Index
+	second := log.After(held).Of(trace.Sent, trace.FollowedUp)[0].Request
+	first := log.Steps().Where(func(e trace.Event) bool { return e.Request < second })
+	return overlap{r.Schedule, first, log.By(second)}
 }
 
 // covers returns before how many of its steps the second request can be held with the same effect in o as in later. The

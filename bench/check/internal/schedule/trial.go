@@ -37,6 +37,10 @@ type trial struct {
 	inFlight    []*exchange // without those in the background
 	breakpoints []*breakpoint
 	disruption  disruption
+	burst       *burst          // nil outside a burst
+	lockKeys    map[string]bool // the keys that a request has tried to lock
+	restarted   map[*service.Instance]bool
+	lastPoll    map[*service.Instance]trace.Event // the latest read of a poller that is not in the log
 }
 
 // request is one run of the user's command for a request.
@@ -64,8 +68,11 @@ type breakpoint struct {
 // disruption is a fault that lasts for more than a moment. The zero value is none.
 type disruption struct {
 	instance    *service.Instance
+	dead        bool           // none of its steps arrive any more
 	unreachable trace.Server   // the instance's steps do not arrive at this server
 	refuses     bool           // and neither do its new connections
+	failedShape string         // its steps with this shape do not arrive,
+	failures    int            // this many more times
 	lostShape   string         // the instance gets no reply to steps with this shape,
 	lostReplies int            // this many more times
 	provider    provider.Fault // it applies to all calls, or only to the next one if
@@ -112,13 +119,19 @@ func (t *trial) run() trace.Run {
 }
 
 // send starts the command of a request.
-func (t *trial) send(in *service.Instance, c service.Command, retry bool) *request {
+func (t *trial) send(in *service.Instance, c service.Command) *request {
+	return t.sendAs(trace.Event{}, in, c)
+}
+
+// sendAs is like send for a retry or a closing request, as the fields of sent say.
+func (t *trial) sendAs(sent trace.Event, in *service.Instance, c service.Command) *request {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	ctx, cancel := context.WithCancel(t.ctx)
 	r := &request{number: len(t.requests), instance: in, command: c, cancel: cancel}
+	sent.Kind, sent.Instance, sent.Request, sent.Command = trace.Sent, in.Name, r.number, c.Number
+	sent.Shared = slices.ContainsFunc(t.breakpoints, func(b *breakpoint) bool { return b.instance == in })
 	t.requests = append(t.requests, r)
-	sent := trace.Event{Kind: trace.Sent, Instance: in.Name, Request: r.number, Command: c.Number, Retry: retry}
 	switch {
 	case c == t.OtherCard():
 		sent.Text = " with another card"
@@ -172,7 +185,9 @@ func (t *trial) disrupt(d disruption) {
 
 // endFaults releases all held steps and ends the disruption. It does not restore Redis after a failover.
 func (t *trial) endFaults() {
-	t.disrupt(disruption{})
+	t.mu.Lock()
+	t.disruption, t.burst = disruption{}, nil
+	t.mu.Unlock()
 	for _, b := range slices.Clone(t.breakpoints) { // only this goroutine changes the slice
 		t.release(b)
 	}
@@ -194,14 +209,17 @@ func (t *trial) Intercept(in *service.Instance, step trace.Step) proxy.Exchange 
 		Instance: in.Name, Request: t.attribute(in), Step: step, Shape: step.Shape(t.id),
 		Notifiable: t.WebhooksFollow() && t.Gateway.Events(provider.All) != nil,
 	}}
-	x.event.Background = t.profile.Background(step, t.id) || t.polls(x.event.Shape) || t.readsState.Load()
-	if !x.event.Background {
+	if t.profile.Acquires(x.event.Shape) {
+		t.lockKeys[step.Key] = true
+	}
+	if x.event.Background = t.inBackground(x); !x.event.Background {
 		t.inFlight, t.active = append(t.inFlight, x), time.Now()
 		t.stopAtBreakpoint(x)
+		t.delayInBurst(x)
 	}
-	if d := t.disruption; d.instance == in && d.unreachable == step.Server {
+	if t.disruption.blocks(x) {
 		t.inFlight = slices.DeleteFunc(t.inFlight, func(other *exchange) bool { return other == x })
-		if x.event.Kind = trace.Blocked; !x.event.Background {
+		if x.event.Kind = trace.Blocked; !x.event.Background && !t.disruption.dead {
 			t.append(x.event)
 		}
 		return nil
@@ -210,36 +228,65 @@ func (t *trial) Intercept(in *service.Instance, step trace.Step) proxy.Exchange 
 	return x
 }
 
+// blocks reports whether a step is kept from its server.
+func (d *disruption) blocks(x *exchange) bool {
+	switch {
+	case d.instance != x.instance:
+		return false
+	case d.failedShape == x.event.Shape && d.failures > 0:
+		d.failures--
+		return true
+	}
+	return d.dead || d.unreachable == x.event.Step.Server
+}
+
+// inBackground reports whether a step says nothing about the progress of a request. The caller must hold t.mu.
+func (t *trial) inBackground(x *exchange) bool {
+	step, shape := x.event.Step, x.event.Shape
+	if _, idle := t.profile.Idle[shape]; idle || step.Blocking || t.readsState.Load() {
+		return true
+	}
+	if t.profile.Steps[0] == nil || t.profile.Count(shape) > 0 {
+		return false
+	}
+	renews := step.Server == trace.Redis && t.lockKeys[step.Key]
+	return renews || t.restarted[x.instance] || t.polls(shape)
+}
+
 // polls reports whether a step that no serial run has keeps coming without writing a row. BullMQ, for example, looks
 // for stalled jobs only while it has a job. The caller must hold t.mu.
 func (t *trial) polls(shape string) bool {
 	earlier := t.log.Like(shape)
-	return t.profile.Steps[0] != nil && t.profile.Count(shape) == 0 && len(earlier) > spins &&
-		!earlier.Where(trace.Event.Wrote).Any()
+	return len(earlier) > spins && !earlier.Where(trace.Event.Wrote).Any()
 }
 
 // stopAtBreakpoint holds a step if a breakpoint says so. The caller must hold t.mu.
 func (t *trial) stopAtBreakpoint(x *exchange) {
-	for _, b := range t.breakpoints {
-		if b.Shape != x.event.Shape || b.except == x.instance || b.Occurrence == 0 {
-			continue
-		}
-		if b.Occurrence--; b.Occurrence > 0 {
-			continue
-		}
-		if b.after {
-			x.hold = b
-		} else {
-			x.stop(b)
-		}
-		return
+	if b := t.breakpointFor(x); b != nil && b.after {
+		x.hold = b
+	} else if b != nil {
+		x.stop(b)
 	}
+}
+
+// breakpointFor counts a step toward the breakpoints, and returns the one that it reaches, or nil. The caller must hold
+// t.mu.
+func (t *trial) breakpointFor(x *exchange) *breakpoint {
+	for _, b := range t.breakpoints {
+		if b.Shape == x.event.Shape && b.except != x.instance && b.Occurrence > 0 {
+			if b.Occurrence--; b.Occurrence == 0 {
+				return b
+			}
+		}
+	}
+	return nil
 }
 
 // stop waits at a breakpoint. The caller must hold t.mu, which is unlocked meanwhile.
 func (x *exchange) stop(b *breakpoint) {
 	t := x.trial
 	b.instance, b.request, x.sent = x.instance, x.event.Request, time.Time{}
+	t.logLastPoll(x)
 	t.append(trace.Event{Kind: trace.Held, Instance: x.event.Instance, Request: b.request})
 	t.mu.Unlock()
 	<-b.released
@@ -262,9 +309,31 @@ func (x *exchange) Executed(reply trace.Reply) {
 		e.ReplyLost = true
 	}
 	e.Kind, e.Reply = trace.Executed, reply
-	e.Background = e.Background && !e.MovedMoney()
-	if !e.Background || reply.Call.Problem != "" || len(reply.Changes) > 0 || e.Wrote() {
+	idle, isIdle := t.profile.Idle[e.Shape]
+	if isIdle && e.Modified() && !idle.Modifies && !t.readsState.Load() {
+		// A poller has found work. Only the reply shows that, so only the reply can be held.
+		e.Background, e.Polled, x.hold = false, true, t.breakpointFor(x)
+	}
+	switch e.Background = e.Background && !e.MovedMoney(); {
+	case !e.Background:
+		t.logLastPoll(x)
 		t.append(*e)
+	case e.Modified():
+		t.append(*e)
+	case isIdle && e.Step.Server == trace.Database:
+		t.lastPoll[x.instance] = *e
+	}
+}
+
+// logLastPoll logs the read with which a poller has found its work, if x is the next step of an instance at which no
+// request is running. The caller must hold t.mu.
+func (t *trial) logLastPoll(x *exchange) {
+	poll, exists := t.lastPoll[x.instance]
+	delete(t.lastPoll, x.instance)
+	serving := slices.ContainsFunc(t.requests, func(r *request) bool { return r.instance == x.instance && !r.answered })
+	if exists && !serving && x.event.Step.Server == trace.Database {
+		poll.Polled, poll.Request = true, x.event.Request
+		t.append(poll)
 	}
 }
 
@@ -308,7 +377,7 @@ func (t *trial) Called(step trace.Step, reply trace.Reply) {
 func (t *trial) Expired(k trace.Key) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if slices.ContainsFunc(t.log.Keys(), func(c trace.Change) bool { return c.Key == k }) {
+	if slices.ContainsFunc(t.log.Keys(), func(live trace.LiveKey) bool { return live.Key == k }) {
 		t.append(trace.Event{Kind: trace.Expired, Key: k, Background: true})
 	}
 }

@@ -11,15 +11,18 @@ import (
 	"lockcost/env/poll"
 )
 
-// doubt is the error for a schedule that has not happened as planned.
-type doubt struct {
+// unplanned is the error for a schedule that has not happened as planned.
+type unplanned struct {
 	reason   string
 	timedOut bool // so that another attempt would take long
+	void     bool // so that not even harm counts
 }
 
-func (d doubt) Error() string { return d.reason }
+func (d unplanned) Error() string { return d.reason }
 
-func doubtf(format string, args ...any) error { return doubt{reason: fmt.Sprintf(format, args...)} }
+func unplannedf(format string, args ...any) error {
+	return unplanned{reason: fmt.Sprintf(format, args...)}
+}
 
 // wait reports whether the condition has become true within the timeout. The condition is called with t.mu held.
 func (t *trial) wait(ctx context.Context, timeout time.Duration, condition func() bool) bool {
@@ -38,7 +41,7 @@ func (t *trial) await(ctx context.Context, problem string, condition func() bool
 	if t.wait(ctx, t.Timeout, condition) {
 		return nil
 	}
-	return doubt{fmt.Sprintf("%s within %v (--timeout)", problem, t.Timeout), true}
+	return unplanned{reason: fmt.Sprintf("%s within %v (--timeout)", problem, t.Timeout), timedOut: true}
 }
 
 // now evaluates a condition once.
@@ -55,7 +58,7 @@ func (t *trial) quiet(d time.Duration) bool {
 }
 
 // finished reports whether a request has been answered, and the work that it has started is over.
-func (t *trial) finished(r *request) bool { return r.answered && t.quiet(t.settle) }
+func (t *trial) finished(r *request) bool { return r.answered && t.quiet(t.profile.Settle) }
 
 // awaitIdle waits until all requests are answered, and nothing has happened for at least d.
 func (t *trial) awaitIdle(ctx context.Context, d time.Duration) error {
@@ -67,23 +70,37 @@ func (t *trial) awaitIdle(ctx context.Context, d time.Duration) error {
 			return err
 		}
 	}
-	d = max(d, t.settle)
+	d = max(d, t.profile.Settle)
 	if t.wait(ctx, t.Timeout+d, func() bool { return t.quiet(d) }) {
 		return nil
 	}
-	return doubt{fmt.Sprintf("the service did not become idle within %v (--timeout)", t.Timeout), true}
+	return t.neverIdle()
 }
 
-// reach sends the first request, and returns when it is held at the schedule's step.
-func (t *trial) reach(ctx context.Context, s Schedule, after bool) (*breakpoint, *request, error) {
+// neverIdle returns the error for a service that keeps making steps.
+func (t *trial) neverIdle() error {
+	reason := fmt.Sprintf("the service did not become idle within %v (--timeout)", t.Timeout)
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	last := t.log.Of(trace.Executed, trace.Blocked).Where(func(e trace.Event) bool { return !e.Background }).Last()
+	if len(t.inFlight) > 0 && time.Since(t.active) > t.profile.Settle {
+		reason += ". This step has no reply yet: " + t.inFlight[0].event.Step.Text
+	} else if last.Kind != 0 {
+		reason += ". It keeps sending " + last.Step.Text
+	}
+	return unplanned{reason: reason, timedOut: true}
+}
+
+// sendAndHold sends the first request, and returns when it is held at the schedule's step.
+func (t *trial) sendAndHold(ctx context.Context, s Schedule, after bool) (*breakpoint, *request, error) {
 	if err := t.precede(ctx, s); err != nil {
 		return nil, nil, err
 	}
 	b := t.breakAt(breakpoint{Position: s.At.Position, after: after})
-	r := t.send(t.A, s.First, false)
+	r := t.send(t.A, s.First)
 	err := t.await(ctx, "the request did not get to its step", func() bool { return b.instance != nil || t.finished(r) })
 	if err == nil && !t.reached(b) {
-		err = doubtf("the request ended before it got to %s", s.At.Event.Step.Text)
+		err = unplannedf("the request ended before it got to %s", s.At.Event.Step.Text)
 	}
 	return b, r, err
 }
@@ -93,7 +110,7 @@ func (t *trial) precede(ctx context.Context, s Schedule) error {
 	if s.First.Number != trace.FollowUp {
 		return nil
 	}
-	t.send(t.A, t.Commands()[0], false)
+	t.send(t.A, t.Commands()[0])
 	return t.awaitIdle(ctx, 0)
 }
 
@@ -127,19 +144,25 @@ func (t *trial) awaitStop(ctx context.Context, r *request, silence time.Duration
 		case len(steps.After(from).Like(last.Shape)) >= t.profile.Count(last.Shape)+spins && !last.Durable():
 			return true
 		case r.answered:
-			return !t.profile.Asynchronous && r.command.Number != trace.FollowUp || min(silent, time.Since(t.active)) >= t.settle
-		case t.profile.Refused(last, t.id):
+			return !t.profile.Asynchronous && r.command.Number != trace.FollowUp || min(silent, time.Since(t.active)) >= t.profile.Settle
+		case t.refusedByLock(last):
 			return silent >= blockedAfter
 		}
-		return silent >= max(silence, 3*t.longestGap)
+		return silent >= max(silence, 3*t.profile.LongestGap)
 	})
+}
+
+// refusedByLock reports whether a step is a command on a lock that has changed nothing, as a failed acquire is. The
+// caller must hold t.mu.
+func (t *trial) refusedByLock(e trace.Event) bool {
+	return e.Step.Server == trace.Redis && t.lockKeys[e.Step.Key] && !e.Modified()
 }
 
 // contend sends the second request to an instance, and lets it run until it stops. It verifies that the request has
 // got far enough to meet the first.
 func (t *trial) contend(ctx context.Context, in *service.Instance, c service.Command) (*request, error) {
 	before := t.OutsideSteps()
-	r := t.send(in, c, false)
+	r := t.send(in, c)
 	if err := t.awaitStop(ctx, r, silentAfter); err != nil {
 		return r, err
 	}
@@ -151,32 +174,8 @@ func (t *trial) contend(ctx context.Context, in *service.Instance, c service.Com
 		return enqueued || ignored || waits || t.profile.Arrived(trace.Run{ID: t.id, Log: t.log}, r.number)
 	})
 	if !met {
-		return r, doubtf("the second request did not get to the lock or the data. It may have met a rate limit, " +
+		return r, unplannedf("the second request did not get to the lock or the data. It may have met a rate limit, " +
 			"or a lock that is not in lockcost's Redis")
 	}
 	return r, nil
-}
-
-// locks returns the keys that are locks, still exist, and would have been released by a serial run.
-func (t *trial) locks() []trace.Change {
-	t.Redis.Sync()
-	return slices.DeleteFunc(t.run().Log.Keys(), func(c trace.Change) bool {
-		lock := t.profile.Lock(c.Key, t.id)
-		return lock == nil || !lock.Released
-	})
-}
-
-// expiring returns the keys that would expire within some time.
-func (t *trial) expiring(within time.Duration) []trace.Change {
-	return slices.DeleteFunc(t.run().Log.Keys(), func(c trace.Change) bool { return c.TTL == 0 || c.TTL > within })
-}
-
-// remove deletes keys, and logs an event of the given kind for each.
-func (t *trial) remove(ctx context.Context, keys []trace.Change, kind trace.EventKind) error {
-	for _, c := range keys {
-		if err := t.Redis.Delete(ctx, c.Key, func() { t.record(trace.Event{Kind: kind, Key: c.Key}) }); err != nil {
-			return err
-		}
-	}
-	return nil
 }

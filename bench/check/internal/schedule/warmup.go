@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"lockcost/bench/check/internal/service"
@@ -14,7 +15,7 @@ import (
 // warmUpAll warms up each instance that is not running, or that may have lost its connections.
 func (r *Runner) warmUpAll(ctx context.Context) error {
 	for _, in := range []*service.Instance{r.A, r.B} {
-		if in.Running() && !r.stale {
+		if in.Running() && !r.stale[in] {
 			continue
 		}
 		t, err := r.warmUp(ctx, in)
@@ -25,17 +26,16 @@ func (r *Runner) warmUpAll(ctx context.Context) error {
 			return in.Explain("without any fault, "+err.Error(), err)
 		}
 	}
-	r.stale = false
 	return nil
 }
 
-// warmUp starts an instance if it is not running, and sends requests until one is done. An open port would prove less,
-// and a worker behind a queue has none. It returns the trial of that request, which the caller must close.
+// warmUp starts an instance if it is not running, and sends requests until it has done one. An open port would prove
+// less, and a worker behind a queue has none. It returns the trial of that request, which the caller must close.
 func (r *Runner) warmUp(ctx context.Context, in *service.Instance) (*trial, error) {
 	start, timeout := time.Now(), r.Timeout
 	if !in.Running() {
 		timeout = r.StartTimeout
-		if err := in.Start(); err != nil {
+		if err := r.start(in); err != nil {
 			return nil, err
 		}
 	}
@@ -44,9 +44,18 @@ func (r *Runner) warmUp(ctx context.Context, in *service.Instance) (*trial, erro
 		if time.Until(deadline) > r.Timeout && in.Listens() {
 			deadline = time.Now().Add(r.Timeout) // the instance is up, so the shorter timeout applies
 		}
-		t, err := r.probe(ctx, in, deadline)
+		// A queue may not exist yet, and then drops the request. So a long wait for one effect is cut into several.
+		t, err := r.probe(ctx, in, min(time.Until(deadline), max(watchWindow, time.Since(start)/2)))
+		if err == nil && !t.servedBy(in) && in.Running() && time.Since(start) < r.Timeout && !r.standby[in] {
+			if err := t.close(ctx); err != nil { // the other instance's worker has done it
+				return nil, err
+			}
+			continue
+		}
 		switch {
 		case err == nil:
+			in.CountParts()
+			r.stale[in], r.listens[in], r.standby[in] = false, in.Listens(), !t.servedBy(in)
 			return t, nil
 		case ctx.Err() != nil && last != nil:
 			message := fmt.Sprintf("instance %s was not ready yet: %v", in.Name, last)
@@ -69,24 +78,31 @@ func (r *Runner) warmUp(ctx context.Context, in *service.Instance) (*trial, erro
 	}
 }
 
-// probe sends one request to an instance, and returns its trial if the request is done and has had an effect.
-func (r *Runner) probe(ctx context.Context, in *service.Instance, deadline time.Time) (*trial, error) {
+// start starts an instance, and notes why if it has died by itself.
+func (r *Runner) start(in *service.Instance) error {
+	if death := in.Death(); death != "" {
+		r.Deaths = append(r.Deaths, death)
+	}
+	return in.Start()
+}
+
+// probe sends one request to an instance, and returns its trial if the request is done and has had an effect within
+// some time.
+func (r *Runner) probe(ctx context.Context, in *service.Instance, within time.Duration) (*trial, error) {
 	t, err := r.begin(ctx, in)
 	if err != nil {
 		return nil, err
 	}
-	request := t.send(in, r.Commands()[0], false)
+	request := t.send(in, r.Commands()[0])
 	if err = t.await(ctx, "the command of --request did not end", func() bool { return request.answered }); err == nil {
 		err = request.err
 	}
 	if r.Start == "" {
-		deadline = time.Now() // no worker can do the work later
-	} else if time.Until(deadline) > r.Timeout && in.Listens() {
-		deadline = time.Now().Add(r.Timeout)
+		within = 0 // no worker can do the work later
 	}
-	effect := func() bool { return in.Connected() && t.log.Where(trace.Event.Changed).Any() }
+	effect := func() bool { return t.effects().Any() }
 	if err == nil {
-		t.wait(ctx, time.Until(deadline), func() bool { return effect() || !in.Running() })
+		t.wait(ctx, within, func() bool { return effect() || !in.Running() })
 	}
 	if err == nil && !t.now(effect) {
 		err = errors.New("the command of --request has exited with status 0, but the service has changed nothing at " +
@@ -96,4 +112,25 @@ func (r *Runner) probe(ctx context.Context, in *service.Instance, deadline time.
 		return nil, errors.Join(err, t.close(ctx))
 	}
 	return t, nil
+}
+
+// effects returns the steps which show that a request has been worked on. Once a worker's steps are known, that is the
+// last of them with an effect. The caller must hold t.mu.
+func (t *trial) effects() trace.Log {
+	for _, s := range slices.Backward(t.profile.Steps[0]) {
+		if t.profile.Asynchronous && s.Event.Modified() {
+			return t.log.Steps().Like(s.Shape)
+		}
+	}
+	return t.log.Where(trace.Event.Changed)
+}
+
+// servedBy reports whether an instance has taken part in the work. Until its steps are known, a connection must do.
+func (t *trial) servedBy(in *service.Instance) bool {
+	return t.now(func() bool {
+		if !t.profile.Asynchronous {
+			return in.Connected()
+		}
+		return t.effects().Where(func(e trace.Event) bool { return e.Instance == in.Name }).Any()
+	})
 }

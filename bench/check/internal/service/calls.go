@@ -49,7 +49,11 @@ func (s *Service) CallProblems() (sentences string) {
 	}
 	if distrusted := s.failedCalls.distrusted.sorted(); distrusted != nil {
 		sentences += ". A client did not trust lockcost's certificate for " + strings.Join(distrusted, ", ") +
-			"; keep the values of $PYTHONPATH, $NODE_OPTIONS and $JAVA_TOOL_OPTIONS, or have it trust $SSL_CERT_FILE"
+			"; keep the values of $JAVA_TOOL_OPTIONS, $NODE_OPTIONS, $PHP_INI_SCAN_DIR, $PYTHONPATH and $RUBYOPT, or have " +
+			"it trust $SSL_CERT_FILE, as with Stripe::setCABundlePath in PHP"
+	}
+	if direct := s.DirectCalls(); direct != nil {
+		sentences += ". The service has bypassed $HTTPS_PROXY, and has called " + strings.Join(direct, ", ") + " itself"
 	}
 	return sentences
 }

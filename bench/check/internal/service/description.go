@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"net/url"
-	"regexp"
 	"strings"
 	"time"
 
@@ -68,16 +67,11 @@ func (d Description) Tools() []programs.Program {
 	return programs.Mentioned(commands...)
 }
 
-var formerVariable = regexp.MustCompile(`\bLOCKCOST_ENV\b`)
-
 // Validate returns an error, in terms of the command's flags, if the service cannot be checked.
 func (d Description) Validate() error {
 	for _, s := range d.scripts() {
 		if err := shell.CheckSyntax(s.name, s.text); err != nil {
 			return err
-		}
-		if formerVariable.MatchString(s.text) {
-			return fmt.Errorf("%s: $LOCKCOST_ENV is now called $LOCKCOST_ENV_FILE", s.name)
 		}
 		if namesProject.MatchString(s.text) {
 			return fmt.Errorf("%s: do not name the Compose project; lockcost names it, to find its containers", s.name)
@@ -86,7 +80,7 @@ func (d Description) Validate() error {
 	_, badPath := url.ParseRequestURI(d.Webhook)
 	return cmp.Or(
 		experiment.ErrorIf(strings.TrimSpace(d.Request) == "" && d.Webhook == "",
-			"--request is missing: give the command that sends a request to your service, or that runs your job"),
+			"--request is missing: give the command that sends a request to your service, or name a file in --config"),
 		experiment.ErrorIf(d.Webhook != "" && (badPath != nil || d.Webhook[0] != '/'),
 			"--webhook %q: want the path at which your service receives webhooks, such as /hooks/stripe", d.Webhook),
 		experiment.ErrorIf(d.Webhook != "" && d.Start == "", "--webhook needs --start"),

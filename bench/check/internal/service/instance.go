@@ -35,6 +35,10 @@ type Instance struct {
 	tag       *child.Tag     // marks the processes of the start command
 	project   project
 	connected atomic.Bool
+
+	parts       parts // nil until it is ready
+	fewestParts int
+	lost        string // see lostPart
 }
 
 func (s *Service) newInstance(name string, stack *env.Stack) (_ *Instance, err error) {
@@ -73,8 +77,10 @@ func (in *Instance) environ(n *network, id string) []string {
 	return in.service.environ(in.service.containerVariables(n, in, id), in.project)
 }
 
-// Running reports whether the start command is running. It is always true for a service without one.
-func (in *Instance) Running() bool { return in.service.Start == "" || in.process.running() }
+// Running reports whether the start command and all its parts are running. It is always true for a service without one.
+func (in *Instance) Running() bool {
+	return in.service.Start == "" || in.process.running() && in.lostPart() == ""
+}
 
 // Start starts the instance, and does not wait for it to become ready.
 func (in *Instance) Start() (err error) {
@@ -83,6 +89,7 @@ func (in *Instance) Start() (err error) {
 		return err
 	}
 	in.connected.Store(false)
+	in.parts, in.lost = nil, ""
 	s, output := in.service, in.writer()
 	in.process, err = startProcess(in.tag.Apply(s.Start), s.Dir, in.environ(in.network, ""), output, output)
 	if err != nil {
@@ -137,9 +144,9 @@ func (in *Instance) Send(ctx context.Context, c Command, id string) (stdout stri
 	case c.IsWebhook():
 		return "", in.deliver(ctx, c)
 	case s.Start != "" && c != s.Reconciliation():
-		return runCommand(ctx, c.Flag, s.tag.Apply(c.Text), s.Dir, in.environ(s.outside, id))
+		return runCommand(ctx, c.Flag, s.tag.Apply(failingPipelines(c.Text)), s.Dir, in.environ(s.outside, id))
 	}
-	stdout, err = runCommand(ctx, c.Flag, s.tag.Apply(c.Text), s.Dir, in.environ(in.network, id))
+	stdout, err = runCommand(ctx, c.Flag, s.tag.Apply(failingPipelines(c.Text)), s.Dir, in.environ(in.network, id))
 	if in.log != nil {
 		output := stdout
 		if failed, ok := errors.AsType[*OutputError](err); ok {
@@ -167,9 +174,8 @@ func (in *Instance) deliver(ctx context.Context, c Command) error {
 
 // Exited returns the error for an instance that has stopped by itself.
 func (in *Instance) Exited() error {
-	state := in.process.cmd.ProcessState
-	message := fmt.Sprintf("instance %s has exited (%v)", in.Name, state)
-	if state.Success() {
+	message := in.Death()
+	if !in.process.running() && in.process.cmd.ProcessState.Success() {
 		message += ", but --start must keep running in the foreground"
 	}
 	return in.Explain(message, nil)

@@ -115,6 +115,17 @@ func NotFound(err error) bool {
 	return ok && failed.status == statusNotFound
 }
 
+// failingPipelines returns a command in which a pipeline fails if any of its parts does. Otherwise "curl -f … | jq" would
+// succeed without an answer. Debian's sh does not have that option, so bash runs the command if it is installed.
+func failingPipelines(command string) string {
+	if _, err := exec.LookPath("bash"); err != nil || !strings.Contains(command, "|") {
+		return command
+	}
+	// A part that gets SIGPIPE, and exits with status 141, has only written more than the next one wanted.
+	quoted := "'" + strings.ReplaceAll(command, "'", `'\''`) + "'"
+	return "bash --posix -O xpg_echo -o pipefail -c " + quoted + "; status=$?; [ $status = 141 ] || exit $status"
+}
+
 // maxOutput is the limit for the standard output of a command, in bytes.
 const maxOutput = 1 << 20
 

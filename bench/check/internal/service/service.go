@@ -201,13 +201,13 @@ var (
 	notAnID = regexp.MustCompile(`^null$|[\s"{<]`) // what a command prints by mistake, such as JSON
 )
 
-// NewThing has an instance create the thing that requests act on, and returns its ID. The user's command gets a new
+// CreateThing has an instance create the thing that requests act on, and returns its ID. The user's command gets a new
 // number in $ID. That is the ID if the command uses it, or prints nothing.
-func (s *Service) NewThing(ctx context.Context, in *Instance) (id string, err error) {
+func (s *Service) CreateThing(ctx context.Context, in *Instance) (id string, err error) {
 	s.things++
 	s.Gateway.DropEvents()
 	number := strconv.Itoa(s.things)
-	id, err = s.run(ctx, in, "--create", s.Create, number)
+	id, err = s.run(ctx, in, "--create", failingPipelines(s.Create), number)
 	switch {
 	case err != nil || id == "" || usesID.MatchString(s.Create):
 		return number, err

@@ -28,6 +28,9 @@ const (
 	Held                             // a step of Request, or its reply, is held from here
 	Resumed                          // to here
 	Slow                             // the step is held for longer than the lease
+	Promoted                         // the clients have been sent to the new primary
+	Restarted                        // Instance was started again
+	Burst                            // several requests run at once from here, and none is held
 	KeysExpired                      // the provider has forgotten its idempotency keys
 	Noted                            // anything else that a reader must know, in Text
 )
@@ -46,6 +49,8 @@ type Event struct {
 
 	Command int  // for Sent: 0 for the user's request, and 1 for the other request
 	Retry   bool // for Sent: the request repeats one that has failed; for FollowedUp: the webhooks were sent before
+	Closing bool // for Sent: the request follows the schedule, to see whether the service still works
+	Shared  bool // for Sent: Instance is still busy with another request
 	Done    bool // for Answered: the command's exit status was 0
 
 	Step       Step
@@ -54,6 +59,7 @@ type Event struct {
 	Reply      Reply
 	ReplyLost  bool
 	Background bool // the service makes such steps without a request too, or it is the renewal of a lease
+	Polled     bool // the service sends this step without a request too, but then it changes nothing
 
 	Key  Key
 	Text string
@@ -88,6 +94,9 @@ func (e Event) Removes() bool {
 func (e Event) Wrote() bool {
 	return e.Kind == Executed && e.Step.Server != Redis && e.Step.Kind == Write && e.Reply.Error == "" && !e.Reply.Empty
 }
+
+// Modified reports whether the event is a step that has changed a key, a row or an object at the provider.
+func (e Event) Modified() bool { return e.Wrote() || len(e.Reply.Changes) > 0 }
 
 // MovedMoney reports whether the event is a call that has charged, refunded, or changed a hold on a card.
 func (e Event) MovedMoney() bool { return e.Reply.Call.Money != provider.Money{} }
@@ -156,8 +165,13 @@ func (l Log) Last() Event {
 
 // Interrupted reports whether a fault has kept a request from its ordinary course.
 func (l Log) Interrupted() bool {
-	return l.Of(Blocked, Killed, HungUp, FailedOver).Any() ||
+	return l.Of(Blocked, Killed, HungUp, Promoted, Restarted).Any() ||
 		l.Where(func(e Event) bool { return e.ReplyLost || e.Reply.Call.ServerError }).Any()
+}
+
+// Problem returns why a call of a request to the provider has had no realistic reply, or "" if all have had one.
+func (l Log) Problem() string {
+	return l.Steps().Where(func(e Event) bool { return e.Reply.Call.Problem != "" }).Last().Reply.Call.Problem
 }
 
 // With selects the calls to the provider that have had one of the outcomes.
@@ -173,19 +187,45 @@ func (l Log) Money() (sum provider.Money) {
 	return sum
 }
 
-// Keys returns the latest change of each key that was written in the log, and that still exists at its end.
-func (l Log) Keys() (existing []Change) {
-	remove := func(k Key) { existing = slices.DeleteFunc(existing, func(c Change) bool { return c.Key == k }) }
-	for _, e := range l {
-		if e.Removes() {
-			remove(e.Key)
+// Committed selects the steps that have changed a key, or a row in a transaction that was committed.
+func (l Log) Committed() (writes Log) {
+	committed := map[int64]bool{} // by connection, how its next transaction ends
+	for _, e := range slices.Backward(l.Steps()) {
+		if e.Step.Kind >= Rollback {
+			committed[e.Step.Connection] = e.Durable()
 		}
-		for _, c := range e.Reply.Changes {
-			if remove(c.Key); c.Exists {
-				existing = append(existing, c)
-			}
+		if e.Step.Server != Provider && e.Modified() && (!e.Reply.InTransaction || committed[e.Step.Connection]) {
+			writes = append(writes, e)
 		}
 	}
+	slices.Reverse(writes)
+	return writes
+}
+
+// LiveKey is a key that exists, with its latest change.
+type LiveKey struct {
+	Change
+	Written Event
+}
+
+// Expiry returns when the key expires, in the time of Event.At. It is meaningless if the key has no TTL.
+func (k LiveKey) Expiry() time.Duration { return k.Written.At + k.TTL }
+
+// Keys returns the keys that were written in the log and that still exist at its end, the latest last.
+func (l Log) Keys() (existing []LiveKey) {
+	seen := map[Key]bool{}
+	for _, e := range slices.Backward(l) {
+		for _, c := range e.Reply.Changes {
+			if !seen[c.Key] && c.Exists {
+				existing = append(existing, LiveKey{c, e})
+			}
+			seen[c.Key] = true
+		}
+		if e.Removes() {
+			seen[e.Key] = true
+		}
+	}
+	slices.Reverse(existing)
 	return existing
 }
 

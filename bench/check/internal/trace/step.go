@@ -44,6 +44,9 @@ type Step struct {
 	Tables    []string // the tables of a statement
 	Concludes []string // for a Commit or a Rollback, the operations that have locked or written in its transaction
 	Blocking  bool     // it waits for data, as BRPOP does
+	// Conditional reports that the step sets Key only if that does not exist, as SET … NX does.
+	Conditional bool
+	Connection  int64 // tells the connections to Redis and the database apart; 0 for a call to the provider
 }
 
 // Shape identifies the step between runs. id is the ID of the thing that the request acts on.

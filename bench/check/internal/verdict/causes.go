@@ -33,9 +33,21 @@ func with(c results.Cause, args ...any) results.Cause {
 // Causes that are mistakes in the lock code.
 var (
 	notIdempotent = bug("not-idempotent",
-		"The request takes effect again when it is repeated, even without any concurrency. Check whether it has been "+
-			"done, and stop if it has. If each repetition is meant to count, as with a deposit, set --repeatable. "+
-			"The search ends here, because every other schedule would fail for the same reason.")
+		"The request takes effect again when it is repeated, so the search ends here; if each repetition is meant to "+
+			"count, as with a deposit, set --repeatable. Otherwise check whether it has been done, and stop if it has.")
+	wrongSerially = bug("expect",
+		"Two requests, one after the other and without a fault, do not end in the state of --expect. The search ends "+
+			"here, because it would compare every other schedule with that wrong state.")
+	burst = bug("burst",
+		"Requests that run at once get past each other, perhaps in memory, at a server that lockcost does not see, or "+
+			"within one statement, as with INSERT … WHERE NOT EXISTS. Let a unique key or a conditional UPDATE refuse the "+
+			"second write.")
+	claimReset = bug("claim-reset",
+		"A request that was refused changes the data that has kept it out, so the next one gets in while the first is still "+
+			"running. Clean up after an error only if this request has made the claim.")
+	errorAfterCommit = bug("error-after-commit",
+		"The work is committed, but a later step fails and the service answers with an error. A caller that believes it "+
+			"will ask again, or give up. After the commit, answer with success, and leave the rest to an outbox or a retry.")
 	noLock = bug("no-lock",
 		"Nothing keeps a second request out between the read and the write, and no lock was seen in Redis. Lock the "+
 			"row with SELECT … FOR UPDATE, or let a unique key or a conditional UPDATE refuse the second write. "+
@@ -123,7 +135,10 @@ var (
 	endedLease = limit("lease-ended",
 		"The lease of %s ends before the holder is done. Renewing it makes that rarer.")
 	slowStep = limit("slow-step",
-		"A step takes so long that the holder, or the second request, stops waiting.")
+		"A step takes so long that the holder's claim expires, or that the holder or the second request stops waiting.")
+	markerLost = limit("marker-lost",
+		"A key in Redis is the only record that the work has been done, so it is done again if that key is evicted, flushed "+
+			"or lost in a failover. Record it with the work instead, under a unique key in the same transaction.")
 	holderKilled = limit("holder-killed", "The holder dies between two steps. No lock can prevent that.")
 	replyLost    = limit("reply-lost",
 		"A step takes effect, but the service cannot know that. No lock can prevent that.")

@@ -16,20 +16,45 @@ import (
 type evidence struct {
 	*Profile
 	trace.Run
-	held []tenure // of the locks
+	held     []tenure        // of the locks
+	markers  []tenure        // of the other claims
+	lockKeys map[string]bool // the keys that a request has tried to lock
 }
+
+func (p *Profile) examine(run trace.Run) evidence {
+	e := evidence{Profile: p, Run: run, lockKeys: map[string]bool{}}
+	for _, t := range p.tenures(run) {
+		if t.lock.Marker() {
+			e.markers = append(e.markers, t)
+		} else {
+			e.held, e.lockKeys[t.key.Name] = append(e.held, t), true
+		}
+	}
+	for _, step := range run.Log {
+		if p.Acquires(step.Shape) {
+			e.lockKeys[step.Step.Key] = true
+		}
+	}
+	return e
+}
+
+// onLock reports whether a step is a Redis command whose first key is a lock.
+func (e evidence) onLock(s trace.Step) bool { return s.Server == trace.Redis && e.lockKeys[s.Key] }
 
 // causes returns the cause of a harm, followed by the safeguards that would have prevented it.
 func (e evidence) causes(harm string) []results.Cause {
 	var main results.Cause
+	if harm == failedButDone {
+		return []results.Cause{errorAfterCommit}
+	}
 	if harm != notDone && harm != stuck {
-		main = cmp.Or(e.ignoredChallenge(), e.repeatedSerially(), e.releasedEarly(), e.withoutLock(), e.lockFlaw(),
-			e.needsRedis())
+		main = cmp.Or(e.burst(), e.ignoredChallenge(), e.repeatedSerially(), e.releasedEarly(), e.withoutLock(),
+			e.lockFlaw(), e.needsRedis(), e.resetByRefused())
 	}
 	if !excess(harm) {
 		main = cmp.Or(e.stuckLock(), e.declineFlaw(harm), e.refusedByOwnKey(harm), e.acknowledgedBusy(), main)
 	}
-	causes := []results.Cause{cmp.Or(main, e.fault(), e.race())}
+	causes := []results.Cause{cmp.Or(main, e.burst(), e.fault(), e.race())}
 	for _, c := range append(e.bugs(), e.key(harm), e.guard(harm, causes[0])) {
 		if c.Name != "" && !slices.Contains(causes, c) {
 			causes = append(causes, c)
@@ -53,16 +78,44 @@ func (e evidence) bugs() (bugs []results.Cause) {
 }
 
 // attributable reports whether it is certain which request has made each step. Only its instance is known of a step.
-func (e evidence) attributable() bool { return !e.Asynchronous && !e.sameInstance() }
+func (e evidence) attributable() bool {
+	return !e.Asynchronous && !e.sameInstance() && !e.Log.Of(trace.Burst).Any()
+}
 
 func (e evidence) sameInstance() bool {
-	sent := e.Log.Of(trace.Sent)
-	return len(sent) > 1 && !sent[1].Retry && sent[0].Instance == sent[1].Instance
+	return e.Log.Where(func(sent trace.Event) bool { return sent.Shared }).Any()
+}
+
+func (e evidence) burst() (none results.Cause) {
+	if e.Log.Of(trace.Burst).Any() {
+		return burst
+	}
+	return none
+}
+
+// resetByRefused finds a refused request that has undone what kept it out, so that its retry has got in.
+func (e evidence) resetByRefused() (none results.Cause) {
+	resumed := e.Log.Of(trace.Resumed)
+	if !resumed.Any() || e.fault().Name != "" {
+		return none
+	}
+	during := e.Log.Before(resumed[0].Index)
+	sent := during.Of(trace.Sent)
+	if len(sent) < 3 || !during.By(sent[2].Request).Committed().Any() {
+		return none
+	}
+	switch writes := during.By(sent[1].Request).Committed(); {
+	case writes.Where(func(w trace.Event) bool { return e.onLock(w.Step) && !holds(w) }).Any():
+		return releaseWithoutOwner
+	case writes.Where(func(w trace.Event) bool { return !e.onLock(w.Step) && !e.Repeated[w.Shape] }).Any():
+		return claimReset
+	}
+	return none
 }
 
 func (e evidence) repeatedSerially() (none results.Cause) {
 	switch {
-	case e.Log.Of(trace.Held).Any() || e.Log.Interrupted() || e.declined():
+	case e.Log.Of(trace.Held, trace.Lost).Any() || e.Log.Interrupted() || e.declined():
 		return none
 	case e.redelivered():
 		return webhookTwice
@@ -85,7 +138,12 @@ func (e evidence) ignoredChallenge() (none results.Cause) {
 func (e evidence) fault() (none results.Cause) {
 	for _, t := range e.held {
 		if t.ended.Kind == trace.Expired && e.Log.By(t.taken.Request).After(t.end()).Steps().Any() {
-			return cmp.Or(e.leaseFlaw(), leaseEnded(e.Lock(t.key, e.ID).Lease))
+			return cmp.Or(e.leaseFlaw(), leaseEnded(t.lock.Lease))
+		}
+	}
+	for _, t := range e.markers {
+		if t.ended.Kind == trace.Lost || t.ended.Kind == trace.FailedOver && e.Log.After(t.end()).Of(trace.Sent).Any() {
+			return markerLost
 		}
 	}
 	switch {
@@ -109,6 +167,8 @@ func (e evidence) fault() (none results.Cause) {
 		return replyLost
 	case e.Log.Of(trace.Slow).Any():
 		return slowStep
+	case e.Log.Of(trace.Promoted).Any():
+		return lostInFailover
 	}
 	return none
 }
@@ -122,13 +182,13 @@ func (e evidence) race() results.Cause {
 		return webhookRace
 	case e.sameInstance():
 		return sameInstance
-	case e.Locks == nil && !e.Log.Where(func(s trace.Event) bool { return s.Step.Kind == trace.Query }).Any():
+	case e.held == nil && !e.Log.Where(func(s trace.Event) bool { return s.Step.Kind == trace.Query }).Any():
 		return noLock
 	}
 	for _, t := range e.held {
 		for _, read := range e.Log.By(t.taken.Request).Before(t.taken.Index).Steps() {
 			overtaken := e.Log.NotBy(read.Request).After(read.Index).Before(t.taken.Index).Where(trace.Event.Durable)
-			if !read.Durable() && !e.onLock(read.Step, e.ID) && overtaken.Any() {
+			if !read.Durable() && !e.onLock(read.Step) && overtaken.Any() {
 				return staleRead
 			}
 		}
@@ -144,7 +204,7 @@ func (e evidence) releasedEarly() (none results.Cause) {
 		}
 		later := e.Log.After(t.end()).Steps()
 		work := later.By(t.taken.Request).Where(func(w trace.Event) bool {
-			return w.Durable() && !e.onLock(w.Step, e.ID) && !e.Repeated[w.Shape] && !e.locked(w.Shape) &&
+			return w.Durable() && !e.onLock(w.Step) && !e.Repeated[w.Shape] && e.unlocked(w.Shape) &&
 				later.NotBy(w.Request).Before(w.Index).Any()
 		})
 		switch {
@@ -157,9 +217,12 @@ func (e evidence) releasedEarly() (none results.Cause) {
 	return none
 }
 
-// locked reports whether a serial run holds a lock for every step with a shape.
-func (e evidence) locked(shape string) bool {
-	return !slices.ContainsFunc(e.allSteps(), func(s Step) bool { return s.Shape == shape && !s.Locked })
+// unlocked reports whether a serial run makes a step with this shape without a lock, and before its work is done. A
+// later one, such as that of a job that sends a receipt, need not be under the lock.
+func (e evidence) unlocked(shape string) bool {
+	return slices.ContainsFunc(e.allSteps(), func(s Step) bool {
+		return s.Shape == shape && !s.Locked && (e.Asynchronous || !s.Late)
+	})
 }
 
 // releasedInTransaction finds a release between a write and its commit.
@@ -179,7 +242,7 @@ func (e evidence) releasedInTransaction() (none results.Cause) {
 func (e evidence) withoutLock() (none results.Cause) {
 	for _, sent := range e.Log.Of(trace.Sent) {
 		own := e.Log.By(sent.Request)
-		tried := own.Where(func(s trace.Event) bool { return e.onLock(s.Step, e.ID) })
+		tried := own.Where(func(s trace.Event) bool { return e.onLock(s.Step) })
 		if !tried.Any() || tried.Where(holds).Any() || !e.attributable() {
 			continue
 		}
@@ -244,20 +307,14 @@ func (e evidence) needsRedis() (none results.Cause) {
 	return none
 }
 
-// A lease outside these limits is taken for a mistake in its unit.
-const (
-	minLease = time.Second
-	maxLease = time.Hour
-)
+// minLease is the shortest lease that is not taken for a mistake in its unit.
+const minLease = time.Second
 
 func (e evidence) leaseFlaw() (none results.Cause) {
 	for _, t := range e.held {
-		lock := e.Lock(t.key, e.ID)
-		switch {
+		switch lock := t.lock; {
 		case t.ended.Kind == trace.Expired && lock.Released && RoundLease(lock.Lease) < minLease:
 			return leaseTooShort(lock.Lease)
-		case t.ended.Kind == trace.LeaseEnded && lock.Lease >= maxLease && e.Log.Of(trace.Killed).Any():
-			return leaseTooLong(lock.Lease)
 		}
 	}
 	return none
@@ -269,8 +326,12 @@ func (e evidence) stuckLock() (none results.Cause) {
 		return lockRenewedForever
 	}
 	for _, t := range e.held {
-		if t.ended.Kind == 0 && t.lease == 0 {
+		switch {
+		case t.ended.Kind != 0:
+		case t.lease == 0:
 			return lockNeverExpires
+		case t.lease >= MaxLease:
+			return leaseTooLong(t.lease)
 		}
 	}
 	return none
@@ -299,8 +360,8 @@ func (e evidence) refusedByOwnKey(harm string) (none results.Cause) {
 func (e evidence) acknowledgedBusy() (none results.Cause) {
 	sent := e.Log.Of(trace.Sent).Last()
 	own := e.Log.By(sent.Request)
-	tried := own.Steps().Where(func(s trace.Event) bool { return e.onLock(s.Step, e.ID) })
-	if sent.Retry && own.Of(trace.Answered).Last().Done && tried.Any() && !tried.Where(holds).Any() {
+	tried := own.Steps().Where(func(s trace.Event) bool { return e.onLock(s.Step) })
+	if (sent.Retry || sent.Closing) && own.Of(trace.Answered).Last().Done && tried.Any() && !tried.Where(holds).Any() {
 		return busyTakenForDone
 	}
 	return none
@@ -353,10 +414,10 @@ func (e evidence) key(harm string) (none results.Cause) {
 // guard returns the safeguard that is missing in the database, for a harm that a correct lock cannot prevent.
 func (e evidence) guard(harm string, main results.Cause) (none results.Cause) {
 	sent := e.Log.Of(trace.Sent)
-	concurrent := len(sent) > 1 && !sent[1].Retry
+	concurrent := len(sent) > 1 && !sent[1].Retry && !sent[1].Closing
 	usesDatabase := slices.ContainsFunc(e.Steps[0], func(s Step) bool { return s.Event.Step.Server == trace.Database })
 	switch {
-	case main.Kind != results.CauseLimit || main == hangUp || main == keysExpired:
+	case main.Kind != results.CauseLimit || main == hangUp || main == keysExpired || main == markerLost:
 		return none
 	case main == providerError && harm != notPaid:
 		return none

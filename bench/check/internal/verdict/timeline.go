@@ -3,8 +3,9 @@ package verdict
 import (
 	"cmp"
 	"fmt"
-	"slices"
+	"regexp"
 	"strings"
+	"unicode/utf8"
 
 	"lockcost/bench/check/internal/trace"
 	"lockcost/results"
@@ -13,16 +14,21 @@ import (
 // Timeline returns a run in the words of the service's own steps. It leaves out what cannot explain the outcome: steps
 // in the background, reads of unrelated tables, and retries that have changed nothing.
 func (p *Profile) Timeline(run trace.Run) (lines []results.CheckStep) {
-	repeats := 0
+	ev, repeats, previous := p.examine(run), 0, ""
+	needless := ev.needless()
 	for _, e := range run.Log {
-		line := results.CheckStep{AtNS: int64(e.At), Instance: e.Instance, Text: p.describe(run, e)}
+		line := results.CheckStep{AtNS: int64(e.At), Instance: e.Instance, Server: string(e.Step.Server), Text: ev.describe(e)}
 		switch last := len(lines) - 1; {
-		case line.Text == "" || p.needless(run, e):
-		case last >= 0 && lines[last].Instance == line.Instance && lines[last].Text == repeated(line.Text, repeats):
+		case line.Text == "" || needless(e):
+		case last >= 0 && lines[last].Instance == line.Instance &&
+			(line.Text == previous || e.Shape == previous && p.Count(e.Shape) > MaxRepetitions):
 			repeats++
-			lines[last].Text = repeated(line.Text, repeats)
+			lines[last].Text = repeated(strings.TrimSuffix(lines[last].Text, repeated("", repeats-1)), repeats)
 		default:
-			lines, repeats = append(lines, line), 1
+			lines, repeats, previous = append(lines, line), 1, line.Text
+			if p.Count(e.Shape) > MaxRepetitions {
+				previous = e.Shape
+			}
 		}
 	}
 	return lines
@@ -35,40 +41,50 @@ func repeated(text string, times int) string {
 	return fmt.Sprintf("%s (%d times)", text, times)
 }
 
-// needless reports whether an event adds nothing to the explanation.
-func (p *Profile) needless(run trace.Run, e trace.Event) bool {
-	if e.Instance == "" || e.Kind == trace.Killed {
-		return false
-	}
-	unlikely := slices.ContainsFunc(p.allSteps(), func(s Step) bool { return s.Shape == e.Shape && s.Unlikely })
-	if e.Kind == trace.Executed && (e.Background && p.lockAction(run, e) == "" || unlikely && !e.ReplyLost) {
-		return true
+// needless returns a function that reports whether an event adds nothing to the explanation.
+func (e evidence) needless() func(trace.Event) bool {
+	unlikely := map[string]bool{}
+	for _, s := range e.allSteps() {
+		unlikely[s.Shape] = unlikely[s.Shape] || s.Unlikely
 	}
 	// If the outcome is incomplete, the last retry shows why. Otherwise only a retry with an effect matters.
-	own := run.Log.By(e.Request)
-	sent := own.Of(trace.Sent, trace.FollowedUp).Last()
-	effect := own.Where(func(e trace.Event) bool { return e.MovedMoney() || e.Wrote() && e.Step.Server == trace.Database })
-	afterFault := sent.Kind == trace.FollowedUp && !run.Log.After(sent.Index).Of(trace.Resumed).Any()
-	last := e.Request == run.Log.Of(sent.Kind).Last().Request
-	return (sent.Kind == trace.Sent && sent.Retry || afterFault) && !effect.Any() && (!last || !p.Incomplete(run))
+	idle, incomplete := map[int]bool{}, e.Progress(e.Run) == Incomplete
+	for _, sent := range e.Log.Of(trace.Sent, trace.FollowedUp) {
+		effect := e.Log.By(sent.Request).Where(func(s trace.Event) bool {
+			return s.MovedMoney() || s.Modified() && s.Step.Server != trace.Provider && !e.onLock(s.Step) && !e.Repeated[s.Shape]
+		})
+		afterFault := sent.Kind == trace.FollowedUp && !e.Log.After(sent.Index).Of(trace.Resumed).Any()
+		last := sent.Index == e.Log.Of(sent.Kind).Last().Index
+		repeats := sent.Kind == trace.Sent && (sent.Retry || sent.Closing) || afterFault
+		idle[sent.Request] = repeats && !effect.Any() && (!last || !incomplete)
+	}
+	return func(s trace.Event) bool {
+		switch {
+		case s.Instance == "" || s.Kind == trace.Killed || s.Kind == trace.Restarted:
+			return false
+		case s.Kind == trace.Executed && s.Background:
+			return idle[s.Request] || !s.Polled && e.lockAction(s) == ""
+		}
+		return idle[s.Request] || s.Kind == trace.Executed && unlikely[s.Shape] && !s.ReplyLost
+	}
 }
 
-func (p *Profile) describe(run trace.Run, e trace.Event) string {
-	key := trace.Printable(e.Key.Name)
-	switch e.Kind {
+func (e evidence) describe(event trace.Event) string {
+	key := trace.Printable(event.Key.Name)
+	switch event.Kind {
 	case trace.Sent:
-		return describeRequest(e)
+		return describeRequest(event)
 	case trace.Answered:
-		if run.Log.By(e.Request).Of(trace.Killed, trace.HungUp).Before(e.Index).Any() {
+		if e.Log.By(event.Request).Of(trace.Killed, trace.HungUp).Before(event.Index).Any() && !event.Done {
 			return ""
 		}
-		return answer(e)
+		return answer(event)
 	case trace.Executed:
-		return p.describeStep(run, e)
+		return e.describeStep(event)
 	case trace.Blocked:
-		return shorten(e.Step.Text, stepWidth) + " → does not arrive"
+		return shortenStep(event.Step.Text) + " → does not arrive"
 	case trace.Expired:
-		if p.Lock(e.Key, run.ID) != nil {
+		if e.lockKeys[event.Key.Name] {
 			return key + " expires"
 		}
 	case trace.Lost:
@@ -83,67 +99,76 @@ func (p *Profile) describe(run trace.Run, e trace.Event) string {
 		return "Its lease is renewed"
 	case trace.Killed:
 		return "is killed"
+	case trace.Restarted:
+		return "is started again" + event.Text
+	case trace.Promoted:
+		return "Clients are sent to the new primary"
+	case trace.Burst:
+		return "Several requests start at once"
 	case trace.KeysExpired:
 		return "A day passes, and the provider forgets its idempotency keys"
 	case trace.HungUp:
 		return "The caller hangs up"
 	}
-	return e.Text
+	return event.Text
 }
 
-func describeRequest(e trace.Event) string {
+func describeRequest(event trace.Event) string {
 	switch {
-	case e.Retry:
-		return "gets a retry" + e.Text
-	case e.Command == 1:
+	case event.Retry:
+		return "gets a retry" + event.Text
+	case event.Command == 1:
 		return "gets the other request"
-	case e.Request == 0:
+	case event.Closing:
+		return "gets the request again"
+	case event.Request == 0:
 		return "gets the request"
 	}
 	return "gets the request too"
 }
 
-func answer(e trace.Event) string {
+func answer(event trace.Event) string {
 	text := "answers with an error"
-	if e.Done {
+	if event.Done {
 		text = "answers that it is done"
 	}
-	if e.Text != "" {
-		text += ": " + shorten(e.Text, 50)
+	if event.Text != "" {
+		text += ": " + shorten(event.Text, 50)
 	}
 	return text
 }
 
 const stepWidth = 72
 
-func (p *Profile) describeStep(run trace.Run, e trace.Event) string {
-	result := cmp.Or(shorten(e.Reply.Error, 50), string(e.Reply.Call.Outcome), p.lockAction(run, e))
+func (e evidence) describeStep(event trace.Event) string {
+	refused := e.onLock(event.Step) && len(event.Reply.Changes) == 0
+	result := cmp.Or(shorten(event.Reply.Error, 50), string(event.Reply.Call.Outcome), e.lockAction(event))
 	switch {
-	case e.Reply.Call.ServerError:
+	case event.Reply.Call.ServerError:
 		result = cmp.Or(result, "has no effect") + ", and answers with status 500"
 	case result != "":
-	case p.Refused(e, run.ID) && e.Reply.Empty && strings.HasPrefix(e.Step.Operation, "SET"):
+	case event.Step.Conditional && event.Reply.Empty:
 		result = "refused"
-	case p.Refused(e, run.ID) && strings.HasPrefix(e.Step.Operation, "script"):
+	case refused && strings.HasPrefix(event.Step.Operation, "script"):
 		result = "changes nothing"
-	case e.Reply.Empty && e.Step.Server == trace.Redis:
+	case event.Reply.Empty && event.Step.Server == trace.Redis:
 		result = "nil"
-	case e.Reply.Empty && e.Step.Kind == trace.Write && e.Step.Server == trace.Database:
+	case event.Reply.Empty && event.Step.Kind == trace.Write && event.Step.Server == trace.Database:
 		result = "changes no row"
 	}
-	if e.ReplyLost {
+	if event.ReplyLost {
 		result = cmp.Or(result, "takes effect") + ", but the reply is lost"
 	}
 	if result != "" {
 		result = " → " + result
 	}
-	return shorten(e.Step.Text, stepWidth) + result
+	return shortenStep(event.Step.Text) + result
 }
 
-func (p *Profile) lockAction(run trace.Run, e trace.Event) string {
-	for _, c := range e.Reply.Changes {
+func (e evidence) lockAction(event trace.Event) string {
+	for _, c := range event.Reply.Changes {
 		switch {
-		case p.Lock(c.Key, run.ID) == nil || c.Event == "expire":
+		case !e.lockKeys[c.Name] || c.Event == "expire":
 		case c.Exists:
 			return "takes the lock"
 		default:
@@ -151,6 +176,18 @@ func (p *Profile) lockAction(run trace.Run, e trace.Event) string {
 		}
 	}
 	return ""
+}
+
+var whereClause = regexp.MustCompile(`(?i) WHERE `)
+
+// shortenStep keeps the WHERE clause of a long statement, since that decides what a second request can do.
+func shortenStep(text string) string {
+	where := whereClause.FindStringIndex(text)
+	if where == nil {
+		return shorten(text, stepWidth)
+	}
+	clause := shorten(text[where[0]:], 2*stepWidth)
+	return shorten(text[:where[0]], max(stepWidth/2, stepWidth-utf8.RuneCountInString(clause))) + clause
 }
 
 // shorten cuts a text down to at most width characters.

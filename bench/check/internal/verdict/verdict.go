@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"hash/crc32"
+	"maps"
 	"regexp"
 	"slices"
 	"strconv"
@@ -44,6 +45,7 @@ type Verdict struct {
 	Reason string // describes the harm, or says why the run is inconclusive
 	// Causes is not empty if the run has failed, and then begins with the cause that names the finding.
 	Causes []results.Cause
+	Remedy Remedy // if the run has failed
 	// Bugs are the mistakes in the lock code that a run without harm has shown.
 	Bugs []results.Cause
 }
@@ -57,6 +59,7 @@ const (
 	notRefunded   = "not-refunded"
 	doneTwice     = "done-twice" // followed by a checksum of the state
 	bothSucceeded = "both-succeeded"
+	failedButDone = "failed-but-done"
 	notRecorded   = "not-recorded"
 	notPaid       = "not-paid"
 	notDone       = "not-done"
@@ -66,7 +69,7 @@ const (
 
 var harmName = regexp.MustCompile("^(" + strings.Join([]string{
 	chargedTwice, refundedTwice, wrongAmount, holdLeftOpen, notRefunded, doneTwice, bothSucceeded, notRecorded, notPaid,
-	notDone, stuck, wrongState,
+	notDone, stuck, wrongState, failedButDone,
 }, "|") + ")(-[0-9a-f]{4})?$")
 
 // IsHarm reports whether name is that of a harm, with or without a checksum.
@@ -79,23 +82,27 @@ func excess(harm string) bool {
 
 // Judge returns the verdict on a run. Harm counts even if the schedule did not happen as planned.
 func (p *Profile) Judge(run trace.Run) Verdict {
-	e := evidence{Profile: p, Run: run, held: p.tenures(run)}
+	e := p.examine(run)
 	harm, reason := p.harm(run)
-	problem := run.Log.Where(func(e trace.Event) bool { return e.Reply.Call.Problem != "" }).Last().Reply.Call.Problem
+	problem := run.Log.Problem()
 	switch {
-	case problem != "" && !excess(harm) || p.CallProblem != "" && harm == "":
-		return Verdict{Result: results.CheckInconclusive, Reason: cmp.Or(problem, p.CallProblem) + "; see --stub"}
+	case problem != "" && !excess(harm):
+		return Inconclusive(problem + "; see --stub")
+	case p.CallProblem != "" && harm == "":
+		return Inconclusive(p.CallProblem + "; see --stub")
 	case run.Unfinished && harm != chargedTwice:
-		return Verdict{Result: results.CheckInconclusive, Reason: run.Doubt}
-	case harm != "" && !excess(harm) && p.Asynchronous && !p.RecoveryKnown && run.Log.Interrupted():
-		return Verdict{Result: results.CheckInconclusive, Reason: "the work was still unfinished. " + SetRecovery}
+		return Inconclusive(run.Doubt)
+	case e.mayMend(harm) != "":
+		return Inconclusive(e.mayMend(harm))
 	case harm != "":
-		return Verdict{Result: results.CheckFailed, Harm: harm, Reason: reason, Causes: e.causes(harm)}
+		causes := e.causes(harm)
+		return Verdict{Result: results.CheckFailed, Harm: harm, Reason: reason, Causes: causes, Remedy: e.remedy(harm, causes)}
 	case run.Doubt != "":
-		return Verdict{Result: results.CheckInconclusive, Reason: run.Doubt}
-	case run.Log.With(provider.Challenged).Any() && SerialOf(run).Done != [2]int{} && run.State != p.Initial:
-		return Verdict{Result: results.CheckInconclusive, Reason: "the request has succeeded without a payment, and the " +
-			"state is " + show(run.State) + ". If that means unpaid, accept 3d-secure"}
+		return Inconclusive(run.Doubt)
+	case run.Log.With(provider.Challenged).Any() && SerialOf(run).Done != [2]int{} && run.State != p.Initial &&
+		!p.Asynchronous:
+		return Inconclusive("the request has succeeded without a payment, and the state is " + Show(run.State) +
+			". If that means unpaid, accept 3d-secure")
 	}
 	if bugs := e.bugs(); bugs != nil {
 		return Verdict{Result: results.CheckWarning, Bugs: bugs}
@@ -103,64 +110,171 @@ func (p *Profile) Judge(run trace.Run) Verdict {
 	return Verdict{Result: results.CheckOK}
 }
 
-// SetRecovery is the advice for a service that works in the background.
-const SetRecovery = "Set --recovery to the longest time after which the service resumes interrupted work by itself, " +
-	"as a queue does with a stalled job"
-
-// Incomplete reports whether the outcome of a run is wrong in a way that a retry or some time could still mend.
-func (p *Profile) Incomplete(run trace.Run) bool {
-	harm, _ := p.harm(run)
-	return harm != "" && !excess(harm)
+// Inconclusive returns the verdict on a run that proves nothing.
+func Inconclusive(reason string) Verdict {
+	return Verdict{Result: results.CheckInconclusive, Reason: reason}
 }
 
-// candidates returns the serial runs that the run may be equivalent to, judging by its requests alone. A request that
-// was done or retried must take part in them, and any other may. It also returns how often each request must be done.
-func (p *Profile) candidates(run trace.Run) (candidates []Serial, done [2]int) {
-	actual := SerialOf(run)
-	least, most, done := actual.Done, actual.Sent, actual.Done
-	if !p.Repeatable {
-		for _, sent := range run.Log.Of(trace.Sent) {
-			c := sent.Command
-			most[c], done[c], least[c] = 1, min(done[c], 1), min(least[c], 1)
-			if sent.Retry {
-				least[c] = 1
+// JudgeSerial returns the verdict on a serial run that the user expects to end in a certain state.
+func JudgeSerial(run trace.Run, expected string) Verdict {
+	if run.State == expected {
+		return Verdict{Result: results.CheckOK}
+	}
+	reason := fmt.Sprintf("the state is %s, but %s is expected", Show(run.State), Show(expected))
+	if line, got, want := FirstDifference(run.State, expected); line > 0 {
+		reason = fmt.Sprintf("line %d of the state is %s, but %s is expected", line, Show(got), Show(want))
+	}
+	return Verdict{
+		Result: results.CheckFailed, Harm: wrongState + checksum(run.State), Reason: reason,
+		Causes: []results.Cause{wrongSerially}, Remedy: Remedy{wrongSerially.Name, wrongSerially.Text},
+	}
+}
+
+// SetRecovery is the advice for a service that may finish interrupted work later.
+const SetRecovery = "Set --recovery to the longest time after which interrupted work can go on, as when a queue hands " +
+	"out a stalled job again or a claim in the database expires. If that never happens, set it to 1s"
+
+// mayMend returns why a harm could be gone if lockcost had waited longer, or "" if it is final.
+func (e evidence) mayMend(harm string) string {
+	switch {
+	case harm == "" || e.final(harm) || e.RecoveryKnown:
+		return ""
+	case (e.Log.Interrupted() || harm == stuck) && e.wronglyRefused(e.Run) && !e.refusedForGood():
+		return "a retry was still refused when lockcost stopped waiting. " + SetRecovery
+	case e.Asynchronous && (e.Log.Interrupted() || e.lacksWrites()):
+		return "the work was still unfinished. " + SetRecovery
+	}
+	return ""
+}
+
+// refusedForGood reports whether the last refusal has a reason that no caller can outwait. That is a key which does not
+// expire in time, or a reply that the provider repeats for an idempotency key.
+func (e evidence) refusedForGood() bool {
+	for _, sent := range e.Refusals(e.Run) {
+		attempt := e.Log.By(sent.Request)
+		repeated := attempt.With(provider.ReplayedDecline, provider.ReplayedError, provider.Mismatch, provider.Refused)
+		if repeated.Any() || e.Log.Of(trace.KeptAlive).Any() || slices.ContainsFunc(e.Claims(e.Run), func(c Claim) bool {
+			return (c.TTL == 0 || c.TTL >= MaxLease) && Names(attempt, c.Key)
+		}) {
+			return true
+		}
+	}
+	return false
+}
+
+// lacksWrites reports whether the requests that were answered as done have committed fewer writes than serial ones do.
+func (e evidence) lacksWrites() bool {
+	missing := map[string]int{}
+	for c, n := range e.answers(e.Run).done {
+		for _, s := range e.Steps[c] {
+			if s.Event.Modified() && s.Event.Step.Server != trace.Provider && !e.OnLock(s) {
+				missing[s.Shape] += n
 			}
 		}
 	}
+	for _, w := range e.Log.Committed() {
+		missing[w.Shape]--
+	}
+	return slices.ContainsFunc(slices.Collect(maps.Values(missing)), func(n int) bool { return n > 0 })
+}
+
+// Progress says how far the outcome of a run is from that of a serial run.
+type Progress int
+
+// The stages of progress.
+const (
+	Complete   Progress = iota // the state, the money and the answers are those of a serial run
+	Incomplete                 // they are not, but a retry or some time could change that
+	Harmed                     // no retry and no time can undo what has happened
+)
+
+// Progress compares the outcome of a run with those of the serial runs.
+func (p *Profile) Progress(run trace.Run) Progress {
+	switch harm, _ := p.harm(run); {
+	case harm == "":
+		return Complete
+	case p.final(harm):
+		return Harmed
+	}
+	return Incomplete
+}
+
+// final reports whether no retry and no time can undo a harm.
+func (p *Profile) final(harm string) bool {
+	return excess(harm) || harm == failedButDone && p.Repeatable
+}
+
+// candidates returns the serial runs that the run may be equivalent to, judging by its requests alone. A request that
+// was done or retried must take part in them, and any other may.
+func (p *Profile) candidates(run trace.Run) (candidates []Serial) {
+	least, most := p.answers(run).done, SerialOf(run).Sent
+	for _, sent := range run.Log.Of(trace.Sent) {
+		if sent.Retry && !p.Repeatable {
+			least[sent.Command] = 1
+		}
+	}
 	for _, s := range p.Serial {
-		if least[0] <= s.Sent[0] && s.Sent[0] <= most[0] && least[1] <= s.Sent[1] && s.Sent[1] <= most[1] {
+		// What a repetition does is not a standard to compare with, unless it is meant to count.
+		repetition := !p.Repeatable && (s.Sent == [2]int{2, 0} || s.Sent == [2]int{0, 2})
+		if !repetition && least[0] <= s.Sent[0] && s.Sent[0] <= most[0] && least[1] <= s.Sent[1] && s.Sent[1] <= most[1] {
 			candidates = append(candidates, s)
 		}
 	}
-	return candidates, done
+	return candidates
+}
+
+// matches returns the candidates that have the outcome of a run, and have done each request that it has answered as done.
+func (p *Profile) matches(run trace.Run) []Serial {
+	money, done := run.Log.Money(), p.answers(run).done
+	return slices.DeleteFunc(p.candidates(run), func(s Serial) bool {
+		return s.State != run.State || s.Money != money || s.Done[0] < done[0] || s.Done[1] < done[1]
+	})
 }
 
 // harm returns the name and a description of what is wrong with the outcome of a run, or "" if nothing is.
 func (p *Profile) harm(run trace.Run) (name, reason string) {
-	candidates, done := p.candidates(run)
+	candidates, matches, answers := p.candidates(run), p.matches(run), p.answers(run)
 	actual, untouched := SerialOf(run), run.State == p.Initial
-	some := func(match func(Serial) bool) bool { return slices.ContainsFunc(candidates, match) }
 	same := func(s Serial) bool { return s.State == actual.State && s.Money == actual.Money }
-	equivalent := func(s Serial) bool { return same(s) && s.Done[0] >= done[0] && s.Done[1] >= done[1] }
-	name, reason = moneyHarm(actual, candidates, untouched)
-	switch {
-	case some(equivalent) && !p.grantedTwice(run):
+	if len(matches) > 0 && !p.grantedTwice(run) {
+		switch {
+		case p.Repeatable && !slices.ContainsFunc(matches, answers.admit):
+			return failedButDone, toldFailed
+		case p.wronglyRefused(run):
+			return stuck, "a request keeps being refused, although a serial run accepts it"
+		case !slices.ContainsFunc(matches, answers.admit):
+			return failedButDone, toldFailed
+		}
 		return "", ""
+	}
+	switch name, reason = moneyHarm(actual, candidates, untouched); {
 	case name != "":
 		return name, reason
-	case run.Log.With(provider.Challenged).Any():
+	case run.Log.With(provider.Challenged).Any(), p.declinedInBackground(run):
 		return "", "" // the service may rightly answer and record anything but a payment, and wait for the customer
-	case some(same):
+	case slices.ContainsFunc(candidates, same):
 		return bothSucceeded, "both requests succeeded, although a serial run refuses one of them"
-	case untouched && done != [2]int{}:
+	case untouched && answers.done != [2]int{}:
 		return notDone, "acknowledged, but never done"
 	case untouched:
 		return stuck, "never done, although the caller retried"
 	case p.wroteTwice(run):
 		return doneTwice + checksum(run.State), difference(run.State, candidates)
 	}
+	if told := slices.DeleteFunc(slices.Clone(candidates), func(s Serial) bool {
+		return !answers.admit(s) || s.Done[0] < answers.done[0] || s.Done[1] < answers.done[1]
+	}); len(told) > 0 {
+		candidates = told
+	}
 	return wrongState + checksum(run.State), difference(run.State, candidates)
 }
+
+// declinedInBackground reports whether a card was declined when its caller already had an answer, and so tried no other.
+func (p *Profile) declinedInBackground(run trace.Run) bool {
+	return p.Asynchronous && run.Log.With(provider.Declined).Any() && run.Log.Money() == provider.Money{}
+}
+
+const toldFailed = "the caller was told that its request had failed, but it has taken effect"
 
 // moneyHarm returns what is wrong with the money that has moved, or "" if only the state or the answers can be wrong.
 // untouched says whether the state is still that of a new thing.
@@ -250,16 +364,16 @@ func checksum(state string) string {
 
 // grantedTwice reports whether a request has succeeded twice in a plain race, although its serial repetition is
 // refused, as with a token for one use. After a fault, a second success may be the right answer to a retry. So is
-// a second "paid" for one payment.
+// a second "paid" for one payment, and a success after a limit on repetitions has had time to end.
 func (p *Profile) grantedTwice(run trace.Run) bool {
-	done := SerialOf(run).Done
-	if run.Log.Interrupted() || run.Log.Of(trace.Lost, trace.Expired, trace.LeaseEnded).Any() ||
-		run.Log.Where(trace.Event.Paid).Any() {
+	if p.Repeatable || run.Log.Interrupted() || run.Log.Where(trace.Event.Paid).Any() ||
+		run.Log.Of(trace.Lost, trace.Expired, trace.LeaseEnded, trace.Slow).Any() {
 		return false
 	}
-	return slices.ContainsFunc(p.Serial, func(s Serial) bool {
-		return s.Sent[0] == 2 && s.Done[0] == 1 && done[0] > 1 || s.Sent[1] == 2 && s.Done[1] == 1 && done[1] > 1
-	})
+	run.Log = run.Log.Where(func(e trace.Event) bool { return !e.Closing })
+	actual := SerialOf(run)
+	alone := actual.Done[0] == 0 || actual.Done[1] == 0 // the other request may have made room for a repetition
+	return alone && (p.refusesRepetition(0) && actual.Done[0] > 1 || p.refusesRepetition(1) && actual.Done[1] > 1)
 }
 
 // wroteTwice reports whether repetitions of one request have made a write for good that a serial repetition omits.
@@ -267,25 +381,18 @@ func (p *Profile) wroteTwice(run trace.Run) bool {
 	if sent := SerialOf(run).Sent; p.Repeatable || sent[0] > 0 && sent[1] > 0 {
 		return false
 	}
-	writes := p.Writes(run)
-	return writes.Where(func(e trace.Event) bool {
-		return !p.Repeated[e.Shape] && len(writes.Like(e.Shape)) > max(1, p.Count(e.Shape))
-	}).Any()
+	for shape, n := range countShapes(p.Writes(run)) {
+		if serial := p.Count(shape); !p.Repeated[shape] && serial > 0 && n > serial {
+			return true
+		}
+	}
+	return false
 }
 
 // Writes returns the steps of a run that have changed data in Redis or in the database for good, apart from locks.
 func (p *Profile) Writes(run trace.Run) trace.Log {
-	steps := run.Log.Steps()
-	return steps.Where(func(e trace.Event) bool {
-		switch {
-		case e.Step.Server == trace.Provider || p.onLock(e.Step, run.ID):
-			return false
-		case e.Step.Server == trace.Redis || !e.Reply.InTransaction:
-			return e.Durable() && (e.Step.Server == trace.Redis || e.Wrote())
-		}
-		ends := steps.By(e.Request).After(e.Index).Where(func(e trace.Event) bool { return e.Step.Kind >= trace.Rollback })
-		return e.Wrote() && ends.Any() && ends[0].Durable()
-	})
+	e := p.examine(run)
+	return run.Log.Committed().Where(func(w trace.Event) bool { return !e.onLock(w.Step) })
 }
 
 // difference describes how a state differs from those of serial runs. Of a long state it shows one line.
@@ -293,13 +400,13 @@ func difference(state string, candidates []Serial) string {
 	var wanted []string
 	for _, s := range candidates {
 		if line, got, want := FirstDifference(state, s.State); line > 0 && max(len(state), len(s.State)) > stateWidth {
-			return fmt.Sprintf("line %d of the state is %s, but %s after a serial run", line, show(got), show(want))
+			return fmt.Sprintf("line %d of the state is %s, but %s after a serial run", line, Show(got), Show(want))
 		}
-		if want := show(s.State); !slices.Contains(wanted, want) {
+		if want := Show(s.State); !slices.Contains(wanted, want) {
 			wanted = append(wanted, want)
 		}
 	}
-	return fmt.Sprintf("the state is %s, but %s after a serial run", show(state), strings.Join(wanted, " or "))
+	return fmt.Sprintf("the state is %s, but %s after a serial run", Show(state), strings.Join(wanted, " or "))
 }
 
 const stateWidth = 200
@@ -318,7 +425,8 @@ func FirstDifference(a, b string) (number int, lineA, lineB string) {
 	}
 }
 
-func show(state string) string {
+// Show returns a state for use in a sentence.
+func Show(state string) string {
 	if _, err := strconv.ParseFloat(state, 64); err == nil {
 		return state
 	}
@@ -331,11 +439,12 @@ func show(state string) string {
 // Arrived reports whether a request has got far enough to meet another. One that a rate limit has refused, or that
 // has sent no step at all, proves nothing about the lock.
 func (p *Profile) Arrived(run trace.Run, request int) bool {
-	steps := run.Log.Steps().By(request)
-	if steps.Where(func(e trace.Event) bool { return p.onLock(e.Step, run.ID) || e.Wrote() }).Any() {
+	steps, e := run.Log.Steps().By(request), p.examine(run)
+	if steps.Where(func(s trace.Event) bool { return e.onLock(s.Step) || s.Wrote() }).Any() {
 		return true
 	}
-	counters := tenures(run.Log, func(k trace.Key) bool { return k.Name == steps.Last().Step.Key })
+	last := steps.Last().Step.Key
+	counters := tenures(run.Log, func(_ trace.Event, c trace.Change) bool { return c.Name == last })
 	return steps.Any() && !slices.ContainsFunc(counters, func(t tenure) bool {
 		return t.lease > 0 && slices.Contains([]string{"incrby", "hincrby", "zadd"}, t.event)
 	})

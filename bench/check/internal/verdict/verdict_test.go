@@ -4,86 +4,15 @@ import (
 	"cmp"
 	"strings"
 	"testing"
-	"time"
 
-	"lockcost/bench/check/internal/provider"
-	"lockcost/bench/check/internal/trace"
+	"lockcost/bench/check/internal/trace/tracetest"
 )
-
-var (
-	lockKey  = trace.Key{Name: "lock:7"}
-	limitKey = trace.Key{Name: "requests:7"}
-)
-
-func redisEvent(operation string, key trace.Key, changes ...trace.Change) trace.Event {
-	step := trace.Step{Server: trace.Redis, Kind: trace.Write, Operation: operation, Text: operation, Key: key.Name}
-	return trace.Event{Kind: trace.Executed, Step: step, Reply: trace.Reply{Changes: changes}}
-}
-
-func sqlEvent(operation string, kind trace.Kind) trace.Event {
-	step := trace.Step{Server: trace.Database, Kind: kind, Operation: operation, Text: operation}
-	return trace.Event{Kind: trace.Executed, Step: step, Reply: trace.Reply{InTransaction: kind != trace.Commit}}
-}
-
-// words are the events from which parse builds a log.
-var words = map[string]trace.Event{
-	"sent":  {Kind: trace.Sent},
-	"other": {Kind: trace.Sent, Command: 1},
-	"retry": {Kind: trace.Sent, Retry: true},
-	"done":  {Kind: trace.Answered, Done: true},
-	"fails": {Kind: trace.Answered},
-
-	"lock":    redisEvent("SET", lockKey, trace.Change{Key: lockKey, Event: "set", Exists: true, TTL: 10 * time.Second}),
-	"forever": redisEvent("SET", lockKey, trace.Change{Key: lockKey, Event: "set", Exists: true}),
-	"refused": redisEvent("SET", lockKey),
-	"unlock":  redisEvent("DEL", lockKey, trace.Change{Key: lockKey, Event: "del"}),
-	"limit":   redisEvent("INCR", limitKey, trace.Change{Key: limitKey, Event: "incrby", Exists: true, TTL: time.Minute}),
-	"read":    sqlEvent("SELECT", trace.Read),
-	"write":   sqlEvent("UPDATE", trace.Write),
-	"commit":  sqlEvent("COMMIT", trace.Commit),
-	"pay": {
-		Kind: trace.Executed, Step: trace.Step{Server: trace.Provider, Kind: trace.Write, Operation: "POST", Text: "POST"},
-		Reply: trace.Reply{Call: provider.Call{Outcome: provider.Charged, Money: provider.Money{Paid: 100}, Changed: true}},
-	},
-
-	"held":    {Kind: trace.Held},
-	"lost":    {Kind: trace.Lost, Key: lockKey},
-	"expires": {Kind: trace.Expired, Key: lockKey},
-	"ended":   {Kind: trace.LeaseEnded, Key: lockKey},
-	"killed":  {Kind: trace.Killed},
-	"hangs":   {Kind: trace.HungUp},
-}
-
-// parse turns a script such as "A sent lock B sent refused" into a run. "A" and "B" switch between the instances, and
-// an event belongs to the latest request of its instance.
-func parse(script, state string) trace.Run {
-	run, instance, requests, sent := trace.Run{ID: "7", State: state}, "A", map[string]int{}, 0
-	for word := range strings.FieldsSeq(script) {
-		e, isEvent := words[word]
-		if !isEvent {
-			instance = word
-			continue
-		}
-		if e.Kind == trace.Sent {
-			requests[instance] = sent
-			sent++
-		}
-		e.Index, e.Request = len(run.Log), requests[instance]
-		if !e.Removes() {
-			e.Instance = instance
-		}
-		if e.Kind == trace.Executed {
-			e.Shape = e.Step.Shape(run.ID)
-		}
-		run.Log = append(run.Log, e)
-	}
-	return run
-}
 
 // profileOf returns the profile of a request that turns the state 0 into 100.
 func profileOf(steps string) *Profile {
-	run := parse("sent "+steps+" done", "100")
-	p := &Profile{Locks: FindLocks(run), Initial: "0", Serial: []Serial{{State: "0"}, SerialOf(run)}}
+	run := tracetest.Parse("sent "+steps+" done", "100")
+	p := &Profile{Initial: "0", Serial: []Serial{{State: "0"}, SerialOf(run)}}
+	p.Locks, _ = FindLocks(run)
 	p.Steps[0] = p.StepsOf(run)
 	return p
 }
@@ -106,6 +35,7 @@ func TestJudge(t *testing.T) {
 	refusesRepeats := func(p *Profile) {
 		p.Serial = append(p.Serial, Serial{Sent: [2]int{2}, Done: [2]int{1}, State: "100"})
 	}
+	recovers := func(p *Profile) { p.RecoveryKnown = true }
 	asynchronous := func(p *Profile) { p.Asynchronous = true }
 	for name, test := range map[string]struct {
 		steps, script, state string
@@ -178,13 +108,36 @@ func TestJudge(t *testing.T) {
 		"a token for one use": {
 			work, "sent read held B sent" + work + "done A write commit done", "100", refusesRepeats, "both-succeeded no-lock",
 		},
-		"a worker may still resume": {locked, "sent done lock killed", "0", asynchronous, "inconclusive"},
+		"a claim in the database may yet expire": {
+			"claim" + work, "sent claim killed fails B retry read fails", "0", nil, "inconclusive",
+		},
+		"unless the user says by when": {
+			"claim" + work, "sent claim killed fails B retry read fails", "0", recovers, "stuck holder-killed not-resumed",
+		},
+		"a right state is not enough while the retry is refused": {
+			"claim" + work, "sent claim" + work + "killed fails B retry read fails", "100", nil, "inconclusive",
+		},
+		"unless a serial run refuses it too": {
+			work, "sent" + work + "killed fails B retry read fails", "100", refusesRepeats, "ok",
+		},
+		"a deposit that is known to be committed": {
+			work, "sent" + work + "fails", "100", repeatable, "failed-but-done error-after-commit",
+		},
+		"a buyer who never learns of the seat": {
+			work, "sent" + work + "fails B retry read fails", "100", refusesRepeats, "failed-but-done error-after-commit",
+		},
+		"the next deposit is locked out": {
+			"forever" + work + "unlock", "sent forever killed fails B closing refused fails", "0", repeatable,
+			"stuck lock-never-expires",
+		},
+		"a worker has not written yet": {work, "sent done read", "0", asynchronous, "inconclusive"},
+		"a worker may still resume":    {locked, "sent done lock killed", "0", asynchronous, "inconclusive"},
 	} {
 		p := profileOf(test.steps)
 		if test.change != nil {
 			test.change(p)
 		}
-		v := p.Judge(parse(test.script, test.state))
+		v := p.Judge(tracetest.Parse(test.script, test.state))
 		got, causes := cmp.Or(strings.TrimSuffix(v.Harm, checksum(test.state)), string(v.Result)), v.Causes
 		if causes == nil {
 			causes = v.Bugs
@@ -202,7 +155,7 @@ func TestJudge(t *testing.T) {
 func TestJudge_NamesTellStatesApart(t *testing.T) {
 	const script = "sent read held B sent" + work + "done A write commit done"
 	p := profileOf(work)
-	if a, b := p.Judge(parse(script, "100 receipt")), p.Judge(parse(script, "200 receipt")); a.Harm == b.Harm {
+	if a, b := p.Judge(tracetest.Parse(script, "100 receipt")), p.Judge(tracetest.Parse(script, "200 receipt")); a.Harm == b.Harm {
 		t.Errorf("both states have the harm %s", a.Harm)
 	}
 }
@@ -214,7 +167,7 @@ func TestJudge_Doubt(t *testing.T) {
 		unfinished bool
 		want       string
 	}{{"100", false, "inconclusive"}, {"200", false, "failed"}, {"", true, "inconclusive"}} {
-		run := parse("sent held"+work+"done", test.state)
+		run := tracetest.Parse("sent held"+work+"done", test.state)
 		run.Doubt, run.Unfinished = "the second request did not arrive", test.unfinished
 		if v := p.Judge(run); string(v.Result) != test.want {
 			t.Errorf("%+v: got %+v", test, v)
@@ -225,23 +178,44 @@ func TestJudge_Doubt(t *testing.T) {
 func TestArrived(t *testing.T) {
 	p := profileOf("limit" + locked)
 	for steps, want := range map[string]bool{"": false, "read limit": false, "limit refused": true, "limit read": true} {
-		if got := p.Arrived(parse("sent limit lock held B sent "+steps+" fails", ""), 1); got != want {
+		if got := p.Arrived(tracetest.Parse("sent limit lock held B sent "+steps+" fails", ""), 1); got != want {
 			t.Errorf("%q: got %v, want %v", steps, got, want)
 		}
 	}
 }
 
 func TestFindLocks(t *testing.T) {
-	for steps, want := range map[string]int{
-		locked:                            1,
-		"lock expires" + work + "refused": 1, // the release comes too late
-		"limit" + work:                    0,
-		"lock" + work:                     0, // a marker
-		work + "lock unlock":              0, // it guards nothing
+	for steps, want := range map[string][2]int{ // won and suspected
+		locked:                            {1, 0},
+		"lock expires" + work + "refused": {1, 0}, // the release comes too late
+		"limit" + work:                    {0, 0},
+		"tick" + work:                     {1, 0},
+		"get fill" + work + "evict":       {0, 1},
+		"get fill" + work:                 {0, 0},
 	} {
-		if got := profileOf(steps).Locks; len(got) != want {
-			t.Errorf("%q: got %+v, want %d locks", steps, got, want)
+		won, suspected := FindLocks(tracetest.Parse("sent "+steps+" done", ""))
+		if got := [2]int{len(won), len(suspected)}; got != want {
+			t.Errorf("%q: got %+v and %+v, want %v", steps, won, suspected, want)
 		}
+	}
+}
+
+// Only the second request tells a cache entry from a lock that is read and then set.
+func TestKeepsOut(t *testing.T) {
+	_, suspected := FindLocks(tracetest.Parse("sent get fill"+work+"evict done", ""))
+	for second, want := range map[string]bool{"get fails": true, "get" + work + "evict done": false, "fails": false} {
+		if got := KeepsOut(suspected[0], tracetest.Parse("sent get fill held B sent "+second, "")); got != want {
+			t.Errorf("%q: got %v, want %v", second, got, want)
+		}
+	}
+}
+
+// A key is a claim because of how it was won, and never because of its name.
+func TestClaims(t *testing.T) {
+	p := profileOf(locked)
+	p.Locks = append(p.Locks, Lock{Pattern: "cache:*", Shape: "SET NX cache:*", Released: true})
+	if got := p.Claims(tracetest.Parse("sent limit fill lock", "")); len(got) != 1 || got[0].Name != "lock:7" {
+		t.Errorf("got %+v, want only the lock", got)
 	}
 }
 

@@ -106,12 +106,6 @@ func serve() {
 	if has("polls") {
 		go every(300*time.Millisecond, func() { state("0") })
 	}
-	if has("outbox") { // the statement that does the work is the same as when there is none
-		go every(200*time.Millisecond, func() {
-			must(db.Exec("INSERT IGNORE INTO charges SELECT order_id FROM receipts " +
-				"WHERE order_id NOT IN (SELECT order_id FROM charges)"))
-		})
-	}
 	if has("queue") {
 		go every(time.Millisecond, work)
 		go every(500*time.Millisecond, requeueStalled)

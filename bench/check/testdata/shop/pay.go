@@ -42,9 +42,6 @@ func accept(ctx context.Context, order, card string) error {
 		return nil
 	case has("asynchronous"):
 		return later(0)
-	case has("outbox"):
-		_, err := db.Exec("INSERT IGNORE INTO receipts VALUES (?)", order)
-		return err
 	case has("queue"):
 		return cache.RPush(ctx, "waiting", order).Err()
 	}

@@ -1,0 +1,104 @@
+package schedule
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"lockcost/bench/check/internal/trace"
+	"lockcost/bench/check/internal/verdict"
+)
+
+// This file has the only code that deletes a key of the service. It does so in two ways. A fault loses the very keys that
+// a request has won. And instead of waiting for a key to expire, lockcost skips that time.
+
+// claims returns the keys that the requests have won, and that still exist.
+func (t *trial) claims() []verdict.Claim {
+	t.Redis.Sync()
+	return t.profile.Claims(t.run())
+}
+
+// loseClaims deletes those keys, as a flush or an eviction does.
+func (t *trial) loseClaims(ctx context.Context) error {
+	var keys []trace.LiveKey
+	for _, c := range t.claims() {
+		keys = append(keys, c.LiveKey)
+	}
+	return t.remove(ctx, keys, trace.Lost)
+}
+
+// leftLocks returns the claims that a serial run would have released.
+func (t *trial) leftLocks() (keys []trace.LiveKey) {
+	for _, c := range t.claims() {
+		if c.Lock.Released {
+			keys = append(keys, c.LiveKey)
+		}
+	}
+	return keys
+}
+
+// expiring returns the keys with a TTL that the requests have written, in the order in which they expire.
+func (t *trial) expiring() []trace.LiveKey {
+	t.Redis.Sync()
+	claims := t.profile.Claims(t.run())
+	keys := slices.DeleteFunc(t.run().Log.Keys(), func(k trace.LiveKey) bool {
+		renewed := slices.ContainsFunc(claims, func(c verdict.Claim) bool { return c.Key == k.Key })
+		return k.TTL == 0 || k.Written.Background && !renewed
+	})
+	slices.SortStableFunc(keys, func(a, b trace.LiveKey) int { return int(a.Expiry() - b.Expiry()) })
+	return keys
+}
+
+// skipTime deletes the keys that would expire within d.
+func (t *trial) skipTime(ctx context.Context, d time.Duration) error {
+	return t.skipUntil(ctx, t.run().Log.Last().At+d)
+}
+
+// skipUntil deletes the keys that would have expired at a time in the log.
+func (t *trial) skipUntil(ctx context.Context, at time.Duration) error {
+	due := slices.DeleteFunc(t.expiring(), func(k trace.LiveKey) bool { return k.Expiry() > at })
+	return t.remove(ctx, due, trace.LeaseEnded)
+}
+
+// outwait skips the time until the first of the keys to which waitsFor says yes has expired. It reports whether there
+// was such a key. It skips no lease that is too long to wait for, or that its holder keeps renewing.
+func (t *trial) outwait(ctx context.Context, waitsFor func(trace.LiveKey) bool) (bool, error) {
+	keys := t.expiring()
+	i := slices.IndexFunc(keys, func(k trace.LiveKey) bool { return k.TTL < verdict.MaxLease && waitsFor(k) })
+	if i < 0 || t.run().Log.Of(trace.KeptAlive).Any() {
+		return false, nil
+	}
+	return true, t.skipUntil(ctx, keys[i].Expiry())
+}
+
+// noteLeftLock logs a lock that a request could have released but has not, and whether its lease is still being renewed.
+// Finding that out takes a part of the lease, so once the answer has been no, it is not asked again.
+func (t *trial) noteLeftLock(ctx context.Context) {
+	const longest = 11 * time.Second // Redisson renews every 10 s
+	locks := slices.DeleteFunc(t.leftLocks(), func(k trace.LiveKey) bool { return k.TTL == 0 })
+	redisFailed := t.run().Log.To(trace.Redis).Where(func(e trace.Event) bool { return e.Kind == trace.Blocked || e.ReplyLost })
+	if len(locks) == 0 || t.killed != nil || t.failedOver || redisFailed.Any() || !t.A.Running() || !t.B.Running() {
+		return
+	}
+	since := t.record(trace.Event{Kind: trace.LeftOver, Key: locks[0].Key})
+	if t.Profile.RenewsNoLeftLock || t.Start == "" {
+		return
+	}
+	renewed := t.wait(ctx, min(locks[0].TTL*2/3, longest), func() bool {
+		run := trace.Run{ID: t.id, Log: t.log}
+		return t.log.After(since.Index).Where(func(e trace.Event) bool { return t.profile.Renews(run, e) }).Any()
+	})
+	if t.Profile.RenewsNoLeftLock = !renewed; renewed {
+		t.record(trace.Event{Kind: trace.KeptAlive})
+	}
+}
+
+// remove deletes keys, and logs an event of the given kind for each.
+func (t *trial) remove(ctx context.Context, keys []trace.LiveKey, kind trace.EventKind) error {
+	for _, k := range keys {
+		if err := t.Redis.Delete(ctx, k.Key, func() { t.record(trace.Event{Kind: kind, Key: k.Key}) }); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,90 @@
+package service
+
+import (
+	"fmt"
+	"maps"
+	"net"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	ps "github.com/shirou/gopsutil/v4/process"
+
+	"lockcost/bench/check/internal/trace"
+)
+
+// parts are the processes of an instance, such as the two of "worker & server", with their command lines.
+type parts map[*ps.Process]string
+
+func alive(p *ps.Process) bool {
+	status, err := p.Status()
+	return err == nil && !slices.Contains(status, ps.Zombie)
+}
+
+func (p *process) parts() parts {
+	all := parts{}
+	for _, pid := range append(p.family()[1:], p.cmd.Process.Pid) {
+		if part, err := ps.NewProcess(int32(pid)); err == nil && alive(part) {
+			all[part], _ = part.Cmdline()
+		}
+	}
+	return all
+}
+
+// CountParts notes the processes of an instance that is ready. From then on, it has died if it has fewer processes than
+// it has ever had when it was ready. Their number is all that counts, because a server may replace its workers.
+func (in *Instance) CountParts() {
+	if in.process.running() {
+		if in.parts = in.process.parts(); in.fewestParts == 0 || len(in.parts) < in.fewestParts {
+			in.fewestParts = len(in.parts)
+		}
+	}
+}
+
+// lostPart returns the command line of a process that has exited and has not been replaced, or "".
+func (in *Instance) lostPart() string {
+	const replacement = 300 * time.Millisecond // for a server to start another worker
+	for part, command := range in.parts {
+		if in.lost != "" || alive(part) {
+			continue
+		}
+		time.Sleep(replacement)
+		if in.parts = in.process.parts(); len(in.parts) < in.fewestParts {
+			in.lost = trace.Printable(strings.TrimSpace(command))
+		}
+		break
+	}
+	return in.lost
+}
+
+// Death says how an instance has died by itself. It returns "" if the instance is running, or if lockcost has killed it.
+func (in *Instance) Death() string {
+	switch {
+	case in.process == nil || in.Running():
+		return ""
+	case in.process.running():
+		return fmt.Sprintf("a process of instance %s has exited (%.60s)", in.Name, in.lost)
+	}
+	return fmt.Sprintf("instance %s has exited (%v)", in.Name, in.process.cmd.ProcessState)
+}
+
+// DirectCalls returns the addresses of other machines to which the instances have an HTTPS connection. Such a call has
+// bypassed the proxy. One whose connection is already closed is not seen.
+func (s *Service) DirectCalls() []string {
+	addresses := map[string]bool{}
+	for _, in := range []*Instance{s.A, s.B} {
+		if !in.process.running() {
+			continue
+		}
+		for part := range in.process.parts() {
+			connections, _ := part.Connections()
+			for _, c := range connections {
+				if c.Raddr.Port == 443 && !net.ParseIP(c.Raddr.IP).IsLoopback() {
+					addresses[net.JoinHostPort(c.Raddr.IP, strconv.Itoa(443))] = true
+				}
+			}
+		}
+	}
+	return slices.Sorted(maps.Keys(addresses))
+}

@@ -1,0 +1,70 @@
+package verdict
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"lockcost/bench/check/internal/trace"
+	"lockcost/results/units"
+)
+
+// Inferred holds what lockcost has concluded from a few runs, and takes to be true of all others.
+type Inferred struct {
+	Locks []Lock
+	// Idle holds the steps that the service keeps making without a request, by their shapes.
+	Idle map[string]IdleStep
+	// Asynchronous reports that the outcome of a request was not yet final when the request was answered.
+	Asynchronous bool
+	// CreateLeavesWork reports that the service has gone on making steps after the user's create command had ended.
+	CreateLeavesWork bool
+	// Independent reports that the state of a thing can still be read when others have been created.
+	Independent bool
+
+	Settle     time.Duration // how long the service must make no step before it counts as idle
+	LongestGap time.Duration // the longest time without a step during a serial request
+
+	// Patient lists the servers for which the service has waited, instead of giving up, for as long as it was tested.
+	Patient []trace.Server
+	// RenewsNoLeftLock reports that a lock which a request had left behind was not renewed.
+	RenewsNoLeftLock bool
+}
+
+// IdleStep is a step of a poller or a heartbeat.
+type IdleStep struct {
+	Text     string
+	Period   time.Duration // the longest time between two of them at one instance
+	Modifies bool          // it changes data even without a request
+}
+
+// Sentences describes the inferences to the user.
+func (p *Profile) Sentences() (all []string) {
+	addIf := func(condition bool, format string, args ...any) {
+		if condition {
+			all = append(all, fmt.Sprintf(format, args...))
+		}
+	}
+	for _, l := range p.Locks {
+		addIf(l.Released, "A request wins the key %s, and deletes it again.", l.Pattern)
+		addIf(!l.Released, "A request wins the key %s, and leaves it.", l.Pattern)
+	}
+	for _, shape := range slices.Sorted(maps.Keys(p.Idle)) {
+		step := p.Idle[shape]
+		addIf(true, "The idle service sends this every %s, so no fault strikes before it: %s", seconds(step.Period),
+			shorten(step.Text, stepWidth))
+	}
+	addIf(p.Asynchronous, "The service answers before it has done the work.")
+	addIf(!p.Asynchronous, "The work is done when the service answers.")
+	addIf(p.CreateLeavesWork, "The service goes on working after --create, so each schedule waits until it is idle.")
+	addIf(true, "The service counts as idle after %s without a step (--settle).", seconds(p.Settle))
+	addIf(p.Independent, "Each thing has a state of its own, so it is read again at the end, in case it has changed.")
+	for _, server := range p.Patient {
+		addIf(true, "A client has waited for its server (%s) until --timeout, so later outages of that server are short.", server)
+	}
+	addIf(p.RenewsNoLeftLock, "A lock that a request had left behind was not renewed, so lockcost does not wait to see "+
+		"whether later ones are.")
+	return all
+}
+
+func seconds(d time.Duration) string { return units.Lease(int64(d.Round(10 * time.Millisecond))) }

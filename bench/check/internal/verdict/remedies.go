@@ -1,0 +1,133 @@
+package verdict
+
+import (
+	"slices"
+	"strings"
+
+	"lockcost/bench/check/internal/provider"
+	"lockcost/bench/check/internal/trace"
+	"lockcost/results"
+)
+
+// Remedy is a change to the service that cures a harm whatever the fault. Mending only the cause, such as a lock that is
+// released too early, would often leave the same harm to the next fault.
+type Remedy struct{ Name, Advice string }
+
+var (
+	conditionalWrite = Remedy{"conditional-write",
+		"Write only if a conditional UPDATE, such as … WHERE NOT done, or an INSERT under a unique key has changed a row, " +
+			"and make all writes in that one transaction. No lock, claim or marker may decide in its place."}
+	atomicUpdate = Remedy{"atomic-update",
+		"Let the database compute the new value, as in SET n = n + 1, or read the row with FOR UPDATE, and make all " +
+			"writes in that one transaction."}
+	oneScript  = Remedy{"one-script", "Read and write the keys in one Lua script, which Redis runs as a whole."}
+	inDatabase = Remedy{"use-database",
+		"Keep this data in the database, because Redis can lose a write that it has acknowledged."}
+	repeatAfterCommit = Remedy{"repeat-after-commit",
+		"The write to Redis that follows the commit can be left out. Make it in a retry too, which finds the work done, " +
+			"or store it in an outbox in the same transaction."}
+	oneIntent = Remedy{"one-intent",
+		"Create one payment intent for each order without confirming it, and store its ID with a conditional UPDATE. " +
+			"Confirm only that intent, and retrieve it after any error. If it has succeeded, record the payment with another " +
+			"conditional UPDATE, in one transaction with its effects. No claim or marker may keep a retry from these steps."}
+	storedKey = Remedy{"stored-key",
+		"Store an idempotency key with the order before the call, and replace it only after a decline. After any other " +
+			"error, and in each retry, first ask the provider whether it has made the payment."}
+)
+
+// cures lists the causes whose own advice is the whole remedy.
+var cures = []results.Cause{
+	wrongSerially, errorAfterCommit, lockNeverExpires, longLease, lockRenewedForever, busyTakenForDone,
+	ownKeyTakenForDuplicate, declineIgnored, declineIsFinal, challengeIgnored, onlyPaymentRefunded, refundWithoutKey,
+	keyIgnoredByStub, recordedWithoutPayment,
+}
+
+func (e evidence) remedy(harm string, causes []results.Cause) Remedy {
+	for _, c := range causes {
+		if slices.ContainsFunc(cures, func(cure results.Cause) bool { return cure.Name == c.Name }) {
+			return Remedy{c.Name, c.Text}
+		}
+	}
+	if e.Asynchronous && !excess(harm) && e.Log.Interrupted() && e.workerWroteNothing() {
+		return Remedy{jobNotRetried.Name, jobNotRetried.Text}
+	}
+	aboutMoney := slices.Contains([]string{chargedTwice, wrongAmount, holdLeftOpen, notRecorded, notPaid}, harm) ||
+		e.Log.With(provider.ReplayedDecline, provider.ReplayedError, provider.Mismatch).Any() && !excess(harm)
+	switch {
+	case aboutMoney && causes[0] == hangUp:
+		return Remedy{hangUp.Name, hangUp.Text}
+	case aboutMoney && (excess(harm) || e.Steps[trace.FollowUp] == nil):
+		return e.paymentRemedy()
+	case !slices.ContainsFunc(e.allSteps(), func(s Step) bool { return s.Event.Step.Server == trace.Database }):
+		if e.Log.Of(trace.Promoted).Any() || causes[0] == markerLost {
+			return inDatabase
+		}
+		return oneScript
+	case !excess(harm) && e.lacksOnlyRedisWrites():
+		return repeatAfterCommit
+	}
+	remedy := conditionalWrite
+	if e.Repeatable {
+		remedy = atomicUpdate
+	}
+	if separate := e.separateCommits(); len(separate) > 1 {
+		remedy.Advice += " These writes lack a common transaction: " + strings.Join(separate, "; ")
+	}
+	return remedy
+}
+
+// paymentRemedy recommends a payment intent, unless the service pays with something that has none.
+func (e evidence) paymentRemedy() Remedy {
+	if slices.ContainsFunc(e.allSteps(), func(s Step) bool {
+		path := s.Event.Step.Key
+		return s.Event.MovedMoney() && (s.Event.Reply.Call.Stubbed ||
+			!strings.HasPrefix(path, "/v1/charges") && !strings.HasPrefix(path, "/v1/payment_intents"))
+	}) {
+		return storedKey
+	}
+	return oneIntent
+}
+
+// workerWroteNothing reports whether nothing was committed to the database once the fault had struck or the caller had
+// its answer. So no marker can have kept another attempt from the work.
+func (e evidence) workerWroteNothing() bool {
+	late := map[string]bool{}
+	for _, s := range e.allSteps() {
+		late[s.Shape] = late[s.Shape] || s.Late
+	}
+	return !e.Log.Committed().To(trace.Database).Where(func(w trace.Event) bool { return late[w.Shape] }).Any()
+}
+
+// lacksOnlyRedisWrites reports whether a run has all the writes to the database that a serial one has, and no more, but
+// not all those to Redis.
+func (e evidence) lacksOnlyRedisWrites() (lacks bool) {
+	made := countShapes(e.Log.Committed())
+	for _, s := range e.Steps[0] {
+		switch step := s.Event; {
+		case !step.Modified() || e.OnLock(s) || e.Repeated[s.Shape] && step.Step.Server != trace.Redis:
+		case step.Step.Server == trace.Database && made[s.Shape] != e.Count(s.Shape):
+			return false
+		case step.Step.Server == trace.Redis && made[s.Shape] < s.Occurrence:
+			lacks = true
+		}
+	}
+	return lacks
+}
+
+// separateCommits returns the first write of each transaction of the request, without those of an audit log. If a payment
+// lies between them, they cannot be joined, and it returns only those after it.
+func (e evidence) separateCommits() (writes []string) {
+	open := false
+	for _, s := range e.Steps[0] {
+		switch step := s.Event; {
+		case step.MovedMoney() && !open:
+			writes = nil
+		case step.Step.Server != trace.Database || s.Omitted:
+		case step.Step.Kind >= trace.Rollback:
+			open = false
+		case step.Wrote() && !open && !e.Repeated[s.Shape] && s.Late == e.Asynchronous:
+			writes, open = append(writes, shorten(step.Step.Text, 40)), step.Reply.InTransaction
+		}
+	}
+	return slices.Compact(writes)
+}

@@ -1,0 +1,290 @@
+package main
+
+import (
+	"crypto/rand"
+	"database/sql"
+	"errors"
+	"fmt"
+	"os"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+)
+
+var errBusy = errors.New("busy")
+
+func balance(id string) string {
+	return query[string](db, "SELECT balance FROM wallets WHERE id = $1", id)
+}
+
+func countCredits(id string) string {
+	return query[string](db, "SELECT count(*) FROM credits WHERE id = $1", id)
+}
+
+func deposit(s session, id string) {
+	exec(s, "UPDATE wallets SET balance = balance + 100 WHERE id = $1", id)
+}
+
+// creditOnce is correct whatever happens.
+func creditOnce(id string) {
+	transaction(func(tx session) {
+		if exec(tx, "UPDATE wallets SET status = 'done' WHERE id = $1 AND status <> 'done'", id) {
+			deposit(tx, id)
+		}
+	})
+}
+
+// withClaim runs f unless the work is done, or another request has claimed it and its lease has not ended.
+func withClaim(lease time.Duration, f func(id string)) func(string) {
+	return func(id string) {
+		switch {
+		case exec(db, `INSERT INTO claims (id, expires) VALUES ($1, now() + $2) ON CONFLICT (id)
+			DO UPDATE SET expires = excluded.expires WHERE NOT claims.done AND claims.expires < now()`, id, lease):
+			f(id)
+		case !query[bool](db, "SELECT done FROM claims WHERE id = $1", id):
+			panic(errBusy)
+		}
+	}
+}
+
+func creditIfNotDone(id string) {
+	transaction(func(tx session) {
+		if exec(tx, "UPDATE claims SET done = TRUE WHERE id = $1 AND NOT done", id) {
+			deposit(tx, id)
+		}
+	})
+}
+
+var release = redis.NewScript(`return redis.call("GET", KEYS[1]) == ARGV[1] and redis.call("DEL", KEYS[1])`)
+
+// locked runs f under a lock, and reports whether it has got the lock.
+func locked(key string, lease time.Duration, f func()) bool {
+	owner := rand.Text()
+	if !must(cache.SetNX(ctx, key, owner, lease).Result()) {
+		return false
+	}
+	defer release.Run(ctx, cache, []string{key}, owner)
+	f()
+	return true
+}
+
+func refuseUnless(ok bool) {
+	if !ok {
+		panic(errBusy)
+	}
+}
+
+func later(delay time.Duration, f func()) { time.AfterFunc(delay, func() { _ = try(f) }) }
+
+func every(period time.Duration, f func()) func() {
+	return func() {
+		for range time.Tick(period) {
+			_ = try(f)
+		}
+	}
+}
+
+func audit(id string) {
+	later(20*time.Millisecond, func() { exec(db, "INSERT INTO audit VALUES ($1)", id) })
+}
+
+func cachedBalance(id string) string {
+	if value, err := cache.Get(ctx, "balance:"+id).Result(); err == nil {
+		return value
+	}
+	value := balance(id)
+	cache.Set(ctx, "balance:"+id, value, 30*time.Second)
+	return value
+}
+
+var creditScript = redis.NewScript(
+	`return redis.call("SADD", KEYS[1], "topup") == 1 and redis.call("INCRBY", KEYS[2], 100) or 0`)
+
+// lockedCredit relies on its lock, which does not cover its read, and has no transaction.
+func lockedCredit(lease time.Duration) func(string) {
+	return func(id string) {
+		if query[bool](db, "SELECT status = 'done' FROM wallets WHERE id = $1", id) {
+			return
+		}
+		refuseUnless(locked("lock:"+id, lease, func() {
+			deposit(db, id)
+			exec(db, "UPDATE wallets SET status = 'done' WHERE id = $1", id)
+		}))
+	}
+}
+
+func enqueue(id string) { exec(db, "INSERT INTO jobs (id) VALUES ($1)", id) }
+
+// nextJob returns the ID of the oldest job that is not done, or "". It takes no lock.
+func nextJob(s session) (number int, id string) {
+	err := s.QueryRow("SELECT number, id FROM jobs WHERE NOT done ORDER BY number LIMIT 1").Scan(&number, &id)
+	if !errors.Is(err, sql.ErrNoRows) {
+		must(0, err)
+	}
+	return number, id
+}
+
+func workOnce() {
+	if number, id := nextJob(db); id != "" {
+		creditOnce(id)
+		exec(db, "UPDATE jobs SET done = TRUE WHERE number = $1", number)
+	}
+}
+
+var ways = map[string]way{
+	"claim-then-two-commits": {credit: withClaim(3*time.Second, func(id string) {
+		deposit(db, id)
+		exec(db, "UPDATE claims SET done = TRUE WHERE id = $1", id)
+	})},
+	"claim-not-checked": {credit: withClaim(3*time.Second, func(id string) {
+		transaction(func(tx session) {
+			deposit(tx, id)
+			exec(tx, "UPDATE claims SET done = TRUE WHERE id = $1", id)
+		})
+	})},
+	"claim-checked": {credit: withClaim(3*time.Second, creditIfNotDone)},
+	"long-claim":    {credit: withClaim(time.Minute, creditIfNotDone)},
+	"not-exists": {state: countCredits, credit: func(id string) {
+		exec(db, "INSERT INTO credits SELECT $1 WHERE NOT EXISTS (SELECT FROM credits WHERE id = $1)", id)
+	}},
+	"records-failure": {credit: func(id string) {
+		if err := try(func() {
+			transaction(func(tx session) {
+				if exec(tx, "INSERT INTO claims (id, done) VALUES ($1, TRUE) ON CONFLICT DO NOTHING", id) {
+					deposit(tx, id)
+				}
+			})
+		}); err != nil {
+			exec(db, "INSERT INTO claims (id) VALUES ($1) ON CONFLICT DO NOTHING", id)
+			panic(err)
+		}
+	}},
+	"resets-claim": {credit: func(id string) {
+		if err := try(func() {
+			if exec(db, "UPDATE wallets SET status = 'processing' WHERE id = $1 AND status = 'new'", id) {
+				exec(db, "UPDATE wallets SET balance = balance + 100, status = 'done' WHERE id = $1", id)
+			}
+			refuseUnless(query[bool](db, "SELECT status = 'done' FROM wallets WHERE id = $1", id))
+		}); err != nil {
+			exec(db, "UPDATE wallets SET status = 'new' WHERE status = 'processing' AND id = $1", id)
+			panic(err)
+		}
+	}},
+	"deposit-without-lease": {credit: func(id string) {
+		refuseUnless(locked("lock:"+id, 0, func() { deposit(db, id) }))
+	}},
+	"deposit-with-lease": {credit: func(id string) {
+		refuseUnless(locked("lock:"+id, 10*time.Minute, func() { deposit(db, id) }))
+	}},
+	"busy-is-done": {credit: func(id string) {
+		defer audit(id)
+		locked("lock:"+id, 20*time.Second, func() { creditOnce(id) })
+	}},
+	"audits": {credit: func(id string) {
+		defer audit(id)
+		refuseUnless(locked("lock:"+id, 20*time.Second, func() { creditOnce(id) }))
+	}},
+	"two-items": {
+		create: func(id string) { exec(db, "INSERT INTO stock VALUES ($1, 1, 9), ($1, 2, 9)", id) },
+		credit: func(id string) {
+			later(0, func() {
+				for item := 1; item <= 2; item++ {
+					count := query[int](db, "SELECT count FROM stock WHERE id = $1 AND item = $2", id, item)
+					exec(db, "UPDATE stock SET count = $3 WHERE id = $1 AND item = $2", id, item, count-1)
+				}
+			})
+		},
+		state: func(id string) string { return query[string](db, "SELECT sum(count) FROM stock WHERE id = $1", id) },
+	},
+	"stale-cache": {state: cachedBalance, credit: func(id string) {
+		if query[bool](db, "SELECT status <> 'done' FROM wallets WHERE id = $1", id) {
+			cachedBalance(id)
+			creditOnce(id)
+			cache.Del(ctx, "balance:"+id)
+		}
+	}},
+	"cache": {state: cachedBalance, credit: func(id string) {
+		cachedBalance(id)
+		creditOnce(id)
+		must(cache.Del(ctx, "balance:"+id).Result())
+	}},
+	"only-redis": {
+		credit: func(id string) { must(creditScript.Run(ctx, cache, []string{"seen:" + id, "balance:" + id}).Result()) },
+		state:  func(id string) string { return cache.Get(ctx, "balance:"+id).Val() },
+	},
+	"tick": {state: countCredits, credit: func(id string) {
+		if must(cache.SetNX(ctx, "tick:"+id, 1, time.Hour).Result()) {
+			exec(db, "INSERT INTO credits VALUES ($1)", id)
+		}
+	}},
+	"stream": {
+		credit: func(id string) {
+			refuseUnless(locked("CreateInvoiceForOrderLock_"+id, 20*time.Second, func() {
+				const addOnce = `if redis.call("SADD", KEYS[2], ARGV[1]) == 1 then
+					redis.call("XADD", KEYS[1], "*", "id", ARGV[1]) end return 0`
+				must(cache.Eval(ctx, addOnce, []string{"ORDER_EVENTS_stream_version" + id, "seen"}, id).Result())
+			}))
+		},
+		state: func(id string) string { return fmt.Sprint(cache.XLen(ctx, "ORDER_EVENTS_stream_version"+id).Val()) },
+	},
+	"deposit": {credit: func(id string) { deposit(db, id) }},
+	"deposit-then-notify": {credit: func(id string) {
+		deposit(db, id)
+		must(cache.Publish(ctx, "deposits", id).Result())
+	}},
+	"waits-for-database": {credit: func(id string) {
+		for try(func() { creditOnce(id) }) != nil {
+			time.Sleep(100 * time.Millisecond)
+		}
+	}},
+	"pipeline": {credit: func(id string) {
+		must(cache.Pipelined(ctx, func(p redis.Pipeliner) error {
+			for i := range 1000 {
+				p.HSet(ctx, "prices:"+id, i, 1)
+			}
+			return nil
+		}))
+		creditOnce(id)
+	}},
+	"no-conditional-write": {credit: lockedCredit(2 * time.Second)},
+	"and-no-lease":         {credit: lockedCredit(0)},
+	"slow-outbox":          {credit: enqueue, background: every(2*time.Second, workOnce)},
+	"heartbeat": {credit: creditOnce, background: every(2*time.Second, func() {
+		cache.Set(ctx, "worker:"+os.Getenv("PORT"), time.Now().Unix(), time.Minute)
+	})},
+	"workers-race": {credit: enqueue, background: every(100*time.Millisecond, func() {
+		if number, id := nextJob(db); id != "" {
+			if query[bool](db, "SELECT status = 'new' FROM wallets WHERE id = $1", id) {
+				exec(db, "UPDATE wallets SET balance = balance + 100, status = 'done' WHERE id = $1", id)
+			}
+			exec(db, "UPDATE jobs SET done = TRUE WHERE number = $1", number)
+		}
+	})},
+	"worker-exits": {credit: enqueue, worker: func() {
+		for range time.Tick(100 * time.Millisecond) {
+			workOnce()
+		}
+	}},
+	"create-works-later": {credit: creditOnce, create: func(id string) {
+		later(300*time.Millisecond, func() { exec(db, "UPDATE wallets SET balance = balance * 2 + 1 WHERE id = $1", id) })
+	}},
+	// After an error, it deposits once more when lockcost has long gone on to other schedules.
+	"retries-much-later": {credit: func(id string) {
+		if err := try(func() { creditOnce(id) }); err != nil {
+			later(time.Second, func() { deposit(db, id) })
+			panic(err)
+		}
+	}},
+	// It resumes unfinished work when it starts, and forgets that a retry may have finished it.
+	"resumes-at-start": {
+		credit: func(id string) {
+			exec(db, "INSERT INTO jobs (id) VALUES ($1)", id)
+			creditOnce(id)
+			exec(db, "UPDATE jobs SET done = TRUE WHERE number = (SELECT max(number) FROM jobs WHERE id = $1)", id)
+		},
+		background: func() {
+			exec(db, `WITH resumed AS (UPDATE jobs SET done = TRUE WHERE NOT done RETURNING id)
+				UPDATE wallets SET balance = balance + 100 WHERE id IN (SELECT id FROM resumed)`)
+		},
+	},
+}

@@ -1,0 +1,136 @@
+package check
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"lockcost/env/envtest"
+	"lockcost/plots/text"
+	"lockcost/results"
+)
+
+// wallet returns the plan for the service in testdata/wallet, which credits in the given way.
+func wallet(t *testing.T, way, only string) Plan {
+	t.Helper()
+	p := shop(t, "", strings.Fields(only)...)
+	p.Setup, p.Start = "./wallet tables # postgres", "./wallet "+way
+	p.Create, p.Request, p.State = "./wallet ask /create/$ID", "./wallet ask /credit/$ID", "./wallet ask /state/$ID"
+	return p
+}
+
+func repeatable(p *Plan) { p.Repeatable = true }
+func recovers(p *Plan)   { p.Recovery = 4 * time.Second }
+
+func asJob(p *Plan) {
+	p.Start, p.Create, p.Request, p.State = "", p.Start+" create", p.Start+" credit", p.Start+" state"
+}
+
+func checkNamed(r *results.CheckReport, name string) results.Check {
+	return r.Checks[slices.IndexFunc(r.Checks, func(c results.Check) bool { return c.Name == name })]
+}
+
+// Each of these services looks like one that deserves another verdict.
+func TestRun_Verdicts(t *testing.T) {
+	envtest.Long(t)
+	t.Parallel()
+	for _, test := range []struct {
+		way, only string
+		change    func(*Plan)
+		want      string
+		holds     func(*results.CheckReport) bool
+	}{
+		{way: "claim-then-two-commits", only: "holder-killed", change: recovers,
+			want: "holder-killed/done-twice no-conditional-write"},
+		{way: "claim-not-checked", only: "slow-step", change: recovers, want: "slow-step/done-twice no-conditional-write"},
+		{way: "claim-checked", only: "race slow-step holder-killed", change: recovers},
+		{way: "long-claim", only: "holder-killed", want: "holder-killed?", holds: func(r *results.CheckReport) bool {
+			return strings.Contains(r.Checks[0].Reason, "--recovery")
+		}},
+		{way: "not-exists", only: "race burst", want: "burst/done-twice"},
+		{way: "records-failure", only: "step-fails", want: "unreachable/not-done not-resumed"},
+		{way: "resets-claim", only: "race", want: "claim-reset/done-twice"},
+		{way: "deposit-without-lease", only: "holder-killed", change: repeatable, want: "lock-never-expires/stuck"},
+		{way: "deposit-with-lease", only: "race burst holder-killed", change: repeatable},
+		{way: "busy-is-done", only: "holder-killed", want: "busy-taken-for-done/not-done"},
+		{way: "audits", only: "hang-up holder-killed", holds: func(r *results.CheckReport) bool {
+			return !r.Asynchronous && checkNamed(r, "hang-up").Verdict == results.CheckOK
+		}},
+		{way: "two-items", only: "no-lock", change: repeatable, want: "no-lock/wrong-state"},
+		{way: "stale-cache", only: "holder-killed", want: "holder-killed/not-done not-resumed"},
+		{way: "cache", only: "race lock-lost step-fails holder-killed", holds: func(r *results.CheckReport) bool {
+			return r.Lock == nil
+		}},
+		{way: "only-redis", only: "crash-disconnected", want: "lost-in-failover/not-done"},
+		{way: "tick", only: "lock-lost crash-disconnected", change: asJob, want: "marker-lost/done-twice"},
+		{way: "stream", only: "repeat race lock-lost holder-killed"},
+		{way: "deposit", change: func(p *Plan) { p.OtherRequest, p.Expect = p.Request, "100" }, want: "expect/wrong-state",
+			holds: func(r *results.CheckReport) bool { return r.Serial[1].State == "100" && r.Serial[2].State == "200" }},
+		{way: "deposit-then-notify", only: "step-fails", change: repeatable, want: "error-after-commit/failed-but-done"},
+		{way: "waits-for-database", only: "unreachable", change: func(p *Plan) { p.Timeout = 4 * time.Second }},
+		{way: "pipeline", only: "race", holds: func(r *results.CheckReport) bool {
+			return r.Checks[0].Schedules < 20 && r.Steps[1].Omitted
+		}},
+		{way: "slow-outbox", only: "repeat"},
+		{way: "heartbeat", only: "race", holds: func(r *results.CheckReport) bool {
+			return strings.Contains(strings.Join(r.Inferred, " "), "SET worker:")
+		}},
+		{way: "workers-race", only: "no-lock", want: "no-lock/done-twice", holds: func(r *results.CheckReport) bool {
+			return slices.ContainsFunc(r.Findings[0].Timeline, func(s results.CheckStep) bool {
+				return strings.Contains(s.Text, "FROM jobs")
+			})
+		}},
+		{way: "worker-exits", only: "reply-lost", holds: func(r *results.CheckReport) bool { return r.Restarts != nil },
+			change: func(p *Plan) { p.Start, p.Recovery = p.Start+" work & "+p.Start, time.Second }},
+		{way: "create-works-later", only: "race"},
+		{way: "audits", only: "holder-killed", change: func(p *Plan) { p.Request += " | cat" }},
+		{way: "audits", only: "holder-killed", change: func(p *Plan) { p.Request += " || true" }, want: "holder-killed?"},
+		{way: "retries-much-later", only: "reply-lost", change: func(p *Plan) { p.Recovery = 2 * time.Second },
+			want: "reply-lost/wrong-state not-resumed"},
+		{way: "resumes-at-start", only: "holder-killed", want: "holder-killed/wrong-state not-resumed"},
+	} {
+		t.Run(test.only+": "+test.way, func(t *testing.T) {
+			t.Parallel()
+			p := wallet(t, test.way, test.only)
+			if test.change != nil {
+				test.change(&p)
+			}
+			var want []string
+			if test.want != "" {
+				want = strings.Split(test.want, "; ")
+			}
+			if report := expect(t, p, want...); test.holds != nil && !test.holds(report) {
+				t.Errorf("got %+v", report)
+			}
+		})
+	}
+}
+
+// Many findings with one cure are one change, and an unrelated bug is another.
+func TestRun_Changes(t *testing.T) {
+	envtest.Long(t)
+	t.Parallel()
+	for way, test := range map[string]struct{ only, want string }{
+		"no-conditional-write": {"", "conditional-write"},
+		"and-no-lease":         {"race holder-killed", "conditional-write lock-never-expires"},
+	} {
+		t.Run(way, func(t *testing.T) {
+			t.Parallel()
+			report, err := run(t.Context(), t, wallet(t, way, test.only), silent)
+			if err != nil {
+				t.Fatal(err)
+			}
+			var names []string
+			for _, c := range report.Changes {
+				names = append(names, c.Name)
+			}
+			var output strings.Builder
+			_ = text.WriteCheck(&output, report, false)
+			if strings.Join(names, " ") != test.want || strings.Count(output.String(), "\n") > 40*len(names) ||
+				!strings.Contains(report.Changes[0].Advice, "lack a common transaction") {
+				t.Errorf("got %q, want %s in at most 40 lines each:\n%s", names, test.want, &output)
+			}
+		})
+	}
+}

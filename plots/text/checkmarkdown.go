@@ -1,0 +1,103 @@
+package text
+
+import (
+	"fmt"
+	"io"
+	"regexp"
+	"slices"
+	"strings"
+
+	"lockcost/results"
+)
+
+// WriteCheckMarkdown writes the results of `lockcost check` as GitHub-flavored Markdown, with a Mermaid sequence diagram
+// for each change that is needed. If the run did not finish, aborted says why.
+func WriteCheckMarkdown(w io.Writer, r *results.CheckReport, aborted error) error {
+	heading := checkVerdict(r)
+	if aborted != nil && r.Failures() == nil {
+		heading = "The check did not finish."
+	}
+	blocks := []string{"## lockcost check: " + strings.TrimSuffix(strings.ToLower(heading[:1])+heading[1:], ".")}
+	if aborted != nil {
+		blocks = append(blocks, "It ended with an error: "+literal(aborted.Error()))
+	}
+	for i, c := range r.Changes {
+		blocks = append(blocks, fmt.Sprintf("### %d. %s", i+1, literal(changeHeading(c))),
+			"**What to change:** "+literal(c.Advice), literal(occurrence(c)))
+		if !c.Accepted {
+			blocks = append(blocks, sequenceDiagram(c.Timeline))
+		}
+		blocks = append(blocks, "Its names for `--only` and `accept` are `"+strings.Join(c.Findings, "`, `")+"`.")
+	}
+	for _, f := range warnings(r) {
+		blocks = append(blocks, "**Warning** (`"+f.Name+"`): "+literal(f.Causes[0].Text))
+	}
+	for _, c := range distinctDoubts(r.Checks) {
+		blocks = append(blocks, "**Inconclusive:** "+literal(doubtHeading(c)))
+	}
+	if r.Serial != nil {
+		rows := []string{"| after | outcome |", "|---|---|"}
+		for _, row := range serialRows(r, false) {
+			rows = append(rows, "| "+row[0]+" | "+literal(row[1])+" |")
+		}
+		blocks = append(blocks, "### What was tested", serialHeading, strings.Join(rows, "\n"))
+		rows = []string{"| result | fault | what happens |", "|---|---|---|"}
+		for _, c := range r.Checks {
+			rows = append(rows, fmt.Sprintf("| %s | `%s` | %s |", c.Verdict, c.Name, literal(checkHeading(c))))
+		}
+		blocks = append(blocks, literal(strings.Join(checkNotes(r), " ")),
+			"<details><summary>The result of each fault</summary>", strings.Join(rows, "\n"), "</details>")
+	}
+	_, err := fmt.Fprintln(w, strings.Join(blocks, "\n\n"))
+	return err
+}
+
+// The service's text is escaped by a list of the characters that are safe, and not of those that are known to be markup.
+var (
+	unsafeInMarkdown = regexp.MustCompile(`[^\pL\pN ,.;'?%/=…→-]`)
+	unsafeInMermaid  = regexp.MustCompile(`[^\pL\pN ,.?/=*()…→]`)
+)
+
+// literal escapes a text for use within a line of Markdown.
+func literal(text string) string { return asEntities(text, unsafeInMarkdown, "&#%d;") }
+
+func asEntities(text string, unsafe *regexp.Regexp, format string) string {
+	return unsafe.ReplaceAllStringFunc(printable(text), func(s string) string { return fmt.Sprintf(format, []rune(s)[0]) })
+}
+
+// sequenceDiagram draws each step as an arrow from its instance to its server, and all else as a note.
+func sequenceDiagram(steps []results.CheckStep) string {
+	lines := []string{"```mermaid", "sequenceDiagram", "participant A as Instance A"}
+	for _, server := range []string{"redis", "database", "provider"} {
+		if slices.ContainsFunc(steps, func(s results.CheckStep) bool { return s.Server == server }) {
+			lines = append(lines, "participant "+participant(server))
+		}
+	}
+	lines = append(lines, "participant B as Instance B")
+	for _, step := range abridge(steps) {
+		var parts []string
+		for _, part := range wrapAt(step.Text, 48) {
+			parts = append(parts, asEntities(part, unsafeInMermaid, "#%d;"))
+		}
+		switch text := strings.Join(parts, "<br/>"); {
+		case step.Instance == "":
+			lines = append(lines, "Note over A,B: "+text)
+		case step.Server == "":
+			lines = append(lines, "Note over "+step.Instance+": "+text)
+		default:
+			lines = append(lines, step.Instance+"->>"+participant(step.Server)+": "+text)
+		}
+	}
+	return strings.Join(append(lines, "```"), "\n")
+}
+
+func participant(server string) string { return strings.ToUpper(server[:1]) + server[1:] }
+
+func wrapAt(text string, columns int) []string {
+	indent := strings.Repeat(" ", width-columns)
+	lines := Wrap(indent, indent, text)
+	for i := range lines {
+		lines[i] = strings.TrimSpace(lines[i])
+	}
+	return lines
+}
