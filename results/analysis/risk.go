@@ -22,14 +22,6 @@ const (
 	CauseReplyLost       Cause = "reply-lost"
 )
 
-// UnmarshalText also accepts the name under which earlier versions saved CauseReplyLost.
-func (c *Cause) UnmarshalText(name []byte) error {
-	if *c = Cause(name); *c == "lost-reply" {
-		*c = CauseReplyLost
-	}
-	return nil
-}
-
 // Continuous reports whether a cause happens all the time, and is therefore counted by the day.
 func (c Cause) Continuous() bool { return c == CauseShortLease || c == CauseReplyLost }
 

@@ -1,7 +1,6 @@
 package analysis
 
 import (
-	"encoding/json"
 	"math"
 	"slices"
 	"testing"
@@ -122,12 +121,5 @@ func TestWorst(t *testing.T) {
 	worst := Worst(RisksOf(in.Service, in.Design, in.FailoverTimes))
 	if len(worst) != 2 || worst[0].Cause != CauseKill && worst[0].Cause != CauseReset {
 		t.Errorf("got %+v, want a tie of the kill and the reset", worst)
-	}
-}
-
-func TestCause_ReadsFormerName(t *testing.T) {
-	var risk Risk
-	if err := json.Unmarshal([]byte(`{"cause": "lost-reply"}`), &risk); err != nil || risk.Cause != CauseReplyLost {
-		t.Errorf("got %q and %v, want %q", risk.Cause, err, CauseReplyLost)
 	}
 }

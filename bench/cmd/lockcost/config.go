@@ -44,9 +44,6 @@ func applySettings(c *cobra.Command, settings []setting) error {
 		return s.flag.Changed && (s.flag.Name == "redis" || s.flag.Name == "sentinel")
 	})
 	for _, s := range settings {
-		if err := formerValueError(c, s.flag.Name, s.values[0]); err != nil {
-			return fmt.Errorf("%s: %w", s.origin, err)
-		}
 		if s.flag.Changed ||
 			startsServers && annotation(s.flag, keyVariable) != "" ||
 			s.flag.Name == "ledger" && choseEngine ||
@@ -101,8 +98,6 @@ func readConfig(c *cobra.Command, path string) ([]setting, error) {
 		flag := c.Flags().Lookup(key)
 		values, ok := scalars(pair[1])
 		switch {
-		case flag == nil && formerFlagError(c, key) != nil:
-			return nil, fmt.Errorf("%s: %w", position, formerFlagError(c, key))
 		case flag == nil || key == "config" || strings.HasPrefix(key, "help"):
 			return nil, fmt.Errorf("%s: unknown key %q for lockcost %s", position, redact(key), c.Name())
 		case slices.ContainsFunc(settings, func(s setting) bool { return s.flag == flag }):

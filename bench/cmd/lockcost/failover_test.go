@@ -81,19 +81,6 @@ func TestFailover_AddTrials(t *testing.T) {
 	}
 }
 
-func TestFailover_FormerScenarioIsNotResumed(t *testing.T) {
-	dir := t.TempDir()
-	saved := must(os.ReadFile("../../../results/reference/failover/valkey-9/failover.json"))(t)
-	former := strings.ReplaceAll(string(saved), "planned-failover", "manual")
-	if err := os.WriteFile(filepath.Join(dir, "failover.json"), []byte(former), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	status, _, stderr := call(t, "failover", "--out", dir, "--trials", "9")
-	if status != exitUsage || !strings.Contains(stderr, "an earlier version") {
-		t.Errorf("got status %d and %q, want status 2 and that an earlier version saved the trials", status, stderr)
-	}
-}
-
 // checkTrials compares the recorded counts with the histories of the conclusive trials, and counts those trials.
 func checkTrials(t *testing.T, dir string, s results.Scenario) (conclusive int) {
 	t.Helper()

@@ -122,9 +122,6 @@ func flagError(c *cobra.Command, err error) error {
 	if invalid, ok := errors.AsType[*pflag.InvalidValueError](err); ok && sensitive(invalid.GetFlag()) {
 		err = fmt.Errorf("invalid value for --%s: %w", invalid.GetFlag().Name, invalid.Unwrap())
 	}
-	if unknown, ok := errors.AsType[*pflag.NotExistError](err); ok {
-		err = cmp.Or(formerFlagError(c, unknown.GetSpecifiedName()), err)
-	}
 	if empty, ok := errors.AsType[*pflag.ValueRequiredError](err); ok {
 		if choices := empty.GetFlag().Annotations[keyChoices]; choices != nil {
 			err = fmt.Errorf("--%s needs a value: %s", empty.GetFlag().Name, text.List(choices, "or"))

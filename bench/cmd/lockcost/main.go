@@ -144,7 +144,7 @@ system was saturated; 4 wrong data, a lost lock or a missed SLO; 130 interrupted
 					return usage(fmt.Errorf("%s=%s in the environment: must be on, off or unset", name, v))
 				}
 			}
-			return usage(cmp.Or(loadSettings(c), checkChoices(c), checkFormerSettings(c)))
+			return usage(cmp.Or(loadSettings(c), checkChoices(c)))
 		},
 		RunE: func(c *cobra.Command, args []string) error {
 			if len(args) > 0 {

@@ -42,7 +42,7 @@ func begin[R any](c *cobra.Command, o *output, kind store.Kind[R],
 		if m.dir, m.previous, err = kind.Resume(o.out, extend); err != nil {
 			return nil, usage(err)
 		}
-		if err := cmp.Or(formerRecordError(m.previous), resume(c, m.dir.Arguments, m.previous != nil)); err != nil {
+		if err := resume(c, m.dir.Arguments, m.previous != nil); err != nil {
 			return nil, usage(errors.Join(fmt.Errorf("cannot resume: %w", err), m.dir.Close()))
 		}
 	}

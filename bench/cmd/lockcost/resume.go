@@ -50,7 +50,7 @@ func resume(c *cobra.Command, args []string, measured bool) error {
 		name, value, _ := strings.Cut(strings.TrimPrefix(arg, "--"), "=")
 		switch flag := c.Flags().Lookup(name); {
 		case flag == nil:
-			return cmp.Or(formerFlagError(c, name), fmt.Errorf("this version of lockcost has no --%s", name))
+			return fmt.Errorf("this version of lockcost has no --%s", name)
 		case flag.Changed:
 			stored[flag] = append(stored[flag], value)
 		case sensitive(flag) && strings.Contains(value, redacted):

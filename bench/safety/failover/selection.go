@@ -44,9 +44,6 @@ func Find(name string, paths []workloads.Path) ([]Scenario, error) {
 		}
 		labels = append(labels, s.Label())
 	}
-	if variant, ok := strings.CutPrefix(name, "manual"); ok && slices.Contains(labels, "planned-failover"+variant) {
-		return nil, fmt.Errorf("%s is now called planned-failover%s", name, variant)
-	}
 	if found == nil {
 		return nil, fmt.Errorf("unknown scenario %q: the scenarios are %s", name, strings.Join(labels, ", "))
 	}
