@@ -98,6 +98,8 @@ func readConfig(c *cobra.Command, path string) ([]setting, error) {
 		flag := c.Flags().Lookup(key)
 		values, ok := scalars(pair[1])
 		switch {
+		case flag == nil && partnerHasFlag(c, key):
+			continue
 		case flag == nil || key == "config" || strings.HasPrefix(key, "help"):
 			return nil, fmt.Errorf("%s: unknown key %q for lockcost %s", position, redact(key), c.Name())
 		case slices.ContainsFunc(settings, func(s setting) bool { return s.flag == flag }):
@@ -108,6 +110,16 @@ func readConfig(c *cobra.Command, path string) ([]setting, error) {
 		settings = append(settings, setting{flag, values, key + " in " + position})
 	}
 	return settings, nil
+}
+
+// partners maps each of the two commands that describe a user's service to the other. One file can serve both, so each
+// ignores the keys that only its partner knows.
+var partners = map[string]string{"review": "check", "check": "review"}
+
+func partnerHasFlag(c *cobra.Command, name string) bool {
+	return slices.ContainsFunc(c.Root().Commands(), func(other *cobra.Command) bool {
+		return other.Name() == partners[c.Name()] && other.Flags().Lookup(name) != nil
+	})
 }
 
 // scalars returns the text of a YAML scalar, or of each scalar in a non-empty list.

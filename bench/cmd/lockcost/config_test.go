@@ -1,0 +1,37 @@
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+func TestConfig_SharedByReviewAndCheck(t *testing.T) {
+	const service = "lock: redisson\nrequest: ./pay\nledger-engine: postgres\n"
+	for _, c := range []struct{ command, file, want string }{
+		{"review", service, "lock=redisson ledger-engine=postgres"},
+		{"check", service, "request=./pay ledger-engine=postgres"},
+		{"review", service + "reqest: x", `:4: unknown key "reqest" for lockcost review`},
+		{"check", service + "rounds: 3", `:4: unknown key "rounds" for lockcost check`},
+		{"run", service, `:1: unknown key "lock" for lockcost run`},
+	} {
+		file := filepath.Join(t.TempDir(), "lockcost.yaml")
+		must(0, os.WriteFile(file, []byte(c.file), 0o600))(t)
+		command, _, err := newRoot().Find([]string{c.command})
+		if err != nil {
+			t.Fatal(err)
+		}
+		settings, err := readConfig(command, file)
+		var got []string
+		for _, s := range settings {
+			got = append(got, s.flag.Name+"="+s.values[0])
+		}
+		if err != nil {
+			got = append(got, strings.TrimPrefix(err.Error(), file))
+		}
+		if got := strings.Join(got, " "); got != c.want {
+			t.Errorf("%s with %q: got %q, want %q", c.command, c.file, got, c.want)
+		}
+	}
+}
