@@ -42,14 +42,14 @@ func (r review) alarms() (all []string) {
 }
 
 func (r review) shortLease(payments float64) string {
-	finding := fmt.Sprintf("Without any fault, %s payments a day outlast the lock's TTL of %s.",
-		amount(payments), setting(r.Today.LeaseNS))
+	finding := fmt.Sprintf("Without any fault, an estimated %s payments a day outlast the lock's TTL of %s, if %s.",
+		amount(payments), setting(r.Today.LeaseNS), r.outlastingPayments())
 	window := fmt.Sprintf("between %s and %s after the first", setting(r.Today.LeaseNS),
 		setting(int64(r.Service.LongestHold())))
 	switch n := risk(&r.Today, analysis.CauseShortLease).Orders(); {
 	case n > 0:
-		return fmt.Sprintf("%s A request that arrives or is still waiting %s gets the lock, so %s %s a day are %s.",
-			finding, window, amount(n), r.victims(), r.twice())
+		return fmt.Sprintf("%s A request that arrives or is still waiting %s gets the lock, so an estimated %s %s "+
+			"a day are %s.", finding, window, amount(n), r.victims(), r.twice())
 	case r.Today.Safety.Cells[results.ClassSlowHolder].Has(r.Service.Harms()[0]):
 		return fmt.Sprintf("%s Any request %s would pay again, but none of our retries or duplicates arrives then.",
 			finding, window)
@@ -98,8 +98,8 @@ func (r review) service() []string {
 		lock, lease, has, r.traffic(), r.assumed(wait, "acquire-timeout"))
 	return []string{
 		strings.Join(append([]string{stated}, text.Clients(r.Environment)...), " "),
-		"† marks a default that we have not confirmed. This page tests a model of our service; " +
-			"lockcost check tests our code.",
+		"† marks a default that we have not confirmed. lockcost tested a model of our service on " +
+			r.StartedAt.Format(time.DateOnly) + "; lockcost check tests our code.",
 	}
 }
 
@@ -148,72 +148,26 @@ func (r review) classes() []results.FaultClass {
 
 func (r review) canLose() string {
 	lost := r.Today.Safety.Classes(func(c analysis.SafetyCell) bool { return c.LostLock })
-	if lost == nil {
-		return "Redis lost no lock in the faults that were tested, but a lock can still expire while it is held."
+	if analysis.Outlasting(r.Service, r.Today) > 0 {
+		expiry := fmt.Sprintf("Yes, even without a fault: it expires after %s, before a payment that takes %s is recorded.",
+			setting(r.Today.LeaseNS), r.longestHold())
+		if lost == nil {
+			return expiry
+		}
+		return expiry + " We can also lose it in " + nouns(lost, "or") + "."
 	}
-	return "Yes, in " + nouns(lost, "or") + "."
-}
-
-func (r review) worst() string {
-	short, lost := risk(&r.Today, analysis.CauseShortLease), risk(&r.Today, analysis.CauseReplyLost)
+	faults := "Redis lost no lock in the faults that were tested."
+	if lost != nil {
+		faults = "Yes, in " + nouns(lost, "or") + "."
+	}
 	switch {
-	case short.Orders() > 0 && lost.PerYear > 0 && lost.Orders() > short.Orders():
-		return "Lost replies of the provider do the most harm: every day, they leave " + r.orders(lost) + "."
-	case short.Orders() > 0:
-		return "Payments that outlast the lock do the most harm: every day, they leave " + r.orders(short) + "."
+	case r.Today.LeaseNS == 0:
+		return faults
+	case r.Today.Renews:
+		return faults + " A lock expires during a slow payment only if its holder pauses, or cannot renew it."
 	}
-	var parts []string
-	worst := analysis.Worst(r.Today.Risks)
-	for _, risk := range worst {
-		parts = append(parts, causes[risk.Cause].noun+" ("+r.orders(risk)+")")
-	}
-	switch len(parts) {
-	case 0:
-		if slices.ContainsFunc(r.Today.Risks, func(risk analysis.Risk) bool { return risk.Unknown }) {
-			return "That is unknown, because some trials were inconclusive."
-		}
-		return "None of the events in the chart harms an order with our traffic."
-	case 1:
-		return "The worst single event is " + parts[0] + "."
-	}
-	return "The worst single events are " + text.List(parts, "and") + "."
-}
-
-// yearly returns a sentence about the expected harm in a year, summed over the causes whose frequency is known. It
-// returns "" if the user has given no frequency, or if there is no harm.
-func (r review) yearly() string {
-	var twice, unrecorded float64
-	var top analysis.Risk
-	given, partial, counted := false, false, 0
-	for _, risk := range r.Today.Risks {
-		if risk.PerYear == 0 || risk.Unknown {
-			partial = partial || risk.Orders() > 0 || risk.Unknown
-			continue
-		}
-		if risk.Orders() > 0 {
-			counted++
-		}
-		given = given || risk.Cause != analysis.CauseShortLease
-		twice, unrecorded = twice+risk.PerYear*risk.Twice.Sum(), unrecorded+risk.PerYear*risk.Unrecorded.Sum()
-		if risk.PerYear*risk.Orders() > top.PerYear*top.Orders() {
-			top = risk
-		}
-	}
-	if !given || twice+unrecorded == 0 {
-		return ""
-	}
-	sentence := "Given how often we expect each event, a year leaves " + r.counts(twice, unrecorded, " orders")
-	switch {
-	case counted == 1 && partial:
-		return fmt.Sprintf("We have a yearly estimate only for %s, which leave %s.",
-			causes[top.Cause].plural, r.counts(twice, unrecorded, " orders"))
-	case 3*top.PerYear*top.Orders() > 2*(twice+unrecorded):
-		sentence += ", mostly from " + causes[top.Cause].plural
-	}
-	if partial {
-		sentence += ", not counting events for which we have no estimate"
-	}
-	return sentence + "."
+	return fmt.Sprintf("%s A lock expires during any payment that takes longer than %s; we expect at most %s.",
+		faults, setting(r.Today.LeaseNS), r.longestHold())
 }
 
 // safest returns the design that has both the safeguards and the lock.
@@ -230,11 +184,12 @@ func (r review) whatToChange() string {
 	case r.Service.NoProviderKeys:
 		return "Unless the provider supports idempotency keys, no design pays exactly once. We can pay at most once if " +
 			"we commit a claim on the order before the payment and never let it expire. Every interrupted order is then " +
-			"stuck until somebody asks the provider: about " + amount(analysis.InFlight(r.Service)) + " orders if all " +
-			"instances are killed. " +
-			"A database failover can undo a claim."
-	case !r.Passes(best):
+			"stuck until somebody asks the provider: an estimated " + amount(analysis.InFlight(r.Service)) + " orders if " +
+			"all instances are killed. A database failover can undo a claim."
+	case r.Fails(best):
 		return "This review supports no change: the one that it tested did not prove safe in every fault."
+	case !r.Passes(best):
+		return r.notTested(best)
 	}
 	change := "No safeguard is missing"
 	if r.Service.Keys > 0 {
@@ -252,6 +207,19 @@ func (r review) whatToChange() string {
 		result += "; " + nouns(r.Untestable, "and") + ", which can lose records, could not be tested"
 	}
 	return result + "."
+}
+
+// notTested describes a design that has neither passed nor failed.
+func (r review) notTested(d *analysis.Design) string {
+	subject := "Our safeguards are"
+	if d == r.Changed {
+		subject = "The change would add " + r.changeTo(d) + ", but it is"
+	}
+	reason := "an order was " + r.twice() + " in a trial that was inconclusive"
+	if classes := r.Untested(d); classes != nil {
+		reason = "there is no conclusive trial of " + nouns(classes, "or")
+	}
+	return subject + " not tested: " + reason + ". Repeat the review on an idle machine."
 }
 
 // lockIsOptional reports whether the safeguards are enough without the lock. They never are if some orders lock an
@@ -277,7 +245,7 @@ func (r review) outlastLock() string {
 	if left == 0 || !r.Passes(best) {
 		return ""
 	}
-	consequence := fmt.Sprintf("so killing all instances would still leave %s %s.", amount(left), orders)
+	consequence := fmt.Sprintf("so killing all instances would still leave an estimated %s %s.", amount(left), orders)
 	advice := "Also keep retrying for the duration of the slowest payment plus the TTL"
 	switch {
 	case r.Service.Retries == 0:

@@ -10,11 +10,14 @@ import (
 	"time"
 
 	"github.com/chromedp/chromedp"
+
+	"lockcost/results"
+	"lockcost/results/analysis"
 )
 
-// openPage opens the reference review in Chromium. Without Chromium it skips the test, or fails
+// openPage opens a review in Chromium. Without Chromium it skips the test, or fails
 // it in CI.
-func openPage(t *testing.T) context.Context {
+func openPage(t *testing.T, r *analysis.Review) context.Context {
 	t.Helper()
 	if testing.Short() {
 		t.Skip("long: make test-all runs it")
@@ -27,7 +30,7 @@ func openPage(t *testing.T) context.Context {
 		t.Skip("Debian's chromium is not installed:", err)
 	}
 	dir := t.TempDir()
-	if err := Save(reference(t), dir); err != nil {
+	if err := Save(r, dir); err != nil {
 		t.Fatal(err)
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
@@ -44,7 +47,7 @@ func openPage(t *testing.T) context.Context {
 }
 
 func TestPage_Browser(t *testing.T) {
-	ctx := openPage(t)
+	ctx := openPage(t, reference(t))
 	const screenHeight = 800
 	for _, c := range []struct {
 		width           int64
@@ -67,5 +70,33 @@ func TestPage_Browser(t *testing.T) {
 	pdf, err := chromedp.Run(ctx, chromedp.PrintToPDF(chromedp.PDFPreferCSSPageSize()))
 	if pages := bytes.Count(pdf, []byte("/MediaBox [0 0 594.95996 841.91998]")); err != nil || pages < 1 || pages > 5 {
 		t.Errorf("got %d A4 pages (%v), want 1 to 5", pages, err)
+	}
+}
+
+// Even with many alarms, all that precedes the appendix is printed on one sheet.
+func TestPage_FirstPageIsOneSheet(t *testing.T) {
+	ctx := openPage(t, changed(t, func(r *analysis.Review) {
+		shortLease(r, 4)
+		r.Service.Keys, r.Service.LostRepliesPerMillion, r.HotKey = 5, 1, &results.HotKey{GaveUpRatio: 0.5}
+		r.Anomalies = []results.Anomaly{{Kind: results.DuplicateCharge, Count: 1, Paths: []string{"setnx"}}}
+		r.Today.Safety.Cells[results.ClassCrash] = analysis.SafetyCell{NoReplica: true}
+	}))
+	for _, paper := range []string{"A4", "letter"} {
+		// The appendix is reduced to its heading, which only the page break can move to a second sheet.
+		script := `document.querySelectorAll(".appendix section").forEach(s => s.remove());
+			document.querySelector("style").append("@page { size: ` + paper + ` }"); true`
+		for _, c := range []struct {
+			display string
+			sheets  int
+		}{{"none", 1}, {"block", 2}} {
+			show := `document.querySelector(".appendix").style.display = "` + c.display + `";`
+			if _, err := chromedp.Run(ctx, chromedp.Evaluate[bool](show+script)); err != nil {
+				t.Fatal(err)
+			}
+			pdf, err := chromedp.Run(ctx, chromedp.PrintToPDF(chromedp.PDFPreferCSSPageSize()))
+			if got := bytes.Count(pdf, []byte("/MediaBox")); err != nil || got != c.sheets {
+				t.Errorf("%s, appendix with display: %s: got %d sheets (%v), want %d", paper, c.display, got, err, c.sheets)
+			}
+		}
 	}
 }

@@ -29,11 +29,7 @@ func (r review) causeName(cause analysis.Cause) string {
 		return fmt.Sprintf("%s with its replica %s behind", causes[cause].row,
 			r.assumed(setting(s.ReplicationLagNS), "replication-lag"))
 	case cause == analysis.CauseShortLease:
-		flag := "hold"
-		if s.SlowRatio > 0 {
-			flag = "slow-hold"
-		}
-		return "Payments of up to " + r.assumed(setting(int64(s.LongestHold())), flag) + " outlast the TTL"
+		return "Payments of up to " + r.longestHold() + " outlast the TTL"
 	case cause == analysis.CauseReplyLost && s.LostRepliesPerMillion == 0:
 		return "If one provider reply in a million is lost"
 	case cause == analysis.CauseReplyLost:
@@ -74,7 +70,7 @@ func (r review) counts(twice, unrecorded float64, unit string) string {
 // formulas returns the section that shows how the number of harmed orders is computed for each cause.
 func (r review) formulas() text.Section {
 	s := text.Section{
-		Title: "Where these numbers come from",
+		Title: "Where the estimates come from",
 		Lead: []string{"An order is harmed if it starts within a certain window before the event. Each count is " +
 			"therefore the rate of orders times the length of that window, summed over our normal, slow and duplicated " +
 			"orders. The time of a payment includes five round trips to the database. In lockcost's tests with a plain " +
@@ -181,9 +177,13 @@ func (r review) remainder() text.Section {
 			"once. If the call waits for a timeout instead, the lock stays held, and our retries must outlast that too."}
 	}
 	if !r.lockIsOptional() {
-		s.Notes = []string{"Keep the lock: without it, the safeguards did not prove safe in every fault."}
-		if r.Service.Keys > 0 {
+		switch {
+		case r.Service.Keys > 0:
 			s.Notes = []string{"Keep the lock: these safeguards protect an order, but not the balance of an account."}
+		case r.Fails(r.Unlocked):
+			s.Notes = []string{"Keep the lock: without it, the safeguards did not prove safe in every fault."}
+		default:
+			s.Notes = []string{"Keep the lock: without it, the safeguards are not tested, since a trial was inconclusive."}
 		}
 		return s
 	}

@@ -22,7 +22,7 @@ type bar struct {
 
 // charts returns one chart for single events and one for continuous causes, since their units differ.
 func (r review) charts() []barChart {
-	harmed := "Number of " + r.victims() + " harmed "
+	harmed := "Estimated number of " + r.victims() + " harmed "
 	return []barChart{r.chart(harmed+"by one event", false), r.chart(harmed+"every day", true)}
 }
 
@@ -51,7 +51,7 @@ func (r review) chart(title string, continuous bool) barChart {
 
 // chartTable has the content of the charts for Markdown and the terminal.
 func (r review) chartTable() text.Section {
-	s := text.Section{Title: "The harm of each cause today", Rows: [][]string{{"cause", r.victims()}}}
+	s := text.Section{Title: "The estimated harm of each cause today", Rows: [][]string{{"cause", r.victims()}}}
 	for i, c := range r.charts() {
 		for _, b := range c.Bars {
 			if i > 0 && b.Twice+b.Unrecorded > 0 {

@@ -24,7 +24,10 @@ const (
 	MarkdownFile = "review.md"
 )
 
-const title = "Review of our Redis lock"
+const (
+	title         = "Review of our Redis lock"
+	appendixTitle = "Appendix"
+)
 
 // review adds the texts of the page to a finished review.
 type review struct{ *analysis.Review }
@@ -35,8 +38,8 @@ type section struct {
 	Style string
 }
 
-// details returns the sections that follow those of firstScreen.
-func (r review) details() []section {
+// appendix returns the sections that follow the first page.
+func (r review) appendix() []section {
 	all := []section{
 		{Section: r.formulas(), Style: "formulas"},
 		{Section: r.change()}, {Section: r.remainder()}, {Section: r.cost(), Style: "remedies"},
@@ -51,9 +54,9 @@ func (r review) details() []section {
 	return slices.DeleteFunc(append(all, section{Section: r.method()}), func(s section) bool { return s.Empty() })
 }
 
-// firstScreen returns the sections at the top of the page. They describe the service, answer the four questions,
-// and give the charts as a table.
-func (r review) firstScreen() []text.Section {
+// firstPage returns the sections that describe the service, answer the four questions, and give the charts as a
+// table. They can be handed over alone, so they must not refer to the appendix.
+func (r review) firstPage() []text.Section {
 	all := []text.Section{{Title: title, Lead: slices.Concat(r.alarms(), r.service())}}
 	for _, a := range r.answers() {
 		all = append(all, text.Section{Title: a.Question, Lead: []string{a.Text}})
@@ -61,13 +64,13 @@ func (r review) firstScreen() []text.Section {
 	return append(all, r.chartTable())
 }
 
-// WriteText writes the first screen of the page for a terminal.
+// WriteText writes the first page of a review for a terminal.
 func WriteText(w io.Writer, record *analysis.Review) error {
 	if record.Interrupted {
 		_, err := fmt.Fprintln(w, "The review is unfinished. What it has measured is in its subdirectories.")
 		return err
 	}
-	return text.Write(w, review{record}.firstScreen())
+	return text.Write(w, review{record}.firstPage())
 }
 
 // Save writes the page of a finished review into dir, as HTMLFile and MarkdownFile.
@@ -77,12 +80,8 @@ func Save(record *analysis.Review, dir string) error {
 	if err := r.writeHTML(&html); err != nil {
 		return fmt.Errorf("writing %s: %w", HTMLFile, err)
 	}
-	sections := r.firstScreen()
-	for _, s := range r.details() {
-		sections = append(sections, s.Section)
-	}
-	if err := text.Markdown(&markdown, sections); err != nil {
-		return err
+	if err := r.writeMarkdown(&markdown); err != nil {
+		return fmt.Errorf("writing %s: %w", MarkdownFile, err)
 	}
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return disk.WrapError("create directory", dir, err)
@@ -91,6 +90,20 @@ func Save(record *analysis.Review, dir string) error {
 		return err
 	}
 	return disk.WriteFile(filepath.Join(dir, MarkdownFile), markdown.Bytes())
+}
+
+func (r review) writeMarkdown(w io.Writer) error {
+	if err := text.Markdown(w, r.firstPage()); err != nil {
+		return err
+	}
+	if _, err := fmt.Fprintln(w); err != nil {
+		return err
+	}
+	appendix := []text.Section{{Title: appendixTitle}}
+	for _, s := range r.appendix() {
+		appendix = append(appendix, s.Section)
+	}
+	return text.Markdown(w, appendix)
 }
 
 var (
@@ -107,7 +120,7 @@ func (r review) writeHTML(w io.Writer) error {
 	}
 	return page.Execute(w, map[string]any{
 		"Title": title, "Style": template.CSS(pageStyle), "Alarms": r.alarms(), "Service": r.service(),
-		"Answers": r.answers(), "Charts": r.charts(), "Details": r.details(),
+		"Answers": r.answers(), "Charts": r.charts(), "AppendixTitle": appendixTitle, "Appendix": r.appendix(),
 	})
 }
 

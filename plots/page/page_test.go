@@ -63,16 +63,82 @@ func TestPayCode(t *testing.T) {
 	}
 }
 
-func TestSave_OtherOutcomes(t *testing.T) {
-	shortLease := func(r *analysis.Review, retries int) {
-		r.Today.Renews, r.Today.LeaseNS = false, int64(10*time.Second)
-		r.Service.SlowHoldNS, r.Service.Retries, r.Service.AcquireTimeoutNS = int64(13*time.Second), retries, 0
+// shortLease gives the service a lock of 10 s that is not renewed, and slow payments of 13 s.
+func shortLease(r *analysis.Review, retries int) {
+	r.Today.Renews, r.Today.LeaseNS = false, int64(10*time.Second)
+	r.Service.SlowHoldNS, r.Service.Retries, r.Service.AcquireTimeoutNS = int64(13*time.Second), retries, 0
+}
+
+// changed returns the reference after a change, with the risks that follow from it.
+func changed(t *testing.T, change func(*analysis.Review)) *analysis.Review {
+	t.Helper()
+	r := reference(t)
+	change(r)
+	for _, d := range r.Designs() {
+		d.Risks = analysis.RisksOf(r.Service, *d, r.Times)
 	}
+	return r
+}
+
+func TestSave_FirstPage(t *testing.T) {
+	inconclusive := func(r *analysis.Review) {
+		r.Changed.Safety.Cells[results.ClassIsolation] = analysis.SafetyCell{Inconclusive: true}
+	}
+	for name, c := range map[string]struct {
+		change func(*analysis.Review)
+		want   []string
+	}{
+		"reference": {func(*analysis.Review) {}, []string{
+			"(an estimated 52 orders charged twice). This assumes that a payment takes 40 ms.",
+			"With killed instances once a year and planned failovers 4 times a year, we estimate a yearly total",
+			"expires during a slow payment only if",
+		}},
+		"slow payments decide": {func(r *analysis.Review) { r.Service.SlowRatio = 0.05 }, []string{
+			"This assumes that 5 %† of the payments take 10 s†.",
+		}},
+		"duplicates decide": {func(r *analysis.Review) { r.Service.DatabaseOnly, r.Service.SlowRatio = true, 0 }, []string{
+			"This assumes that 2 % of the orders are requested twice.",
+		}},
+		"slow payments outlast the lock": {func(r *analysis.Review) { shortLease(r, 3) }, []string{
+			"an estimated 86,000 payments a day outlast the lock's TTL of 10 s, if 0.1 %† of the payments take 13 s†.",
+			"Yes, even without a fault: it expires after 10 s, before a payment that takes 13 s† is recorded. We can also",
+		}},
+		"all payments outlast the lock": {func(r *analysis.Review) {
+			shortLease(r, 4)
+			r.Service.HoldNS = int64(11 * time.Second)
+		}, []string{"TTL of 10 s, if a payment takes 11 s."}},
+		"no payment outlasts the lock": {func(r *analysis.Review) { r.Today.Renews = false }, []string{
+			"expires during any payment that takes longer than 30 s; we expect at most 10 s†.",
+		}},
+		"no conclusive trial": {inconclusive, []string{
+			"The change would add a conditional UPDATE", "not tested: there is no conclusive trial of a network partition.",
+		}},
+		"harm in an inconclusive trial": {func(r *analysis.Review) {
+			r.Changed.Safety.Unattributed = []results.Event{results.ChargedTwice}
+		}, []string{"not tested: an order was charged twice in a trial that was inconclusive."}},
+		"harm beside an inconclusive trial": {func(r *analysis.Review) {
+			inconclusive(r)
+			r.Changed.Safety.Cells[results.ClassEviction] = r.Today.Safety.Cells[results.ClassEviction]
+		}, []string{"supports no change"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			first, appendix, _ := strings.Cut(markdownOf(t, changed(t, c.change)), "\n# Appendix\n")
+			if !strings.HasPrefix(appendix, "\n## Where the estimates come from") {
+				t.Errorf("got the appendix %q, want it to begin with the formulas", appendix)
+			}
+			for _, want := range c.want {
+				if !strings.Contains(first, want) {
+					t.Errorf("got\n%s\nwant it to contain %q", first, want)
+				}
+			}
+		})
+	}
+}
+
+func TestSave_OtherOutcomes(t *testing.T) {
 	for want, change := range map[string]func(*analysis.Review){
-		"86,000 payments a day outlast the lock's TTL of 10 s. Any request between 10 s and 13 s": func(r *analysis.Review) {
-			shortLease(r, 3)
-		},
-		"every day, they leave 86,000 orders charged twice": func(r *analysis.Review) { shortLease(r, 4) },
+		"Any request between 10 s and 13 s":                   func(r *analysis.Review) { shortLease(r, 3) },
+		"they leave an estimated 86,000 orders charged twice": func(r *analysis.Review) { shortLease(r, 4) },
 
 		"| no harm | no harm |\n| The reply":     func(r *analysis.Review) { r.Service.Retries = 20 },
 		"not recorded if our retries end":        func(*analysis.Review) {},
@@ -82,7 +148,7 @@ func TestSave_OtherOutcomes(t *testing.T) {
 		"but not the balance of an account":      func(r *analysis.Review) { r.Service.Keys = 5 },
 		"counts only the harm to orders":         func(r *analysis.Review) { r.Service.Keys = 5 },
 		"Our retries die with their instance":    func(r *analysis.Review) { r.Service.InProcessRetries = true },
-		"estimate only for planned failovers":    func(r *analysis.Review) { r.Service.KillsPerYear = 0 },
+		"With planned failovers 4 times a year,": func(r *analysis.Review) { r.Service.KillsPerYear = 0 },
 		"Lost replies of the provider do the most harm": func(r *analysis.Review) {
 			shortLease(r, 4)
 			r.Service.LostRepliesPerMillion = 2000
@@ -92,10 +158,11 @@ func TestSave_OtherOutcomes(t *testing.T) {
 				r.Remedies[i].Cost = nil
 			}
 		},
-		"supports no change":          func(r *analysis.Review) { r.Changed.Safety.Incomplete = 1 },
-		"No safeguard is missing":     func(r *analysis.Review) { r.Today, r.Changed = *r.Changed, nil },
-		"No order was recorded twice": func(r *analysis.Review) { r.Service.DatabaseOnly = true },
-		"stuck until somebody asks the provider: about 52": func(r *analysis.Review) {
+		"the safeguards are not tested": func(r *analysis.Review) { r.Unlocked.Safety.Trials = 0 },
+		"supports no change":            func(r *analysis.Review) { r.Changed.Safety.Incomplete = 1 },
+		"No safeguard is missing":       func(r *analysis.Review) { r.Today, r.Changed = *r.Changed, nil },
+		"No order was recorded twice":   func(r *analysis.Review) { r.Service.DatabaseOnly = true },
+		"stuck until somebody asks the provider: an estimated 52": func(r *analysis.Review) {
 			r.Service.NoProviderKeys, r.Changed, r.Unlocked = true, nil, nil
 		},
 		"failover, which can lose records, could not be tested": func(r *analysis.Review) {
@@ -109,12 +176,7 @@ func TestSave_OtherOutcomes(t *testing.T) {
 		"inconclusive: the measuring machine was too busy": func(r *analysis.Review) { r.Remedies[0].Problem = "saturated" },
 		"its latency is inconclusive":                      func(r *analysis.Review) { r.Remedies[0].Problem = "saturated" },
 	} {
-		r := reference(t)
-		change(r)
-		for _, d := range r.Designs() {
-			d.Risks = analysis.RisksOf(r.Service, *d, r.Times)
-		}
-		if got := markdownOf(t, r); !strings.Contains(got, want) {
+		if got := markdownOf(t, changed(t, change)); !strings.Contains(got, want) {
 			t.Errorf("got\n%s\nwant it to contain %q", got, want)
 		}
 	}

@@ -51,10 +51,18 @@ func (r *Review) Designs() []*Design {
 // Passes reports whether a design did no harm in any fault that can be tested, and completed every order
 // that was retried.
 func (r *Review) Passes(d *Design) bool {
-	return r.untested(d) == nil && d.Safety.Harmless(r.Service.Harms()...)
+	return r.Untested(d) == nil && d.Safety.Harmless(r.Service.Harms()...)
 }
 
-func (r *Review) untested(d *Design) (classes []results.FaultClass) {
+// Fails reports whether a conclusive trial has shown that a design does harm, or leaves a retried order incomplete. A
+// design that neither passes nor fails is not tested.
+func (r *Review) Fails(d *Design) bool {
+	return d.Safety.Incomplete > 0 ||
+		slices.ContainsFunc(r.Service.Harms(), func(harm results.Event) bool { return d.Safety.With(harm) != nil })
+}
+
+// Untested returns the faults that can be injected, but have no conclusive trial of a design.
+func (r *Review) Untested(d *Design) (classes []results.FaultClass) {
 	for _, class := range d.Safety.Untested() {
 		if !slices.Contains(r.Untestable, class) {
 			classes = append(classes, class)
@@ -67,15 +75,19 @@ func (r *Review) untested(d *Design) (classes []results.FaultClass) {
 func (r *Review) Problems() (all []string) {
 	var untested []results.FaultClass
 	for _, d := range r.Designs() {
-		untested = append(untested, r.untested(d)...)
+		untested = append(untested, r.Untested(d)...)
 	}
 	for _, class := range results.FaultClasses {
 		if slices.Contains(untested, class) {
 			all = append(all, fmt.Sprintf("the fault %q has no conclusive trial", class.Title()))
 		}
 	}
-	if r.Changed != nil && !r.Passes(r.Changed) && untested == nil {
+	switch {
+	case r.Changed == nil || r.Passes(r.Changed) || untested != nil:
+	case r.Fails(r.Changed):
 		all = append(all, "the change did not pass every fault")
+	default:
+		all = append(all, "a trial of the change was inconclusive")
 	}
 	if r.Times.Crashes == 0 || r.Times.PlannedFailovers == 0 {
 		all = append(all, "the duration of a failover could not be measured")

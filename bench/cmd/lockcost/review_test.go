@@ -72,7 +72,7 @@ func TestReview_InterruptedAndResumed(t *testing.T) {
 		t.Errorf("got the change %+v and the incident %v, want one that passes, and an incident", r.Changed, r.Incident)
 	}
 	for _, want := range []string{
-		"35,000 payments a day outlast the lock's TTL of 10 s", "400 orders a second, and each spends 40 ms†",
+		"estimated 35,000 payments a day outlast the lock's TTL of 10 s", "400 orders a second, and each spends 40 ms†",
 		"Add a conditional UPDATE", "could not be tested",
 	} {
 		if !strings.Contains(strings.Join(strings.Fields(stdout), " "), want) {
