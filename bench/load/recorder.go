@@ -35,10 +35,7 @@ const (
 func newRecorder(job int, plan Plan, start time.Time) *recorder {
 	r := &recorder{
 		recording: Recording{WindowStart: start, Refused: map[string]int64{}, Failed: map[string]int64{}},
-		interval: Interval{
-			Job: job, WindowStart: start,
-			Samples: map[results.SpanName][]int64{}, Refused: map[string]int64{}, Failed: map[string]int64{},
-		},
+		interval:  Interval{Job: job, WindowStart: start, Samples: map[results.SpanName][]int64{}},
 	}
 	names := []results.SpanName{
 		spanAcquire: results.SpanAcquire, spanJob: results.SpanJob,
@@ -55,9 +52,7 @@ func newRecorder(job int, plan Plan, start time.Time) *recorder {
 func (r *recorder) beginInterval(start, length time.Duration) {
 	in := &r.interval
 	in.Start, in.Length = start, length
-	in.Completed, in.Expired, in.TimedOut = 0, 0, 0
-	clear(in.Refused)
-	clear(in.Failed)
+	in.Completed, in.Expired = 0, 0
 	clear(in.Samples)
 	for i := range r.spans {
 		s := &r.spans[i]
@@ -140,13 +135,10 @@ func (r *recorder) count(s sample, queueing time.Duration) {
 	switch s.outcome {
 	case Refused:
 		all.Refused[s.kind]++
-		in.Refused[s.kind]++
 	case Failed, TimedOut:
 		all.Failed[s.kind]++
-		in.Failed[s.kind]++
 		if s.outcome == TimedOut {
 			all.TimedOut++
-			in.TimedOut++
 		}
 		if s.stages[0] != notReached {
 			all.FailedLate++

@@ -18,9 +18,6 @@ type Interval struct {
 	Samples       map[results.SpanName][]int64 // nanoseconds
 	Completed     int64
 	Expired       int64
-	Refused       map[string]int64 // counts by the kind that Plan.Classify returns
-	Failed        map[string]int64 // counts by the kind that Plan.Classify returns
-	TimedOut      int64            // the part of Failed that timed out
 }
 
 // Recording is the outcome of a run for one job. Offered = Completed + Expired, and Completed = Done + the sums

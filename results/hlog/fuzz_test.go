@@ -23,12 +23,10 @@ func FuzzRead(f *testing.F) {
 		if err := os.WriteFile(file, content, 0o644); err != nil {
 			t.Fatal(err)
 		}
-		runs, err := Unfinished(dir, p)
+		intervals, err := Read(p, dir)
 		if err != nil && !strings.Contains(err.Error(), file+", line ") {
 			t.Errorf("got %q, want an error that names the file and line", err)
 		}
-		if _, _, err := MergeRuns(runs, results.SpanAcquire); err != nil {
-			t.Errorf("recovered runs cannot be merged: %v", err)
-		}
+		Pool(intervals, all) // must not panic
 	})
 }

@@ -24,10 +24,7 @@ var logStart = time.Date(2026, 9, 21, 10, 30, 59, 123_456_789, time.UTC)
 // writeSecond appends one second.
 func writeSecond(t testing.TB, l *RunLog, start time.Duration, samples map[results.SpanName][]int64) {
 	t.Helper()
-	counts := Counts{Offered: int64(start/time.Second+1) * 5, Expired: 1, Errors: map[string]int64{"timeout": 2},
-		TimedOut: 2}
-	err := l.Write(Entry{Start: start, Length: time.Second, Samples: samples, Counts: counts})
-	if err != nil {
+	if err := l.Write(Entry{Start: start, Length: time.Second, Samples: samples}); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -175,28 +172,6 @@ func TestWrite_DiskFull(t *testing.T) {
 	if err := (&RunLog{Dir: dir, File: "setnx.hlog"}).Write(Entry{}); err == nil ||
 		!strings.Contains(err.Error(), "disk full") {
 		t.Errorf("got %v, want a disk full error", err)
-	}
-}
-
-// A driver killed in its first run leaves a record without runs, and a log.
-func TestUnfinished_RecoversRun(t *testing.T) {
-	dir := writeTestLog(t) // run 0 on loopback, run 1 at 1 ms
-	remote := results.Path{Path: "setnx-wait", Conditions: replicaAt(1_000_000), Runs: []results.Run{{Round: 1}}}
-	if runs, err := Unfinished(dir, remote); err != nil || len(runs) != 0 {
-		t.Errorf("a run that is in the record was added: %+v, %v", runs, err)
-	}
-	runs, err := Unfinished(dir, results.Path{Path: "setnx-wait"})
-	if err != nil || len(runs) != 1 {
-		t.Fatalf("got %+v, %v; want one unfinished run", runs, err)
-	}
-	run := runs[0]
-	if run.Offered != 10 || run.Expired != 1 || run.Errors["timeout"] != 2 || run.TimedOut != 2 ||
-		run.Granted != 7 || run.AchievedPerS != 4.5 {
-		t.Errorf("got %+v, want the last logged counts", run)
-	}
-	if !run.Interrupted || !run.StartedAt.Equal(logStart) || run.Spans[results.SpanAcquire].Count != 8 ||
-		!strings.Contains(strings.Join(run.Warnings, ""), "unfinished") {
-		t.Errorf("got %+v, want an interrupted run with 8 samples", run)
 	}
 }
 

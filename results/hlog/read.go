@@ -3,13 +3,11 @@ package hlog
 import (
 	"bufio"
 	"cmp"
-	"encoding/json"
 	"fmt"
 	"io"
 	"math"
 	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -25,41 +23,18 @@ import (
 // A truncated last line, as left by a killed driver, is ignored. Other corruption is an
 // error that names the line.
 func Read(p results.Path, dir string) ([]Interval, error) {
-	log, err := read(p, dir, false)
-	if err != nil {
-		return nil, err
-	}
-	return log.intervals, nil
-}
-
-// reader parses those lines of a path's log that were measured under one set of conditions (see
-// results.Conditions).
-type reader struct {
-	conditions string // in the form that tags use
-	pooled     bool   // keep one interval for each run and span, so that a long run fits in memory
-	base       time.Time
-	starts     map[int]time.Time // by run
-	counts     map[int]Counts
-	intervals  []Interval
-	last       map[results.SpanName]int // position of the span's last interval
-}
-
-func read(p results.Path, dir string, pooled bool) (*reader, error) {
 	path := filepath.Join(dir, p.FileName())
 	file, err := os.Open(path)
 	if err != nil {
 		return nil, disk.WrapError("read the interval log", path, err)
 	}
 	defer file.Close()
-	r := &reader{
-		conditions: conditionsTag(p.Conditions), pooled: pooled,
-		starts: map[int]time.Time{}, counts: map[int]Counts{}, last: map[results.SpanName]int{},
-	}
+	r := &reader{conditions: conditionsTag(p.Conditions), starts: map[int]time.Time{}}
 	lines := bufio.NewReaderSize(file, 64<<10)
 	for n := 1; ; n++ {
 		line, err := lines.ReadString('\n')
 		if err == io.EOF {
-			return r, nil
+			return r.intervals, nil
 		}
 		if err != nil {
 			return nil, disk.WrapError("read the interval log", path, err)
@@ -70,13 +45,19 @@ func read(p results.Path, dir string, pooled bool) (*reader, error) {
 	}
 }
 
+// reader parses those lines of a path's log that were measured under one set of conditions (see
+// results.Conditions).
+type reader struct {
+	conditions string // in the form that tags use
+	base       time.Time
+	starts     map[int]time.Time // by run
+	intervals  []Interval
+}
+
 // parseLine parses an interval or one of lockcost's comments, and ignores other lines.
 func (r *reader) parseLine(line string) error {
 	if interval, found := strings.CutPrefix(line, "Tag="); found {
 		return r.parseInterval(interval)
-	}
-	if counts, found := strings.CutPrefix(line, logCounts); found {
-		return r.parseCounts(strings.TrimSuffix(counts, "]"))
 	}
 	if start, found := strings.CutPrefix(line, logRun); found {
 		return r.parseStart(start)
@@ -88,17 +69,6 @@ func (r *reader) parseLine(line string) error {
 		return err
 	}
 	return nil
-}
-
-func (r *reader) parseCounts(text string) error {
-	round, value, match, err := r.parseTag(text, "counts")
-	if !match {
-		return err
-	}
-	var counts Counts
-	err = json.Unmarshal([]byte(value), &counts)
-	r.counts[round] = counts
-	return err
 }
 
 func (r *reader) parseStart(text string) error {
@@ -138,7 +108,7 @@ func (r *reader) parseInterval(line string) error {
 	i.StartNS = int64(r.base.Add(time.Duration(math.Round(start * 1e9))).Sub(runStart))
 	i.LengthNS = int64(math.Round(length * 1e9))
 	i.Samples = &Samples{histogram, int64(math.Round(maxMS * 1e6))}
-	r.add(i)
+	r.intervals = append(r.intervals, i)
 	return nil
 }
 
@@ -151,67 +121,4 @@ func (r *reader) parseTag(tag, key string) (round int, value string, match bool,
 		return 0, "", false, fmt.Errorf("malformed tag %q", tag)
 	}
 	return round, value, conditions == r.conditions, nil
-}
-
-// add appends an interval, or extends the span's last one if the reader pools them.
-func (r *reader) add(i Interval) {
-	if at, found := r.last[i.Span]; found && r.pooled && r.intervals[at].Round == i.Round {
-		whole := &r.intervals[at]
-		whole.LengthNS = i.StartNS + i.LengthNS - whole.StartNS
-		whole.Samples.Merge(i.Samples)
-		return
-	}
-	r.last[i.Span] = len(r.intervals)
-	r.intervals = append(r.intervals, i)
-}
-
-// unfinishedWarning is the warning for a run that is not in the record, because its
-// driver was killed or is still running.
-const unfinishedWarning = "unfinished: recovered from the interval log, without driver or server statistics"
-
-// Unfinished returns the runs that are in the path's interval log but not in its
-// record.
-func Unfinished(dir string, p results.Path) ([]results.Run, error) {
-	log, err := read(p, dir, true)
-	if err != nil {
-		return nil, err
-	}
-	var runs []results.Run
-	for index := range log.counts {
-		if !slices.ContainsFunc(p.AllRuns(), func(run results.Run) bool { return run.Round == index }) {
-			runs = append(runs, log.recoverRun(index))
-		}
-	}
-	return runs, nil
-}
-
-// recoverRun rebuilds a run from the log.
-func (r *reader) recoverRun(index int) results.Run {
-	counts := r.counts[index]
-	run := results.Run{
-		Round: index, StartedAt: r.starts[index].UTC(), Interrupted: true, Warnings: []string{unfinishedWarning},
-		Offered: counts.Offered, Completed: counts.Offered - counts.Expired, Expired: counts.Expired,
-		Held: counts.Held, Unreplicated: counts.Unreplicated, Errors: counts.Errors, TimedOut: counts.TimedOut,
-		Interleaved: max(counts.Interleaved, 1), Spans: map[results.SpanName]results.Span{},
-	}
-	run.Granted = run.Completed - run.Held - run.Unreplicated - run.Failed()
-	var end int64
-	for name := range r.last {
-		pooled := Pool(r.intervals, func(i Interval) bool { return i.Round == index && i.Span == name })
-		if pooled.Count() > 0 {
-			run.Spans[name] = Record(name, pooled, pooled)
-		}
-	}
-	for _, i := range r.intervals {
-		if i.Round == index {
-			end = max(end, i.StartNS+i.LengthNS)
-		}
-	}
-	run.Driver.Excluded = run.Spans[results.SpanExcluded].Count
-	run.Driver.Queued = run.Spans[results.SpanQueueing].Count
-	if end > 0 {
-		// The window includes the turns of the other paths.
-		run.AchievedPerS = float64(run.Completed) * float64(run.Interleaved) / (float64(end) / 1e9)
-	}
-	return run
 }

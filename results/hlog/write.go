@@ -3,7 +3,6 @@ package hlog
 import (
 	"bytes"
 	"cmp"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -29,7 +28,6 @@ import (
 //     milliseconds. Because BaseTime is a whole second, the result is correct.
 //   - A comment has the start of the run to the nanosecond, so that readers can
 //     restore the exact times within the run.
-//   - A comment with each interval has the run's cumulative Counts.
 //   - Interval_Max is exact, while the histogram only knows the bucket.
 const (
 	logBanner = "#[Histogram log format version 1.3]\n"
@@ -37,7 +35,6 @@ const (
 	logLegend = "\"StartTimestamp\",\"Interval_Length\",\"Interval_Max\",\"Interval_Compressed_Histogram\"\n"
 	logBase   = "#[BaseTime: "
 	logRun    = "#[Run: "
-	logCounts = "#[Counts: "
 )
 
 // RunLog writes one run's part of its path's interval log. Call Open first.
@@ -59,18 +56,6 @@ type RunLog struct {
 type Entry struct {
 	Start, Length time.Duration                // since the start of the measured window
 	Samples       map[results.SpanName][]int64 // nanoseconds
-	Counts        Counts
-}
-
-// Counts holds the cumulative outcomes of a run. See results.Run for the fields.
-type Counts struct {
-	Offered      int64            `json:"offered"`
-	Expired      int64            `json:"expired"`
-	Held         int64            `json:"held"`
-	Unreplicated int64            `json:"unreplicated"`
-	Errors       map[string]int64 `json:"errors,omitempty"`
-	TimedOut     int64            `json:"timed_out,omitempty"`
-	Interleaved  int              `json:"interleaved,omitempty"`
 }
 
 // conditionsTag returns the part of a tag that identifies the conditions. A whole
@@ -128,10 +113,6 @@ func (l *RunLog) pause() {
 
 // Write appends an entry to the run's log.
 func (l *RunLog) Write(e Entry) error {
-	text, err := json.Marshal(e.Counts)
-	if err != nil {
-		return err
-	}
 	const stepSamples = 1000
 	var intervals []Interval
 	for _, name := range slices.Sorted(maps.Keys(e.Samples)) {
@@ -145,20 +126,18 @@ func (l *RunLog) Write(e Entry) error {
 				Samples: samples})
 		}
 	}
-	return l.write(fmt.Sprintf("%s%s;counts=%s]\n", logCounts, l.tag(), text), intervals)
+	return l.WriteIntervals(intervals)
 }
 
 // WriteIntervals appends intervals of the run.
-func (l *RunLog) WriteIntervals(intervals []Interval) error { return l.write("", intervals) }
-
-func (l *RunLog) write(comment string, intervals []Interval) error {
+func (l *RunLog) WriteIntervals(intervals []Interval) error {
 	var out bytes.Buffer
 	if l.base.IsZero() {
 		l.base = time.Unix(l.Start.Unix(), 0)
 		l.header(&out)
 	}
 	tag := l.tag()
-	fmt.Fprintf(&out, "%s%s;start=%d]\n%s", logRun, tag, l.Start.UnixNano(), comment)
+	fmt.Fprintf(&out, "%s%s;start=%d]\n", logRun, tag, l.Start.UnixNano())
 	for _, i := range intervals {
 		start := l.Start.Add(time.Duration(i.StartNS)).Sub(l.base)
 		fmt.Fprintf(&out, "Tag=%s;span=%s,%.9f,%.9f,%.6f,%s\n", tag, i.Span,

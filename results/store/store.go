@@ -15,7 +15,6 @@ import (
 	"lockcost/results"
 	"lockcost/results/analysis"
 	"lockcost/results/disk"
-	"lockcost/results/hlog"
 )
 
 // Kind describes one kind of record, and the files in its directory.
@@ -33,10 +32,8 @@ type Kind[R any] struct {
 var (
 	Runs = Kind[results.Record]{
 		file: "run.json", schema: results.Schema, noun: "a run",
-		views: map[string]func(io.Writer, *results.Record) error{"bench.txt": writeBench, "summary.csv": WriteCSV},
-		finalize: func(dir string, r *results.Record) error {
-			return errors.Join(addUnfinished(dir, r), analysis.Summarize(r.Paths))
-		},
+		views:       map[string]func(io.Writer, *results.Record) error{"bench.txt": writeBench, "summary.csv": WriteCSV},
+		finalize:    func(_ string, r *results.Record) error { return analysis.Summarize(r.Paths) },
 		resumeState: func(r *results.Record) (*[]string, bool) { return &r.Arguments, r.Interrupted },
 	}
 	Sweeps = Kind[results.Capacity]{
@@ -252,26 +249,6 @@ func checkSchema(content []byte, schema string) error {
 	if head.Schema != schema {
 		return fmt.Errorf("has the schema %q, and this lockcost reads %q: "+
 			"measure again with this version, or use the lockcost that wrote it", head.Schema, schema)
-	}
-	return nil
-}
-
-// addUnfinished recovers from the interval logs the runs that were in progress when the
-// record was last saved.
-func addUnfinished(dir string, r *results.Record) error {
-	if !r.Interrupted {
-		return nil
-	}
-	for i := range r.Paths {
-		p := &r.Paths[i]
-		runs, err := hlog.Unfinished(dir, *p)
-		if err != nil && !errors.Is(err, fs.ErrNotExist) { // without logs, the record stays as it is
-			return err
-		}
-		for _, run := range runs {
-			analysis.SetVerdicts(&run, *p, r.Plan)
-			p.Runs = append(p.Runs, run)
-		}
 	}
 	return nil
 }

@@ -4,12 +4,10 @@ package intervallog
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"sync"
 	"time"
 
-	"lockcost/bench/cost/internal/job"
 	"lockcost/bench/load"
 	"lockcost/results"
 	"lockcost/results/hlog"
@@ -29,7 +27,6 @@ const (
 // Writer writes the interval logs of one schedule on a goroutine. A nil Writer writes nothing.
 type Writer struct {
 	logs    []hlog.RunLog // one for each path; only the writing goroutine uses them until it ends
-	totals  []hlog.Counts // one for each path
 	live    bool          // write during the run; if false, Close writes everything
 	start   sync.Once
 	entries chan entry
@@ -50,7 +47,7 @@ func Open(dir string, paths []results.Path, round int, window time.Duration) (*W
 		return nil, nil
 	}
 	w := &Writer{
-		totals: slices.Repeat([]hlog.Counts{{Interleaved: len(paths)}}, len(paths)), live: window > maxUnlogged,
+		live:    window > maxUnlogged,
 		entries: make(chan entry, maxBacklog*len(paths)), done: make(chan struct{}),
 	}
 	for _, path := range paths {
@@ -73,22 +70,10 @@ func (w *Writer) pause() {
 
 // Add queues an interval for writing. If it returns an error, writing an earlier interval has failed.
 func (w *Writer) Add(in load.Interval) error {
-	if w == nil || w.totals[in.Job].Offered+in.Completed+in.Expired == 0 && in.Length == 0 {
+	if w == nil || in.Completed+in.Expired == 0 && in.Length == 0 {
 		return nil
 	}
-	total := &w.totals[in.Job]
-	total.Offered += in.Completed + in.Expired
-	total.Expired += in.Expired
-	total.TimedOut += in.TimedOut
-	total.Held += in.Refused[job.KindHeld]
-	total.Unreplicated += in.Refused[job.KindUnreplicated]
-	failed := map[string]int64{} // the goroutine may still use the previous map
-	maps.Copy(failed, total.Errors)
-	for kind, n := range in.Failed {
-		failed[kind] += n
-	}
-	total.Errors = failed
-	next := hlog.Entry{Start: in.Start, Length: in.Length, Counts: *total, Samples: map[results.SpanName][]int64{}}
+	next := hlog.Entry{Start: in.Start, Length: in.Length, Samples: map[results.SpanName][]int64{}}
 	for name, samples := range in.Samples {
 		next.Samples[name] = slices.Clone(samples)
 	}

@@ -60,22 +60,6 @@ func TestWriter_WritesEveryInterval(t *testing.T) {
 	}
 }
 
-// Each of two paths has half of the window, so ten operations in one second were offered at twenty a second.
-func TestWriter_RecoveredRateOfInterleavedPaths(t *testing.T) {
-	dir, paths := t.TempDir(), []results.Path{{Path: "setnx"}, {Path: "ping"}}
-	w, err := Open(dir, paths, 0, time.Second)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := errors.Join(addSecond(w, 0), w.Close()); err != nil {
-		t.Fatal(err)
-	}
-	runs, err := hlog.Unfinished(dir, paths[0])
-	if err != nil || len(runs) != 1 || runs[0].AchievedPerS != 20 {
-		t.Errorf("got %+v, %v; want one run at 20 a second", runs, err)
-	}
-}
-
 func TestWriter_WriteError(t *testing.T) {
 	dir := t.TempDir()
 	w := mustOpenLogs(t, dir, time.Hour)
