@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"lockcost/env"
+	"lockcost/env/child"
 )
 
 // TopologyReplicated is the topology of a file that lists a primary and its replicas, and has the library ask them
@@ -37,12 +38,12 @@ func (c Client) Describe(ctx context.Context) (Description, error) {
 	}
 	command := c.command(true)
 	cmd := exec.CommandContext(ctx, command[0], command[1:]...)
-	stderr := new(tailBuffer)
+	stderr := &child.Tail{Size: maxTailBytes}
 	cmd.Dir, cmd.Stderr = dir, stderr
 	cmd.Env = append(inheritedEnv(), "LOCKCOST_CLIENT_CONFIG="+c.Config, "LOCKCOST_DESCRIBE=1")
 	out, err := cmd.Output()
 	if err != nil {
-		return d, fmt.Errorf("the lock client %s could not read it: %w%s", c.Name, err, stderr)
+		return d, fmt.Errorf("the lock client %s could not read it: %w%s", c.Name, err, quoteStderr(stderr))
 	}
 	for line := range strings.Lines(string(out)) {
 		switch kind, text, _ := strings.Cut(strings.TrimSpace(line), " "); kind {

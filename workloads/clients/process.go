@@ -53,7 +53,7 @@ type Adapter struct {
 	cmd     *exec.Cmd
 	in      io.WriteCloser
 	writeMu sync.Mutex
-	stderr  *tailBuffer
+	stderr  *child.Tail
 	exited  <-chan struct{} // closed when the process has exited
 	ready   chan struct{}   // closed when it is ready for requests
 
@@ -128,7 +128,8 @@ func Start(ctx context.Context, o Options) (*Adapter, error) {
 
 func newAdapter(o Options) *Adapter {
 	return &Adapter{
-		options: o, stderr: new(tailBuffer), ready: make(chan struct{}), failed: make(chan struct{}),
+		options: o, stderr: &child.Tail{Size: maxTailBytes},
+		ready: make(chan struct{}), failed: make(chan struct{}),
 		pending: map[uint64]request{}, held: map[string]*lease{},
 	}
 }
@@ -248,7 +249,7 @@ func (a *Adapter) fail(reason error) {
 	a.kill()
 	child.Wait(a.exited, exitTimeout) // so that stderr is complete
 	a.failure = &lock.Error{Service: "client", Class: "failed", Err: fmt.Errorf("the lock client %s (%s) %w%s",
-		a.options.Name, strings.Join(a.options.Command, " "), reason, a.stderr)}
+		a.options.Name, strings.Join(a.options.Command, " "), reason, quoteStderr(a.stderr))}
 	if a.closing {
 		a.failure = lock.ErrClosed
 	}

@@ -3,14 +3,9 @@ package clients
 import (
 	"regexp"
 	"strings"
-	"sync"
-)
 
-// tailBuffer retains the end of an adapter's stderr.
-type tailBuffer struct {
-	mu   sync.Mutex
-	text []byte
-}
+	"lockcost/env/child"
+)
 
 const (
 	maxTailBytes   = 64 << 10 // enough for the message that precedes a long stack trace
@@ -24,19 +19,9 @@ var stackTrace = regexp.MustCompile(`(?m)^(` + strings.Join([]string{
 	`goroutine \d+ .*|.*\n\t\S+\.(go|s):\d+.*`,                                                                // Go
 }, "|") + `)$\n?`)
 
-func (w *tailBuffer) Write(p []byte) (int, error) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.text = append(w.text, p...)
-	w.text = w.text[max(0, len(w.text)-maxTailBytes):]
-	return len(p), nil
-}
-
-// String returns the text to append to an error, without stack traces.
-func (w *tailBuffer) String() string {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	text := strings.TrimSpace(stackTrace.ReplaceAllString(string(w.text), ""))
+// quoteStderr returns the end of an adapter's stderr, without stack traces, as text to append to an error.
+func quoteStderr(stderr *child.Tail) string {
+	text := strings.TrimSpace(stackTrace.ReplaceAllString(stderr.String(), ""))
 	if text == "" {
 		return " (stderr is empty)"
 	}

@@ -9,7 +9,6 @@ import (
 	"syscall"
 	"time"
 
-	"lockcost/bench/internal/shell"
 	"lockcost/env/child"
 )
 
@@ -23,7 +22,7 @@ type trigger struct {
 	done   chan struct{} // closed when the shell has exited
 	gone   chan struct{} // closed when its children have exited too
 	err    error         // the shell's error; valid once done is closed
-	output shell.Tail
+	output child.Tail
 
 	stopped bool // it was still running when the drill ended
 	killed  bool // it was still running after the grace period
