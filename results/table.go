@@ -26,9 +26,6 @@ func Tables(paths []Path) (tables []Table) {
 	return tables
 }
 
-// Lowered reports whether the job was measured at a lower rate than the acquire.
-func (t Table) Lowered() bool { return t.Job.RatePerS < t.Acquire.RatePerS }
-
 // Of returns the comparison that has a metric.
 func (t Table) Of(metric SpanName) Comparison {
 	if metric == SpanAcquire {

@@ -31,7 +31,7 @@ func TestPath_ExternalServers(t *testing.T) {
 		t.Run(v.Name, func(t *testing.T) {
 			t.Parallel() // Sentinel refreshes INFO only every ten seconds
 			provider, admin := startExternalServers(t, v)
-			stack := awaitStack(t, provider)
+			stack := envtest.AwaitStart(t, provider, env.Spec{Replicas: 1, Sentinels: 1})
 			settings := Settings{
 				Prefix: "lockcost:test:", Workers: 4,
 				LockSettings: LockSettings{
@@ -87,17 +87,6 @@ func hostSpacePort(t *testing.T, addr string) string {
 		t.Fatal(err)
 	}
 	return host + " " + port
-}
-
-// awaitStack retries until the servers have discovered each other.
-func awaitStack(t *testing.T, provider external.Provider) *env.Stack {
-	t.Helper()
-	var stack *env.Stack
-	envtest.Eventually(t, "connect", func() (err error) {
-		stack, err = provider.Start(t.Context(), env.Spec{Replicas: 1, Sentinels: 1})
-		return err
-	})
-	return stack
 }
 
 // failOver retries SENTINEL FAILOVER until the Sentinel has discovered the replica.

@@ -54,7 +54,7 @@ func TestRun_AcquireIsNotMeasuredBesideABusyLedger(t *testing.T) {
 	if apart := table.Acquire.Effect == results.EffectNone; apart != shared || table.Job.Baseline().JobOnly != shared {
 		t.Errorf("acquire measured without a job: %t; want that only if the servers share one CPU: %t", apart, shared)
 	}
-	if table.Lowered() || text.LowerRate(record) != "" {
+	if table.Job.RatePerS < table.Acquire.RatePerS || text.LowerRate(record) != "" {
 		t.Errorf("job at %v/s, want it at the planned rate", table.Job.RatePerS)
 	}
 }
@@ -98,7 +98,7 @@ func TestRun_QueueBeforeRoundsLowersTheRate(t *testing.T) {
 		if table.Acquire.RatePerS != plan.Rate {
 			t.Errorf("acquire at %v/s, want %v/s", table.Acquire.RatePerS, plan.Rate)
 		}
-		if !table.Lowered() || table.Acquire.Baseline().JobQueued {
+		if table.Job.RatePerS >= plan.Rate || table.Acquire.Baseline().JobQueued {
 			times.Errorf("job at %v/s, want a lower rate from the first round on", table.Job.RatePerS)
 		}
 	})

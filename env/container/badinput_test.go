@@ -14,6 +14,7 @@ import (
 	"lockcost/env/container"
 	"lockcost/env/envtest"
 	"lockcost/env/internal/containertest"
+	"lockcost/env/process/processtest"
 	"lockcost/workloads/lock/etcd"
 	"lockcost/workloads/lock/zookeeper"
 )
@@ -42,15 +43,7 @@ func TestStart_SocketPermissionDenied(t *testing.T) {
 	if os.Geteuid() != 0 {
 		envtest.Missing(t, "dropping privileges requires root")
 	}
-	dir, err := os.MkdirTemp("", "lockcost-test-")
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = os.RemoveAll(dir) })
-	if err := os.Chmod(dir, 0o755); err != nil {
-		t.Fatal(err)
-	}
-	socket := filepath.Join(dir, "docker.sock")
+	socket := filepath.Join(processtest.PublicDir(t), "docker.sock")
 	l, err := net.Listen("unix", socket)
 	if err != nil {
 		t.Fatal(err)

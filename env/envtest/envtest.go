@@ -44,6 +44,17 @@ func StartWith(t testing.TB, p env.Provider, spec env.Spec, skip func(testing.TB
 	return s
 }
 
+// AwaitStart tries to start a stack on external servers until it succeeds, because new servers need a moment to find
+// each other.
+func AwaitStart(t testing.TB, p env.Provider, spec env.Spec) (s *env.Stack) {
+	t.Helper()
+	Eventually(t, "the servers are ready", func() (err error) {
+		s, err = p.Start(t.Context(), spec)
+		return err
+	})
+	return s
+}
+
 // Long excludes the test from make test, because it is slow or needs servers
 // that only make test-all installs.
 func Long(t testing.TB) {

@@ -112,6 +112,6 @@ func TestLedger_PostgresTLS(t *testing.T) {
 
 	trusting := p
 	trusting.TLS.CA = ca.File
-	awaitStart(t, trusting, env.Spec{Ledger: true})
+	envtest.AwaitStart(t, trusting, env.Spec{Ledger: true})
 	wantError(t, p, env.Spec{}, "unknown authority", "--tls-ca FILE")
 }

@@ -40,7 +40,7 @@ func TestSentinel_MutualTLSAndACL(t *testing.T) {
 			Sentinels: []string{"rediss://watcher:sss-Sentinel@" + sentinel}, MasterName: "orders",
 			TLS: env.TLSOptions{CA: ca.File, Cert: cert, Key: key},
 		}
-		s := awaitStart(t, provider, env.Spec{Replicas: 1, Sentinels: 1})
+		s := envtest.AwaitStart(t, provider, env.Spec{Replicas: 1, Sentinels: 1})
 		servers := envtest.Inspect(t, s)
 		kind, version, _ := strings.Cut(v.Name, "-")
 		for _, server := range servers[:1] {
@@ -69,7 +69,7 @@ func TestSentinel_MissingACLRule(t *testing.T) {
 		}
 		all := strings.Fields(sentinelACL)
 		user(all)
-		awaitStart(t, provider, env.Spec{})
+		envtest.AwaitStart(t, provider, env.Spec{})
 		for _, rule := range all {
 			user(slices.DeleteFunc(slices.Clone(all), func(a string) bool { return a == rule }))
 			wantError(t, provider, env.Spec{}, "Sentinel at "+sentinel, "ACL SETUSER", rule)
@@ -77,7 +77,7 @@ func TestSentinel_MissingACLRule(t *testing.T) {
 		do(t, primary, "acl", "setuser", "app", "on", ">sss", "+ping")
 		provider.Redis = "redis://app:sss@" + primary
 		user(all)
-		if s := awaitStart(t, provider, env.Spec{}); s.Redis.Supports(env.CmdInfo) {
+		if s := envtest.AwaitStart(t, provider, env.Spec{}); s.Redis.Supports(env.CmdInfo) {
 			t.Error("INFO is supported, want it denied")
 		}
 	})
@@ -88,7 +88,7 @@ func TestSentinel_NamesReplica(t *testing.T) {
 	replica := processtest.Redis(t, "replicaof "+configAddr(primary))
 	right := processtest.Sentinel(t, "sentinel monitor mymaster "+configAddr(primary)+" 2")
 	wrong := processtest.Sentinel(t, "sentinel monitor mymaster "+configAddr(replica)+" 2")
-	awaitStart(t, external.Provider{Sentinels: []string{right}}, env.Spec{})
+	envtest.AwaitStart(t, external.Provider{Sentinels: []string{right}}, env.Spec{})
 	for name, provider := range map[string]external.Provider{
 		"alone":                   {Sentinels: []string{wrong}},
 		"first":                   {Sentinels: []string{wrong, right}},
@@ -179,7 +179,7 @@ func TestSentinel_SeparatePassword(t *testing.T) {
 				Redis:     "redis://:" + escaped + "@" + primary,
 				Sentinels: []string{"redis://" + c.user + ":sss-Sentinel@" + sentinel},
 			}
-			s := awaitStart(t, provider, env.Spec{Replicas: 1, Sentinels: 1})
+			s := envtest.AwaitStart(t, provider, env.Spec{Replicas: 1, Sentinels: 1})
 			if r := s.Redis; r.Password != secret || r.SentinelPassword != "sss-Sentinel" || r.SentinelUsername != c.user {
 				t.Errorf("found %+v, want both passwords and the Sentinel user %q", r, c.user)
 			}
@@ -201,17 +201,3 @@ func TestSentinel_SeparatePassword(t *testing.T) {
 
 // configAddr formats an address for configuration files.
 func configAddr(addr string) string { return strings.Replace(addr, ":", " ", 1) }
-
-// awaitStart tries to start p until it succeeds, because new servers need a moment
-// to find each other.
-func awaitStart(t *testing.T, p external.Provider, spec env.Spec) *env.Stack {
-	t.Helper()
-	var s *env.Stack
-	envtest.Eventually(t, "the servers are ready", func() (err error) {
-		if s, err = p.Start(t.Context(), spec); err != nil && strings.Contains(err.Error(), "sss") {
-			t.Fatalf("the error leaks the password: %v", err)
-		}
-		return err
-	})
-	return s
-}

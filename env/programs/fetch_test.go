@@ -30,7 +30,12 @@ type mirror struct {
 func newMirror(t *testing.T, options string) *mirror {
 	t.Helper()
 	if !usesAPT() {
-		t.Skip("fetching needs Debian or Ubuntu")
+		// This is envtest.Missing, which imports this package and so cannot be used here.
+		const missing = "fetching needs Debian or Ubuntu"
+		if os.Getenv("CI") != "" {
+			t.Fatal(missing)
+		}
+		t.Skip(missing)
 	}
 	dir := t.TempDir()
 	write := func(name, text string) {
