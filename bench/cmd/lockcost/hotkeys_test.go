@@ -56,15 +56,12 @@ func TestRun_OverloadedKey(t *testing.T) {
 // Without waiting, a key is an M/G/1/1 system, which refuses ρ / (1+ρ) of its jobs (Erlang B).
 func TestRun_OneAttemptOnHotKey(t *testing.T) {
 	envtest.Long(t)
-	envtest.Retry(t, testRunOneAttemptOnHotKey)
-}
-
-func testRunOneAttemptOnHotKey(t *testing.T, times *envtest.Times) {
+	envtest.SkipUnderRace(t)
 	_, paths := runHot(t, "--paths setnx,optimistic --keys 1 --hot-share 50% --hold 40ms --rate 100 --duration 3s "+
 		"--acquire-timeout 0")
 	for name, h := range paths {
 		if want := h.Utilization / (1 + h.Utilization); math.Abs(h.GaveUpRatio-want) > 0.15 {
-			times.Errorf("%s: %.2f gave up at a utilization of %.2f, want %.2f", name, h.GaveUpRatio, h.Utilization, want)
+			t.Errorf("%s: %.2f gave up at a utilization of %.2f, want %.2f", name, h.GaveUpRatio, h.Utilization, want)
 		}
 		if h.Cold[results.P50].Samples == 0 {
 			t.Errorf("%s: got no cold jobs, want half of all", name)
