@@ -3,7 +3,7 @@ package results
 import "time"
 
 // CapacitySchema names the layout of capacity.json.
-const CapacitySchema = "lockcost/capacity/v6"
+const CapacitySchema = "lockcost/capacity/v7"
 
 // Capacity is the content of capacity.json, the record of one `lockcost sweep`.
 // Points have the measurements. Limits are computed from them by
@@ -35,7 +35,7 @@ func (c *Capacity) Count() (n int) {
 // Search holds the settings of a sweep's search for the highest rate at which each path meets the SLOs.
 type Search struct {
 	SLOs       []SLO   `json:"slos"`
-	FromPerS   float64 `json:"from_per_s"` // the first rate
+	StartPerS  float64 `json:"start_per_s"`
 	MinPerS    float64 `json:"min_per_s"`
 	MaxPerS    float64 `json:"max_per_s"`
 	DurationNS int64   `json:"duration_ns"` // minimum duration of a run that confirms a rate

@@ -97,7 +97,7 @@ func (p Plan) runDuration(rate float64, long bool) time.Duration {
 // search returns the plan in the form that is stored.
 func (p Plan) search() results.Search {
 	return results.Search{
-		SLOs: append([]results.SLO{}, p.SLOs...), FromPerS: p.StartRate, MinPerS: min(minRate, p.StartRate),
+		SLOs: append([]results.SLO{}, p.SLOs...), StartPerS: p.StartRate, MinPerS: min(minRate, p.StartRate),
 		MaxPerS: p.MaxRate, DurationNS: int64(p.ConfirmDuration), Rounds: p.ConfirmRounds,
 	}
 }

@@ -15,7 +15,7 @@ const failedProbes = 2
 // steps must be ordered by rate. ok is false if the search is finished.
 func next(steps []results.Step, s results.Search) (rate float64, long, ok bool) {
 	if len(steps) == 0 {
-		return s.FromPerS, false, true
+		return s.StartPerS, false, true
 	}
 	low, high := analysis.Bracket(steps)
 	bottom, top := steps[0].RatePerS, steps[len(steps)-1].RatePerS
