@@ -1,5 +1,5 @@
-// The benchmarks in this file do not time a loop. A loop starts an operation only when the last one has ended, and so
-// hides stalls. They run lockcost's open-loop driver instead, and report its percentiles as custom metrics.
+// The b.Loop of these benchmarks is empty on purpose. A loop starts an operation only when the last one has ended, and
+// so hides stalls. They run lockcost's open-loop driver instead, and report its percentiles as custom metrics.
 
 package bench
 

@@ -29,8 +29,8 @@ type Path struct {
 	// Durability is nil for the controls.
 	Durability *Durability `json:"durability,omitempty"`
 	// Solo is a run of the path alone, before the rounds. It checks that the path sustains the
-	// rate and measures its resource usage, and counts in no percentile. It is nil for
-	// controls, sweep searches and sharded runs, and for the acquires of a path whose jobs have sustained the rate.
+	// rate and measures its resource usage, and counts in no percentile. It is nil for controls, in a sweep, in a run
+	// with several drivers, and for the acquires of a path whose jobs have sustained the rate.
 	Solo *Run  `json:"solo,omitempty"`
 	Runs []Run `json:"runs"` // one for each round that counts
 	// Discarded has the runs of the rounds that do not count, because the machine was disturbed.

@@ -7,7 +7,7 @@
 //
 //   - traffic makes two clients compete for the same orders;
 //   - topology observes the lock service;
-//   - check computes the result from the history, the provider's log and the ledger.
+//   - judge computes the result from the history, the provider's log and the ledger.
 //
 // A cell is one scenario for one path, as in a table with a row for each scenario and a column for
 // each path. It holds what the repeated trials of that pair have in common.

@@ -112,10 +112,10 @@ func overloaded(e *Evidence, ops []history.Op) string {
 	return ""
 }
 
-// unexposedLoss returns a reason if locks were lost but the trial gave them no chance to be granted twice, so
-// that the path would look safe by accident. To put a lost lock to the test, a second request for it must have
+// lostLocksNotRequested returns a reason if locks were lost but the trial gave them no chance to be granted twice,
+// so that the path would look safe by accident. To put a lost lock to the test, a second request for it must have
 // returned Granted or Held while the holder still relied on it. The result Unreplicated does not count.
-func unexposedLoss(e *Evidence, ops []history.Op) string {
+func lostLocksNotRequested(e *Evidence, ops []history.Op) string {
 	if !e.Load || e.ShortHold {
 		return ""
 	}

@@ -69,7 +69,7 @@ func Trial(e *Evidence) results.Trial {
 	r.Events = anomalies(e, ops)
 	r.Inconclusive = cmp.Or(otherCause(e), r.Inconclusive)
 	if !r.WrongData() || e.Counted { // otherwise the wrong data is proof enough
-		r.Inconclusive = cmp.Or(r.Inconclusive, unhealthyStart(e, ops), overloaded(e, ops), unexposedLoss(e, ops))
+		r.Inconclusive = cmp.Or(r.Inconclusive, unhealthyStart(e, ops), overloaded(e, ops), lostLocksNotRequested(e, ops))
 	}
 	r.Liveness = Liveness(e)
 	if r.Liveness != nil {
