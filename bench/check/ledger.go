@@ -18,7 +18,8 @@ func configureLedger(ctx context.Context, dsn string) error {
 	if ledger.Engine == database.MySQL { // an application's schema may rely on the default character set of MySQL 8
 		return env.ExecLedger(ctx, dsn, "ALTER DATABASE CHARACTER SET utf8mb4", "SET GLOBAL character_set_server = utf8mb4")
 	}
-	// A write stays invisible until its commit has reached the disk. A burst needs that time for a race within a statement.
+	// A write stays invisible until its commit has reached the disk. A burst needs that time for a race within a
+	// statement.
 	const set = "ALTER ROLE CURRENT_USER SET "
 	return env.ExecLedger(ctx, dsn, set+"synchronous_commit = on", set+"commit_delay = 2000", set+"commit_siblings = 0")
 }

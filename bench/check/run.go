@@ -162,8 +162,8 @@ func (s *search) replays() (names []string) {
 	return names
 }
 
-// over reports whether further schedules would add nothing. If the outcome is wrong even without concurrency, they would
-// all fail for that reason, or be compared with that outcome.
+// over reports whether further schedules would add nothing. If the outcome is wrong even without concurrency, they
+// would all fail for that reason, or be compared with that outcome.
 func (s *search) over() bool {
 	if slices.ContainsFunc(s.results, func(r schedule.Result) bool {
 		return r.Harm != "" && (r.Fault == schedule.Repeat || r.Fault == schedule.Expect)

@@ -49,11 +49,15 @@ func TestRun_Verdicts(t *testing.T) {
 			return strings.Contains(r.Checks[0].Reason, "--recovery")
 		}},
 		{way: "not-exists", only: "race burst", want: "burst/done-twice"},
-		{way: "records-failure", only: "step-fails", want: "unreachable/not-done not-resumed"},
+		{way: "records-failure", only: "step-fails", want: "step-fails/not-done not-resumed"},
+		{way: "ignores-error", only: "step-fails", want: "step-fails/not-done not-resumed"},
+		{way: "shares-lock-name", only: "lock-lost", want: "lock-lost/done-twice no-conditional-write"},
 		{way: "resets-claim", only: "race", want: "claim-reset/done-twice"},
-		{way: "deposit-without-lease", only: "holder-killed", change: repeatable, want: "lock-never-expires/stuck"},
+		{way: "deposit-without-lease", only: "lock-never-expires", change: repeatable, want: "lock-never-expires/stuck"},
+		{way: "clears-claims-at-start", only: "restart", want: "restart/done-twice no-conditional-write"},
 		{way: "deposit-with-lease", only: "race burst holder-killed", change: repeatable},
 		{way: "busy-is-done", only: "holder-killed", want: "busy-taken-for-done/not-done"},
+		{way: "skips-locked-row", only: "race holder-killed", want: "busy-taken-for-done/not-done"},
 		{way: "audits", only: "hang-up holder-killed", holds: func(r *results.CheckReport) bool {
 			return !r.Asynchronous && checkNamed(r, "hang-up").Verdict == results.CheckOK
 		}},
@@ -72,7 +76,8 @@ func TestRun_Verdicts(t *testing.T) {
 		{way: "pipeline", only: "race", holds: func(r *results.CheckReport) bool {
 			return r.Checks[0].Schedules < 20 && r.Steps[1].Omitted
 		}},
-		{way: "slow-outbox", only: "repeat"},
+		{way: "slow-outbox", only: "repeat", change: func(p *Plan) { p.State = "sleep 0.3; " + p.State },
+			holds: func(r *results.CheckReport) bool { return r.Asynchronous && len(r.Steps) == 5 }},
 		{way: "heartbeat", only: "race", holds: func(r *results.CheckReport) bool {
 			return strings.Contains(strings.Join(r.Inferred, " "), "SET worker:")
 		}},

@@ -132,7 +132,9 @@ func occurrence(c results.Change) string {
 }
 
 func warnings(r *results.CheckReport) []results.Finding {
-	return slices.DeleteFunc(slices.Clone(r.Findings), func(f results.Finding) bool { return f.Verdict == results.CheckFailed })
+	return slices.DeleteFunc(slices.Clone(r.Findings), func(f results.Finding) bool {
+		return f.Verdict == results.CheckFailed
+	})
 }
 
 // abridge leaves out the middle of a long schedule.

@@ -10,8 +10,8 @@ import (
 	"lockcost/results"
 )
 
-// WriteCheckMarkdown writes the results of `lockcost check` as GitHub-flavored Markdown, with a Mermaid sequence diagram
-// for each change that is needed. If the run did not finish, aborted says why.
+// WriteCheckMarkdown writes the results of `lockcost check` as GitHub-flavored Markdown, with a Mermaid sequence
+// diagram for each change that is needed. If the run did not finish, aborted says why.
 func WriteCheckMarkdown(w io.Writer, r *results.CheckReport, aborted error) error {
 	heading := checkVerdict(r)
 	if aborted != nil && r.Failures() == nil {
@@ -52,7 +52,8 @@ func WriteCheckMarkdown(w io.Writer, r *results.CheckReport, aborted error) erro
 	return err
 }
 
-// The service's text is escaped by a list of the characters that are safe, and not of those that are known to be markup.
+// The service's text is escaped by a list of the characters that are safe, and not of those that are known to be
+// markup.
 var (
 	unsafeInMarkdown = regexp.MustCompile(`[^\pL\pN ,.;'?%/=…→-]`)
 	unsafeInMermaid  = regexp.MustCompile(`[^\pL\pN ,.?/=*()…→]`)

@@ -47,7 +47,8 @@ Exit status: 0 no harm was found; 4 an outcome matches no serial run; 3 inconclu
 		RunE: f.run,
 	}
 	f.output.flags(c, "markdown")
-	c.Flags().BoolVar(&f.details, "details", false, "print the steps, what was inferred, and the schedule of every finding")
+	c.Flags().BoolVar(&f.details, "details", false,
+		"print the steps, what was inferred, and the schedule of every finding")
 	p := &f.plan
 	group(c, "Your service", func(set *pflag.FlagSet) {
 		set.StringVar(&p.Setup, "setup", "", "`command` that runs once before the service, such as a migration")

@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"os/exec"
 	"strings"
-
-	"lockcost/env/child"
 )
 
 // CheckSyntax checks the syntax of a shell command without running it. flag names the command in the error.
@@ -19,6 +17,3 @@ func CheckSyntax(flag, command string) error {
 	}
 	return nil
 }
-
-// Tail keeps the end of a command's output.
-type Tail = child.Tail

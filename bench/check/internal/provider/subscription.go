@@ -10,7 +10,8 @@ import (
 // createSubscription charges the first period at once. It does so even for a trial, so that a second subscription
 // always counts as a second charge. If the card fails, the subscription stays incomplete.
 func (s *stripe) createSubscription(r *Request) *Reply {
-	if r.params.Get("customer") == "" || !r.params.Has("items.0.price") && !r.params.Has("items.0.price_data.unit_amount") {
+	hasItem := r.params.Has("items.0.price") || r.params.Has("items.0.price_data.unit_amount")
+	if r.params.Get("customer") == "" || !hasItem {
 		return invalid("parameter_missing", "The parameters customer and items are required.")
 	}
 	fault := cardFault(r, r.params.Get("default_payment_method"))

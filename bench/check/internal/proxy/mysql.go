@@ -104,6 +104,14 @@ func (c *mysqlCodec) request(packet []byte) (request, error) {
 	return r, nil
 }
 
+// reject answers as after a lock wait timeout, which leaves the transaction open.
+func (c *mysqlCodec) reject() (request, bool) {
+	const lockWaitTimeout = 1205
+	payload := append(binary.LittleEndian.AppendUint16([]byte{errorPacket}, lockWaitTimeout), "#HY000"+rejection...)
+	c.awaited, c.current = false, nil
+	return request{answer: append([]byte{byte(len(payload)), 0, 0, 1}, payload...)}, true
+}
+
 // reply takes the first packet of a result for the whole. The server sends it once the statement has taken effect.
 func (c *mysqlCodec) reply(packet []byte) ([]byte, *trace.Reply) {
 	sequence, payload := packet[3], packet[headerSize:]

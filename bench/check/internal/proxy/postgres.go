@@ -96,6 +96,15 @@ func (c *postgresCodec) request(message []byte) (request, error) {
 	return r, nil
 }
 
+// reject has the server raise the error of a lock timeout, so that it also aborts the transaction. Its reply is a valid
+// one to any messages that end with a Sync.
+func (c *postgresCodec) reject() (request, bool) {
+	raise := pgproto3.Query{String: "DO $$BEGIN RAISE lock_not_available USING MESSAGE = '" + rejection + "'; END$$"}
+	data, err := raise.Encode(nil)
+	c.current = nil
+	return request{data: data, awaited: true}, err == nil && !c.flushed
+}
+
 // note follows a statement from its Parse to its Execute.
 func (c *postgresCodec) note(kind byte, body []byte) (err error) {
 	switch kind {

@@ -45,12 +45,18 @@ func (Pass) Executed(trace.Reply) {}
 // Deliver implements Exchange.
 func (Pass) Deliver() bool { return true }
 
+// Reject is an Exchange whose step fails with an error instead of running, while its connection stays open. If the
+// protocol does not allow that, as for a COMMIT, the connection is closed.
+type Reject struct{ Pass }
+
 // codec understands a wire protocol, and keeps the state of one connection. The methods that read run in goroutines
 // of their own, so they must not use that state.
 type codec interface {
 	readRequest(*bufio.Reader) (frame []byte, err error)
 	readReply(*bufio.Reader) (frame []byte, err error)
 	request(frame []byte) (request, error)
+	// reject returns a request that fails in place of the latest one, or false if there is none.
+	reject() (request, bool)
 	// reply returns the data for the client, and a Reply if the frame ends the reply to an awaited request.
 	reply(frame []byte) ([]byte, *trace.Reply)
 }
@@ -256,6 +262,9 @@ func (s *session) forward(frame []byte) error {
 			return errClosed
 		}
 	}
+	if _, rejected := exchange.(Reject); rejected {
+		return s.reject(*r.step)
+	}
 	var data []byte
 	var reply trace.Reply
 	execute := func() { data, reply, err = s.roundTrip(r) }
@@ -275,6 +284,24 @@ func (s *session) forward(frame []byte) error {
 	_, err = s.client.Write(data)
 	return err
 }
+
+// reject answers a step with an error.
+func (s *session) reject(step trace.Step) (err error) {
+	r, possible := s.codec.reject()
+	if !possible || step.Kind >= trace.Rollback {
+		return errClosed
+	}
+	if r.awaited {
+		if r.answer, _, err = s.roundTrip(r); err != nil {
+			return err
+		}
+	}
+	_, err = s.client.Write(r.answer)
+	return err
+}
+
+// rejection is the message of the error with which a step is rejected.
+const rejection = "lockcost has made this step fail"
 
 // roundTrip sends a request, and collects its reply without passing any of it on.
 func (s *session) roundTrip(r request) (data []byte, _ trace.Reply, _ error) {

@@ -136,6 +136,10 @@ func (c *redisCodec) request(frame []byte) (request, error) {
 	return r, nil
 }
 
+func (c *redisCodec) reject() (request, bool) {
+	return request{answer: []byte("-ERR " + rejection + "\r\n")}, c.command != "EXEC"
+}
+
 // withoutCredentials returns a command that logs in as the default user, for whom any password is right, in place of
 // one that logs in as any user. It returns nil for other commands.
 func withoutCredentials(name string, args []string) []byte {

@@ -11,9 +11,9 @@ import (
 	"lockcost/bench/check/internal/verdict"
 )
 
-// A burst is a second opinion that rests on no model of the service. It can reach a race within one statement, in memory,
-// or at a server without a proxy, but proves little if it passes. The random delays follow PCT (Burckhardt et al., ASPLOS
-// 2010).
+// A burst is a second opinion that rests on no model of the service. It can reach a race within one statement, in
+// memory, or at a server without a proxy, but proves little if it passes. The random delays follow PCT (Burckhardt et
+// al., ASPLOS 2010).
 const (
 	burstSize     = 6 // requests at once
 	burstAttempts = 5 // of each of them
@@ -69,8 +69,8 @@ func playBurst(ctx context.Context, t *trial, s Schedule) error {
 		return err
 	}
 	size := burstSize
-	if t.Repeatable && s.First != s.Second {
-		size = 2 // each order of the requests needs a serial run
+	if s.First != s.Second && (t.Repeatable || t.profile.ThirdRequestCounts()) {
+		size = 2 // each longer sequence would need a serial run of its own
 	}
 	t.record(trace.Event{Kind: trace.Burst})
 	t.mu.Lock()

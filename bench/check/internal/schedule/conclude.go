@@ -203,7 +203,9 @@ func (t *trial) outwaitObstacle(
 		refused = append(refused, run.Log.Of(trace.FollowedUp)...)
 	}
 	met := func(k trace.LiveKey) bool {
-		return slices.ContainsFunc(refused, func(sent trace.Event) bool { return verdict.Names(run.Log.By(sent.Request), k.Key) })
+		return slices.ContainsFunc(refused, func(sent trace.Event) bool {
+			return verdict.Names(run.Log.By(sent.Request), k.Key)
+		})
 	}
 	skipped, err = t.outwait(ctx, func(k trace.LiveKey) bool { return met(k) && t.isLeftLock(k) })
 	if skipped || err != nil || progress == verdict.Complete {
@@ -256,8 +258,11 @@ func (t *trial) restartInstances(ctx context.Context) (restarted bool, _ error) 
 
 // checkRestart returns an error if a wrong outcome may come from a start command that resets the service's data.
 func (t *trial) checkRestart(ctx context.Context) error {
-	if len(t.restarted) > 0 && t.profile.Independent && !t.referencesHold(ctx) {
-		return unplanned{reason: "the state of other things has changed too. If --start resets the data, move that to --setup", timedOut: true}
+	if len(t.restarted) == 0 || !t.profile.Independent {
+		return nil
+	}
+	if now := t.readReferences(ctx); now == nil || now[0] == now[1] {
+		return timedOutf("the state of other things has changed too. If --start resets the data, move that to --setup")
 	}
 	return nil
 }
@@ -322,19 +327,22 @@ func (t *trial) retry(ctx context.Context) error {
 	return err
 }
 
-// outcome reads the state once the service is idle.
+// outcome reads the state once the service is idle. If a step comes meanwhile, it was not idle after all.
 func (t *trial) outcome(ctx context.Context) (trace.Run, error) {
-	for {
+	for deadline := time.Now().Add(t.Timeout); time.Now().Before(deadline); {
 		if err := t.awaitIdle(ctx, 0); err != nil {
 			return trace.Run{}, err
 		}
-		moved := t.run().Log.Money()
+		before := t.run().Log
 		state, err := t.readState(ctx)
-		if run := t.run(); run.Log.Money() == moved || err != nil { // otherwise the service was not idle after all
+		run := t.run()
+		idle := !run.Log[len(before):].Steps().Any() && run.Log.Money() == before.Money()
+		if err != nil || idle && t.now(func() bool { return t.quiet(0) }) {
 			run.State = state
 			return run, err
 		}
 	}
+	return trace.Run{}, t.neverIdle()
 }
 
 // readState runs the user's state command. If that goes through an instance, its steps are not those of a request.

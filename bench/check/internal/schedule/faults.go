@@ -63,11 +63,12 @@ func Faults() []Fault {
 		{"decline", "a card is declined, and another is tried", planDecline, playDecline},
 		{"other-card", "a reply is lost, and another card is tried", interrupting(planOtherCard), playOtherCard},
 		{"3d-secure", "the customer abandons 3-D Secure", planChallenge, playChallenge},
-		{"provider-error", "the provider answers with status 500", interrupting(planErrorBefore), playCallFault(provider.ErrorBefore)},
-		{"provider-error", "", interrupting(planErrorAfter), playCallFault(provider.ErrorAfter)},
-		{"key-in-use", "a call is still running when it is retried", interrupting(planKeyInUse), playCallFault(provider.Unfinished)},
+		{"provider-error", "the provider answers with status 500", interrupting(planErrorBefore), playErrorBefore},
+		{"provider-error", "", interrupting(planErrorAfter), playErrorAfter},
+		{"key-in-use", "a call is still running when it is retried", interrupting(planKeyInUse), playKeyInUse},
 		{holderKilled, "the instance is killed", interrupting(planKill), playKill},
 		{"keys-expired", "the instance is killed, and the retry takes a day", interrupting(planKeysExpired), playKeysExpired},
+		{"restart", "the other instance restarts while the first is held", interrupting(planRestart), playRestart},
 		{"slow-step", "a step takes longer than the lease", planSlowStep, playSlowStep},
 		{"planned-failover", "Redis fails over on request", interrupting(planFailover), playPlannedFailover},
 		{"crash-disconnected", "Redis crashes while its replica is disconnected", interrupting(planCrash), playCrash},
@@ -89,7 +90,8 @@ func interrupting(plan func(Known) Plan) func(Known) Plan {
 	}
 }
 
-// NeedsNoFault reports whether the schedules with this name only repeat and interleave requests, as any day's traffic does.
+// NeedsNoFault reports whether the schedules with this name only repeat and interleave requests, as any day's traffic
+// does.
 func NeedsNoFault(name string) bool {
 	return slices.Contains([]string{Expect, Repeat, race, sameInstance, Burst, webhookRace, webhookTwice}, name)
 }
@@ -147,8 +149,8 @@ func (k Known) each(applies func(Schedule) bool) (all []Schedule) {
 
 func always(Schedule) bool { return true }
 
-// intercepted reports whether the step can be kept from its server. A poller's step cannot, because only its reply shows
-// that it belongs to the request.
+// intercepted reports whether the step can be kept from its server. A poller's step cannot, because only its reply
+// shows that it belongs to the request.
 func intercepted(s Schedule) bool { return !s.At.Event.Polled }
 
 // before returns the steps that the first request makes before the one at which the fault strikes.
@@ -330,6 +332,17 @@ func planKill(k Known) Plan {
 		late[0].Before = true
 		all = append(all, late[0])
 	}
+	// A second request that is told "done" without having written anything relies on the first. Unlike a job, it must not.
+	for _, r := range k.firstRound(race) {
+		if r.Run.Doubt != "" || k.Start == "" || k.Profile.Asynchronous || r.At.Late || r.First != r.Second {
+			continue
+		}
+		if o := overlapOf(r); o.second.Of(trace.Answered).Last().Done && !k.Profile.Writes(trace.Run{Log: o.second}).Any() &&
+			!o.second.Where(trace.Event.MovedMoney).Any() && o.first.Any() {
+			r.Schedule.Before, r.Schedule.Overlap = true, true
+			return Plan{Schedules: append(all, r.Schedule)}
+		}
+	}
 	return Plan{Schedules: all}
 }
 
@@ -360,6 +373,16 @@ func planSlowStep(k Known) (p Plan) {
 	return p
 }
 
+// planRestart applies where a claim has kept the second request out. An instance that starts may clear such claims, in
+// the belief that they are its own.
+func planRestart(k Known) Plan {
+	all := k.each(k.mayHaveHiddenLease)
+	if k.Start == "" || all == nil {
+		return Plan{}
+	}
+	return Plan{Schedules: all[:1]}
+}
+
 // longestLease returns the longest lease in Redis that is short enough to wait for, or 0.
 func (k Known) longestLease() (longest time.Duration) {
 	for _, lock := range k.Profile.Locks {
@@ -375,7 +398,10 @@ func (k Known) longestLease() (longest time.Duration) {
 func (k Known) mayHaveHiddenLease(s Schedule) bool {
 	claims := func(step verdict.Step) bool {
 		leased := slices.ContainsFunc(step.Event.Reply.Changes, func(c trace.Change) bool { return c.TTL > 0 })
-		return step.Event.MayPersist() && step.Event.Step.Server != trace.Provider && !leased
+		sent := step.Event.Step
+		// A lock in the database ends with its session, which the server may close while it is idle.
+		elsewhere := sent.Kind == trace.Query && sent.Connection != s.At.Event.Step.Connection
+		return elsewhere || step.Event.MayPersist() && sent.Server != trace.Provider && !leased
 	}
 	gotIn := func(r Result) bool {
 		return r.First == s.First && r.At.Position == s.At.Position && r.Run.Doubt == "" &&

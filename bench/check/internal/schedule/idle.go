@@ -3,6 +3,8 @@ package schedule
 import (
 	"cmp"
 	"context"
+	"maps"
+	"slices"
 	"time"
 
 	"lockcost/bench/check/internal/provider"
@@ -17,7 +19,7 @@ const (
 	minLateSettle = 500 * time.Millisecond // for a service that works after it has answered
 	// watchWindow is the longest period of a poller or a heartbeat that is sure to be recognized. A slower one leaves
 	// the service idle in between.
-	watchWindow = 2500 * time.Millisecond
+	watchWindow = 3500 * time.Millisecond
 )
 
 // learnIdle finds the steps that the service makes without a request. It watches the service until the outcome of a
@@ -27,12 +29,7 @@ func (r *Runner) learnIdle(ctx context.Context) error {
 	if r.Start == "" {
 		return nil
 	}
-	untouched, err := r.begin(ctx, r.A)
-	if err != nil {
-		return r.A.Explain(err.Error(), err)
-	}
-	r.Profile.Initial, err = untouched.readState(ctx)
-	if untouched.abandon(); err != nil {
+	if err := r.learnStateSteps(ctx); err != nil {
 		return err
 	}
 	t, err := r.begin(ctx, r.A)
@@ -51,13 +48,39 @@ func (r *Runner) learnIdle(ctx context.Context) error {
 	now := t.record(trace.Event{Kind: trace.Noted})
 	log := t.run().Log.Before(now.Index)
 	r.Profile.Idle = idleSteps(log, from, now.At)
+	r.Profile.StateSteps = maps.Clone(r.Profile.StateSteps)
+	maps.DeleteFunc(r.Profile.StateSteps, func(shape string, _ bool) bool { return r.Profile.Idle[shape].Period > 0 })
 	_, late := gaps(log.Where(func(e trace.Event) bool {
-		step, idle := r.Profile.Idle[e.Shape]
+		step, idle := r.Profile.IdleStep(e)
 		return !idle || e.Modified() && !step.Modifies
 	}))
-	r.setSettle(late)
+	r.setSettle(late, func(shape string) bool { return late > minSettle/2 && !r.Profile.Idle[shape].Modifies })
 	r.Profile.CreateLeavesWork = r.Create != "" // until learnTimes has seen otherwise
 	return t.close(ctx)
+}
+
+// learnStateSteps reads the states of two new things, and keeps the steps that have come both times.
+func (r *Runner) learnStateSteps(ctx context.Context) error {
+	var logs [2]trace.Log
+	for i := range logs {
+		t, err := r.begin(ctx, r.A)
+		if err != nil {
+			return r.A.Explain(err.Error(), err)
+		}
+		r.Profile.Initial, err = t.readState(ctx)
+		if t.abandon(); err != nil {
+			return err
+		}
+		logs[i] = t.run().Log.Steps()
+	}
+	shapes := map[string]bool{}
+	for _, e := range logs[0] {
+		if logs[1].Like(e.Shape).Any() {
+			shapes[e.Shape] = true
+		}
+	}
+	r.Profile.StateSteps = shapes
+	return nil
 }
 
 // watch returns when the outcome of a request has been the same for a whole window in which no new kind of step has
@@ -86,7 +109,8 @@ func (t *trial) watch(ctx context.Context) (from int, _ error) {
 		after, err = read()
 		stable := after.State == before.State && after.Log.Money() == before.Log.Money()
 		// If the outcome never changes, or never stops changing, the serial runs will say so.
-		if t.hasEffect = t.changed(after); stable && (t.hasEffect || t.WebhooksFollow() || t.State == "") || time.Now().After(deadline) {
+		t.hasEffect = t.changed(after)
+		if stable && (t.hasEffect || t.WebhooksFollow() || t.State == "") || time.Now().After(deadline) {
 			break
 		}
 		before = after
@@ -116,9 +140,33 @@ func idleSteps(log trace.Log, from int, end time.Duration) map[string]verdict.Id
 		const jitter = 500 * time.Millisecond
 		if step.Period == 0 || last[shape].Index <= from || end-last[shape].At > step.Period+jitter {
 			delete(steps, shape)
+			continue
 		}
+		step.Keys = recurringKeys(log.Steps().Like(shape), from)
+		steps[shape] = step
 	}
 	return steps
+}
+
+// recurringKeys returns the keys that steps with one shape keep naming, if a request has named another before the event
+// with the index from. A cleanup job and a request may take locks whose names look alike.
+func recurringKeys(steps trace.Log, from int) (keys []string) {
+	others := false
+	for _, e := range steps {
+		same := steps.Where(func(other trace.Event) bool {
+			return other.Instance == e.Instance && other.Step.Key == e.Step.Key
+		})
+		switch recurs := len(same) > 1 && same.Last().Index > from; {
+		case recurs && !slices.Contains(keys, e.Step.Key):
+			keys = append(keys, e.Step.Key)
+		case !recurs && e.Index <= from:
+			others = true
+		}
+	}
+	if !others {
+		return nil
+	}
+	return keys
 }
 
 // gaps returns the longest time without a step in a log, and the longest such time while no request was running.
@@ -161,19 +209,24 @@ func (r *Runner) learnTimes(ctx context.Context, runs []trace.Run) error {
 		longest, afterAnswer := gaps(run.Log)
 		r.Profile.LongestGap, late = max(r.Profile.LongestGap, longest), max(late, afterAnswer)
 	}
-	r.setSettle(late)
+	r.setSettle(late, func(shape string) bool {
+		return slices.ContainsFunc(runs, func(run trace.Run) bool {
+			return run.Log.Like(shape).Where(func(e trace.Event) bool { return e.Polled }).Any()
+		})
+	})
 	return nil
 }
 
 // setSettle decides how long the service must make no step to count as idle, given its longest pause after an answer.
-func (r *Runner) setSettle(late time.Duration) {
+// The work may also have to wait for the next turn of each idle step to whose shape findsWork says yes.
+func (r *Runner) setSettle(late time.Duration, findsWork func(shape string) bool) {
 	settle := minSettle
-	if r.lateWork = r.lateWork || late > minSettle/2; r.lateWork {
+	if late > minSettle/2 {
 		settle = max(minLateSettle, late*3/2)
-		for _, step := range r.Profile.Idle { // the work may have to wait for a poller's next turn
-			if !step.Modifies {
-				settle = max(settle, step.Period*5/4)
-			}
+	}
+	for shape, step := range r.Profile.Idle {
+		if findsWork(shape) {
+			settle = max(settle, minLateSettle, step.Period*5/4)
 		}
 	}
 	r.Profile.Settle = cmp.Or(r.Settle, settle)

@@ -9,8 +9,8 @@ import (
 	"lockcost/bench/check/internal/verdict"
 )
 
-// This file has the only code that deletes a key of the service. It does so in two ways. A fault loses the very keys that
-// a request has won. And instead of waiting for a key to expire, lockcost skips that time.
+// This file has the only code that deletes a key of the service. It does so in two ways. A fault loses the very keys
+// that a request has won. And instead of waiting for a key to expire, lockcost skips that time.
 
 // claims returns the keys that the requests have won, and that still exist.
 func (t *trial) claims() []verdict.Claim {
@@ -71,13 +71,13 @@ func (t *trial) outwait(ctx context.Context, waitsFor func(trace.LiveKey) bool) 
 	return true, t.skipUntil(ctx, keys[i].Expiry())
 }
 
-// noteLeftLock logs a lock that a request could have released but has not, and whether its lease is still being renewed.
-// Finding that out takes a part of the lease, so once the answer has been no, it is not asked again.
+// noteLeftLock logs a lock that a request could have released but has not, and whether its lease is still being
+// renewed. Finding that out takes a part of the lease, so once the answer has been no, it is not asked again.
 func (t *trial) noteLeftLock(ctx context.Context) {
 	const longest = 11 * time.Second // Redisson renews every 10 s
 	locks := slices.DeleteFunc(t.leftLocks(), func(k trace.LiveKey) bool { return k.TTL == 0 })
-	redisFailed := t.run().Log.To(trace.Redis).Where(func(e trace.Event) bool { return e.Kind == trace.Blocked || e.ReplyLost })
-	if len(locks) == 0 || t.killed != nil || t.failedOver || redisFailed.Any() || !t.A.Running() || !t.B.Running() {
+	redisFailed := t.run().Log.To(trace.Redis).Interrupted()
+	if len(locks) == 0 || t.killed != nil || t.failedOver || redisFailed || !t.A.Running() || !t.B.Running() {
 		return
 	}
 	since := t.record(trace.Event{Kind: trace.LeftOver, Key: locks[0].Key})

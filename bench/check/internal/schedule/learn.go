@@ -78,7 +78,9 @@ func (r *Runner) serial(
 }
 
 // sendAlone sends a request and its follow-ups to an idle service, and returns the outcome.
-func (t *trial) sendAlone(ctx context.Context, in *service.Instance, c service.Command, mustWork bool) (trace.Run, error) {
+func (t *trial) sendAlone(
+	ctx context.Context, in *service.Instance, c service.Command, mustWork bool,
+) (trace.Run, error) {
 	request := t.send(in, c)
 	if err := t.awaitIdle(ctx, 0); err != nil {
 		return trace.Run{}, err
@@ -137,7 +139,7 @@ func (r *Runner) learnSteps(ctx context.Context) error {
 			"job by itself, leave out --start, and give a command that runs it once in --request", nil)
 	}
 	for i, c := range r.Commands() {
-		p.Serial, p.CallProblem = append(p.Serial, verdict.SerialOf(first[i])), cmp.Or(p.CallProblem, first[i].Log.Problem())
+		p.Serial, p.Problem = append(p.Serial, verdict.SerialOf(first[i])), cmp.Or(p.Problem, problemOf(first[i], second[i]))
 		if err := r.learnLocks(ctx, c, first[i].Part(0), second[i].Part(0)); err != nil {
 			return err
 		}
@@ -154,6 +156,18 @@ func (r *Runner) learnSteps(ctx context.Context) error {
 	}
 	r.stale[r.A], r.stale[r.B] = p.Asynchronous, p.Asynchronous // only now can it be seen whether a worker is ready
 	return r.warmUpAll(ctx)
+}
+
+// problemOf returns why two serial runs of a request are no basis for a search, or "" if they are.
+func problemOf(a, b trace.Run) string {
+	if problem := a.Log.Problem(); problem != "" {
+		return problem + "; see --stub"
+	}
+	if keys := verdict.Unmatched(a, b); keys != nil {
+		return "the request wins " + keys[0] + " in one run and " + keys[1] + " in the next, which lockcost cannot tell to " +
+			"be the same lock. Let --create put a digit, such as $ID, into the part that differs"
+	}
+	return ""
 }
 
 // learnLocks adds the keys that a request wins with NX, and those that prove to keep a second request out.

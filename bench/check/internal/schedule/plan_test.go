@@ -89,7 +89,7 @@ func TestPlans(t *testing.T) {
 		"but not within a long one":     {planRace, known(strings.Repeat("get ", 1000) + "write commit"), "1 1000 1001 1002"},
 		"the lock is lost while held":   {planLockLost, known(locked), "2 3 4 5"},
 		"a marker is lost afterwards":   {planLockLost, known("tick write commit done"), "2 3 end"},
-		"a cache entry is never lost":   {planLockLost, known("get fill write commit evict done"), "none: the request wins no"},
+		"a cache entry is never lost":   {planLockLost, known("get fill write commit evict done"), "none: the request"},
 		"nor a lock where a race fails": {planLockLost, known(locked).played(race, 3, refused, "harm"), "2 4 5"},
 
 		"a reply is lost if it matters": {planReplyLost, known(locked), "1 4 5"},
@@ -109,7 +109,9 @@ func TestPlans(t *testing.T) {
 		"a lease is outlasted where its loss does harm": {
 			planSlowStep, known(locked).played(lockLost, 4, overtaken, "harm"), "4+11s",
 		},
-		"and not if that does none":                          {planSlowStep, known(locked).played(lockLost, 3, overtaken, ""), "none: losing the lock"},
+		"and not if that does none": {
+			planSlowStep, known(locked).played(lockLost, 3, overtaken, ""), "none: losing the lock",
+		},
 		"a claim in the database is outlasted at each write": {planSlowStep, recovering(known(claimed)), "3+6s 4+6s"},
 		"unless it keeps nobody out": {
 			planSlowStep, known(claimed).played(race, 3, "sent claim read held B sent "+claimed+" A resumed", ""), "4+3s",
@@ -187,7 +189,9 @@ func TestIdleSteps(t *testing.T) {
 		e.Step.Kind, e.Reply.Empty = trace.Write, !step.wrote
 		log = append(log, e)
 	}
-	want := map[string]verdict.IdleStep{"poll": {Period: 2 * time.Second}, "beat": {Period: 2 * time.Second, Modifies: true}}
+	want := map[string]verdict.IdleStep{
+		"poll": {Period: 2 * time.Second}, "beat": {Period: 2 * time.Second, Modifies: true},
+	}
 	if diff := cmp.Diff(want, idleSteps(log, 2, 4500*time.Millisecond)); diff != "" {
 		t.Errorf("-want +got:\n%s", diff)
 	}

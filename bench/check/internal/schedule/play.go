@@ -106,7 +106,7 @@ func playLockLost(ctx context.Context, t *trial, s Schedule) error {
 }
 
 func playReplyLost(ctx context.Context, t *trial, s Schedule) error {
-	b, r, err := t.sendAndHold(ctx, s, false)
+	b, _, err := t.sendAndHold(ctx, s, false)
 	if err != nil {
 		return err
 	}
@@ -118,7 +118,7 @@ func playReplyLost(ctx context.Context, t *trial, s Schedule) error {
 	}
 	t.disrupt(disruption{instance: b.instance, lostShape: s.At.Shape, lostReplies: replies})
 	t.release(b)
-	if err := t.await(ctx, "the request did not end", func() bool { return t.finished(r) }); err != nil {
+	if err := t.awaitIdle(ctx, 0); err != nil {
 		return err
 	}
 	if !t.run().Log.Where(func(e trace.Event) bool { return e.ReplyLost }).Any() {
@@ -127,19 +127,15 @@ func playReplyLost(ctx context.Context, t *trial, s Schedule) error {
 	return nil
 }
 
-// playStepFails closes the connection of one step. The steps after it pass, so that the service's error handler runs.
+// playStepFails answers one step with an error. The steps after it pass, so that the service's error handler runs.
 func playStepFails(ctx context.Context, t *trial, s Schedule) error {
-	b, r, err := t.sendAndHold(ctx, s, false)
+	b, _, err := t.sendAndHold(ctx, s, false)
 	if err != nil {
 		return err
 	}
-	failures := 1
-	if s.At.Event.Step.Server == trace.Redis {
-		failures = 5 // a Redis client hides a few failures by sending the command again
-	}
-	t.disrupt(disruption{instance: b.instance, failedShape: s.At.Shape, failures: failures})
+	t.disrupt(disruption{instance: b.instance, failedShape: s.At.Shape})
 	t.release(b)
-	return t.await(ctx, "the request did not end", func() bool { return t.finished(r) })
+	return t.awaitIdle(ctx, 0)
 }
 
 // playUnreachable keeps a server away from one instance until the request has decided what to do without it. If it goes
@@ -212,6 +208,11 @@ func playKill(ctx context.Context, t *trial, s Schedule) error {
 	if err != nil {
 		return err
 	}
+	if s.Overlap {
+		if _, err := t.contend(ctx, t.Other(b.instance), s.Second); err != nil {
+			return err
+		}
+	}
 	t.killed = b.instance
 	awaited := t.answerAwaits(s) && t.now(func() bool { return !r.answered })
 	t.record(trace.Event{Kind: trace.Killed, Instance: b.instance.Name, Request: r.number})
@@ -231,6 +232,19 @@ func playKill(ctx context.Context, t *trial, s Schedule) error {
 			"instance was killed before it could answer. It must fail unless it gets an answer"}
 	}
 	return nil
+}
+
+func playRestart(ctx context.Context, t *trial, s Schedule) error {
+	b, first, err := t.sendAndHold(ctx, s, false)
+	if err != nil {
+		return err
+	}
+	t.Other(b.instance).Kill()
+	if _, err := t.restartInstances(ctx); err != nil {
+		return err
+	}
+	t.wait(ctx, t.Timeout, func() bool { return t.quiet(minLateSettle) })
+	return t.overtake(ctx, s, b, first)
 }
 
 // playSlowStep really waits, so that the holder has time to renew its lease, and the second request has time to give
@@ -355,5 +369,5 @@ func (t *trial) contendAfterFailover(ctx context.Context, s Schedule, b *breakpo
 			return err
 		}
 	}
-	return unplanned{reason: other.Name + " did not reach the new primary within " + t.Timeout.String() + " (--timeout)", timedOut: true}
+	return timedOutf("%s did not reach the new primary within %v (--timeout)", other.Name, t.Timeout)
 }

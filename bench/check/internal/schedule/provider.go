@@ -102,10 +102,16 @@ func planKeyInUse(k Known) Plan {
 	return k.planSimulated(func(c provider.Call) bool { return movesMoney(c) && c.Key != "" })
 }
 
+var (
+	playErrorBefore = playCallFault(provider.ErrorBefore)
+	playErrorAfter  = playCallFault(provider.ErrorAfter)
+	playKeyInUse    = playCallFault(provider.Unfinished)
+)
+
 // playCallFault returns the function that plays a fault of one call.
 func playCallFault(fault provider.Fault) func(context.Context, *trial, Schedule) error {
 	return func(ctx context.Context, t *trial, s Schedule) error {
-		b, r, err := t.sendAndHold(ctx, s, false)
+		b, _, err := t.sendAndHold(ctx, s, false)
 		if err != nil {
 			return err
 		}
@@ -115,7 +121,7 @@ func playCallFault(fault provider.Fault) func(context.Context, *trial, Schedule)
 		}
 		t.disrupt(d)
 		t.release(b)
-		return t.await(ctx, "the request did not end", func() bool { return t.finished(r) })
+		return t.awaitIdle(ctx, 0)
 	}
 }
 

@@ -11,26 +11,37 @@ import (
 	"lockcost/results"
 )
 
-// Recheck reads the state of each interrupted schedule again, and revises its verdict if that has changed. A service may
-// resume work long after it has seemed idle.
+// Recheck reads states again at the end of the search, and revises the verdicts if they have changed. A service may go
+// on working long after it has seemed idle.
 func (r *Runner) Recheck(ctx context.Context, played []Result) error {
-	var interrupted []*Result
-	for i := range played {
-		if run := played[i].Run; run.Log.Interrupted() && !run.Unfinished {
-			interrupted = append(interrupted, &played[i])
-		}
-	}
-	if interrupted == nil || !r.Profile.Independent {
+	if len(played) == 0 {
 		return nil
 	}
-	last := interrupted[len(interrupted)-1]
-	if err := poll.Sleep(ctx, time.Until(last.Ended.Add(max(0, r.Recovery-last.Duration)))); err != nil {
+	var suspects []*Result
+	for i := range played {
+		if run := played[i].Run; (run.Log.Interrupted() || r.Recovery > 0) && !run.Unfinished && r.Profile.Independent {
+			suspects = append(suspects, &played[i])
+		}
+	}
+	if suspects != nil {
+		if err := poll.Sleep(ctx, time.Until(suspects[len(suspects)-1].Ended.Add(r.Recovery))); err != nil {
+			return err
+		}
+	}
+	if err := r.warmUpAll(ctx); err != nil {
 		return err
 	}
-	if err := r.warmUpAll(ctx); err != nil || !r.referencesHold(ctx) { // if those change, so may any other state
-		return err
+	switch now := r.readReferences(ctx); {
+	case now == nil || now[0] != r.references[0].State: // the things have no states of their own
+		return nil
+	case now[1] != r.references[1].State:
+		if now[1] != now[0] {
+			discardPasses(played, "the state of a serial run was "+verdict.Show(r.references[1].State)+", but has become "+
+				verdict.Show(now[1])+" since. If the service was still working, raise --settle above its longest pause")
+		}
+		return nil
 	}
-	for _, result := range interrupted {
+	for _, result := range suspects {
 		state, err := r.ReadState(ctx, r.B, result.Run.ID)
 		if err != nil {
 			return r.B.Explain(err.Error(), err)
@@ -42,15 +53,34 @@ func (r *Runner) Recheck(ctx context.Context, played []Result) error {
 	return nil
 }
 
-// referencesHold reports whether two things of the serial runs still have the states that they had then.
-func (r *Runner) referencesHold(ctx context.Context) bool {
-	return !slices.ContainsFunc(r.references, func(run trace.Run) bool {
+// readReferences returns the present states of the untouched and the finished thing, or nil if they cannot be read.
+func (r *Runner) readReferences(ctx context.Context) (states []string) {
+	for _, run := range r.references {
 		state, err := r.ReadState(ctx, r.B, run.ID)
-		return err != nil || state != run.State
-	})
+		if err != nil {
+			return nil
+		}
+		states = append(states, state)
+	}
+	return states
 }
 
-const resumedLater = "the service went on with interrupted work after lockcost had stopped waiting. " + verdict.SetRecovery
+// referencesHold reports whether those two things still have the states that they had in their serial runs.
+func (r *Runner) referencesHold(ctx context.Context) bool {
+	return slices.Equal(r.readReferences(ctx), []string{r.references[0].State, r.references[1].State})
+}
+
+// discardPasses makes the schedules inconclusive that have not failed.
+func discardPasses(played []Result, reason string) {
+	for i := range played {
+		if played[i].Result != results.CheckFailed {
+			played[i].Verdict = verdict.Inconclusive(reason)
+		}
+	}
+}
+
+const resumedLater = "the service went on with interrupted work after lockcost had stopped waiting. " +
+	verdict.SetRecovery
 
 // revise changes a result whose thing has a new state, and reports whether it has.
 func revise(p *verdict.Profile, result *Result, state string) bool {

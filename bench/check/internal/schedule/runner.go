@@ -23,6 +23,7 @@ type Schedule struct {
 	At            verdict.Step  // the step of the first request at which the fault strikes
 	Until         *verdict.Step // a second step to hold, if the fault has a use for one
 	Before        bool          // a kill comes before the step instead of after it
+	Overlap       bool          // the second request runs before a kill
 	Delay         time.Duration // how long a slow step takes
 }
 
@@ -54,7 +55,6 @@ type Runner struct {
 	references []trace.Run // an untouched and a finished thing, whose states must not change any more
 
 	hasEffect bool // a request alone changes the state, or moves money
-	lateWork  bool // the service was seen to make a step well after it had answered
 
 	stale   map[*service.Instance]bool // it may have lost its connections, or has just been started
 	listens map[*service.Instance]bool // it has listened on its port when it was ready
@@ -97,7 +97,7 @@ func (r *Runner) Play(ctx context.Context, f Fault, s Schedule) (Result, error) 
 func (r *Runner) observe(ctx context.Context, id string) *trial {
 	t := &trial{
 		Runner: r, profile: r.Profile, id: id, lockKeys: map[string]bool{},
-		restarted: map[*service.Instance]bool{}, lastPoll: map[*service.Instance]trace.Event{},
+		restarted: map[*service.Instance]bool{}, lastPoll: map[*service.Instance]pollerRead{},
 	}
 	t.ctx, t.cancel = context.WithCancel(ctx)
 	r.Observe(t)
@@ -146,12 +146,15 @@ func (t *trial) perform(ctx context.Context, f Fault, s Schedule) (run trace.Run
 	if err := f.play(ctx, t, s); err != nil && !errors.As(err, &d) {
 		return run, d, err
 	}
-	if run, err = t.conclude(ctx); err == nil && d.void {
-		run.Unfinished = true
+	if err = errLockedOut; d != errLockedOut {
+		run, err = t.conclude(ctx)
 	}
+	run.Unfinished = d.void
 	if unfinished, ok := errors.AsType[unplanned](err); ok {
 		run, d, err = t.run(), cmp.Or(d, unfinished), nil
-		run.Unfinished = true
+		if run.Unfinished = unfinished != errLockedOut; !run.Unfinished {
+			run.State, err = t.readState(ctx)
+		}
 		t.A.Kill() // a request that is stuck could finish during the next trial
 		t.B.Kill()
 	}

@@ -40,7 +40,12 @@ type trial struct {
 	burst       *burst          // nil outside a burst
 	lockKeys    map[string]bool // the keys that a request has tried to lock
 	restarted   map[*service.Instance]bool
-	lastPoll    map[*service.Instance]trace.Event // the latest read of a poller that is not in the log
+	lastPoll    map[*service.Instance]pollerRead // the latest that is not in the log
+}
+
+type pollerRead struct {
+	trace.Event
+	time time.Time
 }
 
 // request is one run of the user's command for a request.
@@ -71,8 +76,7 @@ type disruption struct {
 	dead        bool           // none of its steps arrive any more
 	unreachable trace.Server   // the instance's steps do not arrive at this server
 	refuses     bool           // and neither do its new connections
-	failedShape string         // its steps with this shape do not arrive,
-	failures    int            // this many more times
+	failedShape string         // its next step with this shape fails with an error
 	lostShape   string         // the instance gets no reply to steps with this shape,
 	lostReplies int            // this many more times
 	provider    provider.Fault // it applies to all calls, or only to the next one if
@@ -217,33 +221,25 @@ func (t *trial) Intercept(in *service.Instance, step trace.Step) proxy.Exchange 
 		t.stopAtBreakpoint(x)
 		t.delayInBurst(x)
 	}
-	if t.disruption.blocks(x) {
-		t.inFlight = slices.DeleteFunc(t.inFlight, func(other *exchange) bool { return other == x })
-		if x.event.Kind = trace.Blocked; !x.event.Background && !t.disruption.dead {
-			t.append(x.event)
-		}
-		return nil
+	var instead proxy.Exchange // nil closes the connection
+	switch d := &t.disruption; {
+	case d.instance == in && d.failedShape == x.event.Shape && !x.event.Background:
+		d.failedShape, x.event.Reply.Error, instead = "", "fails", proxy.Reject{}
+	case d.instance != in || !d.dead && d.unreachable != step.Server:
+		x.sent = time.Now()
+		return x
 	}
-	x.sent = time.Now()
-	return x
-}
-
-// blocks reports whether a step is kept from its server.
-func (d *disruption) blocks(x *exchange) bool {
-	switch {
-	case d.instance != x.instance:
-		return false
-	case d.failedShape == x.event.Shape && d.failures > 0:
-		d.failures--
-		return true
+	t.inFlight = slices.DeleteFunc(t.inFlight, func(other *exchange) bool { return other == x })
+	if x.event.Kind = trace.Blocked; !x.event.Background && !t.disruption.dead {
+		t.append(x.event)
 	}
-	return d.dead || d.unreachable == x.event.Step.Server
+	return instead
 }
 
 // inBackground reports whether a step says nothing about the progress of a request. The caller must hold t.mu.
 func (t *trial) inBackground(x *exchange) bool {
 	step, shape := x.event.Step, x.event.Shape
-	if _, idle := t.profile.Idle[shape]; idle || step.Blocking || t.readsState.Load() {
+	if _, idle := t.profile.IdleStep(x.event); idle || step.Blocking || t.servesState(x.event) {
 		return true
 	}
 	if t.profile.Steps[0] == nil || t.profile.Count(shape) > 0 {
@@ -251,6 +247,13 @@ func (t *trial) inBackground(x *exchange) bool {
 	}
 	renews := step.Server == trace.Redis && t.lockKeys[step.Key]
 	return renews || t.restarted[x.instance] || t.polls(shape)
+}
+
+// servesState reports whether a step may be made for the user's state command. A write to the database is not, unless
+// that command was seen to make it, because a worker may become busy at just that moment.
+func (t *trial) servesState(e trace.Event) bool {
+	harmless := e.Step.Kind == trace.Read || e.Step.Server == trace.Redis && t.profile.Count(e.Shape) == 0
+	return t.readsState.Load() && (t.profile.StateSteps[e.Shape] || harmless && len(t.profile.StateSteps) > 0)
 }
 
 // polls reports whether a step that no serial run has keeps coming without writing a row. BullMQ, for example, looks
@@ -309,8 +312,8 @@ func (x *exchange) Executed(reply trace.Reply) {
 		e.ReplyLost = true
 	}
 	e.Kind, e.Reply = trace.Executed, reply
-	idle, isIdle := t.profile.Idle[e.Shape]
-	if isIdle && e.Modified() && !idle.Modifies && !t.readsState.Load() {
+	idle, isIdle := t.profile.IdleStep(*e)
+	if isIdle && e.Modified() && !idle.Modifies && !t.servesState(*e) {
 		// A poller has found work. Only the reply shows that, so only the reply can be held.
 		e.Background, e.Polled, x.hold = false, true, t.breakpointFor(x)
 	}
@@ -321,19 +324,19 @@ func (x *exchange) Executed(reply trace.Reply) {
 	case e.Modified():
 		t.append(*e)
 	case isIdle && e.Step.Server == trace.Database:
-		t.lastPoll[x.instance] = *e
+		t.lastPoll[x.instance] = pollerRead{*e, time.Now()}
 	}
 }
 
 // logLastPoll logs the read with which a poller has found its work, if x is the next step of an instance at which no
 // request is running. The caller must hold t.mu.
 func (t *trial) logLastPoll(x *exchange) {
-	poll, exists := t.lastPoll[x.instance]
+	read := t.lastPoll[x.instance]
 	delete(t.lastPoll, x.instance)
 	serving := slices.ContainsFunc(t.requests, func(r *request) bool { return r.instance == x.instance && !r.answered })
-	if exists && !serving && x.event.Step.Server == trace.Database {
-		poll.Polled, poll.Request = true, x.event.Request
-		t.append(poll)
+	if time.Since(read.time) < blockedAfter && !serving {
+		read.Polled, read.Request = true, x.event.Request
+		t.append(read.Event)
 	}
 }
 

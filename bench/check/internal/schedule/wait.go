@@ -24,6 +24,10 @@ func unplannedf(format string, args ...any) error {
 	return unplanned{reason: fmt.Sprintf(format, args...)}
 }
 
+func timedOutf(format string, args ...any) error {
+	return unplanned{reason: fmt.Sprintf(format, args...), timedOut: true}
+}
+
 // wait reports whether the condition has become true within the timeout. The condition is called with t.mu held.
 func (t *trial) wait(ctx context.Context, timeout time.Duration, condition func() bool) bool {
 	for deadline := time.Now().Add(timeout); ; {
@@ -41,7 +45,7 @@ func (t *trial) await(ctx context.Context, problem string, condition func() bool
 	if t.wait(ctx, t.Timeout, condition) {
 		return nil
 	}
-	return unplanned{reason: fmt.Sprintf("%s within %v (--timeout)", problem, t.Timeout), timedOut: true}
+	return timedOutf("%s within %v (--timeout)", problem, t.Timeout)
 }
 
 // now evaluates a condition once.
@@ -60,15 +64,76 @@ func (t *trial) quiet(d time.Duration) bool {
 // finished reports whether a request has been answered, and the work that it has started is over.
 func (t *trial) finished(r *request) bool { return r.answered && t.quiet(t.profile.Settle) }
 
-// awaitIdle waits until all requests are answered, and nothing has happened for at least d.
-func (t *trial) awaitIdle(ctx context.Context, d time.Duration) error {
-	t.mu.Lock()
-	requests := slices.Clone(t.requests)
-	t.mu.Unlock()
-	for _, r := range requests {
-		if err := t.await(ctx, r.command.Flag+" was not answered", func() bool { return r.answered }); err != nil {
+// errLockedOut ends a schedule in which a request waits for a lock that nobody will release.
+var errLockedOut = unplanned{reason: "a request waits for a lock that does not expire", timedOut: true}
+
+// awaitAnswers waits until all requests are answered. If those that are left all wait for a lock, none of them can
+// release it, so its lease is skipped.
+func (t *trial) awaitAnswers(ctx context.Context) error {
+	var waiting time.Time // since when
+	for deadline := time.Now().Add(t.Timeout); time.Now().Before(deadline) && ctx.Err() == nil; {
+		if t.wait(ctx, blockedAfter, func() bool { return t.unanswered() == nil }) {
+			return nil
+		}
+		lock, waits := t.awaitedLock()
+		if !waits {
+			waiting = time.Time{}
+			continue
+		}
+		if waiting.IsZero() {
+			waiting = time.Now()
+			continue // the holder may be about to release it
+		}
+		skipped, err := t.outwait(ctx, func(k trace.LiveKey) bool { return k.Key == lock.Key })
+		if err != nil {
 			return err
 		}
+		if !skipped && time.Since(waiting) > max(t.Recovery, lockWait) {
+			t.record(trace.Event{Kind: trace.LockedOut, Key: lock.Key})
+			return errLockedOut
+		}
+	}
+	return timedOutf("a request was not answered within %v (--timeout)", t.Timeout)
+}
+
+// lockWait is how long a request may wait for a lock that never expires, in case it gives up and goes on without it.
+const lockWait = 10 * time.Second
+
+// unanswered returns the requests that are still running. The caller must hold t.mu.
+func (t *trial) unanswered() (running []*request) {
+	for _, r := range t.requests {
+		if !r.answered {
+			running = append(running, r)
+		}
+	}
+	return running
+}
+
+// awaitedLock returns the lock by which every running request was last refused, if there is one, and no worker can be
+// holding it.
+func (t *trial) awaitedLock() (lock trace.LiveKey, waits bool) {
+	locks := t.leftLocks()
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.profile.Asynchronous && t.killed == nil || t.log.Of(trace.Burst).Any() {
+		return lock, false
+	}
+	for _, r := range t.unanswered() {
+		last := t.log.Steps().By(r.number).Last()
+		i := slices.IndexFunc(locks, func(k trace.LiveKey) bool { return k.Name == last.Step.Key })
+		// A request that holds the lock may have sent a command that changes nothing, but not that of an acquire.
+		if i < 0 || last.Modified() || last.Reply.Error != "" || !t.profile.Acquires(last.Shape) {
+			return lock, false
+		}
+		lock, waits = locks[i], true
+	}
+	return lock, waits
+}
+
+// awaitIdle waits until all requests are answered, and nothing has happened for at least d.
+func (t *trial) awaitIdle(ctx context.Context, d time.Duration) error {
+	if err := t.awaitAnswers(ctx); err != nil {
+		return err
 	}
 	d = max(d, t.profile.Settle)
 	if t.wait(ctx, t.Timeout+d, func() bool { return t.quiet(d) }) {
@@ -144,7 +209,8 @@ func (t *trial) awaitStop(ctx context.Context, r *request, silence time.Duration
 		case len(steps.After(from).Like(last.Shape)) >= t.profile.Count(last.Shape)+spins && !last.Durable():
 			return true
 		case r.answered:
-			return !t.profile.Asynchronous && r.command.Number != trace.FollowUp || min(silent, time.Since(t.active)) >= t.profile.Settle
+			over := !t.profile.Asynchronous && r.command.Number != trace.FollowUp
+			return over || min(silent, time.Since(t.active)) >= t.profile.Settle
 		case t.refusedByLock(last):
 			return silent >= blockedAfter
 		}
@@ -174,8 +240,8 @@ func (t *trial) contend(ctx context.Context, in *service.Instance, c service.Com
 		return enqueued || ignored || waits || t.profile.Arrived(trace.Run{ID: t.id, Log: t.log}, r.number)
 	})
 	if !met {
-		return r, unplannedf("the second request did not get to the lock or the data. It may have met a rate limit, " +
-			"or a lock that is not in lockcost's Redis")
+		return r, unplannedf("the second request did not get to the lock or the data. If it has met a rate limit, raise " +
+			"that limit in --start. If it has met a lock in another Redis, use $LOCKCOST_REDIS")
 	}
 	return r, nil
 }

@@ -15,7 +15,6 @@ import (
 
 	"lockcost/bench/check/internal/proxy"
 	"lockcost/bench/check/internal/trace"
-	"lockcost/bench/internal/shell"
 	"lockcost/env"
 	"lockcost/env/child"
 	servers "lockcost/env/process"
@@ -29,7 +28,7 @@ type Instance struct {
 	service   *Service
 	network   *network
 	port      string
-	output    shell.Tail
+	output    child.Tail
 	log       io.WriteCloser // nil without Description.Logs
 	process   *process       // nil until it is started
 	tag       *child.Tag     // marks the processes of the start command
@@ -42,7 +41,7 @@ type Instance struct {
 }
 
 func (s *Service) newInstance(name string, stack *env.Stack) (_ *Instance, err error) {
-	in := &Instance{Name: name, service: s, output: shell.Tail{Size: tailSize}}
+	in := &Instance{Name: name, service: s, output: child.Tail{Size: tailSize}}
 	if in.network, err = s.newNetwork(stack, in); err != nil {
 		return nil, err
 	}

@@ -58,7 +58,8 @@ func (in *Instance) lostPart() string {
 	return in.lost
 }
 
-// Death says how an instance has died by itself. It returns "" if the instance is running, or if lockcost has killed it.
+// Death says how an instance has died by itself. It returns "" if the instance is running, or if lockcost has killed
+// it.
 func (in *Instance) Death() string {
 	switch {
 	case in.process == nil || in.Running():

@@ -13,7 +13,6 @@ import (
 
 	ps "github.com/shirou/gopsutil/v4/process"
 
-	"lockcost/bench/internal/shell"
 	"lockcost/env/child"
 )
 
@@ -115,8 +114,8 @@ func NotFound(err error) bool {
 	return ok && failed.status == statusNotFound
 }
 
-// failingPipelines returns a command in which a pipeline fails if any of its parts does. Otherwise "curl -f … | jq" would
-// succeed without an answer. Debian's sh does not have that option, so bash runs the command if it is installed.
+// failingPipelines returns a command in which a pipeline fails if any of its parts does. Otherwise "curl -f … | jq"
+// would succeed without an answer. Debian's sh does not have that option, so bash runs the command if it is installed.
 func failingPipelines(command string) string {
 	if _, err := exec.LookPath("bash"); err != nil || !strings.Contains(command, "|") {
 		return command
@@ -141,7 +140,7 @@ func (h *head) Write(p []byte) (int, error) {
 // flag names the command in errors.
 func runCommand(ctx context.Context, flag, command, dir string, environ []string) (string, error) {
 	var stdout head
-	output := &shell.Tail{Size: tailSize}
+	output := &child.Tail{Size: tailSize}
 	p, err := startProcess(command, dir, environ, io.MultiWriter(&stdout, output), output)
 	if err != nil {
 		return "", fmt.Errorf("%s: %w", flag, err)

@@ -18,7 +18,6 @@ import (
 	"lockcost/bench/check/internal/proxy"
 	"lockcost/bench/check/internal/replicaset"
 	"lockcost/bench/check/internal/trace"
-	"lockcost/bench/internal/shell"
 	"lockcost/env"
 	"lockcost/env/child"
 	"lockcost/env/poll"
@@ -180,7 +179,7 @@ func (s *Service) runSetup(ctx context.Context) error {
 	if failed == nil {
 		return nil
 	}
-	output := &shell.Tail{Size: tailSize}
+	output := &child.Tail{Size: tailSize}
 	_, _ = io.Copy(output, io.NewSectionReader(log, 0, math.MaxInt64))
 	failed.Output = output.String()
 	return failed

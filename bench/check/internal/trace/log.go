@@ -23,6 +23,7 @@ const (
 	LeaseEnded                       // lockcost has deleted Key, instead of waiting for it to expire
 	LeftOver                         // the lock Key exists, although no request is running
 	KeptAlive                        // and its lease is still being renewed
+	LockedOut                        // a request waits for Key, which will never expire
 	Killed                           // Instance was killed
 	HungUp                           // the command of the first request was killed
 	Held                             // a step of Request, or its reply, is held from here

@@ -59,7 +59,8 @@ func resultUnknown(log trace.Log, sent trace.Event) bool {
 	own, answer := log.By(sent.Request), answerTo(log, sent)
 	during := log.After(sent.Index).Before(answer.Index)
 	answeredWhileHeld := own.Of(trace.Held).Any() && !during.By(sent.Request).Of(trace.Resumed).Any()
-	return answer.Kind == 0 || answeredWhileHeld || during.Of(trace.Killed, trace.HungUp, trace.Slow, trace.Promoted).Any() ||
+	return answer.Kind == 0 || answeredWhileHeld ||
+		during.Of(trace.Killed, trace.HungUp, trace.Slow, trace.Promoted).Any() ||
 		own.With(provider.InProgress, provider.Challenged).Any() ||
 		own.Where(func(e trace.Event) bool { return e.ReplyLost || e.Reply.Call.ServerError }).Any()
 }
@@ -79,7 +80,13 @@ func (p *Profile) Refusals(run trace.Run) (refused trace.Log) {
 			return answer.Kind != 0 && !answer.Done && (!p.Repeatable || sent.Closing) &&
 				!attempts.After(answer.Index).Any() && !run.Log.By(sent.Request).Of(trace.HungUp).Any()
 		})
-		if unanswered.Any() {
+		// The caller of a killed request has no reason to retry if another caller was told meanwhile that the work is done.
+		killed := run.Log.Of(trace.Killed).Last()
+		told := attempts.Where(func(sent trace.Event) bool {
+			answer := answerTo(run.Log, sent)
+			return answer.Done && answer.Index < killed.Index
+		})
+		if unanswered.Any() && (!told.Any() || unanswered.Last().Index > killed.Index) {
 			refused = append(refused, unanswered.Last())
 		}
 	}
@@ -99,5 +106,7 @@ func (p *Profile) wronglyRefused(run trace.Run) bool {
 
 // refusesRepetition reports whether a serial run does a request once, and refuses it the second time.
 func (p *Profile) refusesRepetition(c int) bool {
-	return slices.ContainsFunc(p.Serial, func(s Serial) bool { return s.Sent[c] == 2 && s.Sent[1-c] == 0 && s.Done[c] == 1 })
+	return slices.ContainsFunc(p.Serial, func(s Serial) bool {
+		return s.Sent[c] == 2 && s.Sent[1-c] == 0 && s.Done[c] == 1
+	})
 }

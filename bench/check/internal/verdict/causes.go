@@ -84,7 +84,7 @@ var (
 		"A request has ended without releasing the lock, so the next one has to wait for the whole lease. Release it on "+
 			"every path, even if the caller has gone.")
 	busyTakenForDone = bug("busy-taken-for-done",
-		"A retry finds the lock taken and reports success, although the holder has failed. Answer with an error while "+
+		"A request finds the lock taken and reports success, although the holder has failed. Answer with an error while "+
 			"the lock is taken, so that the caller asks again.")
 	ownKeyTakenForDuplicate = bug("own-key-taken-for-duplicate",
 		"The client sent a command again after its reply was lost, and found its own key. The service took that for a "+
@@ -143,7 +143,10 @@ var (
 	replyLost    = limit("reply-lost",
 		"A step takes effect, but the service cannot know that. No lock can prevent that.")
 	unreachable = limit("unreachable", "A server fails between two steps. No lock can prevent that.")
-	hangUp      = limit("hang-up",
+	stepFails   = limit("step-fails", "One step fails with an error, as after a lock timeout. No lock can prevent that.")
+	restart     = limit("restart",
+		"An instance starts while another is working, as in a rolling deploy, and takes that work for abandoned.")
+	hangUp = limit("hang-up",
 		"The service abandons the work when its caller hangs up, and that caller may never retry. Once the first step "+
 			"has taken effect, go on without the request's context or cancellation.")
 	lostInFailover = limit("lost-in-failover",

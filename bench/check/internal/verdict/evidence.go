@@ -161,6 +161,8 @@ func (e evidence) fault() (none results.Cause) {
 		return holderKilled
 	case e.Log.Of(trace.HungUp).Any():
 		return hangUp
+	case e.Log.Of(trace.Blocked).Last().Reply.Error != "":
+		return stepFails
 	case e.Log.Of(trace.Blocked).Any():
 		return unreachable
 	case e.Log.Where(func(e trace.Event) bool { return e.ReplyLost }).Any():
@@ -169,6 +171,8 @@ func (e evidence) fault() (none results.Cause) {
 		return slowStep
 	case e.Log.Of(trace.Promoted).Any():
 		return lostInFailover
+	case e.Log.Of(trace.Restarted).Any():
+		return restart
 	}
 	return none
 }
@@ -361,7 +365,11 @@ func (e evidence) acknowledgedBusy() (none results.Cause) {
 	sent := e.Log.Of(trace.Sent).Last()
 	own := e.Log.By(sent.Request)
 	tried := own.Steps().Where(func(s trace.Event) bool { return e.onLock(s.Step) })
-	if (sent.Retry || sent.Closing) && own.Of(trace.Answered).Last().Done && tried.Any() && !tried.Where(holds).Any() {
+	answer := own.Of(trace.Answered).Last()
+	if answer.Done && sent.Request > 0 && e.Log.After(answer.Index).Of(trace.Killed).Any() {
+		return busyTakenForDone
+	}
+	if (sent.Retry || sent.Closing) && answer.Done && tried.Any() && !tried.Where(holds).Any() {
 		return busyTakenForDone
 	}
 	return none

@@ -15,6 +15,8 @@ type Inferred struct {
 	Locks []Lock
 	// Idle holds the steps that the service keeps making without a request, by their shapes.
 	Idle map[string]IdleStep
+	// StateSteps holds the shapes of the steps that an instance makes for the user's state command.
+	StateSteps map[string]bool
 	// Asynchronous reports that the outcome of a request was not yet final when the request was answered.
 	Asynchronous bool
 	// CreateLeavesWork reports that the service has gone on making steps after the user's create command had ended.
@@ -36,13 +38,22 @@ type IdleStep struct {
 	Text     string
 	Period   time.Duration // the longest time between two of them at one instance
 	Modifies bool          // it changes data even without a request
+	// Keys lists the keys with which the step is idle, if a request sends it with others. Otherwise it is nil.
+	Keys []string
+}
+
+// IdleStep reports whether the service makes a step without a request too.
+func (p *Profile) IdleStep(e trace.Event) (_ IdleStep, idle bool) {
+	step, idle := p.Idle[e.Shape]
+	return step, idle && (step.Keys == nil || slices.Contains(step.Keys, e.Step.Key))
 }
 
 // Sentences describes the inferences to the user.
 func (p *Profile) Sentences() (all []string) {
+	add := func(format string, args ...any) { all = append(all, fmt.Sprintf(format, args...)) }
 	addIf := func(condition bool, format string, args ...any) {
 		if condition {
-			all = append(all, fmt.Sprintf(format, args...))
+			add(format, args...)
 		}
 	}
 	for _, l := range p.Locks {
@@ -51,16 +62,17 @@ func (p *Profile) Sentences() (all []string) {
 	}
 	for _, shape := range slices.Sorted(maps.Keys(p.Idle)) {
 		step := p.Idle[shape]
-		addIf(true, "The idle service sends this every %s, so no fault strikes before it: %s", seconds(step.Period),
+		add("The idle service sends this every %s, so no fault strikes before it: %s", seconds(step.Period),
 			shorten(step.Text, stepWidth))
 	}
+	addIf(len(p.StateSteps) > 0, "--state goes through an instance, so reads do not count as steps while it runs.")
 	addIf(p.Asynchronous, "The service answers before it has done the work.")
 	addIf(!p.Asynchronous, "The work is done when the service answers.")
 	addIf(p.CreateLeavesWork, "The service goes on working after --create, so each schedule waits until it is idle.")
-	addIf(true, "The service counts as idle after %s without a step (--settle).", seconds(p.Settle))
+	add("The service counts as idle after %s without a step (--settle).", seconds(p.Settle))
 	addIf(p.Independent, "Each thing has a state of its own, so it is read again at the end, in case it has changed.")
 	for _, server := range p.Patient {
-		addIf(true, "A client has waited for its server (%s) until --timeout, so later outages of that server are short.", server)
+		add("A client has waited for its server (%s) until --timeout, so later outages of that server are short.", server)
 	}
 	addIf(p.RenewsNoLeftLock, "A lock that a request had left behind was not renewed, so lockcost does not wait to see "+
 		"whether later ones are.")

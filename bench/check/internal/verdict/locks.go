@@ -130,7 +130,7 @@ func (p *Profile) tenures(run trace.Run) []tenure {
 		})
 	}
 	all := tenures(run.Log, func(e trace.Event, c trace.Change) bool {
-		return e.Step.Conditional && !e.Background || find(e, c.Key) >= 0
+		return !e.Background && (e.Step.Conditional || find(e, c.Key) >= 0)
 	})
 	for i, t := range all {
 		if all[i].lock.Lease = t.lease; find(t.taken, t.key) >= 0 {

@@ -15,8 +15,8 @@ type Profile struct {
 	Serial  []Serial
 	Schema  Schema
 	Initial string // the state of a thing that nothing has acted on
-	// CallProblem is why a call to the provider had no realistic reply even without a fault, or "" if all had one.
-	CallProblem string
+	// Problem is why no schedule can pass, such as a call that the provider does not simulate. It is "" if they can.
+	Problem string
 	// Repeated holds the shapes of the writes that a request makes even if it has been done before, such as those to
 	// an audit log.
 	Repeated map[string]bool
@@ -49,6 +49,16 @@ type Step struct {
 }
 
 func (p *Profile) allSteps() []Step { return slices.Concat(p.Steps[:]...) }
+
+// ThirdRequestCounts reports whether three requests in a row can have an outcome that no two have, as when each of two
+// requests undoes the other and leaves a record.
+func (p *Profile) ThirdRequestCounts() bool {
+	return slices.ContainsFunc(p.Serial, func(three Serial) bool {
+		return three.Sent[0]+three.Sent[1] > 2 && !slices.ContainsFunc(p.Serial, func(s Serial) bool {
+			return s.Sent[0]+s.Sent[1] <= 2 && s.State == three.State && s.Money == three.Money
+		})
+	})
+}
 
 // MovesMoney reports whether any serial run has moved money.
 func (p *Profile) MovesMoney() bool {
@@ -122,6 +132,21 @@ func (p *Profile) StepsOf(run trace.Run, others ...trace.Run) (steps []Step) {
 		steps = append(steps, s)
 	}
 	return steps
+}
+
+// Unmatched returns the names of a key that two serial runs both win, if those differ by more than an ID, so that no
+// schedule can find it again. It returns nil if there is no such key.
+func Unmatched(a, b trace.Run) (keys []string) {
+	only := func(run, other trace.Run) trace.Log {
+		counts := countShapes(other.Log.Steps())
+		return run.Log.Steps().To(trace.Redis).Where(func(e trace.Event) bool {
+			return e.Step.Conditional && counts[e.Shape] == 0
+		})
+	}
+	if inA, inB := only(a, b), only(b, a); inA.Any() && inB.Any() {
+		return []string{trace.Printable(inA[0].Step.Key), trace.Printable(inB[0].Step.Key)}
+	}
+	return nil
 }
 
 func countShapes(log trace.Log) map[string]int {

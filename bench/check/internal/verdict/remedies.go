@@ -9,8 +9,8 @@ import (
 	"lockcost/results"
 )
 
-// Remedy is a change to the service that cures a harm whatever the fault. Mending only the cause, such as a lock that is
-// released too early, would often leave the same harm to the next fault.
+// Remedy is a change to the service that cures a harm whatever the fault. Mending only the cause, such as a lock that
+// is released too early, would often leave the same harm to the next fault.
 type Remedy struct{ Name, Advice string }
 
 var (
@@ -114,8 +114,8 @@ func (e evidence) lacksOnlyRedisWrites() (lacks bool) {
 	return lacks
 }
 
-// separateCommits returns the first write of each transaction of the request, without those of an audit log. If a payment
-// lies between them, they cannot be joined, and it returns only those after it.
+// separateCommits returns the first write of each transaction of the request, without those of an audit log. If a
+// payment lies between them, they cannot be joined, and it returns only those after it.
 func (e evidence) separateCommits() (writes []string) {
 	open := false
 	for _, s := range e.Steps[0] {

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"regexp"
 	"strings"
-	"unicode/utf8"
 
 	"lockcost/bench/check/internal/trace"
 	"lockcost/results"
@@ -17,7 +16,9 @@ func (p *Profile) Timeline(run trace.Run) (lines []results.CheckStep) {
 	ev, repeats, previous := p.examine(run), 0, ""
 	needless := ev.needless()
 	for _, e := range run.Log {
-		line := results.CheckStep{AtNS: int64(e.At), Instance: e.Instance, Server: string(e.Step.Server), Text: ev.describe(e)}
+		line := results.CheckStep{
+			AtNS: int64(e.At), Instance: e.Instance, Server: string(e.Step.Server), Text: ev.describe(e),
+		}
 		switch last := len(lines) - 1; {
 		case line.Text == "" || needless(e):
 		case last >= 0 && lines[last].Instance == line.Instance &&
@@ -62,6 +63,8 @@ func (e evidence) needless() func(trace.Event) bool {
 		switch {
 		case s.Instance == "" || s.Kind == trace.Killed || s.Kind == trace.Restarted:
 			return false
+		case s.Kind == trace.Executed && s.Background && s.Wrote() && e.Log.Of(trace.Restarted).Before(s.Index).Any():
+			return !changesRows.MatchString(s.Step.Operation) // an instance that starts may reset or resume work
 		case s.Kind == trace.Executed && s.Background:
 			return idle[s.Request] || !s.Polled && e.lockAction(s) == ""
 		}
@@ -82,7 +85,7 @@ func (e evidence) describe(event trace.Event) string {
 	case trace.Executed:
 		return e.describeStep(event)
 	case trace.Blocked:
-		return shortenStep(event.Step.Text) + " → does not arrive"
+		return shortenStep(event.Step.Text) + " → " + cmp.Or(event.Reply.Error, "does not arrive")
 	case trace.Expired:
 		if e.lockKeys[event.Key.Name] {
 			return key + " expires"
@@ -97,6 +100,8 @@ func (e evidence) describe(event trace.Event) string {
 		return "No request is running, but " + key + " still exists"
 	case trace.KeptAlive:
 		return "Its lease is renewed"
+	case trace.LockedOut:
+		return "The request keeps waiting for " + key
 	case trace.Killed:
 		return "is killed"
 	case trace.Restarted:
@@ -178,16 +183,19 @@ func (e evidence) lockAction(event trace.Event) string {
 	return ""
 }
 
-var whereClause = regexp.MustCompile(`(?i) WHERE `)
+var (
+	whereClause = regexp.MustCompile(`(?i) WHERE `)
+	changesRows = regexp.MustCompile(`^(?i)(UPDATE|DELETE|WITH)\b`)
+)
 
 // shortenStep keeps the WHERE clause of a long statement, since that decides what a second request can do.
 func shortenStep(text string) string {
 	where := whereClause.FindStringIndex(text)
-	if where == nil {
+	if where == nil || len(text) <= stepWidth {
 		return shorten(text, stepWidth)
 	}
 	clause := shorten(text[where[0]:], 2*stepWidth)
-	return shorten(text[:where[0]], max(stepWidth/2, stepWidth-utf8.RuneCountInString(clause))) + clause
+	return shorten(text[:where[0]], stepWidth*2/3) + clause
 }
 
 // shorten cuts a text down to at most width characters.

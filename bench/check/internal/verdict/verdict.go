@@ -88,15 +88,17 @@ func (p *Profile) Judge(run trace.Run) Verdict {
 	switch {
 	case problem != "" && !excess(harm):
 		return Inconclusive(problem + "; see --stub")
-	case p.CallProblem != "" && harm == "":
-		return Inconclusive(p.CallProblem + "; see --stub")
+	case p.Problem != "" && harm == "":
+		return Inconclusive(p.Problem)
 	case run.Unfinished && harm != chargedTwice:
 		return Inconclusive(run.Doubt)
 	case e.mayMend(harm) != "":
 		return Inconclusive(e.mayMend(harm))
 	case harm != "":
 		causes := e.causes(harm)
-		return Verdict{Result: results.CheckFailed, Harm: harm, Reason: reason, Causes: causes, Remedy: e.remedy(harm, causes)}
+		return Verdict{
+			Result: results.CheckFailed, Harm: harm, Reason: reason, Causes: causes, Remedy: e.remedy(harm, causes),
+		}
 	case run.Doubt != "":
 		return Inconclusive(run.Doubt)
 	case run.Log.With(provider.Challenged).Any() && SerialOf(run).Done != [2]int{} && run.State != p.Initial &&
@@ -131,17 +133,17 @@ func JudgeSerial(run trace.Run, expected string) Verdict {
 }
 
 // SetRecovery is the advice for a service that may finish interrupted work later.
-const SetRecovery = "Set --recovery to the longest time after which interrupted work can go on, as when a queue hands " +
-	"out a stalled job again or a claim in the database expires. If that never happens, set it to 1s"
+const SetRecovery = "Set --recovery to the longest time after which interrupted work can go on, as when a queue " +
+	"hands out a stalled job again or a claim in the database expires. If that never happens, set it to 1s"
 
 // mayMend returns why a harm could be gone if lockcost had waited longer, or "" if it is final.
 func (e evidence) mayMend(harm string) string {
 	switch {
-	case harm == "" || e.final(harm) || e.RecoveryKnown:
+	case harm == "" || e.final(harm) || e.RecoveryKnown || e.Log.Of(trace.LockedOut).Any():
 		return ""
 	case (e.Log.Interrupted() || harm == stuck) && e.wronglyRefused(e.Run) && !e.refusedForGood():
 		return "a retry was still refused when lockcost stopped waiting. " + SetRecovery
-	case e.Asynchronous && (e.Log.Interrupted() || e.lacksWrites()):
+	case e.Asynchronous && (e.Log.Interrupted() || e.lacksWrites(e.Run, e.answers(e.Run).done)):
 		return "the work was still unfinished. " + SetRecovery
 	}
 	return ""
@@ -162,17 +164,18 @@ func (e evidence) refusedForGood() bool {
 	return false
 }
 
-// lacksWrites reports whether the requests that were answered as done have committed fewer writes than serial ones do.
-func (e evidence) lacksWrites() bool {
+// lacksWrites reports whether a run has committed fewer writes than it takes to do each request some number of times.
+// A write that a repetition makes too, such as that of an audit row, may be missing.
+func (p *Profile) lacksWrites(run trace.Run, times [2]int) bool {
 	missing := map[string]int{}
-	for c, n := range e.answers(e.Run).done {
-		for _, s := range e.Steps[c] {
-			if s.Event.Modified() && s.Event.Step.Server != trace.Provider && !e.OnLock(s) {
+	for c, n := range times {
+		for _, s := range p.Steps[c] {
+			if s.Event.Modified() && s.Event.Step.Server != trace.Provider && !p.OnLock(s) && !p.Repeated[s.Shape] {
 				missing[s.Shape] += n
 			}
 		}
 	}
-	for _, w := range e.Log.Committed() {
+	for _, w := range run.Log.Committed() {
 		missing[w.Shape]--
 	}
 	return slices.ContainsFunc(slices.Collect(maps.Values(missing)), func(n int) bool { return n > 0 })
@@ -223,7 +226,8 @@ func (p *Profile) candidates(run trace.Run) (candidates []Serial) {
 	return candidates
 }
 
-// matches returns the candidates that have the outcome of a run, and have done each request that it has answered as done.
+// matches returns the candidates that have the outcome of a run, and have done each request that it has answered as
+// done.
 func (p *Profile) matches(run trace.Run) []Serial {
 	money, done := run.Log.Money(), p.answers(run).done
 	return slices.DeleteFunc(p.candidates(run), func(s Serial) bool {
@@ -240,7 +244,7 @@ func (p *Profile) harm(run trace.Run) (name, reason string) {
 		switch {
 		case p.Repeatable && !slices.ContainsFunc(matches, answers.admit):
 			return failedButDone, toldFailed
-		case p.wronglyRefused(run):
+		case p.wronglyRefused(run) || run.Log.Of(trace.LockedOut).Any():
 			return stuck, "a request keeps being refused, although a serial run accepts it"
 		case !slices.ContainsFunc(matches, answers.admit):
 			return failedButDone, toldFailed
@@ -269,7 +273,8 @@ func (p *Profile) harm(run trace.Run) (name, reason string) {
 	return wrongState + checksum(run.State), difference(run.State, candidates)
 }
 
-// declinedInBackground reports whether a card was declined when its caller already had an answer, and so tried no other.
+// declinedInBackground reports whether a card was declined when its caller already had an answer, and so tried no
+// other.
 func (p *Profile) declinedInBackground(run trace.Run) bool {
 	return p.Asynchronous && run.Log.With(provider.Declined).Any() && run.Log.Money() == provider.Money{}
 }
@@ -364,10 +369,10 @@ func checksum(state string) string {
 
 // grantedTwice reports whether a request has succeeded twice in a plain race, although its serial repetition is
 // refused, as with a token for one use. After a fault, a second success may be the right answer to a retry. So is
-// a second "paid" for one payment, and a success after a limit on repetitions has had time to end.
+// a second "paid" for one payment, and a success after a limit on repetitions has ended, unless it writes again.
 func (p *Profile) grantedTwice(run trace.Run) bool {
-	if p.Repeatable || run.Log.Interrupted() || run.Log.Where(trace.Event.Paid).Any() ||
-		run.Log.Of(trace.Lost, trace.Expired, trace.LeaseEnded, trace.Slow).Any() {
+	limitEnded := run.Log.Of(trace.Lost, trace.Expired, trace.LeaseEnded, trace.Slow).Any()
+	if p.Repeatable || run.Log.Interrupted() || run.Log.Where(trace.Event.Paid).Any() || limitEnded && !p.wroteTwice(run) {
 		return false
 	}
 	run.Log = run.Log.Where(func(e trace.Event) bool { return !e.Closing })
@@ -376,9 +381,11 @@ func (p *Profile) grantedTwice(run trace.Run) bool {
 	return alone && (p.refusesRepetition(0) && actual.Done[0] > 1 || p.refusesRepetition(1) && actual.Done[1] > 1)
 }
 
-// wroteTwice reports whether repetitions of one request have made a write for good that a serial repetition omits.
+// wroteTwice reports whether repetitions of one request have made all its writes, and one of them again that a serial
+// repetition omits. Before that, a repeated write may only be the record of another attempt.
 func (p *Profile) wroteTwice(run trace.Run) bool {
-	if sent := SerialOf(run).Sent; p.Repeatable || sent[0] > 0 && sent[1] > 0 {
+	if sent := SerialOf(run).Sent; p.Repeatable || sent[0] > 0 && sent[1] > 0 ||
+		p.lacksWrites(run, [2]int{min(sent[0], 1), min(sent[1], 1)}) {
 		return false
 	}
 	for shape, n := range countShapes(p.Writes(run)) {

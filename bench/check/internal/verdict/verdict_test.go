@@ -155,7 +155,8 @@ func TestJudge(t *testing.T) {
 func TestJudge_NamesTellStatesApart(t *testing.T) {
 	const script = "sent read held B sent" + work + "done A write commit done"
 	p := profileOf(work)
-	if a, b := p.Judge(tracetest.Parse(script, "100 receipt")), p.Judge(tracetest.Parse(script, "200 receipt")); a.Harm == b.Harm {
+	a, b := p.Judge(tracetest.Parse(script, "100 receipt")), p.Judge(tracetest.Parse(script, "200 receipt"))
+	if a.Harm == b.Harm {
 		t.Errorf("both states have the harm %s", a.Harm)
 	}
 }

@@ -68,6 +68,15 @@ func locked(key string, lease time.Duration, f func()) bool {
 	return true
 }
 
+// waitAndDeposit waits for its lock without a limit, as redis-py does by default.
+func waitAndDeposit(lease time.Duration) func(string) {
+	return func(id string) {
+		for !locked("lock:"+id, lease, func() { deposit(db, id) }) {
+			time.Sleep(100 * time.Millisecond)
+		}
+	}
+}
+
 func refuseUnless(ok bool) {
 	if !ok {
 		panic(errBusy)
@@ -159,6 +168,25 @@ var ways = map[string]way{
 			panic(err)
 		}
 	}},
+	// After an error, PostgreSQL turns COMMIT into a rollback, and most drivers do not say so.
+	"ignores-error": {credit: func(id string) {
+		conn := must(db.Conn(ctx))
+		defer conn.Close()
+		must(conn.ExecContext(ctx, "BEGIN"))
+		defer conn.ExecContext(ctx, "COMMIT")
+		must(conn.ExecContext(ctx, "UPDATE wallets SET balance = 100 WHERE id = $1", id))
+		_, _ = conn.ExecContext(ctx, "INSERT INTO audit VALUES ($1)", id)
+	}},
+	"shares-lock-name": {
+		credit: func(id string) {
+			refuseUnless(locked("lock:"+id, 20*time.Second, func() {
+				if balance(id) == "0" {
+					deposit(db, id)
+				}
+			}))
+		},
+		background: every(time.Second, func() { locked("lock:cleanup1", time.Second, func() {}) }),
+	},
 	"resets-claim": {credit: func(id string) {
 		if err := try(func() {
 			if exec(db, "UPDATE wallets SET status = 'processing' WHERE id = $1 AND status = 'new'", id) {
@@ -170,15 +198,28 @@ var ways = map[string]way{
 			panic(err)
 		}
 	}},
-	"deposit-without-lease": {credit: func(id string) {
-		refuseUnless(locked("lock:"+id, 0, func() { deposit(db, id) }))
-	}},
-	"deposit-with-lease": {credit: func(id string) {
-		refuseUnless(locked("lock:"+id, 10*time.Minute, func() { deposit(db, id) }))
-	}},
+	"deposit-without-lease": {credit: waitAndDeposit(0)},
+	"deposit-with-lease":    {credit: waitAndDeposit(10 * time.Minute)},
+	"clears-claims-at-start": {
+		credit: withClaim(time.Minute, func(id string) {
+			transaction(func(tx session) {
+				deposit(tx, id)
+				exec(tx, "UPDATE claims SET done = TRUE WHERE id = $1", id)
+			})
+		}),
+		background: func() { exec(db, "DELETE FROM claims WHERE NOT done") },
+	},
 	"busy-is-done": {credit: func(id string) {
 		defer audit(id)
 		locked("lock:"+id, 20*time.Second, func() { creditOnce(id) })
+	}},
+	"skips-locked-row": {credit: func(id string) {
+		transaction(func(tx session) {
+			const next = "SELECT FROM wallets WHERE id = $1 AND balance = 0 FOR UPDATE SKIP LOCKED"
+			if query[bool](tx, "SELECT EXISTS ("+next+")", id) {
+				deposit(tx, id)
+			}
+		})
 	}},
 	"audits": {credit: func(id string) {
 		defer audit(id)

@@ -22,6 +22,10 @@ func redisEvent(operation string, key trace.Key, changes ...trace.Change) trace.
 	return trace.Event{Kind: trace.Executed, Step: step, Reply: trace.Reply{Changes: changes}}
 }
 
+func written(key trace.Key, event string, ttl time.Duration) trace.Change {
+	return trace.Change{Key: key, Event: event, Exists: true, TTL: ttl}
+}
+
 func sqlEvent(operation string, kind trace.Kind) trace.Event {
 	step := trace.Step{Server: trace.Database, Kind: kind, Operation: operation, Text: operation}
 	inTransaction := strings.HasSuffix(operation, "orders")
@@ -37,13 +41,13 @@ var words = map[string]trace.Event{
 	"done":    {Kind: trace.Answered, Done: true},
 	"fails":   {Kind: trace.Answered},
 
-	"lock":       redisEvent("SET NX", lockKey, trace.Change{Key: lockKey, Event: "set", Exists: true, TTL: 10 * time.Second}),
-	"forever":    redisEvent("SET NX", lockKey, trace.Change{Key: lockKey, Event: "set", Exists: true}),
+	"lock":       redisEvent("SET NX", lockKey, written(lockKey, "set", 10*time.Second)),
+	"forever":    redisEvent("SET NX", lockKey, written(lockKey, "set", 0)),
 	"refused":    redisEvent("SET NX", lockKey),
 	"unlock":     redisEvent("DEL", lockKey, trace.Change{Key: lockKey, Event: "del"}),
-	"limit":      redisEvent("INCR", limitKey, trace.Change{Key: limitKey, Event: "incrby", Exists: true, TTL: time.Minute}),
-	"tick":       redisEvent("SET NX", tickKey, trace.Change{Key: tickKey, Event: "set", Exists: true, TTL: time.Hour}),
-	"fill":       redisEvent("SET", cacheKey, trace.Change{Key: cacheKey, Event: "set", Exists: true, TTL: time.Minute}),
+	"limit":      redisEvent("INCR", limitKey, written(limitKey, "incrby", time.Minute)),
+	"tick":       redisEvent("SET NX", tickKey, written(tickKey, "set", time.Hour)),
+	"fill":       redisEvent("SET", cacheKey, written(cacheKey, "set", time.Minute)),
 	"get":        redisEvent("GET", cacheKey),
 	"evict":      redisEvent("DEL", cacheKey, trace.Change{Key: cacheKey, Event: "del"}),
 	"other-read": sqlEvent("SELECT FROM users", trace.Read),
