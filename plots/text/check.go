@@ -120,12 +120,12 @@ func changeHeading(c results.Change) string {
 
 // occurrence says when the failures of a change happen, and which mistakes have led to them.
 func occurrence(c results.Change) string {
-	faults := units.Count(len(c.Faults), "fault") + ": " + strings.Join(c.Faults, ", ") + "."
-	sentence := "It happens only after " + faults
+	faults := List(c.Faults, "or") + "."
+	sentence := "It happens only after a fault: " + faults
 	if c.WithoutFault != nil {
 		sentence = "It needs no fault (" + strings.Join(c.WithoutFault, ", ") + "), so it can happen today."
 		if c.Faults != nil {
-			sentence += " The same change is needed for " + faults
+			sentence += " It also happens after " + faults
 		}
 	}
 	return strings.Join(append([]string{sentence}, c.Mistakes...), " ")

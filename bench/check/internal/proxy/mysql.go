@@ -104,12 +104,17 @@ func (c *mysqlCodec) request(packet []byte) (request, error) {
 	return r, nil
 }
 
-// reject answers as after a lock wait timeout, which leaves the transaction open.
+// reject answers as after a deadlock, which rolls the transaction back.
 func (c *mysqlCodec) reject() (request, bool) {
-	const lockWaitTimeout = 1205
-	payload := append(binary.LittleEndian.AppendUint16([]byte{errorPacket}, lockWaitTimeout), "#HY000"+rejection...)
-	c.awaited, c.current = false, nil
-	return request{answer: append([]byte{byte(len(payload)), 0, 0, 1}, payload...)}, true
+	const deadlock = 1213
+	packet := func(sequence byte, payload []byte) []byte {
+		return append([]byte{byte(len(payload)), 0, 0, sequence}, payload...)
+	}
+	c.current = nil
+	return request{
+		data: packet(0, append([]byte{comQuery}, "ROLLBACK"...)), awaited: true,
+		answer: packet(1, append(binary.LittleEndian.AppendUint16([]byte{errorPacket}, deadlock), "#40001"+rejection...)),
+	}, true
 }
 
 // reply takes the first packet of a result for the whole. The server sends it once the statement has taken effect.

@@ -96,10 +96,10 @@ func (c *postgresCodec) request(message []byte) (request, error) {
 	return r, nil
 }
 
-// reject has the server raise the error of a lock timeout, so that it also aborts the transaction. Its reply is a valid
+// reject has the server raise the error of a deadlock, so that it also aborts the transaction. Its reply is a valid
 // one to any messages that end with a Sync.
 func (c *postgresCodec) reject() (request, bool) {
-	raise := pgproto3.Query{String: "DO $$BEGIN RAISE lock_not_available USING MESSAGE = '" + rejection + "'; END$$"}
+	raise := pgproto3.Query{String: "DO $$BEGIN RAISE deadlock_detected USING MESSAGE = '" + rejection + "'; END$$"}
 	data, err := raise.Encode(nil)
 	c.current = nil
 	return request{data: data, awaited: true}, err == nil && !c.flushed

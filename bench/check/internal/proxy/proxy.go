@@ -292,8 +292,12 @@ func (s *session) reject(step trace.Step) (err error) {
 		return errClosed
 	}
 	if r.awaited {
-		if r.answer, _, err = s.roundTrip(r); err != nil {
+		reply, _, err := s.roundTrip(r)
+		if err != nil {
 			return err
+		}
+		if r.answer == nil {
+			r.answer = reply
 		}
 	}
 	_, err = s.client.Write(r.answer)

@@ -49,11 +49,14 @@ func (r *Runner) learnIdle(ctx context.Context) error {
 	log := t.run().Log.Before(now.Index)
 	r.Profile.Idle = idleSteps(log, from, now.At)
 	r.Profile.StateSteps = maps.Clone(r.Profile.StateSteps)
-	maps.DeleteFunc(r.Profile.StateSteps, func(shape string, _ bool) bool { return r.Profile.Idle[shape].Period > 0 })
-	_, late := gaps(log.Where(func(e trace.Event) bool {
+	maps.DeleteFunc(r.Profile.StateSteps, func(shape string, _ bool) bool {
+		_, idle := r.Profile.Idle[shape]
+		return idle
+	})
+	_, late := gaps(workOf(log.Where(func(e trace.Event) bool {
 		step, idle := r.Profile.IdleStep(e)
 		return !idle || e.Modified() && !step.Modifies
-	}))
+	})))
 	r.setSettle(late, func(shape string) bool { return late > minSettle/2 && !r.Profile.Idle[shape].Modifies })
 	r.Profile.CreateLeavesWork = r.Create != "" // until learnTimes has seen otherwise
 	return t.close(ctx)
@@ -123,8 +126,26 @@ func (t *trial) changed(run trace.Run) bool {
 	return run.State != t.profile.Initial || run.Log.Money() != provider.Money{}
 }
 
-// idleSteps returns the steps of a log that were still recurring at its end. A loop over the items of an order has
-// stopped by then. Since the event with the index from, the outcome has not changed.
+// workOf returns the part of a log that ends with the first long pause after the last answer and the last write to the
+// database or the provider. What follows has nothing to do with the request, like the heartbeat of a queue's worker.
+func workOf(log trace.Log) trace.Log {
+	written := log.Where(func(e trace.Event) bool { return e.Wrote() && !e.Background })
+	if !written.Any() {
+		return log // the data is in Redis, where nothing tells it from that of a queue
+	}
+	last := log.Of(trace.Answered).Last()
+	for _, e := range log.Steps().After(last.Index) {
+		if e.Index > written.Last().Index && e.At-last.At > minLateSettle {
+			return log.Before(e.Index)
+		}
+		last = e
+	}
+	return log
+}
+
+// idleSteps returns the steps of a log that were still recurring at its end, and the commands to Redis that came when
+// the work was over. A loop over the items of an order has stopped by then. Since the event with the index from, the
+// outcome has not changed.
 func idleSteps(log trace.Log, from int, end time.Duration) map[string]verdict.IdleStep {
 	type source struct{ instance, shape string }
 	previous, last, steps := map[source]time.Duration{}, map[string]trace.Event{}, map[string]verdict.IdleStep{}
@@ -136,34 +157,31 @@ func idleSteps(log trace.Log, from int, end time.Duration) map[string]verdict.Id
 		step.Text, step.Modifies = e.Step.Text, step.Modifies || e.Index > from && e.Modified()
 		previous[source{e.Instance, e.Shape}], last[e.Shape], steps[e.Shape] = e.At, e, step
 	}
+	workEnd := workOf(log).Last().Index
 	for shape, step := range steps {
-		const jitter = 500 * time.Millisecond
-		if step.Period == 0 || last[shape].Index <= from || end-last[shape].At > step.Period+jitter {
+		const jitter = time.Second
+		e := last[shape]
+		recurs := step.Period > 0 && end-e.At <= step.Period+jitter
+		if e.Index <= from || !recurs && (e.Index <= workEnd || e.Step.Server != trace.Redis) {
 			delete(steps, shape)
 			continue
 		}
-		step.Keys = recurringKeys(log.Steps().Like(shape), from)
+		step.Keys = idleKeys(log.Steps().Like(shape), from)
 		steps[shape] = step
 	}
 	return steps
 }
 
-// recurringKeys returns the keys that steps with one shape keep naming, if a request has named another before the event
-// with the index from. A cleanup job and a request may take locks whose names look alike.
-func recurringKeys(steps trace.Log, from int) (keys []string) {
-	others := false
-	for _, e := range steps {
-		same := steps.Where(func(other trace.Event) bool {
-			return other.Instance == e.Instance && other.Step.Key == e.Step.Key
-		})
-		switch recurs := len(same) > 1 && same.Last().Index > from; {
-		case recurs && !slices.Contains(keys, e.Step.Key):
+// idleKeys returns the keys that steps with one shape have named since the event with the index from, if they have
+// named another before. A cleanup job and a request may take locks whose names look alike.
+func idleKeys(steps trace.Log, from int) (keys []string) {
+	for _, e := range steps.After(from) {
+		if !slices.Contains(keys, e.Step.Key) {
 			keys = append(keys, e.Step.Key)
-		case !recurs && e.Index <= from:
-			others = true
 		}
 	}
-	if !others {
+	alwaysNew := len(keys) > 1 && len(keys) == len(steps.After(from))
+	if alwaysNew || !steps.Where(func(e trace.Event) bool { return !slices.Contains(keys, e.Step.Key) }).Any() {
 		return nil
 	}
 	return keys

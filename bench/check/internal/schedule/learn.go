@@ -117,6 +117,7 @@ func (r *Runner) learnSteps(ctx context.Context) error {
 		if err := compare(c, a[0], b[0]); err != nil {
 			return err
 		}
+		a[0].Log, b[0].Log = workOf(a[0].Log), workOf(b[0].Log)
 		first, second = append(first, a[0]), append(second, b[0])
 	}
 	p := &r.Profile

@@ -67,9 +67,13 @@ func NewRunner(s *service.Service) *Runner {
 	return &Runner{Service: s, stale: set{}, listens: set{}, standby: set{}}
 }
 
-// Play runs a schedule, and judges it. If the schedule does not happen as planned, it gets a second attempt, because
+// Play runs a schedule, and judges it. If the schedule does not happen as planned, it gets another attempt, because
 // the first may have met a connection that an earlier fault had closed.
 func (r *Runner) Play(ctx context.Context, f Fault, s Schedule) (Result, error) {
+	attempts := 2
+	if r.Profile.Asynchronous {
+		attempts = 5 // a queue may give the second job to the worker that is held
+	}
 	for attempt, start := 1, time.Now(); ; attempt++ {
 		if err := r.warmUpAll(ctx); err != nil {
 			return Result{}, err
@@ -87,7 +91,7 @@ func (r *Runner) Play(ctx context.Context, f Fault, s Schedule) (Result, error) 
 		if run.Doubt != "" {
 			r.stale[r.A], r.stale[r.B] = true, true
 		}
-		if run.Doubt == "" || result.Harm != "" || d.timedOut || attempt == 2 {
+		if run.Doubt == "" || result.Harm != "" || d.timedOut || attempt == attempts {
 			return result, nil
 		}
 	}

@@ -217,7 +217,7 @@ func (t *trial) Intercept(in *service.Instance, step trace.Step) proxy.Exchange 
 		t.lockKeys[step.Key] = true
 	}
 	if x.event.Background = t.inBackground(x); !x.event.Background {
-		t.inFlight, t.active = append(t.inFlight, x), time.Now()
+		t.inFlight = append(t.inFlight, x)
 		t.stopAtBreakpoint(x)
 		t.delayInBurst(x)
 	}
@@ -317,7 +317,9 @@ func (x *exchange) Executed(reply trace.Reply) {
 		// A poller has found work. Only the reply shows that, so only the reply can be held.
 		e.Background, e.Polled, x.hold = false, true, t.breakpointFor(x)
 	}
-	switch e.Background = e.Background && !e.MovedMoney(); {
+	// A worker's command that no serial run has, and that changes nothing, is that of a poller too slow to be known.
+	vain := e.Step.Server == trace.Redis && !e.Modified() && t.profile.Steps[0] != nil && t.profile.Count(e.Shape) == 0
+	switch e.Background = e.Background && !e.MovedMoney() || vain && !t.serving(x.instance); {
 	case !e.Background:
 		t.logLastPoll(x)
 		t.append(*e)
@@ -333,11 +335,15 @@ func (x *exchange) Executed(reply trace.Reply) {
 func (t *trial) logLastPoll(x *exchange) {
 	read := t.lastPoll[x.instance]
 	delete(t.lastPoll, x.instance)
-	serving := slices.ContainsFunc(t.requests, func(r *request) bool { return r.instance == x.instance && !r.answered })
-	if time.Since(read.time) < blockedAfter && !serving {
+	if time.Since(read.time) < blockedAfter && !t.serving(x.instance) {
 		read.Polled, read.Request = true, x.event.Request
 		t.append(read.Event)
 	}
+}
+
+// serving reports whether a request is running at an instance. The caller must hold t.mu.
+func (t *trial) serving(in *service.Instance) bool {
+	return slices.ContainsFunc(t.unanswered(), func(r *request) bool { return r.instance == in })
 }
 
 // Deliver implements proxy.Exchange.

@@ -143,7 +143,7 @@ var (
 	replyLost    = limit("reply-lost",
 		"A step takes effect, but the service cannot know that. No lock can prevent that.")
 	unreachable = limit("unreachable", "A server fails between two steps. No lock can prevent that.")
-	stepFails   = limit("step-fails", "One step fails with an error, as after a lock timeout. No lock can prevent that.")
+	stepFails   = limit("step-fails", "One step fails with an error, as after a deadlock. No lock can prevent that.")
 	restart     = limit("restart",
 		"An instance starts while another is working, as in a rolling deploy, and takes that work for abandoned.")
 	hangUp = limit("hang-up",
@@ -171,8 +171,9 @@ var (
 			"it. Write both in one transaction, or let a retry resume. If the service does that by itself after a "+
 			"while, set --recovery.")
 	jobNotRetried = guard("job-not-retried",
-		"The caller was told that the work will be done, but nothing runs it again after it has failed. Store the job "+
-			"before you answer, and let the queue retry it.")
+		"The caller was told that the work will be done, but nothing runs it again after it has failed. Let the queue "+
+			"retry it. Since a queue can lose a job too, also store it in your database before you answer, and run it "+
+			"until it is marked as done.")
 	recordedWithoutPayment = guard("recorded-without-payment",
 		"The payment is recorded before it is made, or although it has failed. Record it only once it has succeeded, "+
 			"and send an idempotency key.")

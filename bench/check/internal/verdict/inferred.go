@@ -36,7 +36,7 @@ type Inferred struct {
 // IdleStep is a step of a poller or a heartbeat.
 type IdleStep struct {
 	Text     string
-	Period   time.Duration // the longest time between two of them at one instance
+	Period   time.Duration // the longest time between two of them at one instance; 0 if only one was seen
 	Modifies bool          // it changes data even without a request
 	// Keys lists the keys with which the step is idle, if a request sends it with others. Otherwise it is nil.
 	Keys []string
@@ -61,9 +61,11 @@ func (p *Profile) Sentences() (all []string) {
 		addIf(!l.Released, "A request wins the key %s, and leaves it.", l.Pattern)
 	}
 	for _, shape := range slices.Sorted(maps.Keys(p.Idle)) {
-		step := p.Idle[shape]
-		add("The idle service sends this every %s, so no fault strikes before it: %s", seconds(step.Period),
-			shorten(step.Text, stepWidth))
+		step, when := p.Idle[shape], "now and then"
+		if step.Period > 0 {
+			when = "every " + seconds(step.Period)
+		}
+		add("The idle service sends this %s, so no fault strikes before it: %s", when, shorten(step.Text, stepWidth))
 	}
 	addIf(len(p.StateSteps) > 0, "--state goes through an instance, so reads do not count as steps while it runs.")
 	addIf(p.Asynchronous, "The service answers before it has done the work.")

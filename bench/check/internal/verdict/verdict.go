@@ -101,10 +101,9 @@ func (p *Profile) Judge(run trace.Run) Verdict {
 		}
 	case run.Doubt != "":
 		return Inconclusive(run.Doubt)
-	case run.Log.With(provider.Challenged).Any() && SerialOf(run).Done != [2]int{} && run.State != p.Initial &&
-		!p.Asynchronous:
-		return Inconclusive("the request has succeeded without a payment, and the state is " + Show(run.State) +
-			". If that means unpaid, accept 3d-secure")
+	case p.leftUnpaid(run) && run.State != p.Initial:
+		return Inconclusive("nothing was paid, and the state is " + Show(run.State) + ". If that means unpaid, put the " +
+			"name of this fault in --accept")
 	}
 	if bugs := e.bugs(); bugs != nil {
 		return Verdict{Result: results.CheckWarning, Bugs: bugs}
@@ -254,7 +253,7 @@ func (p *Profile) harm(run trace.Run) (name, reason string) {
 	switch name, reason = moneyHarm(actual, candidates, untouched); {
 	case name != "":
 		return name, reason
-	case run.Log.With(provider.Challenged).Any(), p.declinedInBackground(run):
+	case p.leftUnpaid(run):
 		return "", "" // the service may rightly answer and record anything but a payment, and wait for the customer
 	case slices.ContainsFunc(candidates, same):
 		return bothSucceeded, "both requests succeeded, although a serial run refuses one of them"
@@ -273,10 +272,11 @@ func (p *Profile) harm(run trace.Run) (name, reason string) {
 	return wrongState + checksum(run.State), difference(run.State, candidates)
 }
 
-// declinedInBackground reports whether a card was declined when its caller already had an answer, and so tried no
-// other.
-func (p *Profile) declinedInBackground(run trace.Run) bool {
-	return p.Asynchronous && run.Log.With(provider.Declined).Any() && run.Log.Money() == provider.Money{}
+// leftUnpaid reports whether the customer has walked away from 3-D Secure, or has had an answer before the card was
+// declined, and so has tried no other.
+func (p *Profile) leftUnpaid(run trace.Run) bool {
+	return run.Log.With(provider.Challenged).Any() ||
+		p.Asynchronous && run.Log.With(provider.Declined).Any() && run.Log.Money() == provider.Money{}
 }
 
 const toldFailed = "the caller was told that its request had failed, but it has taken effect"
@@ -371,7 +371,11 @@ func checksum(state string) string {
 // refused, as with a token for one use. After a fault, a second success may be the right answer to a retry. So is
 // a second "paid" for one payment, and a success after a limit on repetitions has ended, unless it writes again.
 func (p *Profile) grantedTwice(run trace.Run) bool {
-	limitEnded := run.Log.Of(trace.Lost, trace.Expired, trace.LeaseEnded, trace.Slow).Any()
+	held := p.tenures(run)
+	limitEnded := run.Log.Where(func(e trace.Event) bool {
+		lock := slices.ContainsFunc(held, func(t tenure) bool { return t.key == e.Key && t.lock.Released })
+		return e.Kind == trace.Slow || e.Removes() && !lock
+	}).Any()
 	if p.Repeatable || run.Log.Interrupted() || run.Log.Where(trace.Event.Paid).Any() || limitEnded && !p.wroteTwice(run) {
 		return false
 	}

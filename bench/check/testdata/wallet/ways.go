@@ -280,7 +280,7 @@ var ways = map[string]way{
 	}},
 	"pipeline": {credit: func(id string) {
 		must(cache.Pipelined(ctx, func(p redis.Pipeliner) error {
-			for i := range 1000 {
+			for i := range 100 {
 				p.HSet(ctx, "prices:"+id, i, 1)
 			}
 			return nil
