@@ -71,6 +71,8 @@ func TestRun_Verdicts(t *testing.T) {
 		{way: "stream", only: "repeat race lock-lost holder-killed"},
 		{way: "deposit", change: func(p *Plan) { p.OtherRequest, p.Expect = p.Request, "100" }, want: "expect/wrong-state",
 			holds: func(r *results.CheckReport) bool { return r.Serial[1].State == "100" && r.Serial[2].State == "200" }},
+		{way: "deposit-again-after-timeout", only: "slow-step", change: repeatable, want: "slow-step/wrong-state"},
+		{way: "skips-while-claimed", only: "holder-killed", change: func(p *Plan) { asJob(p); recovers(p) }},
 		{way: "deposit-then-notify", only: "step-fails", change: repeatable, want: "error-after-commit/failed-but-done"},
 		{way: "waits-for-database", only: "unreachable", change: func(p *Plan) { p.Timeout = 4 * time.Second }},
 		{way: "pipeline", only: "race", holds: func(r *results.CheckReport) bool {

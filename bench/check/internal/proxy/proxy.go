@@ -46,7 +46,7 @@ func (Pass) Executed(trace.Reply) {}
 func (Pass) Deliver() bool { return true }
 
 // Reject is an Exchange whose step fails with an error instead of running, while its connection stays open. If the
-// protocol does not allow that, as for a COMMIT, the connection is closed.
+// protocol does not allow that, or if the statement is not a write and so has no such errors, the connection is closed.
 type Reject struct{ Pass }
 
 // codec understands a wire protocol, and keeps the state of one connection. The methods that read run in goroutines
@@ -288,7 +288,7 @@ func (s *session) forward(frame []byte) error {
 // reject answers a step with an error.
 func (s *session) reject(step trace.Step) (err error) {
 	r, possible := s.codec.reject()
-	if !possible || step.Kind >= trace.Rollback {
+	if !possible || step.Kind != trace.Write {
 		return errClosed
 	}
 	if r.awaited {

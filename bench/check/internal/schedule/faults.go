@@ -354,6 +354,13 @@ func planSlowStep(k Known) (p Plan) {
 		s.Delay = max(lease, cmp.Or(k.Recovery, defaultRecovery)) + time.Second
 		p.Schedules = append(p.Schedules, s)
 	}
+	// A client that times out may send its step again. Any request but a repeatable one has to survive that anyway.
+	for _, s := range k.each(func(s Schedule) bool { return persists(s) && intercepted(s) && !k.Profile.OnLock(s.At) }) {
+		if k.Repeatable && !k.Profile.Asynchronous {
+			s.SlowReply, s.Delay = true, max(k.Recovery, clientTimeout)+time.Second
+			p.Schedules = append(p.Schedules, s)
+		}
+	}
 	lost := k.firstRound(lockLost)
 	harmless := func(r Result) bool { return r.Result == results.CheckOK || r.Result == results.CheckWarning }
 	switch s, ok := k.critical(); {
@@ -372,6 +379,9 @@ func planSlowStep(k Known) (p Plan) {
 	}
 	return p
 }
+
+// clientTimeout is the longest timeout of a client that is outlasted, unless the recovery is longer.
+const clientTimeout = 5 * time.Second
 
 // planRestart applies where a claim has kept the second request out. An instance that starts may clear such claims, in
 // the belief that they are its own.

@@ -19,7 +19,7 @@ import (
 // Learn starts the instances, and fills in r.Profile from runs without a fault. It returns an error if those runs
 // give nothing that a schedule could be compared with.
 func (r *Runner) Learn(ctx context.Context) error {
-	r.Profile = verdict.Profile{Repeatable: r.Repeatable, RecoveryKnown: r.Recovery > 0}
+	r.Profile = verdict.Profile{Job: r.Start == "", Repeatable: r.Repeatable, RecoveryKnown: r.Recovery > 0}
 	r.Profile.Settle = cmp.Or(r.Settle, minSettle)
 	for _, learn := range []func(context.Context) error{r.startInstances, r.learnIdle, r.learnSteps, r.learnOutcomes} {
 		err := learn(ctx)
@@ -290,7 +290,8 @@ func compare(c service.Command, a, b trace.Run) error {
 	_, lineA, lineB := verdict.FirstDifference(a.State, b.State)
 	return &service.OutputError{
 		Message: fmt.Sprintf("two serial runs of %s end in different states. --state must print no time and no ID, "+
-			"and nothing that earlier runs have left behind. If the service was still working, raise --settle", c.Flag),
+			"and nothing that earlier runs have left behind. If the service was still working, raise --settle. "+
+			"If two workers have both taken the job, that is a bug", c.Flag),
 		Output: "The first difference between the states is:\n" + service.Indent(lineA+"\n"+lineB),
 	}
 }

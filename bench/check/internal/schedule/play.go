@@ -250,12 +250,16 @@ func playRestart(ctx context.Context, t *trial, s Schedule) error {
 // playSlowStep really waits, so that the holder has time to renew its lease, and the second request has time to give
 // up on the lock.
 func playSlowStep(ctx context.Context, t *trial, s Schedule) error {
-	b, _, err := t.sendAndHold(ctx, s, false)
+	b, first, err := t.sendAndHold(ctx, s, s.SlowReply)
 	if err != nil {
 		return err
 	}
 	end := time.Now().Add(s.Delay)
 	t.record(trace.Event{Kind: trace.Slow, Instance: b.instance.Name, Text: "waits for " + units.Lease(int64(s.Delay))})
+	if s.SlowReply {
+		t.wait(ctx, s.Delay, func() bool { return first.answered })
+		return nil
+	}
 	other := t.Other(b.instance)
 	second, err := t.contend(ctx, other, s.Second)
 	if err = cmp.Or(err, poll.Sleep(ctx, time.Until(end))); err != nil {

@@ -24,6 +24,7 @@ type Schedule struct {
 	Until         *verdict.Step // a second step to hold, if the fault has a use for one
 	Before        bool          // a kill comes before the step instead of after it
 	Overlap       bool          // the second request runs before a kill
+	SlowReply     bool          // the step takes effect at once, and its reply is slow
 	Delay         time.Duration // how long a slow step takes
 }
 

@@ -68,16 +68,18 @@ func resultUnknown(log trace.Log, sent trace.Event) bool {
 // Refusals returns the Sent event of each request whose caller was told that it had failed, and would now ask again.
 // There is at most one for each of the user's two requests. A caller does not ask again if it has hung up or walked
 // away from 3-D Secure, or if its request is repeatable and might count twice. The closing request is an exception to
-// the latter, because no fault strikes it.
+// the latter, because no fault strikes it. A job runs again while interrupted work is
+// unfinished, whatever its exit status was.
 func (p *Profile) Refusals(run trace.Run) (refused trace.Log) {
 	if run.Log.With(provider.Challenged).Any() {
 		return nil
 	}
+	unfinished := p.Job && !p.Repeatable && run.Log.Interrupted() && len(p.matches(run)) == 0
 	for c := range 2 {
 		attempts := run.Log.Of(trace.Sent).Where(func(e trace.Event) bool { return e.Command == c })
 		unanswered := attempts.Where(func(sent trace.Event) bool {
 			answer := answerTo(run.Log, sent)
-			return answer.Kind != 0 && !answer.Done && (!p.Repeatable || sent.Closing) &&
+			return answer.Kind != 0 && (!answer.Done || unfinished) && (!p.Repeatable || sent.Closing) &&
 				!attempts.After(answer.Index).Any() && !run.Log.By(sent.Request).Of(trace.HungUp).Any()
 		})
 		// The caller of a killed request has no reason to retry if another caller was told meanwhile that the work is done.

@@ -21,6 +21,7 @@ type Profile struct {
 	// an audit log.
 	Repeated map[string]bool
 
+	Job        bool // the request is one run of a job, which its scheduler will start again
 	Repeatable bool // the user says that each repetition of a request is meant to take effect
 	// RecoveryKnown reports whether the user has said how long the service may take to finish interrupted work.
 	RecoveryKnown bool

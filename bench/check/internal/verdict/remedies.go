@@ -26,6 +26,8 @@ var (
 	repeatAfterCommit = Remedy{"repeat-after-commit",
 		"The write to Redis that follows the commit can be left out. Make it in a retry too, which finds the work done, " +
 			"or store it in an outbox in the same transaction."}
+	heedError = Remedy{"heed-error",
+		"After a step has failed, do not go on as if it had not. Run the whole transaction again, or answer with an error."}
 	oneIntent = Remedy{"one-intent",
 		"Create one payment intent for each order without confirming it, and store its ID with a conditional UPDATE. " +
 			"Confirm only that intent, and retrieve it after any error. If it has succeeded, record the payment with another " +
@@ -50,6 +52,11 @@ func (e evidence) remedy(harm string, causes []results.Cause) Remedy {
 	}
 	if e.Asynchronous && !excess(harm) && e.Log.Interrupted() && e.workerWroteNothing() {
 		return Remedy{jobNotRetried.Name, jobNotRetried.Text}
+	}
+	failed := e.Log.Of(trace.Blocked).Last()
+	if failed.Reply.Error != "" && failed.Step.Server == trace.Database && !e.Job &&
+		!e.Asynchronous && e.Log.By(failed.Request).Of(trace.Answered).Last().Done {
+		return heedError
 	}
 	aboutMoney := slices.Contains([]string{chargedTwice, wrongAmount, holdLeftOpen, notRecorded, notPaid}, harm) ||
 		e.Log.With(provider.ReplayedDecline, provider.ReplayedError, provider.Mismatch).Any() && !excess(harm)

@@ -93,6 +93,15 @@ func every(period time.Duration, f func()) func() {
 	}
 }
 
+// inTurns is like every, but the two instances are half a second apart, so that they do not race by themselves.
+func inTurns(f func()) func() {
+	return func() {
+		offset := time.Duration(cache.Incr(ctx, "instances").Val()) * time.Second / 2
+		time.Sleep(time.Until(time.Now().Truncate(time.Second).Add(time.Second + offset)))
+		every(time.Second, f)()
+	}
+}
+
 func audit(id string) {
 	later(20*time.Millisecond, func() { exec(db, "INSERT INTO audit VALUES ($1)", id) })
 }
@@ -269,6 +278,17 @@ var ways = map[string]way{
 		state: func(id string) string { return fmt.Sprint(cache.XLen(ctx, "ORDER_EVENTS_stream_version"+id).Val()) },
 	},
 	"deposit": {credit: func(id string) { deposit(db, id) }},
+	"deposit-again-after-timeout": {credit: func(id string) {
+		done := make(chan error, 1)
+		go func() { done <- try(func() { deposit(db, id) }) }()
+		select {
+		case err := <-done:
+			must(0, err)
+		case <-time.After(4 * time.Second):
+			deposit(db, id)
+		}
+	}},
+	"skips-while-claimed": {credit: func(id string) { _ = try(func() { withClaim(3*time.Second, creditIfNotDone)(id) }) }},
 	"deposit-then-notify": {credit: func(id string) {
 		deposit(db, id)
 		must(cache.Publish(ctx, "deposits", id).Result())
@@ -293,7 +313,7 @@ var ways = map[string]way{
 	"heartbeat": {credit: creditOnce, background: every(2*time.Second, func() {
 		cache.Set(ctx, "worker:"+os.Getenv("PORT"), time.Now().Unix(), time.Minute)
 	})},
-	"workers-race": {credit: enqueue, background: every(100*time.Millisecond, func() {
+	"workers-race": {credit: enqueue, background: inTurns(func() {
 		if number, id := nextJob(db); id != "" {
 			if query[bool](db, "SELECT status = 'new' FROM wallets WHERE id = $1", id) {
 				exec(db, "UPDATE wallets SET balance = balance + 100, status = 'done' WHERE id = $1", id)
