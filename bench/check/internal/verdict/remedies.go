@@ -53,9 +53,7 @@ func (e evidence) remedy(harm string, causes []results.Cause) Remedy {
 	if e.Asynchronous && !excess(harm) && e.Log.Interrupted() && e.workerWroteNothing() {
 		return Remedy{jobNotRetried.Name, jobNotRetried.Text}
 	}
-	failed := e.Log.Of(trace.Blocked).Last()
-	if failed.Reply.Error != "" && failed.Step.Server == trace.Database && !e.Job &&
-		!e.Asynchronous && e.Log.By(failed.Request).Of(trace.Answered).Last().Done {
+	if e.wentOnAfterError() {
 		return heedError
 	}
 	aboutMoney := slices.Contains([]string{chargedTwice, wrongAmount, holdLeftOpen, notRecorded, notPaid}, harm) ||
@@ -81,6 +79,13 @@ func (e evidence) remedy(harm string, causes []results.Cause) Remedy {
 		remedy.Advice += " These writes lack a common transaction: " + strings.Join(separate, "; ")
 	}
 	return remedy
+}
+
+// wentOnAfterError reports whether a request was answered as done although one of its statements had failed.
+func (e evidence) wentOnAfterError() bool {
+	failed := e.Log.Of(trace.Blocked).To(trace.Database).Last()
+	return failed.Reply.Error != "" && !e.Job && !e.Asynchronous &&
+		e.Log.By(failed.Request).Of(trace.Answered).Last().Done
 }
 
 // paymentRemedy recommends a payment intent, unless the service pays with something that has none.

@@ -48,17 +48,7 @@ func (e evidence) needless() func(trace.Event) bool {
 	for _, s := range e.allSteps() {
 		unlikely[s.Shape] = unlikely[s.Shape] || s.Unlikely
 	}
-	// If the outcome is incomplete, the last retry shows why. Otherwise only a retry with an effect matters.
-	idle, incomplete := map[int]bool{}, e.Progress(e.Run) == Incomplete
-	for _, sent := range e.Log.Of(trace.Sent, trace.FollowedUp) {
-		effect := e.Log.By(sent.Request).Where(func(s trace.Event) bool {
-			return s.MovedMoney() || s.Modified() && s.Step.Server != trace.Provider && !e.onLock(s.Step) && !e.Repeated[s.Shape]
-		})
-		afterFault := sent.Kind == trace.FollowedUp && !e.Log.After(sent.Index).Of(trace.Resumed).Any()
-		last := sent.Index == e.Log.Of(sent.Kind).Last().Index
-		repeats := sent.Kind == trace.Sent && (sent.Retry || sent.Closing) || afterFault
-		idle[sent.Request] = repeats && !effect.Any() && (!last || !incomplete)
-	}
+	idle := e.needlessRequests()
 	return func(s trace.Event) bool {
 		switch {
 		case s.Instance == "" || s.Kind == trace.Killed || s.Kind == trace.Restarted:
@@ -70,6 +60,22 @@ func (e evidence) needless() func(trace.Event) bool {
 		}
 		return idle[s.Request] || s.Kind == trace.Executed && unlikely[s.Shape] && !s.ReplyLost
 	}
+}
+
+// needlessRequests marks the retries and follow-ups that have had no effect. If the outcome is incomplete, it keeps the
+// last, which shows why.
+func (e evidence) needlessRequests() map[int]bool {
+	idle, incomplete := map[int]bool{}, e.Progress(e.Run) == Incomplete
+	for _, sent := range e.Log.Of(trace.Sent, trace.FollowedUp) {
+		effect := e.Log.By(sent.Request).Where(func(s trace.Event) bool {
+			return s.MovedMoney() || s.Modified() && s.Step.Server != trace.Provider && !e.onLock(s.Step) && !e.Repeated[s.Shape]
+		})
+		afterFault := sent.Kind == trace.FollowedUp && !e.Log.After(sent.Index).Of(trace.Resumed).Any()
+		last := sent.Index == e.Log.Of(sent.Kind).Last().Index
+		repeats := sent.Kind == trace.Sent && (sent.Retry || sent.Closing) || afterFault
+		idle[sent.Request] = repeats && !effect.Any() && (!last || !incomplete)
+	}
+	return idle
 }
 
 func (e evidence) describe(event trace.Event) string {
