@@ -44,7 +44,7 @@ review: build ## one page for your service (3 min; REVIEW_FLAGS='--config servic
 
 CHECK = $(BIN) check --config bench/check/examples/go/lockcost.yaml --quiet
 
-check: build ## check a small service with two bugs, and then its fixed version (1 min)
+check: build ## check a small service that credits twice, and then its fixed version (2 min)
 	$(CHECK); [ $$? -eq 4 ]
 	FIXED=1 $(CHECK)
 
