@@ -27,7 +27,8 @@ func WriteCheckMarkdown(w io.Writer, r *results.CheckReport, aborted error) erro
 		if !c.Accepted {
 			blocks = append(blocks, sequenceDiagram(c.Timeline))
 		}
-		blocks = append(blocks, "Its names for `--only` and `accept` are `"+strings.Join(c.Findings, "`, `")+"`.")
+		blocks = append(blocks, "To replay it with `--only`, or to tolerate it with `accept`, name `"+
+			strings.Join(c.Findings, "`, `")+"`.")
 	}
 	for _, f := range warnings(r) {
 		blocks = append(blocks, "**Warning** (`"+f.Name+"`): "+literal(f.Causes[0].Text))
@@ -40,7 +41,9 @@ func WriteCheckMarkdown(w io.Writer, r *results.CheckReport, aborted error) erro
 		for _, row := range serialRows(r, false) {
 			rows = append(rows, "| "+row[0]+" | "+literal(row[1])+" |")
 		}
-		blocks = append(blocks, "### What was tested", serialHeading, strings.Join(rows, "\n"))
+		blocks = append(blocks, "### What was tested",
+			"A *schedule* is one order of the steps of two requests, with at most one fault that lockcost injects. "+
+				"Each is compared with this *serial run*, in which the requests come one after the other:", strings.Join(rows, "\n"))
 		rows = []string{"| result | fault | what happens |", "|---|---|---|"}
 		for _, c := range r.Checks {
 			rows = append(rows, fmt.Sprintf("| %s | `%s` | %s |", c.Verdict, c.Name, literal(checkHeading(c))))

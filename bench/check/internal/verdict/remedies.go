@@ -15,8 +15,8 @@ type Remedy struct{ Name, Advice string }
 
 var (
 	conditionalWrite = Remedy{"conditional-write",
-		"Write only if a conditional UPDATE, such as … WHERE NOT done, or an INSERT under a unique key has changed a row, " +
-			"and make all writes in that one transaction. No lock, claim or marker may decide in its place."}
+		"Begin a transaction with a conditional UPDATE, such as … WHERE NOT done, or with an INSERT under a unique key. " +
+			"Make the other writes in that transaction, and only if that statement has changed a row. Do not rely on a lock."}
 	atomicUpdate = Remedy{"atomic-update",
 		"Let the database compute the new value, as in SET n = n + 1, or read the row with FOR UPDATE, and make all " +
 			"writes in that one transaction."}
