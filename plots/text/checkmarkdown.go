@@ -43,7 +43,8 @@ func WriteCheckMarkdown(w io.Writer, r *results.CheckReport, aborted error) erro
 		}
 		blocks = append(blocks, "### What was tested",
 			"A *schedule* is one order of the steps of two requests, with at most one fault that lockcost injects. "+
-				"Each is compared with this *serial run*, in which the requests come one after the other:", strings.Join(rows, "\n"))
+				"Each is compared with this *serial run*, in which the requests come one after the other:",
+			strings.Join(rows, "\n"))
 		rows = []string{"| result | fault | what happens |", "|---|---|---|"}
 		for _, c := range r.Checks {
 			rows = append(rows, fmt.Sprintf("| %s | `%s` | %s |", c.Verdict, c.Name, literal(checkHeading(c))))
