@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"slices"
 	"time"
 
@@ -45,11 +46,12 @@ func (r *Runner) warmUp(ctx context.Context, in *service.Instance) (*trial, erro
 			deadline = time.Now().Add(r.Timeout) // the instance is up, so the shorter timeout applies
 		}
 		// A queue may not exist yet, and then drops the request. So a long wait for one effect is cut into several.
-		t, err := r.probe(ctx, in, min(time.Until(deadline), max(watchWindow, time.Since(start)/2)))
+		t, err := r.probe(ctx, in, max(watchWindow, 2*r.Profile.Settle, time.Since(start)/2))
 		if err == nil && !t.servedBy(in) && in.Running() && time.Since(start) < r.Timeout && !r.standby[in] {
 			if err := t.close(ctx); err != nil { // the other instance's worker has done it
 				return nil, err
 			}
+			_ = poll.Sleep(ctx, rand.N(r.Profile.Settle)) // or its poller would always be the next to look
 			continue
 		}
 		switch {
