@@ -4,6 +4,7 @@ import (
 	"context"
 	"database/sql"
 	"fmt"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -245,6 +246,13 @@ func (f *fixture) backup(t *testing.T) *sql.Conn {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { c.Close() })
+	var version string
+	if err := c.QueryRowContext(t.Context(), "SELECT VERSION()").Scan(&version); err != nil {
+		t.Fatal(err)
+	}
+	if !strings.Contains(version, "MariaDB") {
+		t.Skip("only MariaDB can block commits alone")
+	}
 	for _, stage := range []string{"START", "BLOCK_COMMIT"} {
 		if _, err := c.ExecContext(t.Context(), "BACKUP STAGE "+stage); err != nil {
 			t.Fatal(err)

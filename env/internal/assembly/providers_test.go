@@ -2,6 +2,7 @@ package assembly_test
 
 import (
 	"errors"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -118,7 +119,8 @@ func testLedgerAccounts(t *testing.T, s *env.Stack) {
 	_, addr, _ := strings.Cut(s.Ledger, "@")
 	for _, user := range []string{"root", "lockcost", "nobody", "mariadb.sys"} {
 		err := env.ExecLedger(t.Context(), user+"@"+addr)
-		if err == nil || !strings.Contains(err.Error(), "denied") && !strings.Contains(err.Error(), "locked") {
+		// MySQL 8.4 answers some unknown users with the name of an authentication plugin that it has not loaded.
+		if err == nil || !regexp.MustCompile("denied|locked|is not loaded").MatchString(err.Error()) {
 			t.Errorf("%s without a password: %v", user, err)
 		}
 	}
