@@ -110,7 +110,7 @@ func TestWriteCheckMarkdown_Golden(t *testing.T) {
 	resultstest.Golden(t, "check.markdown", checkMarkdown(t, checkReport()))
 }
 
-// Whatever the service prints, it adds no line and no markup to the page or to a diagram.
+// Text from the service must not inject lines or markup into the page or a diagram.
 func TestWriteCheckMarkdown_Escaping(t *testing.T) {
 	const hostile = "x\n```\n# [a](http://b) <img> `c` | %% ; end: $$d$$ &#96; ~e~ @f"
 	r := checkReport()

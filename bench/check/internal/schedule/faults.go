@@ -295,7 +295,8 @@ func planReplyLost(k Known) Plan {
 
 func persists(s Schedule) bool { return s.At.Event.MayPersist() }
 
-// planStepFails leaves out the calls to the provider. If that is unreachable, the error handler has its servers anyway.
+// planStepFails omits calls to the provider. The unreachable fault covers them, because it leaves Redis and the
+// database available to the error handler.
 func planStepFails(k Known) Plan {
 	return Plan{Schedules: k.everywhere(func(s Schedule) bool {
 		return s.At.Event.Step.Server != trace.Provider && intercepted(s)

@@ -60,8 +60,9 @@ func (t *trial) skipUntil(ctx context.Context, at time.Duration) error {
 	return t.remove(ctx, due, trace.LeaseEnded)
 }
 
-// outwait skips the time until the first of the keys to which waitsFor says yes has expired. It reports whether there
-// was such a key. It skips no lease that is too long to wait for, or that its holder keeps renewing.
+// outwait finds the key that expires first among those for which waitsFor returns true, and deletes it together with
+// the keys that would expire before it. It reports whether it found one. It ignores keys with a TTL of verdict.MaxLease
+// or more, and does nothing once a lock has been seen to be renewed.
 func (t *trial) outwait(ctx context.Context, waitsFor func(trace.LiveKey) bool) (bool, error) {
 	keys := t.expiring()
 	i := slices.IndexFunc(keys, func(k trace.LiveKey) bool { return k.TTL < verdict.MaxLease && waitsFor(k) })

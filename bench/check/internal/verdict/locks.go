@@ -67,7 +67,7 @@ type Claim struct {
 	Lock Lock
 }
 
-// Claims returns the claims at the end of a run.
+// Claims returns the keys that requests have acquired during a run, and that still exist at its end.
 func (p *Profile) Claims(run trace.Run) (claims []Claim) {
 	live := run.Log.Keys()
 	for _, t := range p.tenures(run) {

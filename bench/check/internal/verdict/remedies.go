@@ -9,8 +9,8 @@ import (
 	"lockcost/results"
 )
 
-// Remedy is a change to the service that cures a harm whatever the fault. Mending only the cause, such as a lock that
-// is released too early, would often leave the same harm to the next fault.
+// Remedy is a change to the service that prevents a failure under any fault. Fixing only the immediate cause, such as
+// an early release of the lock, often lets another fault produce the same failure.
 type Remedy struct{ Name, Advice string }
 
 var (
