@@ -194,12 +194,12 @@ func report(b *testing.B, record *results.Record, name string, metric results.Sp
 // startBenchStack connects to the servers in the LOCKCOST_* variables, as lockcost env sets
 // them, or else starts those that the plan needs.
 func startBenchStack(ctx context.Context, plan cost.Plan) (*env.Stack, error) {
-	provider, err := serverflags.FromEnvironment()
+	backend, err := serverflags.FromEnvironment()
 	if err != nil {
 		return nil, err
 	}
-	if provider != nil {
-		stack, err := provider.Start(ctx, plan.Spec())
+	if backend != nil {
+		stack, err := backend.Start(ctx, plan.Spec())
 		if err == nil {
 			stack.Pinned, err = placement.Parse(os.Getenv("LOCKCOST_SERVER_CPUS")) // set by lockcost env
 		}
@@ -210,7 +210,7 @@ func startBenchStack(ctx context.Context, plan cost.Plan) (*env.Stack, error) {
 		spec.Replicas, spec.Sentinels = 1, 3
 	}
 	spec.Pin = placement.Current().Pin()
-	return process.Provider{}.Start(ctx, spec)
+	return process.Backend{}.Start(ctx, spec)
 }
 
 func TestBenchmarks_EachRepetitionIsMeasured(t *testing.T) {

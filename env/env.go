@@ -1,5 +1,5 @@
-// Package env describes a stack, which is a set of running servers. A Provider turns a Spec into a
-// Stack; the subpackages have providers that start servers or connect to existing ones. The package
+// Package env describes a stack, which is a set of running servers. A Backend turns a Spec into a
+// Stack; the subpackages have backends that start servers or connect to existing ones. The package
 // deals with processes, ports, readiness and faults, but not with locks or latency.
 package env
 
@@ -12,7 +12,7 @@ import (
 
 // Stack is a running stack. Its addresses are host:port.
 type Stack struct {
-	Provider string // process, container, external
+	Backend string // process, container, external
 	// Owned reports whether lockcost started the servers and may reconfigure them.
 	Owned  bool
 	Redis  Redis
@@ -28,10 +28,10 @@ type Stack struct {
 	// Pinned lists the CPUs to which the servers are pinned. It is empty if they are not pinned, or
 	// were not started by lockcost.
 	Pinned []int
-	// Faults pauses, kills and restarts nodes. It is nil if the provider
+	// Faults pauses, kills and restarts nodes. It is nil if the backend
 	// cannot.
 	Faults Faults
-	// Delayer is nil unless Spec.Delays was set and the provider supports it.
+	// Delayer is nil unless Spec.Delays was set and the backend supports it.
 	Delayer Delayer
 	// Network is nil unless Spec.Network was set.
 	Network Network
@@ -97,8 +97,8 @@ type Faults interface {
 	Restart(ctx context.Context, node string) (Node, error)
 }
 
-// Provider starts or finds a stack.
-type Provider interface {
+// Backend starts or finds a stack.
+type Backend interface {
 	// Start returns when the stack is ready: every replica is online, the Sentinels agree, the ledger
 	// answers, and the lock services accept requests. If it fails, it removes everything it started.
 	Start(ctx context.Context, spec Spec) (*Stack, error)

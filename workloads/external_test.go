@@ -30,8 +30,8 @@ func TestPath_ExternalServers(t *testing.T) {
 	for _, v := range processtest.Versions() {
 		t.Run(v.Name, func(t *testing.T) {
 			t.Parallel() // Sentinel refreshes INFO only every ten seconds
-			provider, admin := startExternalServers(t, v)
-			stack := envtest.AwaitStart(t, provider, env.Spec{Replicas: 1, Sentinels: 1})
+			backend, admin := startExternalServers(t, v)
+			stack := envtest.AwaitStart(t, backend, env.Spec{Replicas: 1, Sentinels: 1})
 			settings := Settings{
 				Prefix: "lockcost:test:", Workers: 4,
 				LockSettings: LockSettings{
@@ -56,9 +56,9 @@ func TestPath_ExternalServers(t *testing.T) {
 	}
 }
 
-// startExternalServers starts a primary, a replica and a Sentinel. It returns a provider
+// startExternalServers starts a primary, a replica and a Sentinel. It returns a backend
 // with restricted users, and admin credentials.
-func startExternalServers(t *testing.T, v processtest.Version) (provider external.Provider, admin env.Redis) {
+func startExternalServers(t *testing.T, v processtest.Version) (backend external.Backend, admin env.Redis) {
 	t.Helper()
 	ca := processtest.NewAuthority(t, time.Now().Add(time.Hour))
 	secure := ca.Redis(t, "yes", "127.0.0.1")
@@ -71,12 +71,12 @@ func startExternalServers(t *testing.T, v processtest.Version) (provider externa
 		"sentinel monitor mymaster "+hostSpacePort(t, primary)+" 1", "sentinel auth-pass mymaster of-admin",
 		"user watcher on >of-watcher resetchannels "+sentinelACL)...)
 	cert, key := ca.Issue(t, time.Now().Add(time.Hour))
-	provider = external.Provider{
+	backend = external.Backend{
 		Redis:     "rediss://app:of-app@" + primary,
 		Sentinels: []string{"rediss://watcher:of-watcher@" + sentinel},
 		TLS:       env.TLSOptions{CA: ca.File, Cert: cert, Key: key},
 	}
-	return provider, env.Redis{Sentinels: []string{sentinel}, Replicas: []string{replica}, Password: "of-admin",
+	return backend, env.Redis{Sentinels: []string{sentinel}, Replicas: []string{replica}, Password: "of-admin",
 		SentinelPassword: "of-admin"}
 }
 

@@ -19,7 +19,7 @@ import (
 // secured is a Redis that requires a client certificate, has a certificate for another name
 // than its address, and has its password in a file.
 type secured struct {
-	provider external.Provider
+	backend  external.Backend
 	settings []string // for further servers
 	admin    env.Redis
 }
@@ -44,11 +44,11 @@ func startSecured(t *testing.T, more ...string) secured {
 	addr := processtest.Redis(t, append(more, s.settings...)...)
 	s.admin = env.Redis{Primary: addr, Password: "of-admin",
 		TLS: &tls.Config{InsecureSkipVerify: true, Certificates: []tls.Certificate{pair}}}
-	s.provider = external.Provider{
+	s.backend = external.Backend{
 		Redis: "rediss://app@" + addr, PasswordFile: filepath.Join(t.TempDir(), "password"),
 		TLS: env.TLSOptions{CA: ca.File, Cert: cert, Key: key, ServerName: "redis.example"},
 	}
-	writeFile(t, s.provider.PasswordFile, "first\n")
+	writeFile(t, s.backend.PasswordFile, "first\n")
 	return s
 }
 
@@ -71,7 +71,7 @@ func (s secured) do(t *testing.T, addr string, args ...any) {
 func (s secured) stack(t *testing.T) (stack *env.Stack) {
 	t.Helper()
 	envtest.Eventually(t, "connect", func() (err error) {
-		stack, err = s.provider.Start(t.Context(), env.Spec{})
+		stack, err = s.backend.Start(t.Context(), env.Spec{})
 		return err
 	})
 	return stack
@@ -104,7 +104,7 @@ func (s secured) testNewPassword(t *testing.T, specs ...string) {
 		}
 	}
 	lockAll("at first")
-	writeFile(t, s.provider.PasswordFile, "second\n")
+	writeFile(t, s.backend.PasswordFile, "second\n")
 	for _, addr := range append(stack.Redis.Addrs(), stack.RedlockNodes...) {
 		s.do(t, addr, "acl", "setuser", "app", "resetpass", ">second")
 		s.do(t, addr, "client", "kill", "user", "app")
@@ -114,21 +114,21 @@ func (s secured) testNewPassword(t *testing.T, specs ...string) {
 
 func TestTLS_Sentinel(t *testing.T) {
 	s := startSecured(t)
-	s.provider.Sentinels = []string{"rediss://:of-admin@" + processtest.Sentinel(t, append(s.settings[:len(s.settings)-1],
+	s.backend.Sentinels = []string{"rediss://:of-admin@" + processtest.Sentinel(t, append(s.settings[:len(s.settings)-1],
 		"sentinel monitor mymaster "+hostSpacePort(t, s.admin.Primary)+" 1", "sentinel auth-pass mymaster of-admin")...)}
 	s.testNewPassword(t, append(redisLibraries, "setnx")...)
 }
 
 func TestTLS_SkipVerify(t *testing.T) {
 	s := startSecured(t)
-	s.provider.TLS.CA, s.provider.TLS.ServerName, s.provider.TLS.SkipVerify = "", "", true
+	s.backend.TLS.CA, s.backend.TLS.ServerName, s.backend.TLS.SkipVerify = "", "", true
 	s.testNewPassword(t, append(redisLibraries, "setnx")...)
 }
 
 func TestTLS_Redlock(t *testing.T) {
 	s := startSecured(t)
 	for range 3 {
-		s.provider.RedlockNodes = append(s.provider.RedlockNodes, processtest.Redis(t, s.settings...))
+		s.backend.RedlockNodes = append(s.backend.RedlockNodes, processtest.Redis(t, s.settings...))
 	}
 	s.testNewPassword(t, "redlock")
 }

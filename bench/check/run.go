@@ -1,6 +1,7 @@
 package check
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -20,7 +21,7 @@ import (
 // cancellation or an error it returns what it has found until then, or nil if the search had not begun. An error of
 // one of the user's commands is an *OutputError.
 func Run(
-	ctx context.Context, plan Plan, servers env.Provider, progress func(experiment.Progress),
+	ctx context.Context, plan Plan, servers env.Backend, progress func(experiment.Progress),
 ) (_ *results.CheckReport, err error) {
 	progress(experiment.Progress{Step: "starting the servers"})
 	stack, err := servers.Start(ctx, plan.Spec())
@@ -44,8 +45,7 @@ func Run(
 	}
 	s := &search{plan: plan, runner: schedule.NewRunner(svc), progress: progress}
 	if err = svc.SetUp(ctx); err == nil {
-		progress(experiment.Progress{Step: "starting the service and recording serial runs"})
-		err = s.runner.Learn(ctx)
+		err = s.runner.Learn(ctx, func(stage string) { progress(experiment.Progress{Step: stage}) })
 	}
 	var schema verdict.Schema
 	if err == nil { // only now, because the service may create its tables when it starts
@@ -92,7 +92,7 @@ type task struct {
 // run plays the likely schedules of each fault, and then the unlikely ones. Those that it does not get to stay counted
 // as not reached.
 func (s *search) run(ctx context.Context) (err error) {
-	s.deadline = time.Now().Add(s.plan.budget())
+	s.deadline = time.Now().Add(s.budget())
 	s.judgeSerialRun()
 	var unlikely []task
 	faults := s.faults()
@@ -119,6 +119,11 @@ func (s *search) run(ctx context.Context) (err error) {
 		return err
 	}
 	return s.play(ctx, unlikely, 0)
+}
+
+// budget returns the time after which no further schedule is begun.
+func (s *search) budget() time.Duration {
+	return cmp.Or(s.plan.Budget, 10*time.Minute+60*s.plan.Recovery+400*s.runner.Profile.Settle)
 }
 
 // judgeSerialRun compares the serial run of two requests with what the user expects of it.
@@ -242,7 +247,7 @@ func (s *search) play(ctx context.Context, tasks []task, later int) error {
 		done, left := len(s.results), len(tasks)-i+later
 		p := experiment.Progress{Step: t.fault.Name, Unit: "schedules", Done: done, Total: done + left}
 		if done > 0 {
-			each := (s.plan.budget() - time.Until(s.deadline)) / time.Duration(done)
+			each := (s.budget() - time.Until(s.deadline)) / time.Duration(done)
 			p.Remaining = min(each*time.Duration(left), time.Until(s.deadline))
 		}
 		s.progress(p)

@@ -96,7 +96,7 @@ func (l ledger) Start(ctx context.Context, spec env.Spec) (*env.Stack, error) {
 	if strings.Contains(l.traits, "postgres") {
 		spec.LedgerService = postgres.Servers
 	}
-	return servers.Provider{}.Start(ctx, spec)
+	return servers.Backend{}.Start(ctx, spec)
 }
 
 func run(ctx context.Context, t *testing.T, p Plan, progress func(experiment.Progress)) (*results.CheckReport, error) {
@@ -370,7 +370,7 @@ func TestRun_ServiceErrors(t *testing.T) {
 			p := shop(t, "")
 			p.Timeout = 5 * time.Second
 			test.change(&p)
-			_, err := Run(t.Context(), p, servers.Provider{}, silent)
+			_, err := Run(t.Context(), p, servers.Backend{}, silent)
 			processtest.SkipIfMissing(t, err)
 			failed, ok := errors.AsType[*OutputError](err)
 			if !ok || !regexp.MustCompile(test.message).MatchString(failed.Message) ||

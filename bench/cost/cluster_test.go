@@ -17,7 +17,7 @@ func TestRun_ExternalCluster(t *testing.T) {
 	envtest.Long(t)
 	for _, v := range []processtest.Version{processtest.Installed, processtest.NewestValkey()} {
 		t.Run(v.Name, func(t *testing.T) {
-			stack := envtest.StartWith(t, process.Provider{RedisServer: v.Program(t)},
+			stack := envtest.StartWith(t, process.Backend{RedisServer: v.Program(t)},
 				env.Spec{Topology: env.TopologyCluster, Replicas: 1}, processtest.SkipIfMissing)
 			record := runDefaultPaths(t, stack.Redis.Shards[1].Replicas[0], allPaths)
 			if got, want := text.Headline(record), "Cluster, 3 shards with 1 replica each"; !strings.Contains(got, want) {

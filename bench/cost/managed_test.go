@@ -23,7 +23,7 @@ import (
 // connect returns a stack that knows the server only by its address.
 func connect(t *testing.T, addr string) *env.Stack {
 	t.Helper()
-	return envtest.StartWith(t, external.Provider{Redis: addr}, env.Spec{}, processtest.SkipIfMissing)
+	return envtest.StartWith(t, external.Backend{Redis: addr}, env.Spec{}, processtest.SkipIfMissing)
 }
 
 // startReplicated starts a primary with the settings, attaches a replica, and returns the

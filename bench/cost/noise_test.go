@@ -159,7 +159,7 @@ func TestMeasure_SnapshotIsNoNoise(t *testing.T) {
 // The user's Redis may be one of the other processes.
 func TestMeasure_OnlyTheDriverWithUsersServers(t *testing.T) {
 	plan, stack := noisePlan(t)
-	users := &env.Stack{Provider: "external", Redis: stack.Redis}
+	users := &env.Stack{Backend: "external", Redis: stack.Redis}
 	run := measureWithFault(t, users, plan, beforeRun, func() { envtest.Disturb(t, 1) })
 	if want := (results.Noise{WindowNS: run.WindowNS, DriverPauseRatio: run.DriverPauseRatio}); run.Noise != want {
 		t.Errorf("got the noise %+v, want only that of the driver", run.Noise)

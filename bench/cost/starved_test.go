@@ -33,7 +33,7 @@ func starvedWorker() reexec.Worker {
 		if err := syscall.Setpriority(syscall.PRIO_PGRP, 0, 10); err != nil {
 			return err
 		}
-		run, err := measureStarved(ctx, &env.Stack{Provider: "external", Redis: redis})
+		run, err := measureStarved(ctx, &env.Stack{Backend: "external", Redis: redis})
 		if err != nil {
 			return err
 		}

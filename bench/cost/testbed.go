@@ -151,7 +151,7 @@ func (t *Testbed) Close(ctx context.Context) error {
 // Plan returns the plan in the form that a record stores, together with what is known about the servers.
 func (t *Testbed) Plan() results.Plan {
 	plan := t.plan.record()
-	plan.Env = t.stack.Provider
+	plan.Env = t.stack.Backend
 	plan.Replicas = t.replicas
 	plan.Sentinels = len(t.stack.Redis.Sentinels)
 	plan.NotRun = t.skipped

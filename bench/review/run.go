@@ -23,7 +23,7 @@ const matrixDir = "matrix"
 // review holds the state of one call of Run.
 type review struct {
 	plan         Plan
-	servers      env.Provider
+	servers      env.Backend
 	dir          *store.Dir[analysis.Review]
 	record       *analysis.Review
 	watch        func(experiment.Progress)
@@ -52,7 +52,7 @@ var hotKeyStage = stage{"waiting for the hot keys", 40, 60, (*review).measureHot
 // Run runs a valid plan on servers that it starts. Each stage saves its measurements in a subdirectory of
 // dir, from which a later call resumes. The returned review is nil if Run fails before the first stage.
 func Run(
-	ctx context.Context, plan Plan, servers env.Provider, dir *store.Dir[analysis.Review],
+	ctx context.Context, plan Plan, servers env.Backend, dir *store.Dir[analysis.Review],
 	previous *analysis.Review, watch func(experiment.Progress),
 ) (*analysis.Review, error) {
 	if previous != nil && previous.Service.ClientConfigSHA256 != plan.ClientConfigSHA256 {
@@ -112,7 +112,7 @@ func newRecord(plan Plan) *analysis.Review {
 
 // observe tries out the lock library that the service uses, if any, and records its behavior in p.Paths. A
 // missing library or a mistake in its configuration file is thus reported before anything is measured.
-func (p *Plan) observe(ctx context.Context, servers env.Provider) (err error) {
+func (p *Plan) observe(ctx context.Context, servers env.Backend) (err error) {
 	if !p.library() {
 		return nil
 	}

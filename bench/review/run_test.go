@@ -41,7 +41,7 @@ func TestRun_CanceledInSecondStage(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 
-	record, err := Run(ctx, plan, process.Provider{}, dir, nil, func(experiment.Progress) {
+	record, err := Run(ctx, plan, process.Backend{}, dir, nil, func(experiment.Progress) {
 		if store.Failovers.ExistsIn(dir.Path(matrixDir)) {
 			cancel()
 		}

@@ -30,7 +30,7 @@ func TestStart_EngineUnavailable(t *testing.T) {
 	} {
 		t.Run(host, func(t *testing.T) {
 			t.Setenv("DOCKER_HOST", host)
-			_, err := containertest.Provider().Start(t.Context(), env.Spec{})
+			_, err := containertest.Backend().Start(t.Context(), env.Spec{})
 			var unavailable *container.UnavailableError
 			if !errors.As(err, &unavailable) || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "\n") {
 				t.Errorf("got %v, want an UnavailableError with %q", err, want)
@@ -64,20 +64,20 @@ func TestStart_MissingImage(t *testing.T) {
 	docker(t)
 	const image = "localhost:1/lockcost-test:missing"
 	for name, c := range map[string]struct {
-		breakImage func(p *container.Provider)
+		breakImage func(p *container.Backend)
 		affected   env.Spec
 		unaffected env.Spec
 	}{
-		"Redis": {func(p *container.Provider) {
+		"Redis": {func(p *container.Backend) {
 			p.RedisImage = image
 		}, env.Spec{NoRedis: true, RedlockNodes: 1}, env.Spec{NoRedis: true, Services: env.Services{etcd.Servers: 1}}},
-		"ledger":    {func(p *container.Provider) { p.LedgerImage = image }, allKinds, env.Spec{}},
-		"etcd":      {func(p *container.Provider) { p.ServiceImages["etcd"] = image }, allKinds, env.Spec{}},
-		"ZooKeeper": {func(p *container.Provider) { p.ServiceImages["zookeeper"] = image }, allKinds, env.Spec{}},
+		"ledger":    {func(p *container.Backend) { p.LedgerImage = image }, allKinds, env.Spec{}},
+		"etcd":      {func(p *container.Backend) { p.ServiceImages["etcd"] = image }, allKinds, env.Spec{}},
+		"ZooKeeper": {func(p *container.Backend) { p.ServiceImages["zookeeper"] = image }, allKinds, env.Spec{}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var steps []string
-			p := containertest.Provider(etcd.Servers, zookeeper.Servers)
+			p := containertest.Backend(etcd.Servers, zookeeper.Servers)
 			p.Progress = func(s string) { steps = append(steps, s) }
 			c.breakImage(&p)
 			_, err := p.Start(t.Context(), c.affected)
@@ -104,7 +104,7 @@ func TestStart_MissingImage(t *testing.T) {
 
 func TestStart_UnusableImage(t *testing.T) {
 	cli := docker(t)
-	base := containertest.Provider(etcd.Servers, zookeeper.Servers)
+	base := containertest.Backend(etcd.Servers, zookeeper.Servers)
 	redis := func(command string) string { return commit(t, cli, base.RedisImage, command) }
 	script := func(body string) string {
 		const path = "/usr/local/sbin/redis-server"
@@ -136,7 +136,7 @@ func TestStart_UnusableImage(t *testing.T) {
 			[]string{"primary", "exited: exit status 3", "crashing"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			p := containertest.Provider()
+			p := containertest.Backend()
 			p.RedisImage, p.ServiceImages = c.image, map[string]string{"etcd": c.image, "zookeeper": c.image}
 			s, err := p.WithTimeout(5*time.Second).Start(t.Context(), c.spec)
 			if err == nil {

@@ -28,12 +28,12 @@ import (
 	"github.com/moby/moby/client"
 )
 
-// readyTimeout bounds startup, excluding image pulls. MySQL needs about 10 s to create its
-// system tables.
-const readyTimeout = time.Minute
+// readyTimeout bounds startup, excluding image pulls. On a busy machine, MySQL needs most of a minute to create its
+// system tables, and ZooKeeper as long to elect a leader.
+const readyTimeout = 2 * time.Minute
 
-// Provider starts stacks in containers. The zero value is ready.
-type Provider struct {
+// Backend starts stacks in containers. The zero value is ready.
+type Backend struct {
 	// RedisImage is the image for Redis and Sentinel. "" means
 	// $LOCKCOST_REDIS_IMAGE, or else DefaultRedisImage.
 	RedisImage string
@@ -50,13 +50,13 @@ type Provider struct {
 	timeout time.Duration // 0 means readyTimeout
 }
 
-var _ env.Provider = Provider{}
+var _ env.Backend = Backend{}
 
-// Start pulls missing images, starts the servers of spec, and waits up to a minute until
+// Start pulls missing images, starts the servers of spec, and waits up to two minutes until
 // they are ready. It returns an *UnavailableError if there is no Docker engine and a
 // *MissingImageError if a pull fails. Other errors name the server that was not ready and
 // include the tail of its log.
-func (p Provider) Start(ctx context.Context, spec env.Spec) (*env.Stack, error) {
+func (p Backend) Start(ctx context.Context, spec env.Spec) (*env.Stack, error) {
 	if err := spec.Check(); err != nil {
 		return nil, err
 	}
@@ -84,7 +84,7 @@ func (p Provider) Start(ctx context.Context, spec env.Spec) (*env.Stack, error) 
 	if err != nil {
 		return nil, err
 	}
-	s.Provider = "container"
+	s.Backend = "container"
 	s.Notes = append(s.Notes, p.note(ctx, cli, spec))
 	if slices.ContainsFunc(s.Nodes, func(n env.Node) bool { return n.PID != 0 }) { // false if the engine runs in a VM
 		s.Pinned = spec.Pin
@@ -94,7 +94,7 @@ func (p Provider) Start(ctx context.Context, spec env.Spec) (*env.Stack, error) 
 
 // engine connects to Docker, pulls missing images and prunes orphaned stacks. dir is the
 // engine's state directory.
-func (p Provider) engine(ctx context.Context, spec env.Spec) (cli *client.Client, dir string, err error) {
+func (p Backend) engine(ctx context.Context, spec env.Spec) (cli *client.Client, dir string, err error) {
 	if cli, err = findEngine(ctx); err != nil {
 		return nil, "", err
 	}
@@ -113,7 +113,7 @@ func (p Provider) engine(ctx context.Context, spec env.Spec) (cli *client.Client
 	return cli, dir, context.Cause(ctx)
 }
 
-func (p Provider) progress(step string) {
+func (p Backend) progress(step string) {
 	if p.Progress != nil {
 		p.Progress(step)
 	}

@@ -13,8 +13,8 @@ import (
 func TestStart_ContainerIDs(t *testing.T) {
 	cli := docker(t)
 	s := containertest.Start(t, allKinds)
-	if s.Provider != "container" {
-		t.Errorf("Provider = %q, want container", s.Provider)
+	if s.Backend != "container" {
+		t.Errorf("Backend = %q, want container", s.Backend)
 	}
 	for _, n := range s.Nodes {
 		found, err := cli.ContainerInspect(t.Context(), n.Container, client.ContainerInspectOptions{})
@@ -33,7 +33,7 @@ func TestStart_ContainerIDs(t *testing.T) {
 
 // In Apache's image, ZooKeeper is in another directory than in Debian.
 func TestStart_ApacheZooKeeperLayout(t *testing.T) {
-	p := containertest.Provider(zookeeper.Servers)
+	p := containertest.Backend(zookeeper.Servers)
 	p.ServiceImages["zookeeper"] = commit(t, docker(t), p.ServiceImages["zookeeper"], `lib=/apache-zookeeper-3.8.0-bin/lib
 		[ ! -e /usr/share/java/zookeeper.jar ] || {
 			mkdir -p $lib

@@ -24,7 +24,7 @@ func Clean(ctx context.Context) (removed int, err error) {
 }
 
 // WithTimeout sets the time limit of a start.
-func (p Provider) WithTimeout(d time.Duration) Provider {
+func (p Backend) WithTimeout(d time.Duration) Backend {
 	p.timeout = d
 	return p
 }

@@ -45,7 +45,7 @@ func (e *MissingImageError) Error() string {
 		"for postgres, build with --packages postgresql and another --tag", e.Image, e.Reason, local)
 }
 
-func (p Provider) image(k env.Kind, service *env.Service) string {
+func (p Backend) image(k env.Kind, service *env.Service) string {
 	switch {
 	case service != nil:
 		return cmp.Or(p.ServiceImages[service.Name], os.Getenv(service.Variable("_IMAGE")), service.Image)
@@ -56,7 +56,7 @@ func (p Provider) image(k env.Kind, service *env.Service) string {
 }
 
 // images returns the images that spec needs, without duplicates.
-func (p Provider) images(spec env.Spec) (list []string) {
+func (p Backend) images(spec env.Spec) (list []string) {
 	if !spec.NoRedis || spec.RedlockNodes > 0 {
 		list = append(list, p.image(env.KindRedis, nil))
 	}
@@ -71,7 +71,7 @@ func (p Provider) images(spec env.Spec) (list []string) {
 }
 
 // note describes the engine and the images in one sentence.
-func (p Provider) note(ctx context.Context, cli *client.Client, spec env.Spec) string {
+func (p Backend) note(ctx context.Context, cli *client.Client, spec env.Spec) string {
 	engine, _ := cli.ServerVersion(ctx, client.ServerVersionOptions{})
 	var from []string
 	for _, image := range p.images(spec) {
@@ -86,7 +86,7 @@ func (p Provider) note(ctx context.Context, cli *client.Client, spec env.Spec) s
 
 // ensure pulls an image if it is missing, and checks that the engine's machine
 // can run it.
-func (p Provider) ensure(ctx context.Context, cli *client.Client, image string) error {
+func (p Backend) ensure(ctx context.Context, cli *client.Client, image string) error {
 	found, err := inspect(ctx, cli, image)
 	if errdefs.IsNotFound(err) {
 		p.progress("pulling " + image)

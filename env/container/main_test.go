@@ -40,7 +40,7 @@ func TestMain(m *testing.M) {
 	case nobody:
 		err := syscall.Setuid(65534)
 		if err == nil {
-			_, err = container.Provider{}.Start(context.Background(), env.Spec{})
+			_, err = container.Backend{}.Start(context.Background(), env.Spec{})
 		}
 		fmt.Println(err)
 	default:
@@ -49,7 +49,7 @@ func TestMain(m *testing.M) {
 }
 
 func drive() error {
-	s, err := containertest.Provider(allKinds.Services.Enabled()...).Start(context.Background(), allKinds)
+	s, err := containertest.Backend(allKinds.Services.Enabled()...).Start(context.Background(), allKinds)
 	if err != nil {
 		return err
 	}

@@ -69,7 +69,7 @@ func TestPrune_KilledDriver(t *testing.T) {
 
 	nodes, kill = startDriver(t)
 	kill()
-	p := containertest.Provider()
+	p := containertest.Backend()
 	steps := []string(nil)
 	p.Progress = func(step string) { steps = append(steps, step) }
 	s := containertest.StartWith(t, p, env.Spec{})
@@ -133,7 +133,7 @@ func TestStart_CanceledCleansUp(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		exited := make(chan error, 1)
 		go func() {
-			s, err := containertest.Provider(allKinds.Services.Enabled()...).Start(ctx, allKinds)
+			s, err := containertest.Backend(allKinds.Services.Enabled()...).Start(ctx, allKinds)
 			if err == nil {
 				_ = s.Close()
 			}

@@ -29,7 +29,7 @@ const Timeout = 30 * time.Second
 
 // StartWith starts a stack and closes it when the test ends. It passes the startup error
 // to skip, which may skip the test.
-func StartWith(t testing.TB, p env.Provider, spec env.Spec, skip func(testing.TB, error)) *env.Stack {
+func StartWith(t testing.TB, p env.Backend, spec env.Spec, skip func(testing.TB, error)) *env.Stack {
 	t.Helper()
 	s, err := p.Start(t.Context(), spec)
 	skip(t, err)
@@ -46,7 +46,7 @@ func StartWith(t testing.TB, p env.Provider, spec env.Spec, skip func(testing.TB
 
 // AwaitStart tries to start a stack on external servers until it succeeds, because new servers need a moment to find
 // each other.
-func AwaitStart(t testing.TB, p env.Provider, spec env.Spec) (s *env.Stack) {
+func AwaitStart(t testing.TB, p env.Backend, spec env.Spec) (s *env.Stack) {
 	t.Helper()
 	Eventually(t, "the servers are ready", func() (err error) {
 		s, err = p.Start(t.Context(), spec)

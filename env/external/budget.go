@@ -10,7 +10,7 @@ import (
 )
 
 // addBudgets reads the connection limit of each server.
-func (p Provider) addBudgets(ctx context.Context, s *env.Stack) error {
+func (p Backend) addBudgets(ctx context.Context, s *env.Stack) error {
 	s.Budgets = map[env.Kind]env.Budget{}
 	for _, n := range s.Nodes {
 		var server string

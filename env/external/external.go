@@ -21,10 +21,10 @@ import (
 // DefaultMasterName is the Sentinels' usual name for their primary.
 const DefaultMasterName = "mymaster"
 
-// Provider finds a stack at given addresses. An address is host:port, a URL
+// Backend finds a stack at given addresses. An address is host:port, a URL
 // redis://user:password@host:port/db, or rediss:// for TLS. Valkey's valkey:// and valkeys:// mean the same. A Redis
 // server can also be unix:///path.
-type Provider struct {
+type Backend struct {
 	// Redis is the primary, or any node of a Redis Cluster. With Sentinels it supplies only
 	// the credentials, and may be "".
 	Redis string
@@ -56,10 +56,10 @@ type Provider struct {
 	MaxConnections int
 }
 
-var _ env.Provider = Provider{}
+var _ env.Backend = Backend{}
 
 // Check validates the addresses and files without connecting.
-func (p Provider) Check() error {
+func (p Backend) Check() error {
 	if p.MaxConnections < 0 {
 		return fmt.Errorf("--max-connections %d: must not be negative", p.MaxConnections)
 	}
@@ -74,8 +74,8 @@ func (p Provider) Check() error {
 var validKeyPrefix = regexp.MustCompile(`^[\w:/.-]*$`)
 
 // parse returns a stack with the given addresses and no nodes.
-func (p Provider) parse() (s *env.Stack, err error) {
-	s = &env.Stack{Provider: "external", Services: map[string]env.Access{}, Close: func() error { return nil }}
+func (p Backend) parse() (s *env.Stack, err error) {
+	s = &env.Stack{Backend: "external", Services: map[string]env.Access{}, Close: func() error { return nil }}
 	tlsConfig, err := loadTLS(p.TLS)
 	if err != nil {
 		return nil, err
@@ -116,7 +116,7 @@ func (p Provider) parse() (s *env.Stack, err error) {
 // Start checks every server and returns the stack. spec lists the servers that must be
 // given, and how many replicas the primary must have online. Its server settings are
 // ignored.
-func (p Provider) Start(ctx context.Context, spec env.Spec) (*env.Stack, error) {
+func (p Backend) Start(ctx context.Context, spec env.Spec) (*env.Stack, error) {
 	if err := p.checkRequired(spec); err != nil {
 		return nil, err
 	}
@@ -160,7 +160,7 @@ func addReplicated(ctx context.Context, s *env.Stack, required int) (err error) 
 }
 
 // addServices checks the other lock services, and adds their nodes.
-func (p Provider) addServices(ctx context.Context, s *env.Stack) error {
+func (p Backend) addServices(ctx context.Context, s *env.Stack) error {
 	counts := env.Services{}
 	for service, addrs := range p.Services {
 		counts[service] = len(addrs)
@@ -179,7 +179,7 @@ func (p Provider) addServices(ctx context.Context, s *env.Stack) error {
 }
 
 // checkRequired returns an error if spec needs servers that were not given.
-func (p Provider) checkRequired(spec env.Spec) error {
+func (p Backend) checkRequired(spec env.Spec) error {
 	switch {
 	case p.Redis == "" && len(p.Sentinels) == 0 && !spec.NoRedis:
 		return errors.New("no Redis: give the primary's address, or its Sentinels'")
@@ -242,7 +242,7 @@ func addLedger(ctx context.Context, s *env.Stack) error {
 
 // redis parses the addresses of all Redis servers and Sentinels. Either all of
 // them use TLS or none. The Sentinels have their own user and password.
-func (p Provider) redis(tlsConfig *tls.Config) (r env.Redis, redlockNodes []string, err error) {
+func (p Backend) redis(tlsConfig *tls.Config) (r env.Redis, redlockNodes []string, err error) {
 	if r.NATMap, err = p.natMap(); err != nil {
 		return r, nil, fmt.Errorf("--nat-map: %w", err)
 	}
@@ -287,7 +287,7 @@ func (p Provider) redis(tlsConfig *tls.Config) (r env.Redis, redlockNodes []stri
 }
 
 // natMap parses the pairs of --nat-map. It returns nil if there are none.
-func (p Provider) natMap() (map[string]string, error) {
+func (p Backend) natMap() (map[string]string, error) {
 	if len(p.NATMap) == 0 {
 		return nil, nil
 	}

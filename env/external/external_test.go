@@ -27,7 +27,7 @@ const escaped = "Secret%25sss"
 
 // wantError checks that p does not start, and that the error is one line with all
 // of want and without a password.
-func wantError(t *testing.T, p external.Provider, spec env.Spec, want ...string) {
+func wantError(t *testing.T, p external.Backend, spec env.Spec, want ...string) {
 	t.Helper()
 	s, err := p.Start(t.Context(), spec)
 	if err == nil {
@@ -47,7 +47,7 @@ func wantError(t *testing.T, p external.Provider, spec env.Spec, want ...string)
 	}
 }
 
-func start(t *testing.T, p external.Provider, spec env.Spec) *env.Stack {
+func start(t *testing.T, p external.Backend, spec env.Spec) *env.Stack {
 	t.Helper()
 	return envtest.StartWith(t, p, spec, processtest.SkipIfMissing)
 }
@@ -82,7 +82,7 @@ func TestStart_FullStack(t *testing.T) {
 		return strings.HasPrefix(n.Name, "replica")
 	})
 	for _, primary := range []string{r.Primary, ""} {
-		p := external.Provider{Redis: primary, Sentinels: r.Sentinels, Ledger: stack.Ledger}
+		p := external.Backend{Redis: primary, Sentinels: r.Sentinels, Ledger: stack.Ledger}
 		s := start(t, p, spec)
 		if fmt.Sprint(s.Redis) != fmt.Sprint(r) || s.Ledger != stack.Ledger || !slices.EqualFunc(s.Nodes, stack.Nodes,
 			func(n, want env.Node) bool { want.PID = 0; return n == want }) {
@@ -92,34 +92,34 @@ func TestStart_FullStack(t *testing.T) {
 }
 
 func TestStart_MissingServers(t *testing.T) {
-	wantError(t, external.Provider{}, env.Spec{}, "no Redis")
-	wantError(t, external.Provider{Redis: "h:1"}, env.Spec{Sentinels: 1}, "no Sentinels")
-	wantError(t, external.Provider{Redis: "h:1"}, env.Spec{Ledger: true}, "no ledger")
+	wantError(t, external.Backend{}, env.Spec{}, "no Redis")
+	wantError(t, external.Backend{Redis: "h:1"}, env.Spec{Sentinels: 1}, "no Sentinels")
+	wantError(t, external.Backend{Redis: "h:1"}, env.Spec{Ledger: true}, "no ledger")
 }
 
 func TestCheck_MalformedAddress(t *testing.T) {
 	const user = "redis://:" + escaped + "@"
 	for _, c := range []struct {
 		want string
-		p    external.Provider
+		p    external.Backend
 	}{
-		{"want host:port", external.Provider{Redis: "user:" + secret + "@h:1"}},
-		{"want host:port", external.Provider{Redis: "http://:" + escaped + "@h:1"}},
-		{"want host:port", external.Provider{Redis: user + "/tmp/r.sock"}},
-		{"want host:port", external.Provider{Redis: user + "h:1/first"}},
-		{"rediss://:password@", external.Provider{Redis: "rediss://" + escaped + "@h:1"}},
-		{"parameters are not supported", external.Provider{Redis: user + "h:1?pool=sss"}},
-		{"put it in the primary's address", external.Provider{Redis: "h:1", RedlockNodes: []string{user + "h:2"}}},
+		{"want host:port", external.Backend{Redis: "user:" + secret + "@h:1"}},
+		{"want host:port", external.Backend{Redis: "http://:" + escaped + "@h:1"}},
+		{"want host:port", external.Backend{Redis: user + "/tmp/r.sock"}},
+		{"want host:port", external.Backend{Redis: user + "h:1/first"}},
+		{"rediss://:password@", external.Backend{Redis: "rediss://" + escaped + "@h:1"}},
+		{"parameters are not supported", external.Backend{Redis: user + "h:1?pool=sss"}},
+		{"put it in the primary's address", external.Backend{Redis: "h:1", RedlockNodes: []string{user + "h:2"}}},
 		{"Sentinel 2: all servers must have the same user and password",
-			external.Provider{Sentinels: []string{user + "h:2", "redis://:x" + escaped + "@h:3"}}},
-		{"Sentinel 2: missing host", external.Provider{Sentinels: []string{"h:1", ""}}},
+			external.Backend{Sentinels: []string{user + "h:2", "redis://:x" + escaped + "@h:3"}}},
+		{"Sentinel 2: missing host", external.Backend{Sentinels: []string{"h:1", ""}}},
 	} {
 		wantError(t, c.p, env.Spec{}, c.want)
 	}
 }
 
 func TestCheck_SharedCredentials(t *testing.T) {
-	p := external.Provider{Redis: "redis://clerk:" + escaped + "@h:1",
+	p := external.Backend{Redis: "redis://clerk:" + escaped + "@h:1",
 		RedlockNodes: []string{"redis://:" + escaped + "@h:2", "h:3"}}
 	if err := p.Check(); err != nil {
 		t.Error(err)
@@ -132,7 +132,7 @@ func TestStart_UnescapedPassword(t *testing.T) {
 	for _, password := range []string{"Secret/sss", "Secret?sss", "Secret#sss", "Ge@heim/w?sss", "Secret%sss",
 		"6379#sss"} {
 		url := "://:" + password + "@h:1"
-		for _, p := range []external.Provider{
+		for _, p := range []external.Backend{
 			{Redis: "redis" + url},
 			{Redis: "h:1", Sentinels: []string{"redis" + url}},
 			{Redis: "h:1", RedlockNodes: []string{"redis" + url}},
@@ -145,19 +145,19 @@ func TestStart_UnescapedPassword(t *testing.T) {
 
 func TestStart_Unreachable(t *testing.T) {
 	addr := unusedAddr(t)
-	wantError(t, external.Provider{Redis: addr}, env.Spec{}, addr, "is unreachable")
-	wantError(t, external.Provider{Redis: "redis://:" + escaped + "@" + addr}, env.Spec{}, addr, "is unreachable")
-	wantError(t, external.Provider{Sentinels: []string{addr}}, env.Spec{}, "Sentinel at "+addr, "is unreachable")
-	wantError(t, external.Provider{Redis: "no-such-host.invalid:1"}, env.Spec{}, "no-such-host.invalid")
+	wantError(t, external.Backend{Redis: addr}, env.Spec{}, addr, "is unreachable")
+	wantError(t, external.Backend{Redis: "redis://:" + escaped + "@" + addr}, env.Spec{}, addr, "is unreachable")
+	wantError(t, external.Backend{Sentinels: []string{addr}}, env.Spec{}, "Sentinel at "+addr, "is unreachable")
+	wantError(t, external.Backend{Redis: "no-such-host.invalid:1"}, env.Spec{}, "no-such-host.invalid")
 }
 
 func TestStart_Password(t *testing.T) {
 	t.Parallel()
 	addr := processtest.Redis(t, "requirepass "+secret)
-	wantError(t, external.Provider{Redis: addr}, env.Spec{}, addr, "requires a password")
-	wantError(t, external.Provider{Redis: "redis://:x" + escaped + "@" + addr}, env.Spec{}, addr, "rejects")
-	wantError(t, external.Provider{Redis: "redis://:" + escaped + "@" + addr + "/99"}, env.Spec{}, addr, "no database")
-	found := start(t, external.Provider{Redis: "redis://:" + escaped + "@" + addr + "/3"}, env.Spec{})
+	wantError(t, external.Backend{Redis: addr}, env.Spec{}, addr, "requires a password")
+	wantError(t, external.Backend{Redis: "redis://:x" + escaped + "@" + addr}, env.Spec{}, addr, "rejects")
+	wantError(t, external.Backend{Redis: "redis://:" + escaped + "@" + addr + "/99"}, env.Spec{}, addr, "no database")
+	found := start(t, external.Backend{Redis: "redis://:" + escaped + "@" + addr + "/3"}, env.Spec{})
 	if r := found.Redis; r.Primary != addr || r.Password != secret || r.DB != 3 || found.Nodes[0].Addr != addr {
 		t.Errorf("found %+v, want %s with its password and database 3", found, addr)
 	}
@@ -165,7 +165,7 @@ func TestStart_Password(t *testing.T) {
 
 func TestStart_RestrictedUser(t *testing.T) {
 	addr := processtest.Redis(t, "user clerk on >"+secret+" ~* +@all -config")
-	found := start(t, external.Provider{Redis: "redis://clerk:" + escaped + "@" + addr}, env.Spec{})
+	found := start(t, external.Backend{Redis: "redis://clerk:" + escaped + "@" + addr}, env.Spec{})
 	if settings := envtest.Inspect(t, found)[0].Settings; len(settings) != 0 {
 		t.Errorf("without CONFIG: got the settings %v, want none", settings)
 	}
@@ -176,13 +176,13 @@ func TestStart_WrongRole(t *testing.T) {
 	s := processtest.Start(t, env.Spec{Replicas: 1, Sentinels: 1})
 	other := processtest.Start(t, env.Spec{Replicas: 1, Sentinels: 1})
 	primary, replica, sentinel := s.Redis.Primary, s.Redis.Replicas[0], s.Redis.Sentinels[0]
-	wantError(t, external.Provider{Redis: replica}, env.Spec{}, replica, "is a replica of "+primary)
-	wantError(t, external.Provider{Redis: sentinel}, env.Spec{}, sentinel, "is a Sentinel")
-	wantError(t, external.Provider{Redis: primary}, env.Spec{Replicas: 2}, primary, "1 replica online", "needs 2")
-	wantError(t, external.Provider{Redis: primary, Sentinels: other.Redis.Sentinels}, env.Spec{},
+	wantError(t, external.Backend{Redis: replica}, env.Spec{}, replica, "is a replica of "+primary)
+	wantError(t, external.Backend{Redis: sentinel}, env.Spec{}, sentinel, "is a Sentinel")
+	wantError(t, external.Backend{Redis: primary}, env.Spec{Replicas: 2}, primary, "1 replica online", "needs 2")
+	wantError(t, external.Backend{Redis: primary, Sentinels: other.Redis.Sentinels}, env.Spec{},
 		other.Redis.Sentinels[0], ", not "+primary)
-	wantError(t, external.Provider{Redis: primary, Sentinels: []string{replica}}, env.Spec{}, replica, "is not a Sentinel")
-	wantError(t, external.Provider{Sentinels: []string{sentinel}, MasterName: "orders"}, env.Spec{},
+	wantError(t, external.Backend{Redis: primary, Sentinels: []string{replica}}, env.Spec{}, replica, "is not a Sentinel")
+	wantError(t, external.Backend{Sentinels: []string{sentinel}, MasterName: "orders"}, env.Spec{},
 		sentinel, "no primary named orders", "--master-name")
 }
 
@@ -195,17 +195,17 @@ func TestStart_LedgerErrors(t *testing.T) {
 			t.Fatal(err)
 		}
 		change(c)
-		wantError(t, external.Provider{Redis: s.Redis.Primary, Ledger: c.FormatDSN()}, env.Spec{Ledger: true}, want...)
+		wantError(t, external.Backend{Redis: s.Redis.Primary, Ledger: c.FormatDSN()}, env.Spec{Ledger: true}, want...)
 	}
 	try(func(c *mysql.Config) { c.Passwd = secret }, "Access denied")
 	try(func(c *mysql.Config) { c.DBName = "absent" }, "absent")
 	addr := unusedAddr(t)
 	try(func(c *mysql.Config) { c.Addr = addr }, "ledger at "+addr, "unreachable")
 	try(func(c *mysql.Config) { c.Addr = "no-such-host.invalid:1" }, "no-such-host.invalid")
-	wantError(t, external.Provider{Redis: s.Redis.Primary, Ledger: "user:" + secret}, env.Spec{}, "malformed")
+	wantError(t, external.Backend{Redis: s.Redis.Primary, Ledger: "user:" + secret}, env.Spec{}, "malformed")
 	ledger := s.Nodes[len(s.Nodes)-1].Addr
-	wantError(t, external.Provider{Redis: ledger}, env.Spec{}, ledger)
-	wantError(t, external.Provider{Redis: s.Redis.Primary, Ledger: "postgres://app@" + ledger + "/db"}, env.Spec{},
+	wantError(t, external.Backend{Redis: ledger}, env.Spec{}, ledger)
+	wantError(t, external.Backend{Redis: s.Redis.Primary, Ledger: "postgres://app@" + ledger + "/db"}, env.Spec{},
 		ledger, "check that a postgres server")
 	if err := env.ExecLedger(t.Context(), s.Ledger, "SET GLOBAL require_secure_transport = 1"); err != nil {
 		t.Fatal(err)
@@ -216,7 +216,7 @@ func TestStart_LedgerErrors(t *testing.T) {
 func TestStart_Canceled(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if _, err := (external.Provider{Redis: unusedAddr(t)}).Start(ctx, env.Spec{}); !errors.Is(err, context.Canceled) {
+	if _, err := (external.Backend{Redis: unusedAddr(t)}).Start(ctx, env.Spec{}); !errors.Is(err, context.Canceled) {
 		t.Errorf("got %v, want context.Canceled", err)
 	}
 }

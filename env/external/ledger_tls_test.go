@@ -24,28 +24,28 @@ func TestLedger_TLS(t *testing.T) {
 	cert, key := ca.Issue(t, certExpiry(), "127.0.0.1")
 	addr := startLedger(t, "--ssl-cert="+cert, "--ssl-key="+key, "--ssl-ca="+ca.File)
 	primary := processtest.Redis(t)
-	provider := func(setting string, ca string) external.Provider {
-		return external.Provider{
+	backend := func(setting string, ca string) external.Backend {
+		return external.Backend{
 			Redis: primary, Ledger: "u:" + secret + "@tcp(" + addr + ")/lockcost" + setting, TLS: env.TLSOptions{CA: ca},
 		}
 	}
 	for _, c := range []struct{ setting, ca string }{
 		{"?tls=true", ca.File}, {"?tls=skip-verify", ""}, {"?tls=preferred", ""}, {"?charset=utf8mb4&tls=true", ca.File},
 	} {
-		envtest.Inspect(t, start(t, provider(c.setting, c.ca), env.Spec{Ledger: true}))
+		envtest.Inspect(t, start(t, backend(c.setting, c.ca), env.Spec{Ledger: true}))
 	}
-	wantError(t, provider("?tls=true", ""), env.Spec{}, addr, "unknown authority", "--tls-ca FILE")
-	wantError(t, provider("?tls=true", another.File), env.Spec{}, addr, "unknown authority")
-	wantError(t, provider("?tls=skip-verify", ca.File), env.Spec{}, "tls=true")
+	wantError(t, backend("?tls=true", ""), env.Spec{}, addr, "unknown authority", "--tls-ca FILE")
+	wantError(t, backend("?tls=true", another.File), env.Spec{}, addr, "unknown authority")
+	wantError(t, backend("?tls=skip-verify", ca.File), env.Spec{}, "tls=true")
 
 	clientCert, clientKey := ca.Issue(t, certExpiry()) // for Redis; this ledger has no CA to verify it with
 	without := startLedger(t, "--ssl-cert="+cert, "--ssl-key="+key)
-	p := external.Provider{Redis: primary, Ledger: "u@tcp(" + without + ")/lockcost?tls=true"}
+	p := external.Backend{Redis: primary, Ledger: "u@tcp(" + without + ")/lockcost?tls=true"}
 	p.TLS = env.TLSOptions{CA: ca.File, Cert: clientCert, Key: clientKey}
 	start(t, p, env.Spec{Ledger: true})
 
 	plain := startLedger(t)
-	wantError(t, external.Provider{Redis: primary, Ledger: "u@tcp(" + plain + ")/lockcost?tls=true"}, env.Spec{}, plain,
+	wantError(t, external.Backend{Redis: primary, Ledger: "u@tcp(" + plain + ")/lockcost?tls=true"}, env.Spec{}, plain,
 		"does not support TLS")
 }
 
@@ -84,7 +84,7 @@ func TestLedger_PostgresTLS(t *testing.T) {
 	envtest.Long(t)
 	s := processtest.Start(t, env.Spec{Ledger: true, LedgerService: postgres.Servers})
 	ca := processtest.NewAuthority(t, certExpiry())
-	p := external.Provider{Redis: s.Redis.Primary, Ledger: strings.Replace(s.Ledger, "disable", "verify-full", 1)}
+	p := external.Backend{Redis: s.Redis.Primary, Ledger: strings.Replace(s.Ledger, "disable", "verify-full", 1)}
 	wantError(t, p, env.Spec{}, "refused TLS")
 
 	db, err := env.OpenLedger(s.Ledger)

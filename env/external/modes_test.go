@@ -13,13 +13,13 @@ import (
 func TestStart_ClusterWithoutSlots(t *testing.T) {
 	forEachVersion(t, func(t *testing.T, v processtest.Version) {
 		addr := processtest.RedisOf(t, v, "cluster-enabled yes", "cluster-port "+processtest.OtherPort)
-		wantError(t, external.Provider{Redis: addr}, env.Spec{}, addr, "Redis Cluster")
+		wantError(t, external.Backend{Redis: addr}, env.Spec{}, addr, "Redis Cluster")
 	})
 }
 
 func TestStart_SentinelAsRedis(t *testing.T) {
 	forEachVersion(t, func(t *testing.T, v processtest.Version) {
-		wantError(t, external.Provider{Redis: processtest.SentinelOf(t, v)}, env.Spec{}, "pass it with --sentinel")
+		wantError(t, external.Backend{Redis: processtest.SentinelOf(t, v)}, env.Spec{}, "pass it with --sentinel")
 	})
 }
 
@@ -31,7 +31,7 @@ func TestStart_ProtectedMode(t *testing.T) {
 			t.Fatal(err)
 		}
 		addr := net.JoinHostPort(ip, port)
-		wantError(t, external.Provider{Redis: addr}, env.Spec{}, addr, "protected mode")
+		wantError(t, external.Backend{Redis: addr}, env.Spec{}, addr, "protected mode")
 	})
 }
 
@@ -55,6 +55,6 @@ func nonLoopbackIP(t *testing.T) string {
 func TestStart_TwemproxyHandshake(t *testing.T) {
 	addr := processtest.Twemproxy(t, processtest.Redis(t))
 	for _, url := range []string{"redis://" + addr + "/2", "redis://user:" + escaped + "@" + addr} {
-		wantError(t, external.Provider{Redis: url}, env.Spec{}, addr, "no user name or database number")
+		wantError(t, external.Backend{Redis: url}, env.Spec{}, addr, "no user name or database number")
 	}
 }

@@ -35,12 +35,12 @@ func TestSentinel_MutualTLSAndACL(t *testing.T) {
 		sentinel := processtest.SentinelOf(t, v, append(watch,
 			"user watcher on >sss-Sentinel resetchannels -@all "+sentinelACL, "user default off")...)
 		cert, key := ca.Issue(t, certExpiry())
-		provider := external.Provider{
+		backend := external.Backend{
 			Redis:     "rediss://app:" + escaped + "@" + primary,
 			Sentinels: []string{"rediss://watcher:sss-Sentinel@" + sentinel}, MasterName: "orders",
 			TLS: env.TLSOptions{CA: ca.File, Cert: cert, Key: key},
 		}
-		s := envtest.AwaitStart(t, provider, env.Spec{Replicas: 1, Sentinels: 1})
+		s := envtest.AwaitStart(t, backend, env.Spec{Replicas: 1, Sentinels: 1})
 		servers := envtest.Inspect(t, s)
 		kind, version, _ := strings.Cut(v.Name, "-")
 		for _, server := range servers[:1] {
@@ -59,7 +59,7 @@ func TestSentinel_MissingACLRule(t *testing.T) {
 	forEachVersion(t, func(t *testing.T, v processtest.Version) {
 		primary := processtest.RedisOf(t, v)
 		sentinel := processtest.SentinelOf(t, v, "sentinel monitor mymaster "+configAddr(primary)+" 1")
-		provider := external.Provider{Redis: primary, Sentinels: []string{"redis://watcher:sss@" + sentinel}}
+		backend := external.Backend{Redis: primary, Sentinels: []string{"redis://watcher:sss@" + sentinel}}
 		user := func(aclRules []string) {
 			rules := []any{"acl", "setuser", "watcher", "reset", "on", ">sss"}
 			for _, rule := range aclRules {
@@ -69,15 +69,15 @@ func TestSentinel_MissingACLRule(t *testing.T) {
 		}
 		all := strings.Fields(sentinelACL)
 		user(all)
-		envtest.AwaitStart(t, provider, env.Spec{})
+		envtest.AwaitStart(t, backend, env.Spec{})
 		for _, rule := range all {
 			user(slices.DeleteFunc(slices.Clone(all), func(a string) bool { return a == rule }))
-			wantError(t, provider, env.Spec{}, "Sentinel at "+sentinel, "ACL SETUSER", rule)
+			wantError(t, backend, env.Spec{}, "Sentinel at "+sentinel, "ACL SETUSER", rule)
 		}
 		do(t, primary, "acl", "setuser", "app", "on", ">sss", "+ping")
-		provider.Redis = "redis://app:sss@" + primary
+		backend.Redis = "redis://app:sss@" + primary
 		user(all)
-		if s := envtest.AwaitStart(t, provider, env.Spec{}); s.Redis.Supports(env.CmdInfo) {
+		if s := envtest.AwaitStart(t, backend, env.Spec{}); s.Redis.Supports(env.CmdInfo) {
 			t.Error("INFO is supported, want it denied")
 		}
 	})
@@ -88,8 +88,8 @@ func TestSentinel_NamesReplica(t *testing.T) {
 	replica := processtest.Redis(t, "replicaof "+configAddr(primary))
 	right := processtest.Sentinel(t, "sentinel monitor mymaster "+configAddr(primary)+" 2")
 	wrong := processtest.Sentinel(t, "sentinel monitor mymaster "+configAddr(replica)+" 2")
-	envtest.AwaitStart(t, external.Provider{Sentinels: []string{right}}, env.Spec{})
-	for name, provider := range map[string]external.Provider{
+	envtest.AwaitStart(t, external.Backend{Sentinels: []string{right}}, env.Spec{})
+	for name, backend := range map[string]external.Backend{
 		"alone":                   {Sentinels: []string{wrong}},
 		"first":                   {Sentinels: []string{wrong, right}},
 		"last":                    {Sentinels: []string{right, wrong}},
@@ -98,7 +98,7 @@ func TestSentinel_NamesReplica(t *testing.T) {
 		"last, with the primary":  {Sentinels: []string{right, wrong}, Redis: primary},
 	} {
 		t.Run(name, func(t *testing.T) {
-			wantError(t, provider, env.Spec{}, "Sentinel at "+wrong+" names "+replica, "is a replica of "+primary)
+			wantError(t, backend, env.Spec{}, "Sentinel at "+wrong+" names "+replica, "is a replica of "+primary)
 		})
 	}
 }
@@ -106,39 +106,39 @@ func TestSentinel_NamesReplica(t *testing.T) {
 func TestNATMap_RemapsPrimary(t *testing.T) {
 	s := processtest.Start(t, env.Spec{Replicas: 1, Sentinels: 1})
 	l := proxytest.New(t, s.Redis.Primary)
-	provider := external.Provider{Sentinels: s.Redis.Sentinels, NATMap: []string{s.Redis.Primary + "=" + l.Addr()}}
-	found := start(t, provider, env.Spec{Replicas: 1, Sentinels: 1})
+	backend := external.Backend{Sentinels: s.Redis.Sentinels, NATMap: []string{s.Redis.Primary + "=" + l.Addr()}}
+	found := start(t, backend, env.Spec{Replicas: 1, Sentinels: 1})
 	if r := found.Redis; r.Primary != l.Addr() || r.NATMap[s.Redis.Primary] != l.Addr() ||
 		found.Nodes[0].Addr != l.Addr() {
 		t.Errorf("stack = %+v, want the primary at %s", found, l.Addr())
 	}
-	provider.Redis = l.Addr()
-	start(t, provider, env.Spec{})
+	backend.Redis = l.Addr()
+	start(t, backend, env.Spec{})
 	absent := unusedAddr(t)
-	provider.NATMap = []string{s.Redis.Primary + "=" + absent}
-	wantError(t, provider, env.Spec{}, absent, s.Redis.Primary, "--nat-map")
-	provider.NATMap = []string{s.Redis.Primary + "=" + s.Redis.Replicas[0]}
-	wantError(t, provider, env.Spec{}, s.Redis.Replicas[0], "is a replica of")
+	backend.NATMap = []string{s.Redis.Primary + "=" + absent}
+	wantError(t, backend, env.Spec{}, absent, s.Redis.Primary, "--nat-map")
+	backend.NATMap = []string{s.Redis.Primary + "=" + s.Redis.Replicas[0]}
+	wantError(t, backend, env.Spec{}, s.Redis.Replicas[0], "is a replica of")
 
-	provider.NATMap = nil
+	backend.NATMap = nil
 	envtest.Kill(t, s, "primary")
-	wantError(t, provider, env.Spec{}, "is unreachable", "announces "+s.Redis.Primary, "--nat-map "+s.Redis.Primary+"=")
+	wantError(t, backend, env.Spec{}, "is unreachable", "announces "+s.Redis.Primary, "--nat-map "+s.Redis.Primary+"=")
 }
 
 func TestNATMap_Malformed(t *testing.T) {
 	for _, pairs := range []string{"h:1", "h=h:1", "h:1=", "h:1=:2", "h:1=h:0", "h:1=h:65536", "h:1=h:2,h:1=h:3"} {
-		p := external.Provider{Sentinels: []string{"h:1"}, NATMap: strings.Split(pairs, ",")}
+		p := external.Backend{Sentinels: []string{"h:1"}, NATMap: strings.Split(pairs, ",")}
 		wantError(t, p, env.Spec{}, "--nat-map", "host:port=host:port")
 	}
-	wantError(t, external.Provider{Redis: processtest.Redis(t), NATMap: []string{"h:1=h:2"}}, env.Spec{}, "Sentinels")
+	wantError(t, external.Backend{Redis: processtest.Redis(t), NATMap: []string{"h:1=h:2"}}, env.Spec{}, "Sentinels")
 }
 
 // Without a port in its address, a Sentinel is expected at the default port.
 func TestStart_DefaultPorts(t *testing.T) {
-	for _, provider := range []string{"127.0.0.9", "127.0.0.9:", "redis://127.0.0.9", "redis://:sss@127.0.0.9"} {
-		wantError(t, external.Provider{Sentinels: []string{provider}}, env.Spec{}, net.JoinHostPort("127.0.0.9", "26379"),
+	for _, backend := range []string{"127.0.0.9", "127.0.0.9:", "redis://127.0.0.9", "redis://:sss@127.0.0.9"} {
+		wantError(t, external.Backend{Sentinels: []string{backend}}, env.Spec{}, net.JoinHostPort("127.0.0.9", "26379"),
 			"is unreachable")
-		wantError(t, external.Provider{Redis: provider}, env.Spec{}, net.JoinHostPort("127.0.0.9", "6379"), "is unreachable")
+		wantError(t, external.Backend{Redis: backend}, env.Spec{}, net.JoinHostPort("127.0.0.9", "6379"), "is unreachable")
 	}
 }
 
@@ -147,7 +147,7 @@ func TestSentinel_StalePrimaryAddress(t *testing.T) {
 	t.Parallel()
 	envtest.Long(t)
 	stack := processtest.Start(t, env.Spec{Replicas: 2, Sentinels: 3, DownAfter: 500 * time.Millisecond})
-	p := external.Provider{Redis: stack.Redis.Primary, Sentinels: stack.Redis.Sentinels}
+	p := external.Backend{Redis: stack.Redis.Primary, Sentinels: stack.Redis.Sentinels}
 	envtest.Kill(t, stack, "primary")
 	discoversNewPrimary := func() error {
 		s, err := p.Start(t.Context(), env.Spec{})
@@ -175,11 +175,11 @@ func TestSentinel_SeparatePassword(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			sentinel := processtest.Sentinel(t, append(watch, c.setting)...)
-			provider := external.Provider{
+			backend := external.Backend{
 				Redis:     "redis://:" + escaped + "@" + primary,
 				Sentinels: []string{"redis://" + c.user + ":sss-Sentinel@" + sentinel},
 			}
-			s := envtest.AwaitStart(t, provider, env.Spec{Replicas: 1, Sentinels: 1})
+			s := envtest.AwaitStart(t, backend, env.Spec{Replicas: 1, Sentinels: 1})
 			if r := s.Redis; r.Password != secret || r.SentinelPassword != "sss-Sentinel" || r.SentinelUsername != c.user {
 				t.Errorf("found %+v, want both passwords and the Sentinel user %q", r, c.user)
 			}
@@ -187,12 +187,12 @@ func TestSentinel_SeparatePassword(t *testing.T) {
 				t.Errorf("inspected %+v, want 2 servers and quorum 1", servers)
 			}
 
-			without, wrong := provider, provider
+			without, wrong := backend, backend
 			without.Sentinels = []string{sentinel}
 			wantError(t, without, env.Spec{}, "Sentinel at "+sentinel, "requires a password")
 			wrong.Sentinels = []string{"redis://" + c.user + ":" + escaped + "@" + sentinel}
 			wantError(t, wrong, env.Spec{}, "Sentinel at "+sentinel, "rejects the user or password")
-			without = provider
+			without = backend
 			without.Redis = primary
 			wantError(t, without, env.Spec{}, "Redis at "+primary, "requires a password")
 		})

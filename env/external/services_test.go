@@ -16,9 +16,9 @@ import (
 
 type serviceAddrs = map[*env.Service][]string
 
-// services returns the addresses of a stack's lock services for a Provider.
-func services(s *env.Stack) external.Provider {
-	return external.Provider{RedlockNodes: s.RedlockNodes, Services: serviceAddrs{
+// services returns the addresses of a stack's lock services for a Backend.
+func services(s *env.Stack) external.Backend {
+	return external.Backend{RedlockNodes: s.RedlockNodes, Services: serviceAddrs{
 		etcd.Servers: s.Services["etcd"].Addrs, zookeeper.Servers: s.Services["zookeeper"].Addrs,
 	}}
 }
@@ -46,7 +46,7 @@ func TestServices_WithoutRedis(t *testing.T) {
 }
 
 // withoutQuorum kills servers until there is no majority.
-func withoutQuorum(t *testing.T, s *env.Stack, p external.Provider, spec env.Spec) {
+func withoutQuorum(t *testing.T, s *env.Stack, p external.Backend, spec env.Spec) {
 	for service, names := range map[*env.Service][]string{etcd.Servers: {"etcd-3", "etcd-2"},
 		zookeeper.Servers: {"zookeeper-3", "zookeeper-2"}} {
 		addrs := p.Services[service]
@@ -59,7 +59,7 @@ func withoutQuorum(t *testing.T, s *env.Stack, p external.Provider, spec env.Spe
 		})
 		wantWarning(t, p, spec, service.Title+" at "+addrs[2], "is unreachable")
 		envtest.Kill(t, s, names[1])
-		alone := external.Provider{Services: serviceAddrs{service: addrs[:1]}}
+		alone := external.Backend{Services: serviceAddrs{service: addrs[:1]}}
 		envtest.Eventually(t, "there is no leader", func() error {
 			if _, err := service.Status(t.Context(), env.Access{}, addrs[0]); !errors.Is(err, env.ErrNoLeader) {
 				return fmt.Errorf("got %v, want ErrNoLeader", err)
@@ -78,7 +78,7 @@ func withoutQuorum(t *testing.T, s *env.Stack, p external.Provider, spec env.Spe
 
 // wantWarning checks that p starts with one warning that has all the words, and
 // that its servers can be inspected.
-func wantWarning(t *testing.T, p external.Provider, spec env.Spec, words ...string) {
+func wantWarning(t *testing.T, p external.Backend, spec env.Spec, words ...string) {
 	t.Helper()
 	s := start(t, p, spec)
 	envtest.Inspect(t, s)
@@ -95,11 +95,11 @@ func wantWarning(t *testing.T, p external.Provider, spec env.Spec, words ...stri
 func TestStart_EvictionWarning(t *testing.T) {
 	for _, policy := range []string{"allkeys-lru", "volatile-ttl"} {
 		addr := processtest.Redis(t, "maxmemory 100mb", "maxmemory-policy "+policy)
-		wantWarning(t, external.Provider{Redis: addr}, env.Spec{}, addr, policy, "evict")
+		wantWarning(t, external.Backend{Redis: addr}, env.Spec{}, addr, policy, "evict")
 	}
 	for _, settings := range [][]string{{"maxmemory-policy allkeys-lru"},
 		{"maxmemory 100mb", "maxmemory-policy noeviction"}} {
-		s, err := external.Provider{Redis: processtest.Redis(t, settings...)}.Start(t.Context(), env.Spec{})
+		s, err := external.Backend{Redis: processtest.Redis(t, settings...)}.Start(t.Context(), env.Spec{})
 		if err != nil || len(s.Warnings) > 0 {
 			t.Errorf("%v: got %+v, %v; want a stack without warnings", settings, s, err)
 		}
@@ -111,8 +111,8 @@ func TestServices_Mismatched(t *testing.T) {
 		env.Spec{Replicas: 1, RedlockNodes: 2, Services: env.Services{etcd.Servers: 1, zookeeper.Servers: 1}})
 	b := processtest.Start(t, env.Spec{NoRedis: true, Services: env.Services{etcd.Servers: 1, zookeeper.Servers: 1}})
 	spec := env.Spec{NoRedis: true}
-	of := func(service *env.Service, addrs ...string) external.Provider {
-		return external.Provider{Services: serviceAddrs{service: addrs}}
+	of := func(service *env.Service, addrs ...string) external.Backend {
+		return external.Backend{Services: serviceAddrs{service: addrs}}
 	}
 	etcdA, etcdB := a.Services["etcd"].Addrs[0], b.Services["etcd"].Addrs[0]
 	zooA, zooB := a.Services["zookeeper"].Addrs[0], b.Services["zookeeper"].Addrs[0]
@@ -125,11 +125,11 @@ func TestServices_Mismatched(t *testing.T) {
 	wantError(t, of(zookeeper.Servers, zooA, zooB), spec, zooA, "standalone")
 	wantError(t, of(zookeeper.Servers, node), spec, node)
 	wantError(t, of(zookeeper.Servers, ""), spec, "ZooKeeper 1", "host:port")
-	wantError(t, external.Provider{RedlockNodes: a.Redis.Replicas}, spec, a.Redis.Replicas[0], "is a replica")
-	wantError(t, external.Provider{RedlockNodes: []string{node, node}}, spec, "the same server")
-	wantError(t, external.Provider{Redis: node, RedlockNodes: []string{node}}, spec, "the same server")
-	wantError(t, external.Provider{RedlockNodes: []string{etcdA}}, spec, etcdA)
-	few := external.Provider{RedlockNodes: a.RedlockNodes}
+	wantError(t, external.Backend{RedlockNodes: a.Redis.Replicas}, spec, a.Redis.Replicas[0], "is a replica")
+	wantError(t, external.Backend{RedlockNodes: []string{node, node}}, spec, "the same server")
+	wantError(t, external.Backend{Redis: node, RedlockNodes: []string{node}}, spec, "the same server")
+	wantError(t, external.Backend{RedlockNodes: []string{etcdA}}, spec, etcdA)
+	few := external.Backend{RedlockNodes: a.RedlockNodes}
 	wantError(t, few, env.Spec{NoRedis: true, RedlockNodes: 3}, "2 Redlock nodes", "need 3")
 	wantError(t, few, env.Spec{NoRedis: true, Services: env.Services{etcd.Servers: 1}}, "no etcd")
 	wantError(t, few, env.Spec{NoRedis: true, Services: env.Services{zookeeper.Servers: 1}}, "no ZooKeeper")
@@ -151,13 +151,13 @@ func TestServices_EtcdAuth(t *testing.T) {
 		}
 	}
 	spec := env.Spec{NoRedis: true, Services: env.Services{etcd.Servers: 1}}
-	s := start(t, external.Provider{Services: serviceAddrs{etcd.Servers: {"http://root:" + escaped + "@" + addr}}}, spec)
+	s := start(t, external.Backend{Services: serviceAddrs{etcd.Servers: {"http://root:" + escaped + "@" + addr}}}, spec)
 	if a := s.Services["etcd"]; a.Username != "root" || a.Password != secret || s.Nodes[0].Addr != addr {
 		t.Errorf("got %+v, %+v; want the credentials and address of the URL", a, s.Nodes)
 	}
 	envtest.Inspect(t, s)
-	wantError(t, external.Provider{Services: serviceAddrs{etcd.Servers: []string{"http://root:wrong@" + addr}}}, spec,
+	wantError(t, external.Backend{Services: serviceAddrs{etcd.Servers: []string{"http://root:wrong@" + addr}}}, spec,
 		addr, "rejected the username or password")
-	wantError(t, external.Provider{Services: serviceAddrs{etcd.Servers: []string{addr}}}, spec, addr,
+	wantError(t, external.Backend{Services: serviceAddrs{etcd.Servers: []string{addr}}}, spec, addr,
 		"requires authentication")
 }

@@ -20,37 +20,37 @@ func TestTLS_Certificates(t *testing.T) {
 		another := processtest.NewAuthority(t, certExpiry())
 		clientCert, key := ca.Issue(t, certExpiry())
 		foreign, foreignKey := another.Issue(t, certExpiry())
-		provider := func(addr string, f env.TLSOptions) external.Provider {
-			return external.Provider{Redis: "rediss://" + addr, TLS: f}
+		backend := func(addr string, f env.TLSOptions) external.Backend {
+			return external.Backend{Redis: "rediss://" + addr, TLS: f}
 		}
 		addr := processtest.RedisOf(t, v, ca.Redis(t, "no", "127.0.0.1")...)
-		envtest.Inspect(t, start(t, provider(addr, env.TLSOptions{CA: ca.File}), env.Spec{}))
-		wantError(t, provider(addr, env.TLSOptions{}), env.Spec{}, addr, "unknown authority", "--tls-ca FILE")
-		wantError(t, provider(addr, env.TLSOptions{CA: another.File}), env.Spec{}, addr, "unknown authority")
-		wantError(t, external.Provider{Redis: addr}, env.Spec{}, addr, "rediss://")
+		envtest.Inspect(t, start(t, backend(addr, env.TLSOptions{CA: ca.File}), env.Spec{}))
+		wantError(t, backend(addr, env.TLSOptions{}), env.Spec{}, addr, "unknown authority", "--tls-ca FILE")
+		wantError(t, backend(addr, env.TLSOptions{CA: another.File}), env.Spec{}, addr, "unknown authority")
+		wantError(t, external.Backend{Redis: addr}, env.Spec{}, addr, "rediss://")
 
 		addr = processtest.RedisOf(t, v, ca.Redis(t, "no", "redis.example")...)
-		wantError(t, provider(addr, env.TLSOptions{CA: ca.File}), env.Spec{}, addr, "for redis.example, not 127.0.0.1",
+		wantError(t, backend(addr, env.TLSOptions{CA: ca.File}), env.Spec{}, addr, "for redis.example, not 127.0.0.1",
 			"--tls-server-name", "--tls-skip-verify")
-		start(t, provider(addr, env.TLSOptions{CA: ca.File, ServerName: "redis.example"}), env.Spec{})
-		start(t, provider(addr, env.TLSOptions{SkipVerify: true}), env.Spec{})
-		wantError(t, provider(addr, env.TLSOptions{ServerName: "redis.example"}), env.Spec{}, "--tls-ca", "--tls-skip-verify")
-		wantError(t, provider(addr, env.TLSOptions{CA: ca.File, ServerName: "other"}), env.Spec{}, "not other")
+		start(t, backend(addr, env.TLSOptions{CA: ca.File, ServerName: "redis.example"}), env.Spec{})
+		start(t, backend(addr, env.TLSOptions{SkipVerify: true}), env.Spec{})
+		wantError(t, backend(addr, env.TLSOptions{ServerName: "redis.example"}), env.Spec{}, "--tls-ca", "--tls-skip-verify")
+		wantError(t, backend(addr, env.TLSOptions{CA: ca.File, ServerName: "other"}), env.Spec{}, "not other")
 
 		addr = processtest.RedisOf(t, v, ca.Redis(t, "yes", "127.0.0.1")...)
-		start(t, provider(addr, env.TLSOptions{CA: ca.File, Cert: clientCert, Key: key}), env.Spec{})
-		wantError(t, provider(addr, env.TLSOptions{CA: ca.File}), env.Spec{}, addr, "requires a client certificate",
+		start(t, backend(addr, env.TLSOptions{CA: ca.File, Cert: clientCert, Key: key}), env.Spec{})
+		wantError(t, backend(addr, env.TLSOptions{CA: ca.File}), env.Spec{}, addr, "requires a client certificate",
 			"--tls-cert")
-		wantError(t, provider(addr, env.TLSOptions{CA: ca.File, Cert: foreign, Key: foreignKey}), env.Spec{}, addr,
+		wantError(t, backend(addr, env.TLSOptions{CA: ca.File, Cert: foreign, Key: foreignKey}), env.Spec{}, addr,
 			"--tls-cert")
 
 		old := processtest.RedisOf(t, v, append(ca.Redis(t, "yes", "127.0.0.1"), `tls-protocols "TLSv1.2"`)...)
-		wantError(t, provider(old, env.TLSOptions{CA: ca.File}), env.Spec{}, old, "requires a client certificate")
+		wantError(t, backend(old, env.TLSOptions{CA: ca.File}), env.Spec{}, old, "requires a client certificate")
 		if envtest.Short(t) {
 			return // Redis does not answer the handshake, so it takes a timeout
 		}
 		plain := processtest.RedisOf(t, v)
-		wantError(t, provider(plain, env.TLSOptions{CA: ca.File}), env.Spec{}, plain, "redis://")
+		wantError(t, backend(plain, env.TLSOptions{CA: ca.File}), env.Spec{}, plain, "redis://")
 	})
 }
 
@@ -61,7 +61,7 @@ func TestTLS_Maxclients(t *testing.T) {
 	only := env.Redis{TLS: &tls.Config{InsecureSkipVerify: true}}.Client(addr)
 	defer only.Close()
 	envtest.Eventually(t, "the only client", func() error { return only.Ping(t.Context()).Err() })
-	wantError(t, external.Provider{Redis: "rediss://" + addr, TLS: env.TLSOptions{CA: ca.File}}, env.Spec{},
+	wantError(t, external.Backend{Redis: "rediss://" + addr, TLS: env.TLSOptions{CA: ca.File}}, env.Spec{},
 		addr, "maxclients")
 }
 
@@ -77,10 +77,10 @@ func TestTLS_InvalidFiles(t *testing.T) {
 		`--tls-cert ""`:                      {Key: key},
 		"does not match":                     {Cert: clientCert, Key: otherKey},
 	} {
-		wantError(t, external.Provider{Redis: "rediss://127.0.0.1:1", TLS: files}, env.Spec{}, want)
+		wantError(t, external.Backend{Redis: "rediss://127.0.0.1:1", TLS: files}, env.Spec{}, want)
 	}
-	wantError(t, external.Provider{Redis: "127.0.0.1:1", TLS: env.TLSOptions{CA: ca.File}}, env.Spec{}, "unused")
-	for _, p := range []external.Provider{
+	wantError(t, external.Backend{Redis: "127.0.0.1:1", TLS: env.TLSOptions{CA: ca.File}}, env.Spec{}, "unused")
+	for _, p := range []external.Backend{
 		{Redis: "rediss://h:1", Sentinels: []string{"redis://h:2"}},
 		{Redis: "redis://h:1", Sentinels: []string{"rediss://h:2"}},
 		{Redis: "rediss://h:1", RedlockNodes: []string{"redis://h:2"}},

@@ -40,7 +40,7 @@ func wrapProgram(t *testing.T, name, script string) {
 func wantStartError(ctx context.Context, t *testing.T, dir string, spec env.Spec, want ...string) {
 	t.Helper()
 	t.Setenv("TMPDIR", dir)
-	s, err := process.Provider{}.Start(ctx, spec)
+	s, err := process.Backend{}.Start(ctx, spec)
 	processtest.SkipIfMissing(t, err)
 	if err == nil {
 		t.Fatalf("Start succeeded, want an error (Close: %v)", s.Close())
@@ -88,7 +88,7 @@ func TestStart_NeverReady(t *testing.T) {
 func TestStart_UnusableDir(t *testing.T) {
 	dir := t.TempDir()
 	t.Setenv("TMPDIR", filepath.Join(dir, "missing"))
-	_, err := process.Provider{}.Start(t.Context(), env.Spec{})
+	_, err := process.Backend{}.Start(t.Context(), env.Spec{})
 	processtest.SkipIfMissing(t, err)
 	if err == nil || !strings.Contains(err.Error(), "set TMPDIR") {
 		t.Errorf("got %v, want a hint about TMPDIR", err)

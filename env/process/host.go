@@ -19,7 +19,7 @@ import (
 
 // host runs the servers of one stack as child processes.
 type host struct {
-	provider Provider
+	backend  Backend
 	stackDir string // the stack's directory
 	pin      []int  // the servers' CPUs; none if they are not pinned
 }
@@ -30,7 +30,7 @@ func (h host) Prepare(inst *env.Instance, kind env.Kind, service *env.Service) (
 	u := &runner{inst: *inst, pin: h.pin, log: inst.Dir + ".log", command: assembly.Command(*inst, kind, service)}
 	u.hasHelpers = kind == env.KindLedger
 	var err error
-	if u.program, err = h.provider.program(kind, service).Find(); err != nil {
+	if u.program, err = h.backend.program(kind, service).Find(); err != nil {
 		return nil, err
 	}
 	if err := os.Mkdir(inst.Dir, 0o700); err != nil {

@@ -18,7 +18,7 @@ func TestFindRedis_Override(t *testing.T) {
 	}
 	t.Setenv(redisVariable, fromEnv)
 	for override, want := range map[string]string{"": fromEnv, fromFlag: fromFlag} {
-		if got, err := (Provider{RedisServer: override}).program(env.KindRedis, nil).Find(); got != want {
+		if got, err := (Backend{RedisServer: override}).program(env.KindRedis, nil).Find(); got != want {
 			t.Errorf("override %q: got %q, %v; want %q", override, got, err, want)
 		}
 	}

@@ -54,7 +54,7 @@ func drive() error {
 	if os.Getenv(driverMode) == "services" {
 		spec.Services = env.Services{etcd.Servers: 1, zookeeper.Servers: 1}
 	}
-	s, err := process.Provider{}.Start(ctx, spec)
+	s, err := process.Backend{}.Start(ctx, spec)
 	if err != nil {
 		return err
 	}

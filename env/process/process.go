@@ -32,8 +32,8 @@ import (
 // machine.
 const readyTimeout = 2 * time.Minute
 
-// Provider starts stacks as child processes. The zero value is ready.
-type Provider struct {
+// Backend starts stacks as child processes. The zero value is ready.
+type Backend struct {
 	// RedisServer is the program to run instead of redis-server, for Sentinels
 	// too: a path or a name. "" means $LOCKCOST_REDIS_SERVER, or else the
 	// installed Redis or Valkey.
@@ -44,11 +44,11 @@ type Provider struct {
 	Notify func(string)
 }
 
-var _ env.Provider = Provider{}
+var _ env.Backend = Backend{}
 
 // Start starts the servers of spec and waits up to 2 minutes until they are ready. The error names the server that was
 // not ready and includes the tail of its log. It is a *programs.MissingError if a program could not be had.
-func (p Provider) Start(ctx context.Context, spec env.Spec) (*env.Stack, error) {
+func (p Backend) Start(ctx context.Context, spec env.Spec) (*env.Stack, error) {
 	if err := spec.Check(); err != nil {
 		return nil, err
 	}
@@ -72,13 +72,13 @@ func (p Provider) Start(ctx context.Context, spec env.Spec) (*env.Stack, error) 
 	if err != nil {
 		return nil, withDiskHint(err, dir)
 	}
-	stack.Provider = "process"
+	stack.Backend = "process"
 	stack.Pinned = pin
 	return stack, nil
 }
 
 // program returns the program of a server. service is nil for Redis, Sentinel and a MySQL ledger.
-func (p Provider) program(kind env.Kind, service *env.Service) programs.Finder {
+func (p Backend) program(kind env.Kind, service *env.Service) programs.Finder {
 	override := cmp.Or(p.RedisServer, os.Getenv(redisVariable))
 	switch {
 	case service != nil:
@@ -92,7 +92,7 @@ func (p Provider) program(kind env.Kind, service *env.Service) programs.Finder {
 }
 
 // programs returns the programs of the servers of spec, and the tools.
-func (p Provider) programs(spec env.Spec) (all []programs.Finder) {
+func (p Backend) programs(spec env.Spec) (all []programs.Finder) {
 	if !spec.NoRedis || spec.RedlockNodes > 0 {
 		all = append(all, p.program(env.KindRedis, nil))
 	}

@@ -70,7 +70,7 @@ func TestServers_ExitWithKilledDriver(t *testing.T) {
 func TestStart_CanceledCleansUp(t *testing.T) {
 	dir := processtest.PublicDir(t)
 	t.Setenv("TMPDIR", dir)
-	p := process.Provider{}
+	p := process.Backend{}
 	start := time.Now()
 	if err := processtest.StartWith(t, p, fullSpec).Close(); err != nil {
 		t.Fatal(err)
@@ -129,7 +129,7 @@ func TestLedger_ThreadPoolOnOneCPU(t *testing.T) {
 func TestStart_OtherRedisVersions(t *testing.T) {
 	for _, v := range processtest.Versions()[1:] {
 		t.Run(v.Name, func(t *testing.T) {
-			p := process.Provider{RedisServer: v.Program(t)}
+			p := process.Backend{RedisServer: v.Program(t)}
 			s := processtest.StartWith(t, p, env.Spec{Replicas: 1, Sentinels: 1, RedlockNodes: 1})
 			for _, n := range envtest.Inspect(t, s) {
 				if strings.TrimPrefix(n.Version, "Valkey ")[0] != '8' {

@@ -49,12 +49,12 @@ func (f *cleanFlags) run(c *cobra.Command, ids []string) error {
 			return usage(fmt.Errorf("invalid run ID %q: want eight hex digits, such as 3fa94c01", id))
 		}
 	}
-	provider, err := f.external.provider()
+	backend, err := f.external.backend()
 	if err != nil {
 		return usage(err)
 	}
 	f.external.announce(c, f.quiet)
-	stack, err := provider.Start(c.Context(), env.Spec{})
+	stack, err := backend.Start(c.Context(), env.Spec{})
 	if err != nil {
 		return err
 	}

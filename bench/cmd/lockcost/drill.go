@@ -23,7 +23,7 @@ type drillFlags struct {
 	output
 	external externalFlags
 	clients  clientFlags
-	provider external.Provider
+	backend  external.Backend
 	plan     drill.Plan
 	paths    string
 }
@@ -87,10 +87,10 @@ example because no failover was observed; 1 the baseline or the trigger failed.`
 // check validates the flags and completes the plan.
 func (f *drillFlags) check(c *cobra.Command) (err error) {
 	p := &f.plan
-	if f.provider, err = f.external.provider(); err != nil {
+	if f.backend, err = f.external.backend(); err != nil {
 		return err
 	}
-	p.Ledger = f.provider.Ledger != ""
+	p.Ledger = f.backend.Ledger != ""
 	var all bool
 	if p.Paths, all, err = f.clients.paths(f.paths); err != nil {
 		return err
@@ -98,7 +98,7 @@ func (f *drillFlags) check(c *cobra.Command) (err error) {
 	if err := f.clients.describe(c, p.Paths); err != nil {
 		return err
 	}
-	if file := f.clients.file; file.Topology == env.TopologyEndpoint && len(f.provider.Sentinels) > 0 {
+	if file := f.clients.file; file.Topology == env.TopologyEndpoint && len(f.backend.Sentinels) > 0 {
 		return f.clients.wrap(fmt.Errorf("with its %s the library does not ask the Sentinels, and would never find the "+
 			"new primary: give the address that follows the primary in --redis, without --sentinel", file.Setting))
 	}
@@ -146,7 +146,7 @@ func (f *drillFlags) run(c *cobra.Command, _ []string) error {
 }
 
 func (f *drillFlags) drill(c *cobra.Command, m *measurement[results.Drill]) (*results.Drill, error) {
-	stack, err := f.provider.Start(c.Context(), env.Spec{})
+	stack, err := f.backend.Start(c.Context(), env.Spec{})
 	if err != nil {
 		return nil, err
 	}

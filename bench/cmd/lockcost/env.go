@@ -138,7 +138,7 @@ func (f *envFlags) start(ctx context.Context, stderr io.Writer) (*env.Stack, err
 	progress := newProgress(stderr, f.quiet)
 	defer progress.close()
 	progress.show(experiment.Progress{Step: "starting the servers"})
-	stack, err := f.provider(progress.show).Start(ctx, f.spec)
+	stack, err := f.backend(progress.show).Start(ctx, f.spec)
 	if err != nil {
 		return nil, err
 	}

@@ -36,7 +36,7 @@ func (f *externalFlags) named() string {
 	return ""
 }
 
-func (f *externalFlags) provider() (external.Provider, error) { return f.Provider(origin) }
+func (f *externalFlags) backend() (external.Backend, error) { return f.Backend(origin) }
 
 // announce prints the validated addresses to stderr, without passwords. If any came from a
 // variable or a file, it does so even when quiet: the user may have forgotten that setting.

@@ -193,7 +193,7 @@ func (f *failoverFlags) run(c *cobra.Command, _ []string) error {
 	if err != nil {
 		return err
 	}
-	record, err := failover.Run(c.Context(), f.plan, f.provider(m.show), m.dir, m.previous, m.show)
+	record, err := failover.Run(c.Context(), f.plan, f.backend(m.show), m.dir, m.previous, m.show)
 	return m.end(record, err, summarizer[results.Failover]{
 		count: (*results.Failover).Count,
 		write: func(w io.Writer, r *results.Failover) error { return text.WriteFailover(w, r, false) },

@@ -200,7 +200,7 @@ func (f *reviewFlags) run(c *cobra.Command, _ []string) error {
 	if err != nil {
 		return err
 	}
-	record, err := review.Run(c.Context(), f.plan, f.provider(m.show), m.dir, m.previous, m.show)
+	record, err := review.Run(c.Context(), f.plan, f.backend(m.show), m.dir, m.previous, m.show)
 	m.next = "Resume with: " + resumeCommand(c, f.out)
 	if record != nil && !record.Interrupted {
 		m.next = "Open " + filepath.Join(f.out, page.HTMLFile)

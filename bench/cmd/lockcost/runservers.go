@@ -66,7 +66,7 @@ func (f *runFlags) checkCluster() error {
 // checkExternal rejects the flags that do not apply to the user's own servers, and adapts the plan to the
 // servers that were given.
 func (f *runFlags) checkExternal(c *cobra.Command) error {
-	servers, err := f.external.provider()
+	servers, err := f.external.backend()
 	if err != nil {
 		return err
 	}
@@ -133,16 +133,16 @@ func (f *runFlags) skipUnsupported(missing map[*lock.Service]string) error {
 // start starts the servers that need describes, or connects to the user's.
 func (f *runFlags) start(c *cobra.Command, need env.Spec,
 	show func(experiment.Progress)) (stack *env.Stack, err error) {
-	provider := f.provider(show)
+	backend := f.backend(show)
 	if f.env == envExternal {
-		if provider, err = f.external.provider(); err != nil {
+		if backend, err = f.external.backend(); err != nil {
 			return nil, err
 		}
 		f.external.announce(c, f.quiet)
 	} else {
 		show(experiment.Progress{Step: "starting the servers"})
 	}
-	stack, err = provider.Start(c.Context(), f.stackSpec(need))
+	stack, err = backend.Start(c.Context(), f.stackSpec(need))
 	if _, missing := errors.AsType[*programs.MissingError](err); missing {
 		return nil, fmt.Errorf("%w; or use --env container, or your own servers with --redis", err)
 	}

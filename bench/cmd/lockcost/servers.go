@@ -37,8 +37,8 @@ type serverFlags struct {
 	topology   env.Topology
 	topologies []env.Topology // the topologies that the command supports
 	replicas   int
-	processes  process.Provider
-	containers container.Provider
+	processes  process.Backend
+	containers container.Backend
 	// ledgerEngine is a key of ledgerEngines, or noLedger.
 	ledgerEngine string
 
@@ -50,9 +50,9 @@ type serverFlags struct {
 
 // envFlag defines --env and --image. --env accepts process, container, and the values in more.
 func (s *serverFlags) envFlag(set *pflag.FlagSet, more ...string) {
-	providers := append([]string{envProcess, envContainer}, more...)
-	set.StringVar(&s.env, "env", envProcess, "server `provider`: "+text.List(providers, "or"))
-	oneOf(set, "env", providers...)
+	backends := append([]string{envProcess, envContainer}, more...)
+	set.StringVar(&s.env, "env", envProcess, "server `backend`: "+text.List(backends, "or"))
+	oneOf(set, "env", backends...)
 	images := defaultImages()
 	var defaults []string
 	for _, name := range slices.Sorted(maps.Keys(images)) {
@@ -149,7 +149,7 @@ func (s *serverFlags) check() error {
 	if err := cmp.Or(err, s.parseNodes()); err != nil {
 		return err
 	}
-	s.containers = container.Provider{RedisImage: images["redis"], LedgerImage: images["ledger"], ServiceImages: images}
+	s.containers = container.Backend{RedisImage: images["redis"], LedgerImage: images["ledger"], ServiceImages: images}
 	return cmp.Or(
 		experiment.ErrorIf(s.replicas < 0 || s.replicas > env.MaxReplicas, "--replicas %d: must be from 0 to %d",
 			s.replicas, env.MaxReplicas),
@@ -164,16 +164,16 @@ func (s *serverFlags) check() error {
 	)
 }
 
-// provider returns the provider that --env selects. The provider calls show to report slow steps.
-func (s *serverFlags) provider(show func(experiment.Progress)) env.Provider {
+// backend returns the backend that --env selects. The backend calls show to report slow steps.
+func (s *serverFlags) backend(show func(experiment.Progress)) env.Backend {
 	if s.env != envContainer {
 		p := s.processes
 		p.Notify = func(sentence string) { show(experiment.Progress{Notice: sentence}) }
-		return ledgerProvider{p, ledgerEngines[s.ledgerEngine]}
+		return ledgerBackend{p, ledgerEngines[s.ledgerEngine]}
 	}
 	p := s.containers
 	p.Progress = func(step string) { show(experiment.Progress{Step: step}) }
-	return ledgerProvider{p, ledgerEngines[s.ledgerEngine]}
+	return ledgerBackend{p, ledgerEngines[s.ledgerEngine]}
 }
 
 // ledgerEngines maps the values of --ledger-engine that start a server to env.Spec.LedgerService.
@@ -182,13 +182,13 @@ var ledgerEngines = map[string]*env.Service{"mysql": nil, "postgres": postgres.S
 // noLedger is the value of --ledger-engine that measures the locks alone.
 const noLedger = "none"
 
-// ledgerProvider starts every ledger with the chosen engine.
-type ledgerProvider struct {
-	env.Provider
+// ledgerBackend starts every ledger with the chosen engine.
+type ledgerBackend struct {
+	env.Backend
 	service *env.Service
 }
 
-func (p ledgerProvider) Start(ctx context.Context, spec env.Spec) (*env.Stack, error) {
+func (p ledgerBackend) Start(ctx context.Context, spec env.Spec) (*env.Stack, error) {
 	spec.LedgerService = p.service
-	return p.Provider.Start(ctx, spec)
+	return p.Backend.Start(ctx, spec)
 }

@@ -21,7 +21,7 @@ import (
 // the process list.
 type Flags struct {
 	Set      *pflag.FlagSet
-	servers  external.Provider
+	servers  external.Backend
 	services map[*env.Service]*[]string
 }
 
@@ -68,9 +68,9 @@ func (f *Flags) Named() (first *pflag.Flag) {
 	return first
 }
 
-// Provider returns the provider for the user's servers. It validates their addresses without connecting to them.
+// Backend returns the backend for the user's servers. It validates their addresses without connecting to them.
 // origin returns the name by which the user has set a flag, for use in errors.
-func (f *Flags) Provider(origin func(*pflag.Flag) string) (external.Provider, error) {
+func (f *Flags) Backend(origin func(*pflag.Flag) string) (external.Backend, error) {
 	p := f.servers
 	if p.Ledger != "" {
 		if _, err := database.Parse(p.Ledger); err != nil {
@@ -93,9 +93,9 @@ func (f *Flags) Provider(origin func(*pflag.Flag) string) (external.Provider, er
 	return p, p.Check()
 }
 
-// FromEnvironment returns the provider that the environment variables describe, for a program that has no such flags.
-// It returns nil if none of them is set. Pass its errors, and those of the provider, through InVariables.
-func FromEnvironment() (_ *external.Provider, err error) {
+// FromEnvironment returns the backend that the environment variables describe, for a program that has no such flags.
+// It returns nil if none of them is set. Pass its errors, and those of the backend, through InVariables.
+func FromEnvironment() (_ *external.Backend, err error) {
 	f := Define(pflag.NewFlagSet("", pflag.ContinueOnError))
 	f.Set.VisitAll(func(flag *pflag.Flag) {
 		if value := os.Getenv(Variable(flag)); value != "" && f.Set.Set(flag.Name, value) != nil {
@@ -105,8 +105,8 @@ func FromEnvironment() (_ *external.Provider, err error) {
 	if err != nil || f.Named() == nil {
 		return nil, err
 	}
-	provider, err := f.Provider(func(flag *pflag.Flag) string { return "$" + Variable(flag) })
-	return &provider, err
+	backend, err := f.Backend(func(flag *pflag.Flag) string { return "$" + Variable(flag) })
+	return &backend, err
 }
 
 var flagName = regexp.MustCompile(`--[\w-]+`)

@@ -10,7 +10,7 @@ import (
 func TestFromEnvironment(t *testing.T) {
 	Define(pflag.NewFlagSet("", 0)).Set.VisitAll(func(flag *pflag.Flag) { t.Setenv(Variable(flag), "") })
 	if p, err := FromEnvironment(); p != nil || err != nil {
-		t.Errorf("without variables: got %+v, %v; want no provider", p, err)
+		t.Errorf("without variables: got %+v, %v; want no backend", p, err)
 	}
 	// Each step adds a variable to those before it.
 	for _, step := range []struct{ variable, value, wantError string }{

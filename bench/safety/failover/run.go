@@ -35,7 +35,7 @@ const maxFailures = 3
 // ends. If previous is not nil, Run resumes or extends that run. After cancellation or an
 // error it returns what was saved so far.
 func Run(
-	ctx context.Context, plan Plan, servers env.Provider, dir *store.Dir[results.Failover],
+	ctx context.Context, plan Plan, servers env.Backend, dir *store.Dir[results.Failover],
 	previous *results.Failover, progress func(experiment.Progress),
 ) (record *results.Failover, err error) {
 	progress(experiment.Progress{Step: "starting the ledger and checking the servers"})
@@ -57,7 +57,7 @@ func Run(
 		Schema: results.FailoverSchema, StartedAt: time.Now().UTC(), Environment: environment,
 		Plan: results.FailoverPlan{
 			Trials: plan.Trials, RatePerS: plan.Rate, Cluster: plan.cluster(), Endpoint: plan.endpoint(),
-			Seed: plan.Seed, Env: common.stack.Provider, NotRun: plan.Skipped, Service: plan.Service,
+			Seed: plan.Seed, Env: common.stack.Backend, NotRun: plan.Skipped, Service: plan.Service,
 		},
 		Coverage:    map[string]map[results.FaultClass]results.Coverage{},
 		Interrupted: true, // cleared at the end, so that it stays set if lockcost is killed

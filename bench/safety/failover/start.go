@@ -34,7 +34,7 @@ func (p Plan) spec() env.Spec {
 
 // start starts what all trials share. If that fails and SkipUnsupported is set,
 // it tries each lock service separately and skips those that do not start.
-func (p *Plan) start(ctx context.Context, servers env.Provider) (*shared, error) {
+func (p *Plan) start(ctx context.Context, servers env.Backend) (*shared, error) {
 	s, err := startShared(ctx, servers, p.spec())
 	if err == nil || !p.SkipUnsupported || ctx.Err() != nil {
 		return s, err
@@ -131,7 +131,7 @@ func checkPath(ctx context.Context, stack *env.Stack, path workloads.Path, setti
 // shared is what all trials share: the ledger, the payment provider, and the way to start their
 // servers. Each trial has its own orders.
 type shared struct {
-	servers  env.Provider
+	servers  env.Backend
 	stack    *env.Stack
 	tables   *ledger.Tables
 	payments *provider.Process
@@ -140,7 +140,7 @@ type shared struct {
 }
 
 // startShared starts the servers of spec, and the payment provider, and creates the ledger's tables.
-func startShared(ctx context.Context, servers env.Provider, spec env.Spec) (*shared, error) {
+func startShared(ctx context.Context, servers env.Backend, spec env.Spec) (*shared, error) {
 	stack, err := servers.Start(ctx, spec)
 	if err != nil {
 		return nil, err

@@ -45,7 +45,7 @@ type trial struct {
 	injectedNS int64 // when the fault was in full effect
 }
 
-func (t *trial) startServers(ctx context.Context, servers env.Provider) (err error) {
+func (t *trial) startServers(ctx context.Context, servers env.Backend) (err error) {
 	c := t.cell
 	spec := c.spec()
 	if t.exclusive {

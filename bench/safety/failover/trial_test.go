@@ -132,7 +132,7 @@ func runAttempt(t *testing.T, c *cell, common *shared, weight int) (*outcome, er
 // newShared starts a ledger for the test. Its trials run redisServer, or with "" the installed one.
 func newShared(t *testing.T, redisServer string) *shared {
 	t.Helper()
-	common, err := startShared(t.Context(), process.Provider{RedisServer: redisServer}, env.Spec{Ledger: true})
+	common, err := startShared(t.Context(), process.Backend{RedisServer: redisServer}, env.Spec{Ledger: true})
 	processtest.SkipIfMissing(t, err)
 	if err != nil {
 		t.Fatal(err)

@@ -1,5 +1,5 @@
 // Package assembly builds a stack from individual servers: their commands and
-// configuration, startup order, readiness checks, and the proxies between them. A provider
+// configuration, startup order, readiness checks, and the proxies between them. A backend
 // supplies a Host that runs the commands as processes or containers.
 //
 // Servers keep their default settings, durability in particular, except where a comment

@@ -18,7 +18,7 @@ func onClusters(t *testing.T, spec env.Spec, test func(*testing.T, *env.Stack)) 
 	for _, v := range []processtest.Version{processtest.Installed, processtest.NewestValkey()} {
 		t.Run(v.Name, func(t *testing.T) {
 			t.Parallel()
-			test(t, processtest.StartWith(t, process.Provider{RedisServer: v.Program(t)}, spec))
+			test(t, processtest.StartWith(t, process.Backend{RedisServer: v.Program(t)}, spec))
 		})
 	}
 }
@@ -86,7 +86,7 @@ func checkCluster(t *testing.T, s *env.Stack) time.Duration {
 	return fastest
 }
 
-func TestProvider_Cluster(t *testing.T) { forEachProvider(t, testCluster) }
+func TestBackend_Cluster(t *testing.T) { forEachBackend(t, testCluster) }
 
 func testCluster(t *testing.T, start starter) {
 	s := start(t, env.Spec{Topology: env.TopologyCluster, Replicas: 1, DownAfter: time.Minute})

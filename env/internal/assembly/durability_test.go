@@ -7,9 +7,9 @@ import (
 	"lockcost/env/envtest"
 )
 
-func TestProvider_Durability(t *testing.T) { forEachProvider(t, testDurability) }
+func TestBackend_Durability(t *testing.T) { forEachBackend(t, testDurability) }
 
-func TestProvider_AppendFsync(t *testing.T) { forEachProvider(t, testAppendFsync) }
+func TestBackend_AppendFsync(t *testing.T) { forEachBackend(t, testAppendFsync) }
 
 // testDurability checks the settings of every kind of server at each level.
 func testDurability(t *testing.T, start starter) {

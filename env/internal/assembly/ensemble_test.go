@@ -10,11 +10,11 @@ import (
 	"lockcost/env/envtest"
 )
 
-func TestProvider_LeaderFailure(t *testing.T) { forEachProvider(t, testLeaderFailure) }
+func TestBackend_LeaderFailure(t *testing.T) { forEachBackend(t, testLeaderFailure) }
 
-func TestProvider_StandaloneServices(t *testing.T) {
+func TestBackend_StandaloneServices(t *testing.T) {
 	envtest.Long(t)
-	forEachProvider(t, func(t *testing.T, start starter) {
+	forEachBackend(t, func(t *testing.T, start starter) {
 		s := start(t, env.Spec{NoRedis: true, Services: lockServices(t, 1), MinSession: 400 * time.Millisecond})
 		if err := checkServices(t, s); err != nil {
 			t.Error(err)

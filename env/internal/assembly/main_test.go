@@ -24,8 +24,8 @@ func TestMain(m *testing.M) {
 // A starter starts a stack that ends with the test.
 type starter func(testing.TB, env.Spec) *env.Stack
 
-// forEachProvider runs a test on processes and on containers.
-func forEachProvider(t *testing.T, test func(*testing.T, starter)) {
+// forEachBackend runs a test on processes and on containers.
+func forEachBackend(t *testing.T, test func(*testing.T, starter)) {
 	t.Run("process", func(t *testing.T) { test(t, processtest.Start) })
 	t.Run("container", func(t *testing.T) { test(t, containertest.Start) })
 }

@@ -25,9 +25,9 @@ func addrInUse(t *testing.T) string {
 	return l.Addr().String()
 }
 
-func TestProvider_RetriesPortInUse(t *testing.T) {
+func TestBackend_RetriesPortInUse(t *testing.T) {
 	taken := addrInUse(t)
-	forEachProvider(t, func(t *testing.T, start starter) {
+	forEachBackend(t, func(t *testing.T, start starter) {
 		for name, c := range map[string]struct {
 			spec        env.Spec
 			first, last int // the ports to test, in the order of their allocation
@@ -60,7 +60,7 @@ func TestProvider_RetriesPortInUse(t *testing.T) {
 func TestStart_PortAlwaysInUse(t *testing.T) {
 	taken := addrInUse(t)
 	assembly.ReplaceFreeAddr(t, func() (string, error) { return taken, nil })
-	_, err := process.Provider{}.Start(t.Context(), env.Spec{})
+	_, err := process.Backend{}.Start(t.Context(), env.Spec{})
 	processtest.SkipIfMissing(t, err)
 	if !errors.Is(err, assembly.ErrPortInUse) || !strings.Contains(err.Error(), "primary") {
 		t.Errorf("got %v, want ErrPortInUse for the primary", err)

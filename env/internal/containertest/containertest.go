@@ -18,10 +18,10 @@ import (
 // environment names other images.
 const LocalImage = "localhost/lockcost:bookworm"
 
-// Provider runs stacks from images that are already on this machine. services
+// Backend runs stacks from images that are already on this machine. services
 // are the lock services besides Redis that the test starts.
-func Provider(services ...*env.Service) container.Provider {
-	p := container.Provider{
+func Backend(services ...*env.Service) container.Backend {
+	p := container.Backend{
 		RedisImage:    cmp.Or(os.Getenv(container.RedisImageVariable), LocalImage),
 		LedgerImage:   cmp.Or(os.Getenv(container.LedgerImageVariable), LocalImage),
 		ServiceImages: map[string]string{},
@@ -36,11 +36,11 @@ func Provider(services ...*env.Service) container.Provider {
 // prerequisites.
 func Start(t testing.TB, spec env.Spec) *env.Stack {
 	t.Helper()
-	return StartWith(t, Provider(spec.Services.Enabled()...), spec)
+	return StartWith(t, Backend(spec.Services.Enabled()...), spec)
 }
 
-// StartWith is Start with another provider.
-func StartWith(t testing.TB, p container.Provider, spec env.Spec) *env.Stack {
+// StartWith is Start with another backend.
+func StartWith(t testing.TB, p container.Backend, spec env.Spec) *env.Stack {
 	t.Helper()
 	envtest.Long(t)
 	return envtest.StartWith(t, p, spec, SkipIfMissing)

@@ -17,11 +17,11 @@ import (
 // prerequisites.
 func Start(t testing.TB, spec env.Spec) *env.Stack {
 	t.Helper()
-	return StartWith(t, process.Provider{}, spec)
+	return StartWith(t, process.Backend{}, spec)
 }
 
-// StartWith is Start with another provider.
-func StartWith(t testing.TB, p process.Provider, spec env.Spec) *env.Stack {
+// StartWith is Start with another backend.
+func StartWith(t testing.TB, p process.Backend, spec env.Spec) *env.Stack {
 	t.Helper()
 	if len(spec.Services.Enabled()) > 0 {
 		envtest.Long(t)

@@ -29,7 +29,7 @@ type testCluster struct {
 func startCluster(t *testing.T, v processtest.Version, nodeTimeout time.Duration) *testCluster {
 	t.Helper()
 	spec := env.Spec{Topology: env.TopologyCluster, Replicas: 1, DownAfter: nodeTimeout}
-	stack := processtest.StartWith(t, process.Provider{RedisServer: v.Program(t)}, spec)
+	stack := processtest.StartWith(t, process.Backend{RedisServer: v.Program(t)}, spec)
 	return &testCluster{Stack: stack, shards: stack.Redis.Shards}
 }
 

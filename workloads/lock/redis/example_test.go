@@ -14,7 +14,7 @@ import (
 
 // exampleClient starts a Redis without replicas and connects to it.
 func exampleClient(ctx context.Context) (client *redis.Client, stop func()) {
-	stack, err := process.Provider{}.Start(ctx, env.Spec{})
+	stack, err := process.Backend{}.Start(ctx, env.Spec{})
 	check(err)
 	client, err = redis.Open(ctx, redis.Config{Redis: env.Redis{Primary: stack.Redis.Primary}})
 	check(err)

@@ -15,9 +15,9 @@ import (
 	"lockcost/env/placement"
 )
 
-func TestProvider_FullStack(t *testing.T) { forEachProvider(t, testFullStack) }
+func TestBackend_FullStack(t *testing.T) { forEachBackend(t, testFullStack) }
 
-func TestProvider_PausedReplica(t *testing.T) { forEachProvider(t, testPausedReplica) }
+func TestBackend_PausedReplica(t *testing.T) { forEachBackend(t, testPausedReplica) }
 
 func testFullStack(t *testing.T, start starter) {
 	services := lockServices(t, 3)
