@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"strconv"
 	"strings"
 	"time"
 
@@ -26,6 +27,7 @@ type Set struct {
 	stack            *env.Stack
 	nodes            map[string]*node // by address
 	primary, replica *node
+	epoch            int // of the Sentinels' configuration, which each failover raises
 	expired          func(trace.Key)
 	redirect         func(primary string)
 }
@@ -85,33 +87,38 @@ func (s *Set) Kill() error {
 }
 
 // Announce promotes the replica, and sends clients to it.
+//
+// It does the work of the Sentinel that leads a failover, and tells each of them the new configuration in the name of
+// another. SENTINEL FAILOVER would have the same result, but may never get there on a busy machine: a Sentinel does
+// nothing for 30 s after it has stalled, and the others may demote the replica again meanwhile.
 func (s *Set) Announce(ctx context.Context) error {
-	if len(s.stack.Redis.Sentinels) == 0 {
-		return s.Promote(ctx)
+	if err := s.Promote(ctx); err != nil {
+		return err
 	}
-	sentinel := redis.NewSentinelClient(s.stack.Redis.SentinelOptions(s.stack.Redis.Sentinels[0]))
-	defer sentinel.Close()
-	const tilt = 30 * time.Second // Sentinel does nothing for this long after it has stalled for 2 s
-	return poll.Until(ctx, tilt+serverTimeout, func() error { return s.driveFailover(ctx, sentinel) })
+	s.epoch++
+	for _, addr := range s.stack.Redis.Sentinels {
+		if err := poll.Until(ctx, serverTimeout, func() error { return s.sendHello(ctx, addr) }); err != nil {
+			return fmt.Errorf("the Sentinel on %s: %w", addr, err)
+		}
+	}
+	return nil
 }
 
-// driveFailover returns nil if the Sentinel has promoted the replica. Otherwise it requests a
-// failover, unless one is under way. One request is not enough: just after a failover, Sentinel knows
-// too little about the new replica, and on a busy machine it may abort.
-func (s *Set) driveFailover(ctx context.Context, sentinel *redis.SentinelClient) error {
+// sendHello tells a Sentinel that the replica is the primary of the current epoch.
+//
+// Source: "Configuration propagation" in the documentation of Sentinel, and sentinelProcessHelloMessage in Redis.
+func (s *Set) sendHello(ctx context.Context, addr string) error {
 	name := s.stack.Redis.MasterName
-	primary, err := sentinel.Master(ctx, name).Result()
-	if err != nil {
-		return err
+	sentinel := redis.NewSentinelClient(s.stack.Redis.SentinelOptions(addr))
+	defer sentinel.Close()
+	peers, err := sentinel.Sentinels(ctx, name).Result()
+	if err != nil || len(peers) == 0 {
+		return cmp.Or(err, errors.New("it knows no other Sentinel"))
 	}
-	addr, err := sentinel.GetMasterAddrByName(ctx, name).Result()
-	if err != nil || net.JoinHostPort(addr[0], addr[1]) == s.replica.addr {
-		return err
-	}
-	if !strings.Contains(primary["flags"], "failover_in_progress") {
-		err = sentinel.Failover(ctx, name).Err()
-	}
-	return cmp.Or(err, fmt.Errorf("the Sentinel has not promoted the replica (flags %s)", primary["flags"]))
+	host, port, _ := net.SplitHostPort(s.replica.addr)
+	sender, epoch := peers[0], strconv.Itoa(s.epoch)
+	hello := strings.Join([]string{sender["ip"], sender["port"], sender["runid"], epoch, name, host, port, epoch}, ",")
+	return sentinel.Process(ctx, redis.NewCmd(ctx, "publish", "__sentinel__:hello", hello))
 }
 
 // CompleteFailover must be called after Announce. It returns when clients can find only the new primary.
