@@ -132,3 +132,17 @@ func FuzzCodecs(f *testing.F) {
 		}
 	})
 }
+
+// A script may have subcommands. Any other argument can differ between runs, even if it is a word.
+func TestRedisStep_Scripts(t *testing.T) {
+	const source = `if ARGV[1] == "enqueue" then return 1 end`
+	hash := rememberScript(source)
+	operation := func(name, script, arg string) string {
+		return redisStep(name, []string{script, "1", "k", arg}).Operation
+	}
+	enqueue, alice, bob := operation("EVAL", source, "enqueue"), operation("EVAL", source, "alice"),
+		operation("EVALSHA", hash, "bob")
+	if enqueue != operation("EVALSHA", hash, "enqueue") || enqueue == alice || alice != bob {
+		t.Errorf("got %q, %q and %q, want only the last two to be equal", enqueue, alice, bob)
+	}
+}

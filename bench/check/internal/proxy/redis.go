@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 
@@ -58,9 +59,10 @@ func Sentinel(upstream string, i Interceptor, ports *Ports) (*Proxy, error) {
 var (
 	housekeeping = strings.Fields("AUTH CLIENT CLUSTER COMMAND CONFIG ECHO FUNCTION HELLO INFO PING QUIT READONLY " +
 		"READWRITE RESET ROLE SCRIPT SELECT TIME UNWATCH")
-	blocking = strings.Fields("BLMOVE BLMPOP BLPOP BRPOP BRPOPLPUSH BZMPOP BZPOPMAX BZPOPMIN")
-	scripts  = strings.Fields("EVAL EVAL_RO EVALSHA EVALSHA_RO FCALL FCALL_RO")
-	pubSub   = regexp.MustCompile(`^(?i)[ps]?(message|(un)?subscribe)$`)
+	blocking  = strings.Fields("BLMOVE BLMPOP BLPOP BRPOP BRPOPLPUSH BZMPOP BZPOPMAX BZPOPMIN")
+	scripts   = strings.Fields("EVAL EVAL_RO EVALSHA EVALSHA_RO FCALL FCALL_RO")
+	plainWord = regexp.MustCompile(`^[[:alpha:]_]+$`)
+	pubSub    = regexp.MustCompile(`^(?i)[ps]?(message|(un)?subscribe)$`)
 )
 
 type redisCodec struct {
@@ -117,6 +119,9 @@ func (c *redisCodec) request(frame []byte) (request, error) {
 	c.command = name
 	if login := withoutCredentials(name, args); login != nil {
 		frame = login
+	}
+	if name == "SCRIPT" && len(args) == 3 && strings.EqualFold(args[1], "LOAD") {
+		rememberScript(args[2])
 	}
 	r := request{data: frame, awaited: true}
 	switch {
@@ -180,14 +185,7 @@ func redisStep(name string, args []string) *trace.Step {
 	s := &trace.Step{Server: trace.Redis, Kind: trace.Write, Operation: name}
 	shown := args
 	if slices.Contains(scripts, name) && len(args) >= 2 {
-		script := strings.ToLower(args[0])
-		if name == "EVAL" || name == "EVAL_RO" { // a client may send either the script or its hash
-			script = fmt.Sprintf("%x", sha1.Sum([]byte(args[0])))
-		}
-		s.Operation, shown = "script "+script, []string{"…"}
-		if args[1] != "0" && len(args) > 2 {
-			s.Key, shown = args[2], []string{"…", args[2]}
-		}
+		s.Operation, s.Key, shown = describeScript(name, args)
 	} else if len(args) > 0 && !strings.HasPrefix(name, "WAIT") {
 		s.Key = args[0]
 	}
@@ -206,6 +204,38 @@ func redisStep(name string, args []string) *trace.Step {
 	}
 	s.Text = oneLine(strings.Join(words, " "))
 	return s
+}
+
+// scriptSources holds the Lua scripts that have passed any proxy, by their hashes.
+var scriptSources sync.Map
+
+// rememberScript returns the hash by which Redis knows a script.
+func rememberScript(source string) string {
+	hash := fmt.Sprintf("%x", sha1.Sum([]byte(source)))
+	scriptSources.Store(hash, source)
+	return hash
+}
+
+// describeScript returns the operation and the first key of a command that runs a script, and the arguments to show.
+// A first argument that the script has as a string literal is part of the operation. Dramatiq, for example, has one
+// script for all that it does, and passes it "enqueue" or "fetch".
+func describeScript(name string, args []string) (operation, key string, shown []string) {
+	hash := strings.ToLower(args[0])
+	if name == "EVAL" || name == "EVAL_RO" { // a client may send either the script or its hash
+		hash = rememberScript(args[0])
+	}
+	operation, shown = "script "+hash, []string{"…"}
+	keys, _ := strconv.Atoi(args[1])
+	if args = args[2:]; keys > 0 && len(args) > 0 {
+		key, shown = args[0], append(shown, args[0])
+	}
+	if source, known := scriptSources.Load(hash); known && 0 <= keys && keys < len(args) {
+		word, text := args[keys], source.(string)
+		if plainWord.MatchString(word) && (strings.Contains(text, `"`+word+`"`) || strings.Contains(text, "'"+word+"'")) {
+			operation, shown = operation+" "+word, append(shown, word)
+		}
+	}
+	return operation, key, shown
 }
 
 func hasOption(args []string, option string) bool {
