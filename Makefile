@@ -18,7 +18,7 @@ SHELL := /bin/bash
 .DEFAULT_GOAL := help
 .NOTPARALLEL: # tests and measurements need the machine to themselves
 .PHONY: help plots paths failover capacity review check bench reference build dist clients examples deps \
-	servers versions test-deps stripe-libraries image test-image driver-image test test-all fuzz lint clean
+	servers versions test-deps check-deps image test-image driver-image test test-all fuzz lint clean
 
 help:
 	@awk -F ':.*## ' '/^##@/ { print gap substr($$0, 5); gap = "\n" } /^[a-z-]+:.*## / { printf "  %-15s %s\n", $$1, $$2 }' Makefile
@@ -105,11 +105,12 @@ EXAMPLES := bench/check/examples
 
 examples: $(EXAMPLES)/spring/target/shop.jar $(EXAMPLES)/python/.venv/installed ## the Spring Boot and Python services for lockcost check (apt)
 
-# The simulated provider is tested with Stripe's libraries. Those for Java and Python come with the examples.
+# check is tested with Stripe's libraries, and with two queues. The libraries for Java and Python come with the examples.
 STRIPE := bench/check/internal/provider/testdata
 
-stripe-libraries: examples
-	@sh env/deps.sh node=nodejs npm=npm
+check-deps: examples
+	@sh env/deps.sh node=nodejs npm=npm php=php-cli '/usr/lib/php/*/curl.so=php-curl' /usr/bin/sidekiq=ruby-sidekiq \
+		/var/lib/dpkg/info/ruby-pg*.list=ruby-pg $(foreach p,celery psycopg2 redis,/usr/lib/python3/dist-packages/$p=python3-$p)
 	cd $(STRIPE) && npm install --silent --no-package-lock --ignore-scripts && go build -buildvcs=false -o bin/ ./pay ./validate
 
 $(EXAMPLES)/spring/target/shop.jar: $(EXAMPLES)/spring/pom.xml $(shell find $(EXAMPLES)/spring/src -type f)
@@ -183,11 +184,11 @@ PARTS := $(addprefix test-,command check faults libraries servers containers rac
 
 test-all: $(PARTS) ## all of these parts, one after the other; .ci/run is faster
 test-command: deps test-deps clients ## the commands from end to end
-test-check: deps stripe-libraries test-image ## the faults and verdicts of check, its provider and its examples
+test-check: deps check-deps test-image ## the faults and verdicts of check, its provider and its examples
 test-faults: deps versions clients ## the scenarios of failover, drills and reviews
 test-libraries: deps test-deps clients ## the paths and the lock libraries
 test-servers: deps test-deps test-image ## starting and finding servers, the result files and the figures
-test-containers: test-image ## the container provider, the image and the compose file
+test-containers: test-image ## the container backend, the image and the compose file
 test-race: deps test-deps ## the locks, the ledger, check and the commands under the race detector
 test-timing: deps test-deps clients ## the tests that compare times, which need an idle machine
 

@@ -8,7 +8,11 @@ import (
 	"net/http/httptest"
 	"net/url"
 	"os"
+	"os/exec"
 	"testing"
+
+	"lockcost/env"
+	"lockcost/env/envtest"
 )
 
 // reports is a Reporter.
@@ -17,19 +21,26 @@ type reports chan string
 func (r reports) Refused(host string)    { r <- "refused " + host }
 func (r reports) Distrusted(host string) { r <- "distrusted " + host }
 
-func TestServer(t *testing.T) {
+// start returns a server that answers the calls to pay.example with that name.
+func start(t *testing.T, reporter Reporter) *Server {
+	t.Helper()
 	authority, err := NewAuthority(t.TempDir(), []string{"pay.example"})
 	if err != nil {
 		t.Fatal(err)
 	}
-	reported := make(reports, 1)
 	s, err := Start(authority, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		_, _ = io.WriteString(w, r.Host)
-	}), reported)
+	}), reporter)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer s.Close()
+	t.Cleanup(s.Close)
+	return s
+}
+
+func TestServer(t *testing.T) {
+	reported := make(reports, 1)
+	s := start(t, reported)
 	outside := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
 		t.Error("the proxy has forwarded a call")
 	}))
@@ -66,5 +77,22 @@ func TestServer(t *testing.T) {
 				t.Errorf("%s: got %q, want %q", test.url, got, test.report)
 			}
 		}
+	}
+}
+
+// Stripe's libraries for these languages are not in Debian, so the programs in testdata connect as they do.
+func TestServer_Preloads(t *testing.T) {
+	envtest.Long(t)
+	for language, program := range map[string]string{"ruby": "testdata/call.rb", "php": "testdata/call.php"} {
+		t.Run(language, func(t *testing.T) {
+			if _, err := exec.LookPath(language); err != nil {
+				envtest.Missing(t, language+" is not installed: run make check-deps")
+			}
+			cmd := exec.CommandContext(t.Context(), language, program)
+			cmd.Env = env.WithVariables(os.Environ(), start(t, make(reports, 1)).Variables())
+			if output, err := cmd.CombinedOutput(); err != nil || string(output) != "pay.example" {
+				t.Errorf("got %q and %v, want the reply of the proxy", output, err)
+			}
+		})
 	}
 }

@@ -24,12 +24,12 @@ import (
 
 const examplesDir = "../../examples"
 
-// built returns the name of a file that make stripe-libraries has made.
+// built returns the name of a file that make check-deps has made.
 func built(t *testing.T, name string) string {
 	t.Helper()
 	envtest.Long(t)
 	if _, err := os.Stat(name); err != nil {
-		envtest.Missing(t, name+" is not built: run make stripe-libraries")
+		envtest.Missing(t, name+" is not built: run make check-deps")
 	}
 	return name
 }

@@ -1,0 +1,46 @@
+package check
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"lockcost/env/envtest"
+)
+
+// queued returns the plan for a wallet whose job is in a file under testdata, and needs a framework from Debian.
+func queued(t *testing.T, source, framework, only string) Plan {
+	t.Helper()
+	envtest.Long(t)
+	t.Parallel()
+	if _, err := os.Stat(framework); err != nil {
+		envtest.Missing(t, framework+" is not installed: run make check-deps")
+	}
+	source, err := filepath.Abs(filepath.Join("testdata", source))
+	if err != nil {
+		t.Fatal(err)
+	}
+	p := wallet(t, "deposit", only)
+	asJob(&p)
+	p.Setup += "\necho 'APP=" + source + "' >> $LOCKCOST_ENV_FILE"
+	return p
+}
+
+// Celery sends heartbeats all the time, and has its default settings here.
+func TestRun_Celery(t *testing.T) {
+	p := queued(t, "celery", "/usr/lib/python3/dist-packages/celery", "holder-killed")
+	p.Start = `cd "$APP"; /usr/bin/python3 -B -m celery -A app worker --concurrency 2 & /usr/bin/python3 -B app.py`
+	p.Request, p.Recovery = "./wallet ask /$ID", 10*time.Second
+	if report := expect(t, p); !report.Asynchronous {
+		t.Errorf("the worker was not noticed: %q", report.Inferred)
+	}
+}
+
+// Sidekiq has no port, polls at random times, and may give both jobs to the threads of one instance.
+func TestRun_Sidekiq(t *testing.T) {
+	p := queued(t, "sidekiq/app.rb", "/usr/bin/sidekiq", "no-lock")
+	const redis = "REDIS_URL=redis://$LOCKCOST_REDIS "
+	p.Start, p.Request = redis+`/usr/bin/sidekiq -r "$APP"`, redis+`/usr/bin/ruby "$APP" $ID`
+	expect(t, p, "no-lock/done-twice")
+}
