@@ -46,11 +46,9 @@ type Plan struct {
 	// the other request if there is one.
 	Expect string
 	// Budget is the time after which no further schedule is begun. If it is 0, it is ten minutes, plus enough for a
-	// few dozen schedules to wait for the service's recovery.
+	// few dozen schedules to wait until the service is idle and has recovered.
 	Budget time.Duration
 }
-
-func (p Plan) budget() time.Duration { return cmp.Or(p.Budget, 10*time.Minute+60*p.Recovery) }
 
 // DefaultPlan returns a plan that lacks only the commands.
 func DefaultPlan() Plan {

@@ -75,9 +75,8 @@ func TestRun_Verdicts(t *testing.T) {
 		{way: "skips-while-claimed", only: "holder-killed", change: func(p *Plan) { asJob(p); recovers(p) }},
 		{way: "deposit-then-notify", only: "step-fails", change: repeatable, want: "error-after-commit/failed-but-done"},
 		{way: "waits-for-database", only: "unreachable", change: func(p *Plan) { p.Timeout = 4 * time.Second }},
-		{way: "pipeline", only: "race", holds: func(r *results.CheckReport) bool {
-			return r.Checks[0].Schedules < 20 && r.Steps[1].Omitted
-		}},
+		{way: "pipeline", only: "reply-lost", change: func(p *Plan) { p.Timeout = 3 * time.Minute },
+			holds: func(r *results.CheckReport) bool { return r.Checks[0].Schedules == 3 && r.Steps[1].Omitted }},
 		{way: "slow-outbox", only: "repeat", change: func(p *Plan) { p.State = "sleep 0.3; " + p.State },
 			holds: func(r *results.CheckReport) bool { return r.Asynchronous && len(r.Steps) == 5 }},
 		{way: "heartbeat", only: "race", holds: func(r *results.CheckReport) bool {
@@ -93,8 +92,7 @@ func TestRun_Verdicts(t *testing.T) {
 		{way: "create-works-later", only: "race"},
 		{way: "audits", only: "holder-killed", change: func(p *Plan) { p.Request += " | cat" }},
 		{way: "audits", only: "holder-killed", change: func(p *Plan) { p.Request += " || true" }, want: "holder-killed?"},
-		{way: "retries-much-later", only: "reply-lost", change: func(p *Plan) { p.Recovery = 2 * time.Second },
-			want: "reply-lost/wrong-state not-resumed"},
+		{way: "retries-much-later", only: "reply-lost", change: recovers, want: "reply-lost/wrong-state not-resumed"},
 		{way: "resumes-at-start", only: "holder-killed", want: "holder-killed/wrong-state not-resumed"},
 	} {
 		t.Run(test.only+": "+test.way, func(t *testing.T) {

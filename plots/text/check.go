@@ -2,12 +2,10 @@ package text
 
 import (
 	"cmp"
-	"encoding/xml"
 	"fmt"
 	"io"
 	"slices"
 	"strings"
-	"time"
 	"unicode"
 
 	"lockcost/results"
@@ -143,7 +141,7 @@ func abridge(steps []results.CheckStep) []results.CheckStep {
 	if len(steps) <= head+tail+5 {
 		return steps
 	}
-	gap := results.CheckStep{Text: fmt.Sprintf("%d more lines; see --details", len(steps)-head-tail)}
+	gap := results.CheckStep{Text: fmt.Sprintf("%d more lines are left out here", len(steps)-head-tail)}
 	return slices.Concat(steps[:head], []results.CheckStep{gap}, steps[len(steps)-tail:])
 }
 
@@ -179,7 +177,7 @@ func serialRows(r *results.CheckReport, details bool) (rows [][2]string) {
 		if state := printable(s.State); r.StateCompared && details {
 			parts = append(parts, "state "+cmp.Or(state, "empty"))
 		} else if r.StateCompared {
-			parts = append(parts, "state "+cmp.Or(shorten(state, 2*width), "empty"))
+			parts = append(parts, "state "+cmp.Or(units.Shorten(state, 2*width), "empty"))
 		}
 		if s.Paid != 0 {
 			parts = append(parts, fmt.Sprintf("paid %d", s.Paid))
@@ -200,7 +198,7 @@ func describeAnswer(s results.SerialOutcome) string {
 		answer = "done"
 	}
 	if s.Output != "" {
-		answer += " (" + shorten(s.Output, 50) + ")"
+		answer += " (" + units.Shorten(s.Output, 50) + ")"
 	}
 	return answer
 }
@@ -213,13 +211,6 @@ func printable(state string) string {
 		}
 		return r
 	}, strings.ReplaceAll(state, "\n", "; "))
-}
-
-func shorten(text string, length int) string {
-	if runes := []rune(text); len(runes) > length {
-		return string(runes[:length-1]) + "…"
-	}
-	return text
 }
 
 func describeSteps(steps []results.ServiceStep) string {
@@ -297,11 +288,16 @@ func findingLines(findings []results.Finding) (lines []string) {
 	return lines
 }
 
-// distinctDoubts returns the first check with each reason for an inconclusive schedule.
+// distinctDoubts returns the first check with each reason for an inconclusive schedule, under the names of all that
+// have this reason.
 func distinctDoubts(checks []results.Check) (distinct []results.Check) {
 	for _, c := range checks {
-		if c.Inconclusive > 0 && !slices.ContainsFunc(distinct, func(d results.Check) bool { return d.Reason == c.Reason }) {
+		switch i := slices.IndexFunc(distinct, func(d results.Check) bool { return d.Reason == c.Reason }); {
+		case c.Inconclusive == 0:
+		case i < 0:
 			distinct = append(distinct, c)
+		default:
+			distinct[i].Name += ", " + c.Name
 		}
 	}
 	return distinct
@@ -316,7 +312,8 @@ func doubtLines(c results.Check) []string {
 }
 
 func doubtHeading(c results.Check) string {
-	return c.Name + " is inconclusive, because " + cmp.Or(c.Reason, "not all of its schedules were reached") + "."
+	reason := cmp.Or(c.Reason, "not all of its schedules were reached")
+	return "There is no result for " + c.Name + ", because " + reason + "."
 }
 
 // timelineLines indents the steps of B, so that the eye finds each switch between the instances.
@@ -349,11 +346,11 @@ func checkNotes(r *results.CheckReport) (notes []string) {
 	omitted := slices.DeleteFunc(slices.Clone(r.Steps), func(s results.ServiceStep) bool { return !s.Omitted })
 	if len(omitted) > 0 {
 		notes = append(notes, fmt.Sprintf("Of a step that is repeated many times, only the first and the last were tried. "+
-			"That leaves out %s, such as \"%s\".", units.Count(len(omitted), "step"), shorten(omitted[0].Text, 50)))
+			"That leaves out %s, such as \"%s\".", units.Count(len(omitted), "step"), units.Shorten(omitted[0].Text, 50)))
 	}
 	if notReached > 0 {
 		notes = append(notes, "The search ended with "+units.Count(notReached, "schedule")+
-			" left. If its time ran out, raise --budget.")
+			" left. If its time ran out, raise --budget, or let the service recover sooner and lower --recovery.")
 	}
 	if !r.StateCompared {
 		notes = append(notes, "Only the payments were compared. To compare your own records too, set --state.")
@@ -377,73 +374,4 @@ func checkNotes(r *results.CheckReport) (notes []string) {
 		notes = append(notes, "--accept has no effect for "+List(r.UnusedAccepts, "and")+".")
 	}
 	return notes
-}
-
-// The elements of JUnit's XML format that CI servers have in common.
-type (
-	junitSuite struct {
-		XMLName  xml.Name    `xml:"testsuite"`
-		Name     string      `xml:"name,attr"`
-		Tests    int         `xml:"tests,attr"`
-		Failures int         `xml:"failures,attr"`
-		Errors   int         `xml:"errors,attr"`
-		Skipped  int         `xml:"skipped,attr"`
-		Cases    []junitCase `xml:"testcase"`
-	}
-	junitCase struct {
-		Name    string        `xml:"name,attr"`
-		Class   string        `xml:"classname,attr"`
-		Seconds string        `xml:"time,attr"`
-		Failure *junitMessage `xml:"failure"`
-		Error   *junitMessage `xml:"error"`
-		Skipped *junitMessage `xml:"skipped"`
-		Output  string        `xml:"system-out,omitempty"`
-	}
-	junitMessage struct {
-		Message string `xml:"message,attr"`
-		Text    string `xml:",chardata"`
-	}
-)
-
-// WriteJUnit writes the results of `lockcost check` as JUnit XML, with a test case for each fault. An inconclusive one
-// is an error, and one whose failures are all accepted is skipped. If the run did not finish, aborted says why, and
-// becomes an error too.
-func WriteJUnit(w io.Writer, r *results.CheckReport, aborted error) error {
-	const name = "lockcost check"
-	suite := junitSuite{Name: name}
-	for _, c := range r.Checks {
-		findings := slices.DeleteFunc(slices.Clone(r.Findings), func(f results.Finding) bool {
-			return !slices.Contains(c.Findings, f.Name)
-		})
-		lines := slices.Concat(findingLines(findings), []string{""}, doubtLines(c))
-		message := &junitMessage{checkHeading(c), strings.TrimSpace(strings.Join(lines, "\n"))}
-		test := junitCase{Name: c.Name, Class: name, Seconds: fmt.Sprintf("%.3f", time.Duration(c.DurationNS).Seconds())}
-		switch {
-		case (&results.CheckReport{Findings: findings}).Failures() != nil:
-			test.Failure = message
-			suite.Failures++
-		case slices.Contains(r.Doubts(), c.Name):
-			test.Error = message
-			suite.Errors++
-		case c.Verdict == results.CheckWarning:
-			test.Output = message.Text
-		case c.Verdict != results.CheckOK:
-			test.Skipped = message
-			suite.Skipped++
-		}
-		suite.Cases = append(suite.Cases, test)
-	}
-	if aborted != nil {
-		suite.Cases = append(suite.Cases, junitCase{
-			Name: "run", Class: name, Seconds: "0", Error: &junitMessage{Message: aborted.Error()},
-		})
-		suite.Errors++
-	}
-	suite.Tests = len(suite.Cases)
-	data, err := xml.MarshalIndent(suite, "", "  ")
-	if err != nil {
-		return err
-	}
-	_, err = fmt.Fprintf(w, "%s%s\n", xml.Header, data)
-	return err
 }

@@ -34,7 +34,7 @@ func WriteCheckMarkdown(w io.Writer, r *results.CheckReport, aborted error) erro
 		blocks = append(blocks, "**Warning** (`"+f.Name+"`): "+literal(f.Causes[0].Text))
 	}
 	for _, c := range distinctDoubts(r.Checks) {
-		blocks = append(blocks, "**Inconclusive:** "+literal(doubtHeading(c)))
+		blocks = append(blocks, "**Inconclusive.** "+literal(doubtHeading(c)))
 	}
 	if r.Serial != nil {
 		rows := []string{"| after | outcome |", "|---|---|"}

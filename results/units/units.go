@@ -1,4 +1,4 @@
-// Package units formats durations, rates and ratios for display.
+// Package units formats durations, rates, ratios and texts for display.
 package units
 
 import (
@@ -76,6 +76,14 @@ func Count(n int, noun string) string {
 		return "1 " + noun
 	}
 	return Int(int64(n)) + " " + noun + "s"
+}
+
+// Shorten cuts a text down to at most width characters, of which the last is then an ellipsis.
+func Shorten(text string, width int) string {
+	if runes := []rune(text); len(runes) > width {
+		return string(runes[:width-1]) + "…"
+	}
+	return text
 }
 
 // The functions below format nanoseconds as milliseconds without a unit, for tables in which all times share it. They

@@ -14,7 +14,7 @@
     <skipped message="the instance is killed: 3 of 3 failed">FAIL  holder-killed/charged-twice (accepted): charged twice&#xA;      No lock prevents this.&#xA;      The payments had no idempotency key. [no-key]&#xA;        A  gets the request&#xA;        -- lock:7 is lost&#xA;            B  SELECT a &lt; b FROM t</skipped>
   </testcase>
   <testcase name="crash-disconnected" classname="lockcost check" time="1.250">
-    <error message="Redis crashes: 1 of 1 inconclusive">????  crash-disconnected is inconclusive, because B did not reach the new primary.&#xA;        A  gets the request&#xA;        -- lock:7 is lost&#xA;            B  SELECT a &lt; b FROM t</error>
+    <error message="Redis crashes: 1 of 1 inconclusive">????  There is no result for crash-disconnected, because B did not reach the new primary.&#xA;        A  gets the request&#xA;        -- lock:7 is lost&#xA;            B  SELECT a &lt; b FROM t</error>
   </testcase>
   <testcase name="run" classname="lockcost check" time="0">
     <error message="instance A has exited: �[31m"></error>

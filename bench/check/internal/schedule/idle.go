@@ -166,6 +166,9 @@ func idleSteps(log trace.Log, from int, end time.Duration) map[string]verdict.Id
 			delete(steps, shape)
 			continue
 		}
+		if !recurs {
+			step.Period = 0
+		}
 		step.Keys = idleKeys(log.Steps().Like(shape), from)
 		steps[shape] = step
 	}

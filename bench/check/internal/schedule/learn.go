@@ -18,11 +18,20 @@ import (
 
 // Learn starts the instances, and fills in r.Profile from runs without a fault. It returns an error if those runs
 // give nothing that a schedule could be compared with.
-func (r *Runner) Learn(ctx context.Context) error {
+func (r *Runner) Learn(ctx context.Context, progress func(stage string)) error {
 	r.Profile = verdict.Profile{Job: r.Start == "", Repeatable: r.Repeatable, RecoveryKnown: r.Recovery > 0}
 	r.Profile.Settle = cmp.Or(r.Settle, minSettle)
-	for _, learn := range []func(context.Context) error{r.startInstances, r.learnIdle, r.learnSteps, r.learnOutcomes} {
-		err := learn(ctx)
+	for _, stage := range []struct {
+		text string
+		run  func(context.Context) error
+	}{
+		{"starting the service", r.startInstances},
+		{"watching the idle service", r.learnIdle},
+		{"recording the steps of a request", r.learnSteps},
+		{"recording serial runs", r.learnOutcomes},
+	} {
+		progress(stage.text)
+		err := stage.run(ctx)
 		r.A.CountParts() // a helper that ran at the start may have ended by now
 		r.B.CountParts()
 		if ctx.Err() != nil && !errors.Is(err, context.Cause(ctx)) {
@@ -224,7 +233,8 @@ func (r *Runner) probeLock(ctx context.Context, c service.Command, lock verdict.
 func (r *Runner) learnLateSteps(ctx context.Context, c service.Command, serial trace.Run) error {
 	steps := slices.Clone(r.Profile.Steps[c.Number])
 	for i, s := range slices.Backward(steps) {
-		if r.Start == "" || !s.Event.Durable() || s.Omitted || r.Profile.OnLock(s) {
+		known := r.Profile.Asynchronous && s.Late
+		if r.Start == "" || known || !s.Event.Durable() || s.Omitted || r.Profile.OnLock(s) {
 			continue
 		}
 		answered, final, err := r.holdWrite(ctx, c, s, serial)
@@ -237,7 +247,7 @@ func (r *Runner) learnLateSteps(ctx context.Context, c service.Command, serial t
 			r.Profile.Settle = cmp.Or(r.Settle, max(r.Profile.Settle, minLateSettle))
 		}
 		// A write that the answer waits for is the request's own, but a thread of the service may have overtaken it.
-		if answered && !final || !answered && !slices.ContainsFunc(steps[:i], func(s verdict.Step) bool { return s.Late }) {
+		if !answered && !slices.ContainsFunc(steps[:i], func(s verdict.Step) bool { return s.Late }) {
 			break
 		}
 	}

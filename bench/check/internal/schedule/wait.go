@@ -32,9 +32,10 @@ func timedOutf(format string, args ...any) error {
 func (t *trial) wait(ctx context.Context, timeout time.Duration, condition func() bool) bool {
 	for deadline := time.Now().Add(timeout); ; {
 		t.mu.Lock()
-		met := condition()
+		// A condition may read the whole log, and the service's steps wait meanwhile. So a long log is read less often.
+		met, interval := condition(), 5*time.Millisecond*time.Duration(1+min(len(t.log)/100, 10))
 		t.mu.Unlock()
-		if met || time.Now().After(deadline) || poll.Sleep(ctx, 5*time.Millisecond) != nil {
+		if met || time.Now().After(deadline) || poll.Sleep(ctx, interval) != nil {
 			return met
 		}
 	}

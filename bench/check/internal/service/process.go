@@ -56,10 +56,10 @@ func (p *process) family() family {
 		return family{-pid}
 	}
 	children := map[int][]int{}
-	all, _ := ps.Processes() // on error, only the process group is signaled
+	all, _ := ps.Pids() // on error, only the process group is signaled
 	for _, other := range all {
-		if parent, err := other.Ppid(); err == nil {
-			children[int(parent)] = append(children[int(parent)], int(other.Pid))
+		if parent, err := (&ps.Process{Pid: other}).Ppid(); err == nil {
+			children[int(parent)] = append(children[int(parent)], int(other))
 		}
 	}
 	f := append(family{-pid}, children[pid]...)

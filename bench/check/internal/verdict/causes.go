@@ -169,11 +169,11 @@ var (
 	notResumed = guard("not-resumed",
 		"No retry finishes the work. That happens if a marker or a status is written before the work, and apart from "+
 			"it. Write both in one transaction, or let a retry resume. If the service does that by itself after a "+
-			"while, set --recovery.")
+			"while, --recovery must be at least that long.")
 	jobNotRetried = guard("job-not-retried",
-		"The caller was told that the work will be done, but nothing runs it again after it has failed. Let the queue "+
-			"retry it. Since a queue can lose a job too, also store it in your database before you answer, and run it "+
-			"until it is marked as done.")
+		"The work is left unfinished, and nothing runs its job again. Let the queue retry a job that fails. Since a job can "+
+			"also be lost, or never be enqueued, record the work in your database before you answer, and periodically "+
+			"enqueue whatever is recorded but not done.")
 	recordedWithoutPayment = guard("recorded-without-payment",
 		"The payment is recorded before it is made, or although it has failed. Record it only once it has succeeded, "+
 			"and send an idempotency key.")

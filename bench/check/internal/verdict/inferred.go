@@ -36,7 +36,7 @@ type Inferred struct {
 // IdleStep is a step of a poller or a heartbeat.
 type IdleStep struct {
 	Text     string
-	Period   time.Duration // the longest time between two of them at one instance; 0 if only one was seen
+	Period   time.Duration // the longest time between two of them at one instance; 0 if it is not known
 	Modifies bool          // it changes data even without a request
 	// Keys lists the keys with which the step is idle, if a request sends it with others. Otherwise it is nil.
 	Keys []string
@@ -65,7 +65,7 @@ func (p *Profile) Sentences() (all []string) {
 		if step.Period > 0 {
 			when = "every " + seconds(step.Period)
 		}
-		add("The idle service sends this %s, so no fault strikes before it: %s", when, shorten(step.Text, stepWidth))
+		add("The idle service sends this %s, so no fault strikes before it: %s", when, units.Shorten(step.Text, stepWidth))
 	}
 	addIf(len(p.StateSteps) > 0, "--state goes through an instance, so reads do not count as steps while it runs.")
 	addIf(p.Asynchronous, "The service answers before it has done the work.")

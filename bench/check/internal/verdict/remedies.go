@@ -7,6 +7,7 @@ import (
 	"lockcost/bench/check/internal/provider"
 	"lockcost/bench/check/internal/trace"
 	"lockcost/results"
+	"lockcost/results/units"
 )
 
 // Remedy is a change to the service that prevents a failure under any fault. Fixing only the immediate cause, such as
@@ -138,7 +139,7 @@ func (e evidence) separateCommits() (writes []string) {
 		case step.Step.Kind >= trace.Rollback:
 			open = false
 		case step.Wrote() && !open && !e.Repeated[s.Shape] && s.Late == e.Asynchronous:
-			writes, open = append(writes, shorten(step.Step.Text, 40)), step.Reply.InTransaction
+			writes, open = append(writes, units.Shorten(step.Step.Text, 40)), step.Reply.InTransaction
 		}
 	}
 	return slices.Compact(writes)

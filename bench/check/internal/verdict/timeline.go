@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 
 	"lockcost/bench/check/internal/trace"
 	"lockcost/results"
+	"lockcost/results/units"
 )
 
 // Timeline returns a run in the words of the service's own steps. It leaves out what cannot explain the outcome: steps
@@ -15,12 +17,12 @@ import (
 func (p *Profile) Timeline(run trace.Run) (lines []results.CheckStep) {
 	ev, repeats, previous := p.examine(run), 0, ""
 	needless := ev.needless()
-	for _, e := range run.Log {
+	for _, e := range ev.foldQueueTraffic(run.Log.Where(func(e trace.Event) bool { return !needless(e) })) {
 		line := results.CheckStep{
 			AtNS: int64(e.At), Instance: e.Instance, Server: string(e.Step.Server), Text: ev.describe(e),
 		}
 		switch last := len(lines) - 1; {
-		case line.Text == "" || needless(e):
+		case line.Text == "":
 		case last >= 0 && lines[last].Instance == line.Instance &&
 			(line.Text == previous || e.Shape == previous && p.Count(e.Shape) > MaxRepetitions):
 			repeats++
@@ -33,6 +35,32 @@ func (p *Profile) Timeline(run trace.Run) (lines []results.CheckStep) {
 		}
 	}
 	return lines
+}
+
+// foldQueueTraffic replaces each long series of Redis commands that no serial run has with one note. A queue's worker
+// may send dozens of them when it reconnects. The step at which the fault has struck is kept.
+func (e evidence) foldQueueTraffic(log trace.Log) (folded trace.Log) {
+	const longest = 3
+	struck := log.Where(func(s trace.Event) bool { return s.Kind == trace.Blocked || s.ReplyLost })
+	matters := func(s trace.Event) bool {
+		return !e.Asynchronous || s.Step.Server != trace.Redis || e.Count(s.Shape) > 0 || e.onLock(s.Step) ||
+			struck.Any() && s.Index == struck[0].Index
+	}
+	for len(log) > 0 {
+		n := slices.IndexFunc(log, matters)
+		if n < 0 {
+			n = len(log)
+		}
+		if n > longest {
+			text := fmt.Sprintf("%d other commands go to Redis", n)
+			folded = append(folded, trace.Event{Kind: trace.Noted, At: log[0].At, Text: text})
+		} else {
+			n = max(n, 1)
+			folded = append(folded, log[:n]...)
+		}
+		log = log[n:]
+	}
+	return folded
 }
 
 func repeated(text string, times int) string {
@@ -68,7 +96,8 @@ func (e evidence) needlessRequests() map[int]bool {
 	idle, incomplete := map[int]bool{}, e.Progress(e.Run) == Incomplete
 	for _, sent := range e.Log.Of(trace.Sent, trace.FollowedUp) {
 		effect := e.Log.By(sent.Request).Where(func(s trace.Event) bool {
-			return s.MovedMoney() || s.Modified() && s.Step.Server != trace.Provider && !e.onLock(s.Step) && !e.Repeated[s.Shape]
+			routine := s.Background || e.onLock(s.Step) || e.Repeated[s.Shape]
+			return s.MovedMoney() || s.Modified() && s.Step.Server != trace.Provider && !routine
 		})
 		afterFault := sent.Kind == trace.FollowedUp && !e.Log.After(sent.Index).Of(trace.Resumed).Any()
 		last := sent.Index == e.Log.Of(sent.Kind).Last().Index
@@ -120,8 +149,29 @@ func (e evidence) describe(event trace.Event) string {
 		return "A day passes, and the provider forgets its idempotency keys"
 	case trace.HungUp:
 		return "The caller hangs up"
+	case trace.Held, trace.Resumed:
+		return e.describeThreads(event)
 	}
 	return event.Text
+}
+
+// describeThreads marks the beginning or the end of a hold, if the same instance has gone on writing meanwhile. Its
+// steps would otherwise seem to come from one thread.
+func (e evidence) describeThreads(event trace.Event) string {
+	own := e.Log.By(event.Request)
+	held := own.Of(trace.Held).Before(event.Index + 1).Last()
+	resumed := own.Of(trace.Resumed).After(held.Index)
+	if held.Kind == 0 || !resumed.Any() {
+		return ""
+	}
+	meanwhile := e.Log.After(held.Index).Before(resumed[0].Index).Steps()
+	switch {
+	case !meanwhile.Where(func(s trace.Event) bool { return s.Instance == held.Instance && s.Wrote() }).Any():
+		return ""
+	case event.Kind == trace.Held:
+		return "holds one thread here, while others go on"
+	}
+	return "The held thread of " + held.Instance + " goes on"
 }
 
 func describeRequest(event trace.Event) string {
@@ -144,7 +194,7 @@ func answer(event trace.Event) string {
 		text = "answers that it is done"
 	}
 	if event.Text != "" {
-		text += ": " + shorten(event.Text, 50)
+		text += ": " + units.Shorten(event.Text, 50)
 	}
 	return text
 }
@@ -153,7 +203,7 @@ const stepWidth = 72
 
 func (e evidence) describeStep(event trace.Event) string {
 	refused := e.onLock(event.Step) && len(event.Reply.Changes) == 0
-	result := cmp.Or(shorten(event.Reply.Error, 50), string(event.Reply.Call.Outcome), e.lockAction(event))
+	result := cmp.Or(units.Shorten(event.Reply.Error, 50), string(event.Reply.Call.Outcome), e.lockAction(event))
 	switch {
 	case event.Reply.Call.ServerError:
 		result = cmp.Or(result, "has no effect") + ", and answers with status 500"
@@ -198,16 +248,8 @@ var (
 func shortenStep(text string) string {
 	where := whereClause.FindStringIndex(text)
 	if where == nil || len(text) <= stepWidth {
-		return shorten(text, stepWidth)
+		return units.Shorten(text, stepWidth)
 	}
-	clause := shorten(text[where[0]:], 2*stepWidth)
-	return shorten(text[:where[0]], stepWidth*2/3) + clause
-}
-
-// shorten cuts a text down to at most width characters.
-func shorten(text string, width int) string {
-	if runes := []rune(text); len(runes) > width {
-		return string(runes[:width-1]) + "…"
-	}
-	return text
+	clause := units.Shorten(text[where[0]:], 2*stepWidth)
+	return units.Shorten(text[:where[0]], stepWidth*2/3) + clause
 }

@@ -1,13 +1,10 @@
 package verdict
 
 import (
-	"cmp"
 	"fmt"
-	"hash/crc32"
 	"maps"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"lockcost/bench/check/internal/provider"
@@ -281,92 +278,6 @@ func (p *Profile) leftUnpaid(run trace.Run) bool {
 
 const toldFailed = "the caller was told that its request had failed, but it has taken effect"
 
-// moneyHarm returns what is wrong with the money that has moved, or "" if only the state or the answers can be wrong.
-// untouched says whether the state is still that of a new thing.
-func moneyHarm(actual Serial, candidates []Serial, untouched bool) (name, reason string) {
-	// recorded is what the state says has moved.
-	var recorded provider.Money
-	for _, s := range candidates {
-		if s.State == actual.State && s.Money == actual.Money {
-			return "", ""
-		}
-		if s.State == actual.State && s.Money != (provider.Money{}) {
-			recorded = s.Money
-		}
-	}
-	if name, reason = excessMoney(actual, candidates); name != "" {
-		return name, reason
-	}
-	switch paid := actual.Money.Paid; {
-	case paid != recorded.Paid && cmp.Compare(paid, 0) == cmp.Compare(recorded.Paid, 0):
-		return wrongAmountPaid(actual.Money, recorded)
-	case !untouched:
-		return misrecorded(actual, candidates, recorded)
-	case paid > 0 && paid != recorded.Paid:
-		return notRecorded, "paid, but not recorded"
-	case paid < 0 && paid != recorded.Paid:
-		return notRecorded, "refunded, but not recorded"
-	case actual.Money.Held > 0:
-		return holdLeftOpen, openHold
-	}
-	return "", ""
-}
-
-const openHold = "a hold on the card is neither captured nor released"
-
-// excessMoney returns the harm of a run in which more payments or refunds have moved more money than in any candidate.
-func excessMoney(actual Serial, candidates []Serial) (name, reason string) {
-	paid := actual.Money.Paid
-	morePayments, moreRefunds := actual.Payments > 1, actual.Refunds > 1
-	for _, s := range candidates {
-		morePayments = morePayments && actual.Payments > s.Payments && paid > s.Money.Paid
-		moreRefunds = moreRefunds && actual.Refunds > s.Refunds && paid < s.Money.Paid
-	}
-	switch {
-	case morePayments:
-		return chargedTwice, "charged " + times(actual.Payments)
-	case moreRefunds:
-		return refundedTwice, "refunded " + times(actual.Refunds)
-	}
-	return "", ""
-}
-
-// misrecorded returns the harm of a run whose state has changed, and says that other money has moved than really has.
-func misrecorded(actual Serial, candidates []Serial, recorded provider.Money) (name, reason string) {
-	const unpaid = "recorded, but not paid"
-	switch paid, held := actual.Money.Paid, actual.Money.Held; {
-	case paid == 0 && recorded.Paid < 0:
-		return notRefunded, "recorded, but never refunded"
-	case paid <= 0 && recorded.Paid > 0 || held <= 0 && recorded.Held > 0:
-		return notPaid, unpaid
-	case held > 0 && !slices.ContainsFunc(candidates, func(s Serial) bool { return held <= s.Money.Held }):
-		return holdLeftOpen, openHold
-	case !slices.ContainsFunc(candidates, func(s Serial) bool { return s.State == actual.State }):
-		return "", ""
-	case paid < 0:
-		return notPaid, unpaid // the browser has paid before the request, which has refunded it
-	case held > recorded.Held:
-		return holdLeftOpen, openHold
-	}
-	return wrongAmountPaid(actual.Money, recorded)
-}
-
-func wrongAmountPaid(actual, recorded provider.Money) (name, reason string) {
-	return wrongAmount, fmt.Sprintf("the customer has paid %d, but %d after a serial run", actual.Paid, recorded.Paid)
-}
-
-func times(n int) string {
-	if n == 2 {
-		return "twice"
-	}
-	return fmt.Sprintf("%d times", n)
-}
-
-// checksum tells wrong states apart, because only the user knows which of them is worse.
-func checksum(state string) string {
-	return fmt.Sprintf("-%04x", uint16(crc32.ChecksumIEEE([]byte(state))))
-}
-
 // grantedTwice reports whether a request has succeeded twice in a plain race, although its serial repetition is
 // refused, as with a token for one use. After a fault, a second success may be the right answer to a retry. So is
 // a second "paid" for one payment, and a success after a limit on repetitions has ended, unless it writes again.
@@ -406,47 +317,6 @@ func (p *Profile) Writes(run trace.Run) trace.Log {
 	return run.Log.Committed().Where(func(w trace.Event) bool { return !e.onLock(w.Step) })
 }
 
-// difference describes how a state differs from those of serial runs. Of a long state it shows one line.
-func difference(state string, candidates []Serial) string {
-	var wanted []string
-	for _, s := range candidates {
-		if line, got, want := FirstDifference(state, s.State); line > 0 && max(len(state), len(s.State)) > stateWidth {
-			return fmt.Sprintf("line %d of the state is %s, but %s after a serial run", line, Show(got), Show(want))
-		}
-		if want := Show(s.State); !slices.Contains(wanted, want) {
-			wanted = append(wanted, want)
-		}
-	}
-	return fmt.Sprintf("the state is %s, but %s after a serial run", Show(state), strings.Join(wanted, " or "))
-}
-
-const stateWidth = 200
-
-// FirstDifference returns the first line in which two states differ. Its number is 0 if both have only one line.
-func FirstDifference(a, b string) (number int, lineA, lineB string) {
-	if !strings.Contains(a+b, "\n") {
-		return 0, a, b
-	}
-	for number = 1; ; number++ {
-		lineA, a, _ = strings.Cut(a, "\n")
-		lineB, b, _ = strings.Cut(b, "\n")
-		if lineA != lineB || a+b == "" {
-			return number, lineA, lineB
-		}
-	}
-}
-
-// Show returns a state for use in a sentence.
-func Show(state string) string {
-	if _, err := strconv.ParseFloat(state, 64); err == nil {
-		return state
-	}
-	if state == "" {
-		return "empty"
-	}
-	return "'" + shorten(trace.Printable(strings.NewReplacer("\t", " ", "\n", "; ").Replace(state)), stateWidth) + "'"
-}
-
 // Arrived reports whether a request has got far enough to meet another. One that a rate limit has refused, or that
 // has sent no step at all, proves nothing about the lock.
 func (p *Profile) Arrived(run trace.Run, request int) bool {
@@ -455,6 +325,11 @@ func (p *Profile) Arrived(run trace.Run, request int) bool {
 		return true
 	}
 	last := steps.Last().Step.Key
+	// A rate limiter may read its counter again at the end, for the headers of the answer.
+	if first := slices.IndexFunc(steps, func(s trace.Event) bool { return s.Step.Key == last }); first >= 0 &&
+		steps[first:].To(trace.Database).Any() {
+		return true
+	}
 	counters := tenures(run.Log, func(_ trace.Event, c trace.Change) bool { return c.Name == last })
 	return steps.Any() && !slices.ContainsFunc(counters, func(t tenure) bool {
 		return t.lease > 0 && slices.Contains([]string{"incrby", "hincrby", "zadd"}, t.event)

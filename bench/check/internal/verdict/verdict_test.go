@@ -178,7 +178,9 @@ func TestJudge_Doubt(t *testing.T) {
 
 func TestArrived(t *testing.T) {
 	p := profileOf("limit" + locked)
-	for steps, want := range map[string]bool{"": false, "read limit": false, "limit refused": true, "limit read": true} {
+	for steps, want := range map[string]bool{
+		"": false, "read limit": false, "limit refused": true, "limit read": true, "limit read limit": true,
+	} {
 		if got := p.Arrived(tracetest.Parse("sent limit lock held B sent "+steps+" fails", ""), 1); got != want {
 			t.Errorf("%q: got %v, want %v", steps, got, want)
 		}
@@ -234,6 +236,28 @@ func TestDifference(t *testing.T) {
 	} {
 		if got := difference(test.state, test.serial); got != test.want {
 			t.Errorf("got %q, want %q", got, test.want)
+		}
+	}
+}
+
+func TestTimeline(t *testing.T) {
+	for name, test := range map[string]struct{ script, want string }{
+		"two instances": {"sent read held B sent write A resumed write", "SELECT FROM orders|gets the request too|UPDATE"},
+		"two threads": {
+			"sent read held write resumed write",
+			"holds one thread here, while others go on|UPDATE orders|The held thread of A goes on|UPDATE orders",
+		},
+		"a worker reconnects": {"sent read fill get evict get write", "orders|4 other commands go to Redis|UPDATE orders"},
+	} {
+		p := profileOf(work)
+		p.Asynchronous = true
+		run := tracetest.Parse(test.script, "200")
+		var lines []string
+		for _, step := range p.Timeline(run) {
+			lines = append(lines, step.Text)
+		}
+		if got := strings.Join(lines, "|"); !strings.Contains(got, test.want) {
+			t.Errorf("%s: got %s, want it to contain %s", name, got, test.want)
 		}
 	}
 }

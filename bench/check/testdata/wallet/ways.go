@@ -300,7 +300,7 @@ var ways = map[string]way{
 	}},
 	"pipeline": {credit: func(id string) {
 		must(cache.Pipelined(ctx, func(p redis.Pipeliner) error {
-			for i := range 100 {
+			for i := range 1000 {
 				p.HSet(ctx, "prices:"+id, i, 1)
 			}
 			return nil
@@ -332,7 +332,7 @@ var ways = map[string]way{
 	// After an error, it deposits once more when lockcost has long gone on to other schedules.
 	"retries-much-later": {credit: func(id string) {
 		if err := try(func() { creditOnce(id) }); err != nil {
-			later(time.Second, func() { deposit(db, id) })
+			later(2*time.Second, func() { exec(db, "UPDATE wallets SET balance = 200 WHERE id = $1", id) })
 			panic(err)
 		}
 	}},
