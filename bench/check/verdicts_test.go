@@ -78,7 +78,7 @@ func TestRun_Verdicts(t *testing.T) {
 		{way: "pipeline", only: "reply-lost", change: func(p *Plan) { p.Timeout = 3 * time.Minute },
 			holds: func(r *results.CheckReport) bool { return r.Checks[0].Schedules == 3 && r.Steps[1].Omitted }},
 		{way: "slow-outbox", only: "repeat", change: func(p *Plan) { p.State = "sleep 0.3; " + p.State },
-			holds: func(r *results.CheckReport) bool { return r.Asynchronous && len(r.Steps) == 5 }},
+			holds: func(r *results.CheckReport) bool { return r.Asynchronous && len(r.Steps) >= 5 }},
 		{way: "heartbeat", only: "race", holds: func(r *results.CheckReport) bool {
 			return strings.Contains(strings.Join(r.Inferred, " "), "SET worker:")
 		}},

@@ -58,8 +58,26 @@ func (r *Runner) learnIdle(ctx context.Context) error {
 		return !idle || e.Modified() && !step.Modifies
 	})))
 	r.setSettle(late, func(shape string) bool { return late > minSettle/2 && !r.Profile.Idle[shape].Modifies })
-	r.Profile.CreateLeavesWork = r.Create != "" // until learnTimes has seen otherwise
-	return t.close(ctx)
+	if err := t.close(ctx); err != nil {
+		return err
+	}
+	return r.learnCreation(ctx)
+}
+
+// learnCreation finds out whether the service goes on working after the user's create command has ended.
+func (r *Runner) learnCreation(ctx context.Context) error {
+	if r.Create == "" {
+		return nil
+	}
+	id, err := r.CreateThing(ctx, r.A)
+	if err != nil {
+		return r.A.Explain(err.Error(), err)
+	}
+	log, err := r.awaitCreation(ctx, id, 2*minLateSettle)
+	if _, late := gaps(workOf(log)); log.Steps().Any() {
+		r.Profile.CreateSettle = max(minLateSettle, late*3/2)
+	}
+	return err
 }
 
 // learnStateSteps reads the states of two new things, and keeps the steps that have come both times.
@@ -211,21 +229,9 @@ func gaps(log trace.Log) (longest, late time.Duration) {
 	return longest, late
 }
 
-// learnTimes derives from serial runs how long to wait for the service, and whether to do so after the create command.
-func (r *Runner) learnTimes(ctx context.Context, runs []trace.Run) error {
+// learnTimes derives from serial runs how long to wait for the service.
+func (r *Runner) learnTimes(runs []trace.Run) {
 	var late time.Duration
-	if r.Start != "" && r.Create != "" {
-		id, err := r.CreateThing(ctx, r.A)
-		if err != nil {
-			return r.A.Explain(err.Error(), err)
-		}
-		log, err := r.awaitCreation(ctx, id)
-		if err != nil {
-			return err
-		}
-		_, late = gaps(log)
-		r.Profile.CreateLeavesWork = log.Steps().Any()
-	}
 	for _, run := range runs {
 		longest, afterAnswer := gaps(run.Log)
 		r.Profile.LongestGap, late = max(r.Profile.LongestGap, longest), max(late, afterAnswer)
@@ -235,7 +241,6 @@ func (r *Runner) learnTimes(ctx context.Context, runs []trace.Run) error {
 			return run.Log.Like(shape).Where(func(e trace.Event) bool { return e.Polled }).Any()
 		})
 	})
-	return nil
 }
 
 // setSettle decides how long the service must make no step to count as idle, given its longest pause after an answer.

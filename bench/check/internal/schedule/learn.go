@@ -133,9 +133,7 @@ func (r *Runner) learnSteps(ctx context.Context) error {
 	if r.WebhooksFollow() && len(r.Gateway.Events(provider.All)) == 0 && len(first) == 1 {
 		return &service.OutputError{Message: "the provider has no event to send to --webhook"}
 	}
-	if err := r.learnTimes(ctx, slices.Concat(first, second)); err != nil {
-		return err
-	}
+	r.learnTimes(slices.Concat(first, second))
 	setSteps := func() {
 		for i := range first {
 			p.Steps[i] = p.StepsOf(first[i].Part(0), second[i].Part(0))

@@ -213,6 +213,9 @@ func playKill(ctx context.Context, t *trial, s Schedule) error {
 			return err
 		}
 	}
+	if s.At.Late { // otherwise chance would decide whether the caller has its answer
+		t.wait(ctx, silentAfter, func() bool { return r.answered })
+	}
 	t.killed = b.instance
 	awaited := t.answerAwaits(s) && t.now(func() bool { return !r.answered })
 	t.record(trace.Event{Kind: trace.Killed, Instance: b.instance.Name, Request: r.number})

@@ -112,8 +112,8 @@ func (r *Runner) observe(ctx context.Context, id string) *trial {
 // begin has an instance create a new thing, and starts a trial on it.
 func (r *Runner) begin(ctx context.Context, in *service.Instance) (*trial, error) {
 	id, err := r.CreateThing(ctx, in)
-	if err == nil && r.Profile.CreateLeavesWork {
-		_, err = r.awaitCreation(ctx, id)
+	if err == nil && r.Profile.CreateSettle > 0 {
+		_, err = r.awaitCreation(ctx, id, r.Profile.CreateSettle)
 	}
 	if err = cmp.Or(err, r.Redis.Prepare(ctx)); err != nil {
 		return nil, err
@@ -121,12 +121,13 @@ func (r *Runner) begin(ctx context.Context, in *service.Instance) (*trial, error
 	return r.observe(ctx, id), nil
 }
 
-// awaitCreation waits until the service is idle after the user's create command, and returns its steps until then.
-func (r *Runner) awaitCreation(ctx context.Context, id string) (trace.Log, error) {
+// awaitCreation waits until the service has been idle for some time after the user's create command, and returns its
+// steps until then.
+func (r *Runner) awaitCreation(ctx context.Context, id string, idle time.Duration) (trace.Log, error) {
 	t := r.observe(ctx, id)
 	defer t.abandon()
 	t.record(trace.Event{Kind: trace.Noted})
-	err := t.awaitIdle(ctx, 0)
+	err := t.awaitIdle(ctx, idle)
 	return t.run().Log, err
 }
 

@@ -19,13 +19,13 @@ type Inferred struct {
 	StateSteps map[string]bool
 	// Asynchronous reports that the outcome of a request was not yet final when the request was answered.
 	Asynchronous bool
-	// CreateLeavesWork reports that the service has gone on making steps after the user's create command had ended.
-	CreateLeavesWork bool
 	// Independent reports that the state of a thing can still be read when others have been created.
 	Independent bool
 
 	Settle     time.Duration // how long the service must make no step before it counts as idle
 	LongestGap time.Duration // the longest time without a step during a serial request
+	// CreateSettle is like Settle for the work that goes on after the user's create command. It is 0 if none does.
+	CreateSettle time.Duration
 
 	// Patient lists the servers for which the service has waited, instead of giving up, for as long as it was tested.
 	Patient []trace.Server
@@ -70,7 +70,7 @@ func (p *Profile) Sentences() (all []string) {
 	addIf(len(p.StateSteps) > 0, "--state goes through an instance, so reads do not count as steps while it runs.")
 	addIf(p.Asynchronous, "The service answers before it has done the work.")
 	addIf(!p.Asynchronous, "The work is done when the service answers.")
-	addIf(p.CreateLeavesWork, "The service goes on working after --create, so each schedule waits until it is idle.")
+	addIf(p.CreateSettle > 0, "The service goes on working after --create, so each schedule waits until it is idle.")
 	add("The service counts as idle after %s without a step (--settle).", seconds(p.Settle))
 	addIf(p.Independent, "Each thing has a state of its own, so it is read again at the end, in case it has changed.")
 	for _, server := range p.Patient {

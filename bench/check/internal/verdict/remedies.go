@@ -51,7 +51,7 @@ func (e evidence) remedy(harm string, causes []results.Cause) Remedy {
 			return Remedy{c.Name, c.Text}
 		}
 	}
-	if e.Asynchronous && !excess(harm) && e.Log.Interrupted() && e.workerWroteNothing() {
+	if e.Asynchronous && !excess(harm) && e.Log.Interrupted() && e.jobAbandoned() {
 		return Remedy{jobNotRetried.Name, jobNotRetried.Text}
 	}
 	if e.wentOnAfterError() {
@@ -101,14 +101,17 @@ func (e evidence) paymentRemedy() Remedy {
 	return oneIntent
 }
 
-// workerWroteNothing reports whether nothing was committed to the database once the fault had struck or the caller had
-// its answer. So no marker can have kept another attempt from the work.
-func (e evidence) workerWroteNothing() bool {
+// jobAbandoned reports whether the work is unfinished for lack of another attempt, and not because a marker has kept
+// one from it. That is so if the worker has made no step since the fault, or has committed nothing to the database.
+func (e evidence) jobAbandoned() bool {
 	late := map[string]bool{}
 	for _, s := range e.allSteps() {
 		late[s.Shape] = late[s.Shape] || s.Late
 	}
-	return !e.Log.Committed().To(trace.Database).Where(func(w trace.Event) bool { return late[w.Shape] }).Any()
+	byWorker := func(s trace.Event) bool { return late[s.Shape] && s.Step.Server != trace.Redis }
+	fault := e.Log.Where(func(s trace.Event) bool { return s.Kind != trace.Restarted && trace.Log{s}.Interrupted() })
+	return !e.Log.After(fault.Last().Index).Steps().Where(byWorker).Any() ||
+		!e.Log.Committed().Where(byWorker).Any()
 }
 
 // lacksOnlyRedisWrites reports whether a run has all the writes to the database that a serial one has, and no more, but

@@ -261,3 +261,17 @@ func TestTimeline(t *testing.T) {
 		}
 	}
 }
+
+// The same missing write needs a retry if the job never ran again, and otherwise a transaction.
+func TestJudge_RemedyForWorker(t *testing.T) {
+	p := profileOf("done claim" + work)
+	p.Asynchronous, p.RecoveryKnown = true, true
+	for script, want := range map[string]string{
+		"sent done claim killed":        "job-not-retried",
+		"sent done claim killed B read": "conditional-write",
+	} {
+		if got := p.Judge(tracetest.Parse(script, "0")).Remedy.Name; got != want {
+			t.Errorf("%s: got %q, want %q", script, got, want)
+		}
+	}
+}
