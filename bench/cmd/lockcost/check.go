@@ -66,7 +66,7 @@ Exit status: 0 no harm was found; 4 an outcome matches no serial run; 3 inconclu
 		set.StringSliceVar(&p.Accept, "accept", nil, "`names` of findings, or of inconclusive faults, that do not "+
 			"affect the exit status")
 		set.DurationVar(&p.Budget, "budget", 0,
-			"time after which no further schedule is begun (default 10m, and more for a slow service)")
+			"time after which no further schedule is begun (default 10m, plus 60 times --recovery and 400 times --settle)")
 		set.StringVar(&f.junit, "junit", "", "write the results to this `file` as JUnit XML")
 		set.StringVar(&p.Logs, "logs", "", "write the output of the instances to this `directory`")
 		set.DurationVar(&p.StartTimeout, "start-timeout", p.StartTimeout, "timeout for --setup, and for an instance to start")

@@ -218,13 +218,13 @@ func playKill(ctx context.Context, t *trial, s Schedule) error {
 	}
 	t.killed = b.instance
 	awaited := t.answerAwaits(s) && t.now(func() bool { return !r.answered })
+	t.disrupt(disruption{instance: b.instance, dead: true}) // first, because it takes a moment to kill all its processes
 	t.record(trace.Event{Kind: trace.Killed, Instance: b.instance.Name, Request: r.number})
 	if t.Start == "" {
 		r.cancel()
 		t.commands.Wait()
 	}
 	b.instance.Kill()
-	t.disrupt(disruption{instance: b.instance, dead: true})
 	t.release(b)
 	const closing = 3 * time.Second
 	if !t.wait(ctx, closing, b.instance.Disconnected) {

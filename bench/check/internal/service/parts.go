@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"net"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -42,7 +43,10 @@ func (in *Instance) CountParts() {
 	}
 }
 
-// lostPart returns the command line of a process that has exited and has not been replaced, or "".
+var directory = regexp.MustCompile(`\B/\S*/`)
+
+// lostPart returns the command line of a process that has exited and has not been replaced, without the directories of
+// its absolute paths. It returns "" if there is none.
 func (in *Instance) lostPart() string {
 	const replacement = 300 * time.Millisecond // for a server to start another worker
 	for part, command := range in.parts {
@@ -51,7 +55,7 @@ func (in *Instance) lostPart() string {
 		}
 		time.Sleep(replacement)
 		if in.parts = in.process.parts(); len(in.parts) < in.fewestParts {
-			in.lost = trace.Printable(strings.TrimSpace(command))
+			in.lost = trace.Printable(directory.ReplaceAllString(strings.TrimSpace(command), ""))
 		}
 		break
 	}
