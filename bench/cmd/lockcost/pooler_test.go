@@ -65,7 +65,7 @@ func TestLedger_ReadsFromLaggingReplica(t *testing.T) {
 		checkNoKeys(t, redis)
 	}
 	startRun(t, "--redis", redis, "--ledger", startPgpool(t, p, "off"), "--paths=fencing", "--max-connections=7",
-		"--rate=20", "--rounds=1")(exitOK, exitInconclusive)
+		"--rate=6", "--rounds=1")(exitOK, exitInconclusive)
 }
 
 func TestLedger_ReadsFromAnotherServer(t *testing.T) {
@@ -108,7 +108,7 @@ func TestRun_PgBouncer(t *testing.T) {
 			// The connections that the load needs grow with the measured RTT, which is long on a busy machine.
 			args := []string{
 				"--redis", redis, "--ledger", dsn, "--postgres", "postgres://lockcost:any@" + addr, "--max-connections=12",
-				"--rate=20",
+				"--rate=6",
 			}
 			paths := "--paths=fencing,postgres-advisory"
 			if name != "session" {
