@@ -97,29 +97,17 @@ const fillTimeout = 5 * time.Second
 // ErrLimit means that a server accepted only some of a pool's connections.
 var ErrLimit = errors.New("it or a proxy in front of it limits connections")
 
-// Fill opens all n connections of a pool to the named server, so that none is dialed during a
-// measurement. open checks out one connection. Fill holds them all until the last is open, so
-// that the pool cannot reuse one. It stops at the first error, and returns an ErrLimit if
-// other connections succeeded.
+// Fill opens all n connections of a pool to the named server, so that none is dialed during a measurement. open checks
+// out one connection. Fill holds them all until the last is open, so that the pool cannot reuse one. If only some
+// connections can be opened, it returns an ErrLimit.
 func Fill(ctx context.Context, server string, n int, open func(context.Context) (release func(), err error)) error {
 	releases := make([]func(), n)
-	group, failed := errgroup.WithContext(ctx)
-	entry, _ := dialSlots.LoadOrStore(server, semaphore.NewWeighted(fillConcurrency))
-	slots := entry.(*semaphore.Weighted)
-	group.SetLimit(fillConcurrency)
-	for i := range releases {
-		group.Go(func() (err error) {
-			if slots.Acquire(failed, 1) != nil {
-				return context.Cause(failed)
-			}
-			defer slots.Release(1)
-			ctx, cancel := context.WithTimeout(ctx, fillTimeout)
-			defer cancel()
-			releases[i], err = open(ctx)
-			return err
-		})
+	timedOut, err := openMissing(ctx, server, releases, fillConcurrency, open)
+	if timedOut && ctx.Err() == nil {
+		// Logins that share a busy CPU time out too. Only a limit also stops one that comes alone.
+		_, err = openMissing(ctx, server, releases, 1, open)
 	}
-	err, opened := group.Wait(), 0
+	opened := 0
 	for _, release := range releases {
 		if release != nil {
 			opened++
@@ -135,4 +123,36 @@ func Fill(ctx context.Context, server string, n int, open func(context.Context) 
 	// The cause is not wrapped: callers would take it for a server that is down.
 	return fmt.Errorf("%s served only %d of %d connections (%s): %w; raise that limit, or try --max-connections %d",
 		server, opened, n, err.Error(), ErrLimit, max(opened/2, min(opened, 4)))
+}
+
+// openMissing opens a connection for each element of releases that is nil, and stores its release function there. It
+// begins no further connection after an error, and reports whether any has run into fillTimeout.
+func openMissing(
+	ctx context.Context, server string, releases []func(), concurrency int, open func(context.Context) (func(), error),
+) (timedOut bool, _ error) {
+	entry, _ := dialSlots.LoadOrStore(server, semaphore.NewWeighted(fillConcurrency))
+	slots := entry.(*semaphore.Weighted)
+	group, failed := errgroup.WithContext(ctx)
+	group.SetLimit(concurrency)
+	var late atomic.Bool
+	for i := range releases {
+		if releases[i] != nil {
+			continue
+		}
+		group.Go(func() (err error) {
+			if slots.Acquire(failed, 1) != nil {
+				return context.Cause(failed)
+			}
+			defer slots.Release(1)
+			deadline := time.Now().Add(fillTimeout)
+			ctx, cancel := context.WithDeadline(ctx, deadline)
+			defer cancel()
+			if releases[i], err = open(ctx); err != nil && !time.Now().Before(deadline) {
+				late.Store(true)
+			}
+			return err
+		})
+	}
+	err := group.Wait()
+	return late.Load(), err
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -74,4 +75,29 @@ func TestFill_ManyPoolsOfOneSlowServer(t *testing.T) {
 		}
 		pools.Wait()
 	})
+}
+
+func TestFill_TellsABusyServerFromALimit(t *testing.T) {
+	for limit, want := range map[int64]error{24: nil, 20: pool.ErrLimit} {
+		synctest.Test(t, func(t *testing.T) {
+			var loggingIn, connected atomic.Int64
+			// A login takes a second of a CPU that all logins share. One beyond the limit gets no answer.
+			open := func(ctx context.Context) (func(), error) {
+				sharing := loggingIn.Add(1)
+				defer loggingIn.Add(-1)
+				select {
+				case <-time.After(time.Duration(sharing) * time.Second):
+					if connected.Add(1) <= limit {
+						return func() {}, nil
+					}
+				case <-ctx.Done():
+				}
+				<-ctx.Done()
+				return nil, ctx.Err()
+			}
+			if err := pool.Fill(t.Context(), "a busy server", 24, open); !errors.Is(err, want) {
+				t.Errorf("with a limit of %d: got %v, want %v", limit, err, want)
+			}
+		})
+	}
 }
