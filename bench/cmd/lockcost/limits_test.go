@@ -160,14 +160,13 @@ func TestRun_AdvisesOnALimitThatCannotBeRead(t *testing.T) {
 	s := processtest.Start(t, env.Spec{Ledger: true, Durability: env.Relaxed})
 	ledger := must(database.Parse(s.Ledger))(t)
 	for _, args := range [][]string{
-		{"--rate", "250", "--redis", tcpProxy(t, 20, s.Redis.Primary)},
-		{"--rate", "250", "--redis", processtest.Redis(t, "maxclients 20",
-			`rename-command INFO ""`, `rename-command CONFIG ""`)},
-		// The ledger's pool is large at any rate. But the connections that the load needs grow with the rate and
-		// the measured RTT, so a higher rate could exceed the advised limit on a busy machine.
-		{"--rate", "10", "--redis", s.Redis.Primary, "--ledger", ledger.WithAddr(tcpProxy(t, 20, ledger.Addr))},
+		{"--redis", tcpProxy(t, 14, s.Redis.Primary)},
+		{"--redis", processtest.Redis(t, "maxclients 14", `rename-command INFO ""`, `rename-command CONFIG ""`)},
+		{"--redis", s.Redis.Primary, "--ledger", ledger.WithAddr(tcpProxy(t, 20, ledger.Addr))},
 	} {
-		args = append(args, "--paths", "setnx", "--duration", "500ms")
+		// The pools exceed these limits at any rate. But the connections that the load needs grow with the rate and the
+		// measured RTT, so a higher rate could exceed the advised limit on a busy machine.
+		args = append(args, "--rate", "10", "--paths", "setnx", "--duration", "500ms")
 		advice := refused(t, exitFailed, `served only \d+ of \d+ connections.*try (--max-connections \d+)`, args...)
 		measured(t, append(args, strings.Fields(advice[1])...)...)
 	}
