@@ -83,7 +83,9 @@ func (in *Instance) Running() bool {
 
 // Start starts the instance, and does not wait for it to become ready.
 func (in *Instance) Start() (err error) {
-	in.Kill() // processes of the last start may still be listening on the port
+	if in.process != nil {
+		in.Kill() // processes of the last start may still be listening on the port
+	}
 	if in.tag, err = child.NewTag(); err != nil {
 		return err
 	}
@@ -107,7 +109,11 @@ func (in *Instance) writer() io.Writer {
 
 // Kill sends SIGKILL to all processes and containers of the start command.
 func (in *Instance) Kill() {
-	defer in.project.kill() // last, because Compose could start another container
+	in.killProcesses() // first, because Compose could start another container
+	in.project.kill()
+}
+
+func (in *Instance) killProcesses() {
 	if in.process != nil {
 		in.process.kill()
 		in.process = nil
@@ -199,7 +205,7 @@ func (in *Instance) close() {
 	if in.process != nil {
 		in.process.stop()
 	}
-	in.Kill()
+	in.killProcesses()
 	in.project.close()
 	if in.log != nil {
 		_ = in.log.Close()

@@ -16,6 +16,9 @@ import (
 	"lockcost/env/child"
 )
 
+// To read the parent of a process, gopsutil would otherwise work out the time of the boot again.
+func init() { ps.EnableBootTimeCache(true) }
+
 // tailSize is how much of a command's output an error shows: enough for the end of a Java stack trace.
 const tailSize = 1500
 
@@ -25,11 +28,12 @@ type process struct {
 	exited <-chan struct{}
 }
 
+// startProcess starts a command. It should have a child.Tag, so that its descendants die with this process.
 func startProcess(command, dir string, environ []string, stdout, stderr io.Writer) (*process, error) {
 	cmd := exec.Command("sh", "-c", command)
 	cmd.Dir, cmd.Env, cmd.Stdout, cmd.Stderr = dir, environ, stdout, stderr
 	cmd.WaitDelay = time.Second // a child in the background may keep the output open
-	exited, err := child.Start(cmd, child.Options{NewGroup: true, KillGroup: true})
+	exited, err := child.Start(cmd, child.Options{NewGroup: true})
 	return &process{cmd, exited}, err
 }
 
