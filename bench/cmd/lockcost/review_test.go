@@ -30,9 +30,9 @@ func (c cancelOn) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
+// This does not run in parallel, because the load of other tests can make the trials of a review inconclusive.
 func TestReview_InterruptedAndResumed(t *testing.T) {
 	envtest.Long(t)
-	t.Parallel()
 	needServers(t)
 	processtest.Program(t, programs.PostgresServer)
 	dir := filepath.Join(t.TempDir(), "review")
