@@ -200,6 +200,9 @@ var scenarios = map[string]func(*client){
 		c.expect("DELETE /v1/subscriptions/"+second, "", 200, "", canceled)
 		c.expect("GET /v1/subscriptions/"+second, "", 200, "", canceled)
 		c.expect("GET /v1/subscriptions?customer=cus_7&status=active", "", 200, "", first)
+		c.expect("GET /v1/subscriptions?status=active&price=price_1", "", 200, "", first)
+		c.expect("GET /v1/subscriptions?price=price_2", "", 200, "", `"data":[]`)
+		c.expect("GET /v1/subscriptions/"+first+"?expand[]=latest_invoice.payment_intent", "", 200, "", `"amount_received"`)
 		c.expectMoney(4*unknownPrice, 0)
 	},
 	"what an application reads": func(c *client) {
@@ -240,8 +243,10 @@ func TestGateway_NamesWhatItDoesNotSimulate(t *testing.T) {
 	c := newClient(t, Options{})
 	c.expect("POST /v1/invoices/in_1A/pay", "", 404, Refused, "does not simulate")
 	c.expect("GET /v1/charges/search?query=amount>5", "", 404, Refused, "does not simulate")
+	c.expect("GET /v1/subscriptions?test_clock=clock_1", "", 404, Refused, "does not simulate")
 	want := []string{
 		"lockcost does not simulate GET /v1/charges/search with anything but tests for equality",
+		"lockcost does not simulate GET /v1/subscriptions with test_clock",
 		"lockcost does not simulate POST /v1/invoices/*/pay",
 	}
 	if got := c.Problems(); !slices.Equal(got, want) {

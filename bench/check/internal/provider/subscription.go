@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"net/http"
+	"slices"
 	"time"
 )
 
@@ -23,10 +24,14 @@ func (s *stripe) createSubscription(r *Request) *Reply {
 	subscription, total := s.addSubscription(r)
 	subscription.take(r, "customer", "default_payment_method", "description")
 	outcome := map[Fault]Outcome{Decline: Declined, Challenge: Challenged}[fault]
+	invoice, intent := s.addInvoice(subscription, total)
 	if fault == NoFault {
 		charge := s.add(kindCharge, "")
 		charge.set(object{"amount": total, "currency": "usd", "customer": subscription["customer"]})
 		subscription["status"], outcome = "active", s.accept(charge, true)
+		charge["payment_intent"] = intent["id"]
+		intent.set(object{"status": succeeded, "amount_received": total, "latest_charge": charge["id"]})
+		invoice.set(object{"status": "paid", "amount_paid": total, "amount_remaining": int64(0), "charge": charge["id"]})
 	}
 	s.emit("customer.subscription.created", subscription)
 	return s.retrieve(r, subscription).as(outcome)
@@ -53,6 +58,29 @@ func (s *stripe) addSubscription(r *Request) (_ object, total int64) {
 		"items": object{"object": "list", "data": items, "has_more": false, "url": "/v1/subscription_items"},
 	})
 	return subscription, total
+}
+
+// addInvoice stores the open first invoice of a subscription, and its payment intent. Services read the client secret
+// from the invoice or, before the API version 2025-03-31, from that intent.
+func (s *stripe) addInvoice(subscription object, total int64) (invoice, intent object) {
+	invoice, intent = s.add(kindInvoice, ""), s.addIntent()
+	intent.set(object{"amount": total, "customer": subscription["customer"], "invoice": invoice["id"]})
+	invoice.set(object{
+		"status": "open", "customer": subscription["customer"], "subscription": subscription["id"],
+		"amount_due": total, "amount_paid": int64(0), "amount_remaining": total, "subtotal": total, "total": total,
+		"period_start": invoice["created"], "period_end": invoice["created"], "payment_intent": intent["id"],
+		"confirmation_secret": object{"type": "payment_intent", "client_secret": intent["client_secret"]},
+	})
+	subscription["latest_invoice"] = invoice["id"]
+	return invoice, intent
+}
+
+// subscriptionSelectedBy applies the filters that only a list of subscriptions has.
+func (o object) subscriptionSelectedBy(r *Request) bool {
+	hasPrice := slices.ContainsFunc(o["items"].(object)["data"].([]object), func(item object) bool {
+		return item["price"].(object)["id"] == r.params.Get("price")
+	})
+	return (hasPrice || !r.params.Has("price")) && (o["status"] != canceled || r.params.Has("status"))
 }
 
 func (s *stripe) updateSubscription(r *Request, subscription object) *Reply {

@@ -64,8 +64,8 @@ func template(spec map[string]any, called string) string {
 // requireNullable makes the fields of the main objects required if they may be null, since Stripe sends them all.
 func requireNullable(spec map[string]any) {
 	schemas := spec["components"].(map[string]any)["schemas"].(map[string]any)
-	const names = "charge checkout.session customer payment_intent payment_method price refund subscription " +
-		"subscription_item webhook_endpoint billing_details payment_method_card payment_method_details_card"
+	const names = "charge checkout.session customer invoice payment_intent payment_method price refund " +
+		"subscription subscription_item webhook_endpoint billing_details payment_method_card payment_method_details_card"
 	for name := range strings.FieldsSeq(names) {
 		schema := schemas[name].(map[string]any)
 		required, _ := schema["required"].([]any)
