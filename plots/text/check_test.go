@@ -112,7 +112,7 @@ func TestWriteCheckMarkdown_Golden(t *testing.T) {
 
 // Text from the service must not inject lines or markup into the page or a diagram.
 func TestWriteCheckMarkdown_Escaping(t *testing.T) {
-	const hostile = "x\n```\n# [a](http://b) <img> `c` | %% ; end: $$d$$ &#96; ~e~ @f"
+	const hostile = "x\n```\n# [a](http://b) <img> `c` | %% ; end: $$d$$ &#96; ~e~ @f www.g.example"
 	r := checkReport()
 	r.Changes[0].Harm, r.Changes[0].Advice, r.Checks[5].Reason = hostile, hostile, hostile
 	r.Serial[1].State, r.Serial[1].Output = hostile, hostile
@@ -123,7 +123,10 @@ func TestWriteCheckMarkdown_Escaping(t *testing.T) {
 			t.Errorf("%q gets through:\n%s", markup, got)
 		}
 	}
-	_, diagram, _ := strings.Cut(got, "```mermaid")
+	page, diagram, _ := strings.Cut(got, "```mermaid")
+	if strings.Contains(page, "www.") {
+		t.Errorf("the page has a link:\n%s", page)
+	}
 	diagram, _, _ = strings.Cut(diagram, "```")
 	if rest := regexp.MustCompile(`#\d+;`).ReplaceAllString(diagram, ""); strings.ContainsAny(rest, "#;%") {
 		t.Errorf("the diagram has markup:\n%s", diagram)

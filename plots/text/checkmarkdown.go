@@ -61,10 +61,14 @@ func WriteCheckMarkdown(w io.Writer, r *results.CheckReport, aborted error) erro
 var (
 	unsafeInMarkdown = regexp.MustCompile(`[^\pL\pN ,.;'?%/=…→-]`)
 	unsafeInMermaid  = regexp.MustCompile(`[^\pL\pN ,.?/=*()…→]`)
+	// Of the links that Markdown makes by itself, only these consist of safe characters.
+	bareLink = regexp.MustCompile(`(?i)(www)\.`)
 )
 
 // literal escapes a text for use within a line of Markdown.
-func literal(text string) string { return asEntities(text, unsafeInMarkdown, "&#%d;") }
+func literal(text string) string {
+	return bareLink.ReplaceAllString(asEntities(text, unsafeInMarkdown, "&#%d;"), "$1&#46;")
+}
 
 func asEntities(text string, unsafe *regexp.Regexp, format string) string {
 	return unsafe.ReplaceAllStringFunc(printable(text), func(s string) string { return fmt.Sprintf(format, []rune(s)[0]) })
