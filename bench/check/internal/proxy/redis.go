@@ -217,14 +217,18 @@ func rememberScript(source string) string {
 }
 
 // describeScript returns the operation and the first key of a command that runs a script, and the arguments to show.
-// A first argument that the script has as a string literal is part of the operation. Dramatiq, for example, has one
-// script for all that it does, and passes it "enqueue" or "fetch".
+// Those begin with the start of the hash, because a library may pass the same key to many scripts. A first argument
+// that the script has as a string literal is part of the operation. Dramatiq, for example, has one script for all that
+// it does, and passes it "enqueue" or "fetch".
 func describeScript(name string, args []string) (operation, key string, shown []string) {
 	hash := strings.ToLower(args[0])
 	if name == "EVAL" || name == "EVAL_RO" { // a client may send either the script or its hash
 		hash = rememberScript(args[0])
 	}
-	operation, shown = "script "+hash, []string{"…"}
+	operation, shown = "script "+hash, []string{fmt.Sprintf("%.4s…", hash)}
+	if strings.HasPrefix(name, "FCALL") {
+		shown[0] = args[0] // the name of a function
+	}
 	keys, _ := strconv.Atoi(args[1])
 	if args = args[2:]; keys > 0 && len(args) > 0 {
 		key, shown = args[0], append(shown, args[0])

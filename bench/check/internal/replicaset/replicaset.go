@@ -106,7 +106,7 @@ func (s *Set) Announce(ctx context.Context) error {
 
 // sendHello tells a Sentinel that the replica is the primary of the current epoch.
 //
-// Source: "Configuration propagation" in the documentation of Sentinel, and sentinelProcessHelloMessage in Redis.
+// Source: "Configuration propagation" in the documentation of Sentinel, and sentinelSendHello in Redis.
 func (s *Set) sendHello(ctx context.Context, addr string) error {
 	name := s.stack.Redis.MasterName
 	sentinel := redis.NewSentinelClient(s.stack.Redis.SentinelOptions(addr))
