@@ -89,7 +89,12 @@ func TestRun_Verdicts(t *testing.T) {
 		}},
 		{way: "worker-exits", only: "reply-lost", holds: func(r *results.CheckReport) bool { return r.Restarts != nil },
 			change: func(p *Plan) { p.Start, p.Recovery = p.Start+" work & "+p.Start, time.Second }},
-		{way: "create-works-later", only: "race"},
+		{way: "job-with-marker", only: "holder-killed", change: recovers, want: "holder-killed/not-done not-resumed",
+			holds: func(r *results.CheckReport) bool { return strings.Contains(r.Changes[0].Advice, "Remove the key") }},
+		{way: "calls-at-start", only: "holder-killed step-fails"},
+		{way: "create-works-later", only: "repeat", holds: func(r *results.CheckReport) bool {
+			return r.Serial[0].State == "1" && r.Serial[1].State == "101"
+		}},
 		{way: "audits", only: "holder-killed", change: func(p *Plan) { p.Request += " | cat" }},
 		{way: "audits", only: "holder-killed", change: func(p *Plan) { p.Request += " || true" }, want: "holder-killed?"},
 		{way: "retries-much-later", only: "reply-lost", change: recovers, want: "reply-lost/wrong-state not-resumed"},

@@ -61,11 +61,12 @@ func (r *Runner) learnIdle(ctx context.Context) error {
 	if err := t.close(ctx); err != nil {
 		return err
 	}
-	return r.learnCreation(ctx)
+	return r.learnCreation(ctx, log.Steps().After(log.Of(trace.Answered).Last().Index).Where(trace.Event.Wrote).Any())
 }
 
-// learnCreation finds out whether the service goes on working after the user's create command has ended.
-func (r *Runner) learnCreation(ctx context.Context) error {
+// learnCreation finds out whether the service goes on working after the user's create command has ended. If it was
+// seen to write after its answer to a request, that write may be due to the command, and gets as much time to come.
+func (r *Runner) learnCreation(ctx context.Context, writesLate bool) error {
 	if r.Create == "" {
 		return nil
 	}
@@ -73,7 +74,17 @@ func (r *Runner) learnCreation(ctx context.Context) error {
 	if err != nil {
 		return r.A.Explain(err.Error(), err)
 	}
-	log, err := r.awaitCreation(ctx, id, 2*minLateSettle)
+	t := r.observe(ctx, id)
+	defer t.abandon()
+	t.record(trace.Event{Kind: trace.Noted})
+	const pause = 2 * minLateSettle
+	err = t.awaitIdle(ctx, pause)
+	log := t.run().Log
+	wrote := func() bool { return t.log[len(log):].Steps().Where(trace.Event.Wrote).Any() }
+	if err == nil && writesLate && t.wait(ctx, watchWindow-pause, wrote) {
+		err = t.awaitIdle(ctx, pause)
+		log = t.run().Log
+	}
 	if _, late := gaps(workOf(log)); log.Steps().Any() {
 		r.Profile.CreateSettle = max(minLateSettle, late*3/2)
 	}

@@ -73,8 +73,9 @@ func (t *trial) inBackground(x *exchange) bool {
 	return renews || t.restarted[x.instance] || t.polls(shape)
 }
 
-// servesState reports whether a step may be made for the user's state command. A write to the database is not, unless
-// that command was seen to make it, because a worker may become busy at just that moment.
+// servesState reports whether a step may have been caused by the user's state command. While that command is running,
+// this holds for the steps that it was seen to make, for reads, and for Redis commands that no request makes. Any other
+// write belongs to a worker, which may become busy at just that moment.
 func (t *trial) servesState(e trace.Event) bool {
 	harmless := e.Step.Kind == trace.Read || e.Step.Server == trace.Redis && t.profile.Count(e.Shape) == 0
 	return t.readsState.Load() && (t.profile.StateSteps[e.Shape] || harmless && len(t.profile.StateSteps) > 0)
@@ -136,6 +137,9 @@ func (x *exchange) Executed(reply trace.Reply) {
 		e.ReplyLost = true
 	}
 	e.Kind, e.Reply = trace.Executed, reply
+	if e.Step.Kind == trace.Read && slices.Contains(t.profile.StartupProblems, reply.Call.Problem) {
+		e.Background = true // an instance may still be starting long after it has become ready
+	}
 	idle, isIdle := t.profile.IdleStep(*e)
 	if isIdle && e.Modified() && !idle.Modifies && !t.servesState(*e) {
 		// A poller has found work. Only the reply shows that, so only the reply can be held.
@@ -154,8 +158,8 @@ func (x *exchange) Executed(reply trace.Reply) {
 	}
 }
 
-// logLastPoll logs the read with which a poller has found its work, if x is the next step of an instance at which no
-// request is running. The caller must hold t.mu.
+// logLastPoll adds an instance's latest idle query to the log if x follows it closely, and no request is running at
+// that instance. The query has then found the work that x belongs to. The caller must hold t.mu.
 func (t *trial) logLastPoll(x *exchange) {
 	read := t.lastPoll[x.instance]
 	delete(t.lastPoll, x.instance)

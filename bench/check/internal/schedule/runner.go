@@ -57,15 +57,16 @@ type Runner struct {
 
 	hasEffect bool // a request alone changes the state, or moves money
 
-	stale   map[*service.Instance]bool // it may have lost its connections, or has just been started
-	listens map[*service.Instance]bool // it has listened on its port when it was ready
-	standby map[*service.Instance]bool // its worker has got no job for as long as the other was running
+	stale    map[*service.Instance]bool // it may have lost its connections, or has just been started
+	listens  map[*service.Instance]bool // it has listened on its port when it was ready
+	standby  map[*service.Instance]bool // its worker has got no job for as long as the other was running
+	tookOver map[*service.Instance]bool // it was a standby, and has done a job once the other was stopped
 }
 
 // NewRunner returns a Runner for a service whose instances have not been started yet.
 func NewRunner(s *service.Service) *Runner {
 	type set = map[*service.Instance]bool
-	return &Runner{Service: s, stale: set{}, listens: set{}, standby: set{}}
+	return &Runner{Service: s, stale: set{}, listens: set{}, standby: set{}, tookOver: set{}}
 }
 
 // Play runs a schedule, and judges it. If the schedule does not happen as planned, it gets another attempt, because
@@ -113,7 +114,7 @@ func (r *Runner) observe(ctx context.Context, id string) *trial {
 func (r *Runner) begin(ctx context.Context, in *service.Instance) (*trial, error) {
 	id, err := r.CreateThing(ctx, in)
 	if err == nil && r.Profile.CreateSettle > 0 {
-		_, err = r.awaitCreation(ctx, id, r.Profile.CreateSettle)
+		err = r.awaitCreation(ctx, id)
 	}
 	if err = cmp.Or(err, r.Redis.Prepare(ctx)); err != nil {
 		return nil, err
@@ -121,14 +122,12 @@ func (r *Runner) begin(ctx context.Context, in *service.Instance) (*trial, error
 	return r.observe(ctx, id), nil
 }
 
-// awaitCreation waits until the service has been idle for some time after the user's create command, and returns its
-// steps until then.
-func (r *Runner) awaitCreation(ctx context.Context, id string, idle time.Duration) (trace.Log, error) {
+// awaitCreation waits until the service has finished the work that the user's create command has left.
+func (r *Runner) awaitCreation(ctx context.Context, id string) error {
 	t := r.observe(ctx, id)
 	defer t.abandon()
 	t.record(trace.Event{Kind: trace.Noted})
-	err := t.awaitIdle(ctx, idle)
-	return t.run().Log, err
+	return t.awaitIdle(ctx, r.Profile.CreateSettle)
 }
 
 // abandon ends the faults, and kills the commands that are still running.
@@ -154,6 +153,9 @@ func (t *trial) perform(ctx context.Context, f Fault, s Schedule) (run trace.Run
 	}
 	if err = errLockedOut; d != errLockedOut {
 		run, err = t.conclude(ctx)
+	}
+	if d.void && err == nil && t.profile.Progress(run) == verdict.Complete {
+		d = unplanned{} // the answer was true
 	}
 	run.Unfinished = d.void
 	if unfinished, ok := errors.AsType[unplanned](err); ok {

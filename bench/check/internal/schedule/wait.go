@@ -15,7 +15,7 @@ import (
 type unplanned struct {
 	reason   string
 	timedOut bool // so that another attempt would take long
-	void     bool // so that not even harm counts
+	void     bool // a caller may have been told "done" by mistake, so that not even harm counts
 }
 
 func (d unplanned) Error() string { return d.reason }

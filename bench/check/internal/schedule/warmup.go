@@ -1,6 +1,7 @@
 package schedule
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -27,7 +28,30 @@ func (r *Runner) warmUpAll(ctx context.Context) error {
 			return in.Explain("without any fault, "+err.Error(), err)
 		}
 	}
+	for _, in := range []*service.Instance{r.A, r.B} {
+		if r.Profile.Asynchronous && r.standby[in] && !r.tookOver[in] {
+			return r.requireTakeOver(ctx, in)
+		}
+	}
 	return nil
+}
+
+// requireTakeOver stops the other instance, to see whether one that gets no jobs is a standby or has no working worker.
+// In the second case every race would pass, because only one worker would take part.
+func (r *Runner) requireTakeOver(ctx context.Context, in *service.Instance) error {
+	other, within := r.Other(in), r.Timeout+r.Recovery
+	other.Kill()
+	t, err := r.probe(ctx, in, within)
+	if err == nil {
+		err = t.finish(ctx, 0)
+	}
+	if err != nil {
+		message := fmt.Sprintf("the worker of instance %s has done no job, not even within %v after %s was stopped. "+
+			"If it takes longer to take over, raise --recovery", in.Name, within, other.Name)
+		return cmp.Or(context.Cause(ctx), in.Explain(message, err))
+	}
+	r.tookOver[in], r.standby[in] = true, false
+	return r.warmUpAll(ctx)
 }
 
 // warmUp starts an instance if it is not running, and sends requests until it has done one. An open port would prove

@@ -38,6 +38,7 @@ type Instance struct {
 	parts       parts // nil until it is ready
 	fewestParts int
 	lost        string // see lostPart
+	ended       string // a process that has exited soon after the start, and was taken for a helper
 }
 
 func (s *Service) newInstance(name string, stack *env.Stack) (_ *Instance, err error) {
@@ -90,7 +91,7 @@ func (in *Instance) Start() (err error) {
 		return err
 	}
 	in.connected.Store(false)
-	in.parts, in.lost = nil, ""
+	in.parts, in.lost, in.ended = nil, "", ""
 	s, output := in.service, in.writer()
 	in.process, err = startProcess(in.tag.Apply(s.Start), s.Dir, in.environ(in.network, ""), output, output)
 	if err != nil {
@@ -191,6 +192,11 @@ func (in *Instance) Explain(message string, err error) error {
 	var parts []string
 	if failed, ok := errors.AsType[*OutputError](err); ok && failed.Output != "" {
 		parts = append(parts, "The command's output ends with:\n"+Indent(failed.Output))
+	}
+	for _, each := range []*Instance{in.service.A, in.service.B} {
+		if each.ended != "" {
+			parts = append(parts, fmt.Sprintf("A process of instance %s has exited (%.60s).", each.Name, each.ended))
+		}
 	}
 	if output := in.output.String(); output != "" {
 		parts = append(parts, "The output of instance "+in.Name+" ends with:\n"+Indent(output))

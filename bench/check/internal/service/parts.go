@@ -1,6 +1,7 @@
 package service
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"net"
@@ -36,28 +37,39 @@ func (p *process) parts() parts {
 // CountParts notes the processes of an instance that is ready. From then on, it has died if it has fewer processes than
 // it has ever had when it was ready. Their number is all that counts, because a server may replace its workers.
 func (in *Instance) CountParts() {
-	if in.process.running() {
-		if in.parts = in.process.parts(); in.fewestParts == 0 || len(in.parts) < in.fewestParts {
-			in.fewestParts = len(in.parts)
-		}
+	if !in.process.running() {
+		return
+	}
+	now := in.process.parts()
+	if len(now) < len(in.parts) {
+		in.ended = cmp.Or(in.parts.exited(), in.ended)
+	}
+	if in.parts = now; in.fewestParts == 0 || len(now) < in.fewestParts {
+		in.fewestParts = len(now)
 	}
 }
 
 var directory = regexp.MustCompile(`\B/\S*/`)
 
-// lostPart returns the command line of a process that has exited and has not been replaced, without the directories of
-// its absolute paths. It returns "" if there is none.
+// exited returns the command line of a process that has exited, without the directories of its absolute paths. It
+// returns "" if there is none.
+func (all parts) exited() string {
+	for part, command := range all {
+		if !alive(part) {
+			return cmp.Or(trace.Printable(directory.ReplaceAllString(strings.TrimSpace(command), "")), "unknown")
+		}
+	}
+	return ""
+}
+
+// lostPart is like parts.exited for a process that has not been replaced.
 func (in *Instance) lostPart() string {
 	const replacement = 300 * time.Millisecond // for a server to start another worker
-	for part, command := range in.parts {
-		if in.lost != "" || alive(part) {
-			continue
-		}
+	if command := in.parts.exited(); in.lost == "" && command != "" {
 		time.Sleep(replacement)
 		if in.parts = in.process.parts(); len(in.parts) < in.fewestParts {
-			in.lost = trace.Printable(directory.ReplaceAllString(strings.TrimSpace(command), ""))
+			in.lost = command
 		}
-		break
 	}
 	return in.lost
 }

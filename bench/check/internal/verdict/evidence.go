@@ -170,10 +170,16 @@ func (e evidence) fault() (none results.Cause) {
 		return slowStep
 	case e.Log.Of(trace.Promoted).Any():
 		return lostInFailover
-	case e.Log.Of(trace.Restarted).Any():
+	case e.writesAfterRestart():
 		return restart
 	}
 	return none
+}
+
+// writesAfterRestart reports whether a restart may have had a part in the outcome.
+func (e evidence) writesAfterRestart() bool {
+	restarts := e.Log.Of(trace.Restarted)
+	return restarts.Any() && e.Log.After(restarts[0].Index).Where(trace.Event.Modified).Any()
 }
 
 // race explains a harm that needed no fault.
@@ -273,7 +279,7 @@ func (e evidence) guard(harm string, main results.Cause) (none results.Cause) {
 		return none
 	case harm == notPaid || harm == notRefunded:
 		return recordedWithoutPayment
-	case harm == notDone && e.Asynchronous:
+	case harm == notDone && e.Asynchronous && !e.refusedByMarker():
 		return jobNotRetried
 	case excess(harm) || strings.HasPrefix(harm, wrongState) && concurrent:
 		return noConditionalWrite

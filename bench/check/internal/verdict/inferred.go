@@ -17,6 +17,9 @@ type Inferred struct {
 	Idle map[string]IdleStep
 	// StateSteps holds the shapes of the steps that an instance makes for the user's state command.
 	StateSteps map[string]bool
+	// StartupProblems lists the calls without a realistic reply that the service makes, but a request does not, as
+	// values of provider.Call.Problem.
+	StartupProblems []string
 	// Asynchronous reports that the outcome of a request was not yet final when the request was answered.
 	Asynchronous bool
 	// Independent reports that the state of a thing can still be read when others have been created.
@@ -66,6 +69,9 @@ func (p *Profile) Sentences() (all []string) {
 			when = "every " + seconds(step.Period)
 		}
 		add("The idle service sends this %s, so no fault strikes before it: %s", when, units.Shorten(step.Text, stepWidth))
+	}
+	for _, problem := range p.StartupProblems {
+		add("%s, but a request does not make that call, so it is ignored if it only reads.", problem)
 	}
 	addIf(len(p.StateSteps) > 0, "--state goes through an instance, so reads do not count as steps while it runs.")
 	addIf(p.Asynchronous, "The service answers before it has done the work.")

@@ -51,7 +51,7 @@ func (e evidence) remedy(harm string, causes []results.Cause) Remedy {
 			return Remedy{c.Name, c.Text}
 		}
 	}
-	if e.Asynchronous && !excess(harm) && e.Log.Interrupted() && e.jobAbandoned() {
+	if e.Asynchronous && !excess(harm) && e.Log.Interrupted() && e.jobAbandoned() && !e.refusedByMarker() {
 		return Remedy{jobNotRetried.Name, jobNotRetried.Text}
 	}
 	if e.wentOnAfterError() {
@@ -76,6 +76,9 @@ func (e evidence) remedy(harm string, causes []results.Cause) Remedy {
 	if e.Repeatable {
 		remedy = atomicUpdate
 	}
+	if !excess(harm) && e.refusedByMarker() {
+		remedy.Advice += " Remove the key in Redis that marks the work as done, since it keeps a retry out."
+	}
 	if separate := e.separateCommits(); len(separate) > 1 {
 		remedy.Advice += " These writes lack a common transaction: " + strings.Join(separate, "; ")
 	}
@@ -99,6 +102,15 @@ func (e evidence) paymentRemedy() Remedy {
 		return storedKey
 	}
 	return oneIntent
+}
+
+// refusedByMarker reports whether an attempt has failed to win a key that records its work as done.
+func (e evidence) refusedByMarker() bool {
+	return slices.ContainsFunc(e.markers, func(marker tenure) bool {
+		return e.Log.Steps().After(marker.taken.Index).Where(func(s trace.Event) bool {
+			return s.Shape == marker.taken.Shape && s.Step.Key == marker.key.Name && !s.Modified()
+		}).Any()
+	})
 }
 
 // jobAbandoned reports whether the work is unfinished for lack of another attempt, and not because a marker has kept

@@ -5,6 +5,7 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
+	"net/http"
 	"os"
 	"time"
 
@@ -326,8 +327,22 @@ var ways = map[string]way{
 			workOnce()
 		}
 	}},
+	"job-with-marker": {
+		credit: enqueue,
+		background: inTurns(func() {
+			if number, id := nextJob(db); id != "" {
+				if must(cache.SetNX(ctx, "seen:"+id, 1, 24*time.Hour).Result()) {
+					creditOnce(id)
+				}
+				exec(db, "UPDATE jobs SET done = TRUE WHERE number = $1", number)
+			}
+		}),
+	},
+	"calls-at-start": {credit: creditOnce, background: func() {
+		later(time.Second, func() { must(http.Get(os.Getenv("LOCKCOST_PROVIDER") + "/v1/balance")) })
+	}},
 	"create-works-later": {credit: creditOnce, create: func(id string) {
-		later(300*time.Millisecond, func() { exec(db, "UPDATE wallets SET balance = balance * 2 + 1 WHERE id = $1", id) })
+		later(1300*time.Millisecond, func() { exec(db, "UPDATE wallets SET balance = balance * 2 + 1 WHERE id = $1", id) })
 	}},
 	// After an error, it deposits once more when lockcost has long gone on to other schedules.
 	"retries-much-later": {credit: func(id string) {
