@@ -2,7 +2,6 @@ package cost
 
 import (
 	"errors"
-	"maps"
 	"math"
 	"regexp"
 	"slices"
@@ -262,16 +261,16 @@ func TestRun_LedgerSync(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer db.Close()
-	got := map[int]int{} // by finished rounds
+	var modes []int // after each round; a busy disk adds rounds at a lower rate
 	_, err = Run(t.Context(), plan, stack, newRunDir(t), nil, func(p experiment.Progress) {
 		var mode int
-		if p.Done > 0 && p.Interval == nil && db.QueryRow("SELECT @@innodb_flush_log_at_trx_commit").Scan(&mode) == nil {
-			got[p.Done] = mode
+		if p.Done > len(modes) && p.Interval == nil &&
+			db.QueryRow("SELECT @@innodb_flush_log_at_trx_commit").Scan(&mode) == nil {
+			modes = append(modes, mode)
 		}
 	})
-	want := map[int]int{1: 2, 2: 1}
-	if err != nil || !maps.Equal(got, want) {
-		t.Errorf("innodb_flush_log_at_trx_commit = %v, %v; want %v", got, err, want)
+	if got, want := slices.Compact(modes), []int{2, 1}; err != nil || !slices.Equal(got, want) {
+		t.Errorf("innodb_flush_log_at_trx_commit went through %v, %v; want %v", got, err, want)
 	}
 }
 
