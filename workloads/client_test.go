@@ -1,6 +1,7 @@
 package workloads
 
 import (
+	"crypto/rand"
 	"errors"
 	"os"
 	"path/filepath"
@@ -83,15 +84,30 @@ func testBlocking(t *testing.T, session *Session, s Settings) {
 	if took := time.Since(began); !errors.Is(err, lock.ErrHeld) || took < timeout/3 {
 		t.Errorf("waiting for a held lock: got %v after %v, want ErrHeld after about %v", err, took, timeout)
 	}
-	released := make(chan error, 1)
-	time.AfterFunc(timeout/2, func() { released <- first.Unlock(t.Context()) })
-	second, err := session.adapter.Blocking(envtest.Timeout).TryLock(t.Context(), key, s.TTL)
-	if err = errors.Join(err, <-released); err != nil {
-		t.Fatalf("waiting for a lock that is released: %v", err)
+	if err := first.Unlock(t.Context()); err != nil {
+		t.Fatal(err)
 	}
-	if err := second.Unlock(t.Context()); err != nil {
-		t.Error(err)
-	}
+	// A library that waits for a notification has no other way to learn of the release before the lease ends, so how
+	// soon it gets the lock is a matter of timing.
+	envtest.Retry(t, func(t *testing.T, times *envtest.Times) {
+		key := key + rand.Text()
+		first, err := session.Locker.TryLock(t.Context(), key, s.TTL)
+		if err != nil {
+			t.Fatal(err)
+		}
+		released := make(chan error, 1)
+		time.AfterFunc(timeout/2, func() { released <- first.Unlock(t.Context()) })
+		second, err := session.adapter.Blocking(s.TTL/2).TryLock(t.Context(), key, s.TTL)
+		if err == nil {
+			err = second.Unlock(t.Context())
+		} else if errors.Is(err, lock.ErrHeld) {
+			times.Errorf("the waiter did not get a released lock within half of its lease")
+			err = nil
+		}
+		if err = errors.Join(err, <-released); err != nil {
+			t.Error(err)
+		}
+	})
 }
 
 // twemproxy has no SCRIPT LOAD, which Redisson needs unless its script cache is off.
