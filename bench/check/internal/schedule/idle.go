@@ -64,8 +64,9 @@ func (r *Runner) learnIdle(ctx context.Context) error {
 	return r.learnCreation(ctx, log.Steps().After(log.Of(trace.Answered).Last().Index).Where(trace.Event.Wrote).Any())
 }
 
-// learnCreation finds out whether the service goes on working after the user's create command has ended. If it was
-// seen to write after its answer to a request, that write may be due to the command, and gets as much time to come.
+// learnCreation finds out whether the service goes on working after the user's create command has ended. writesLate
+// reports that a write has followed the answer to an earlier request. That write may have been the work of create, so
+// learnCreation then waits longer for it.
 func (r *Runner) learnCreation(ctx context.Context, writesLate bool) error {
 	if r.Create == "" {
 		return nil
@@ -74,9 +75,8 @@ func (r *Runner) learnCreation(ctx context.Context, writesLate bool) error {
 	if err != nil {
 		return r.A.Explain(err.Error(), err)
 	}
-	t := r.observe(ctx, id)
+	t := r.observeCreation(ctx, id)
 	defer t.abandon()
-	t.record(trace.Event{Kind: trace.Noted})
 	const pause = 2 * minLateSettle
 	err = t.awaitIdle(ctx, pause)
 	log := t.run().Log

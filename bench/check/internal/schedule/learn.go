@@ -32,8 +32,8 @@ func (r *Runner) Learn(ctx context.Context, progress func(stage string)) error {
 	} {
 		progress(stage.text)
 		err := stage.run(ctx)
-		r.A.CountParts() // a helper that ran at the start may have ended by now
-		r.B.CountParts()
+		r.countParts(r.A) // a helper that ran at the start may have ended by now
+		r.countParts(r.B)
 		if ctx.Err() != nil && !errors.Is(err, context.Cause(ctx)) {
 			return context.Cause(ctx)
 		}

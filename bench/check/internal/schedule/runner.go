@@ -114,7 +114,9 @@ func (r *Runner) observe(ctx context.Context, id string) *trial {
 func (r *Runner) begin(ctx context.Context, in *service.Instance) (*trial, error) {
 	id, err := r.CreateThing(ctx, in)
 	if err == nil && r.Profile.CreateSettle > 0 {
-		err = r.awaitCreation(ctx, id)
+		t := r.observeCreation(ctx, id)
+		err = t.awaitIdle(ctx, r.Profile.CreateSettle)
+		t.abandon()
 	}
 	if err = cmp.Or(err, r.Redis.Prepare(ctx)); err != nil {
 		return nil, err
@@ -122,12 +124,11 @@ func (r *Runner) begin(ctx context.Context, in *service.Instance) (*trial, error
 	return r.observe(ctx, id), nil
 }
 
-// awaitCreation waits until the service has finished the work that the user's create command has left.
-func (r *Runner) awaitCreation(ctx context.Context, id string) error {
+// observeCreation starts a trial that sees the work which the user's create command has left.
+func (r *Runner) observeCreation(ctx context.Context, id string) *trial {
 	t := r.observe(ctx, id)
-	defer t.abandon()
-	t.record(trace.Event{Kind: trace.Noted})
-	return t.awaitIdle(ctx, r.Profile.CreateSettle)
+	t.record(trace.Event{Kind: trace.Noted}) // the service is idle only from here
+	return t
 }
 
 // abandon ends the faults, and kills the commands that are still running.

@@ -17,19 +17,23 @@ import (
 // warmUpAll warms up each instance that is not running, or that may have lost its connections.
 func (r *Runner) warmUpAll(ctx context.Context) error {
 	for _, in := range []*service.Instance{r.A, r.B} {
-		if in.Running() && !r.stale[in] {
-			continue
-		}
-		t, err := r.warmUp(ctx, in)
-		if err != nil {
-			return err
-		}
-		if err := t.finish(ctx, 0); err != nil {
-			return in.Explain("without any fault, "+err.Error(), err)
+		for again := !in.Running() || r.stale[in]; again; again = r.stale[in] {
+			t, err := r.warmUp(ctx, in)
+			if err != nil {
+				return err
+			}
+			if err := t.finish(ctx, 0); err != nil {
+				return in.Explain("without any fault, "+err.Error(), err)
+			}
 		}
 	}
 	for _, in := range []*service.Instance{r.A, r.B} {
-		if r.Profile.Asynchronous && r.standby[in] && !r.tookOver[in] {
+		switch {
+		case !r.Profile.Asynchronous || !r.standby[in] || r.tookOver[in]:
+		case in.BlameHelper():
+			r.standby[in] = false
+			return r.warmUpAll(ctx)
+		default:
 			return r.requireTakeOver(ctx, in)
 		}
 	}
@@ -80,8 +84,8 @@ func (r *Runner) warmUp(ctx context.Context, in *service.Instance) (*trial, erro
 		}
 		switch {
 		case err == nil:
-			in.CountParts()
 			r.stale[in], r.listens[in], r.standby[in] = false, in.Listens(), !t.servedBy(in)
+			r.countParts(in)
 			return t, nil
 		case ctx.Err() != nil && last != nil:
 			message := fmt.Sprintf("instance %s was not ready yet: %v", in.Name, last)
@@ -92,6 +96,8 @@ func (r *Runner) warmUp(ctx context.Context, in *service.Instance) (*trial, erro
 			return nil, in.Exited()
 		case service.NotFound(err) || service.Permanent(err) || r.Start == "":
 			return nil, in.Explain(err.Error(), err)
+		case time.Now().After(deadline) && in.BlameHelper():
+			return r.warmUp(ctx, in)
 		case time.Now().After(deadline):
 			limit := "--start-timeout; nothing listens on its $PORT"
 			if in.Listens() {
@@ -101,6 +107,13 @@ func (r *Runner) warmUp(ctx context.Context, in *service.Instance) (*trial, erro
 				in.Name, time.Since(start).Round(time.Second), limit, err), err)
 		}
 		last = err
+	}
+}
+
+// countParts has an instance count its processes. If it has lost one, it must show that it can do without.
+func (r *Runner) countParts(in *service.Instance) {
+	if in.CountParts() {
+		r.stale[in] = true
 	}
 }
 

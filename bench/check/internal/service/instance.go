@@ -38,7 +38,7 @@ type Instance struct {
 	parts       parts // nil until it is ready
 	fewestParts int
 	lost        string // see lostPart
-	ended       string // a process that has exited soon after the start, and was taken for a helper
+	helper      string // see CountParts
 }
 
 func (s *Service) newInstance(name string, stack *env.Stack) (_ *Instance, err error) {
@@ -91,7 +91,7 @@ func (in *Instance) Start() (err error) {
 		return err
 	}
 	in.connected.Store(false)
-	in.parts, in.lost, in.ended = nil, "", ""
+	in.parts, in.lost, in.helper = nil, "", ""
 	s, output := in.service, in.writer()
 	in.process, err = startProcess(in.tag.Apply(s.Start), s.Dir, in.environ(in.network, ""), output, output)
 	if err != nil {
@@ -194,8 +194,8 @@ func (in *Instance) Explain(message string, err error) error {
 		parts = append(parts, "The command's output ends with:\n"+Indent(failed.Output))
 	}
 	for _, each := range []*Instance{in.service.A, in.service.B} {
-		if each.ended != "" {
-			parts = append(parts, fmt.Sprintf("A process of instance %s has exited (%.60s).", each.Name, each.ended))
+		if each.helper != "" {
+			parts = append(parts, fmt.Sprintf("A process of instance %s has exited (%.60s).", each.Name, each.helper))
 		}
 	}
 	if output := in.output.String(); output != "" {

@@ -36,17 +36,31 @@ func (p *process) parts() parts {
 
 // CountParts notes the processes of an instance that is ready. From then on, it has died if it has fewer processes than
 // it has ever had when it was ready. Their number is all that counts, because a server may replace its workers.
-func (in *Instance) CountParts() {
+//
+// A process that has exited since the last call is taken for a helper, such as a compiler. CountParts then returns
+// true, and the caller must verify that the instance still works, or else call BlameHelper.
+func (in *Instance) CountParts() (helperEnded bool) {
 	if !in.process.running() {
-		return
+		return false
 	}
 	now := in.process.parts()
-	if len(now) < len(in.parts) {
-		in.ended = cmp.Or(in.parts.exited(), in.ended)
+	if helperEnded = len(now) < in.fewestParts && in.parts != nil; helperEnded {
+		in.helper = cmp.Or(in.lost, in.parts.exited())
 	}
-	if in.parts = now; in.fewestParts == 0 || len(now) < in.fewestParts {
+	if in.parts, in.lost = now, ""; in.fewestParts == 0 || len(now) < in.fewestParts {
 		in.fewestParts = len(now)
 	}
+	return helperEnded
+}
+
+// BlameHelper makes an instance that does not work count as dead, if it has lost a process that was taken for a helper.
+// It reports whether there was one.
+func (in *Instance) BlameHelper() bool {
+	if in.helper == "" {
+		return false
+	}
+	in.lost, in.fewestParts = in.helper, 0
+	return true
 }
 
 var directory = regexp.MustCompile(`\B/\S*/`)

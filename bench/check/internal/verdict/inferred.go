@@ -17,8 +17,8 @@ type Inferred struct {
 	Idle map[string]IdleStep
 	// StateSteps holds the shapes of the steps that an instance makes for the user's state command.
 	StateSteps map[string]bool
-	// StartupProblems lists the calls without a realistic reply that the service makes, but a request does not, as
-	// values of provider.Call.Problem.
+	// StartupProblems describes the calls that the provider does not simulate, and that the service has made outside of
+	// any request. Each element is a provider.Call.Problem.
 	StartupProblems []string
 	// Asynchronous reports that the outcome of a request was not yet final when the request was answered.
 	Asynchronous bool

@@ -327,6 +327,20 @@ var ways = map[string]way{
 			workOnce()
 		}
 	}},
+	"worker-stops-early": {credit: enqueue, worker: func() {
+		stops := cache.Incr(ctx, "workers").Val() == 1 // only the first does
+		for !stops || query[int](db, "SELECT count(*) FROM jobs WHERE done") < 3 {
+			time.Sleep(100 * time.Millisecond)
+			workOnce()
+		}
+	}},
+	"leader": {credit: enqueue, background: func() {
+		conn := must(db.Conn(ctx))
+		for leads := false; !leads; time.Sleep(100 * time.Millisecond) {
+			must(0, conn.QueryRowContext(ctx, "SELECT pg_try_advisory_lock(1)").Scan(&leads))
+		}
+		every(100*time.Millisecond, workOnce)()
+	}},
 	"job-with-marker": {
 		credit: enqueue,
 		background: inTurns(func() {
