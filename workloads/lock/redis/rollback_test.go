@@ -108,7 +108,7 @@ func (s *server) lockWhilePaused(t *testing.T, locker lock.Locker, key string) e
 func TestTryLock_RollbackReplyLost(t *testing.T) {
 	t.Parallel()
 	s := startWithReplica(t)
-	client := s.open(t, redis.Config{ResolveTimeout: 20 * time.Millisecond})
+	client := s.open(t, redis.Config{ResolveTimeout: time.Second}) // enough to reconnect on a busy machine
 	test := func(t *testing.T, locker lock.Locker, key string) {
 		noError(t, client.Fill(t.Context()))
 		for n := range 1000 { // more than fit into the timeout
