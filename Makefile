@@ -189,7 +189,7 @@ test-faults: deps versions clients ## the scenarios of failover, drills and revi
 test-libraries: deps test-deps clients ## the paths and the lock libraries
 test-servers: deps test-deps test-image ## starting and finding servers, the result files and the figures
 test-containers: test-image ## the container backend, the image and the compose file
-test-race: deps test-deps ## the locks, the ledger, check and the commands under the race detector
+test-race: deps test-deps ## the locks, the ledger, check and the failovers under the race detector
 test-timing: deps test-deps clients ## the tests that compare times, which need an idle machine
 
 $(PARTS): servers

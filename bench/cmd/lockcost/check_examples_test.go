@@ -20,22 +20,21 @@ import (
 const examplesDir = "../../check/examples"
 
 // TestCheck_Examples runs the examples that pay an order; make check runs the other one. To save time, a buggy version
-// gets only the faults that show something about its libraries. The fixed Spring version is killed only at its payment,
-// because a JVM is slow to restart; the other two follow the same recipe, and get every fault.
+// is searched only until it has shown the bugs that depend on its libraries. The fixed versions follow the same recipe,
+// so only that in Go, which is quick to restart, gets every fault.
 func TestCheck_Examples(t *testing.T) {
 	t.Parallel()
 	envtest.Long(t)
 	needServers(t)
 
+	const paymentFaults = "reply-lost,decline,other-card,3d-secure,provider-error,key-in-use,keys-expired"
 	t.Run("go fixed", func(t *testing.T) {
 		t.Parallel()
 		checkExample(t, filepath.Join(examplesDir, "go/payment.yaml"), "1", "")
 	})
 	t.Run("spring fixed", func(t *testing.T) {
 		t.Parallel()
-		report := checkExample(t, springExample(t), "1",
-			"race,lock-lost,reply-lost,decline,other-card,3d-secure,provider-error,key-in-use,keys-expired,"+
-				"planned-failover,crash-disconnected")
+		report := checkExample(t, springExample(t), "1", paymentFaults+",race,planned-failover,crash-disconnected")
 		waits := func(s results.ServiceStep) bool { return strings.HasPrefix(s.Text, "WAIT 1") }
 		if !slices.ContainsFunc(report.Steps, waits) {
 			t.Errorf("Redisson sends no WAIT through the proxies: %+v", report.Steps)
@@ -43,12 +42,12 @@ func TestCheck_Examples(t *testing.T) {
 	})
 	t.Run("spring buggy", func(t *testing.T) {
 		t.Parallel()
-		checkExample(t, springExample(t), "", "race,planned-failover,crash-disconnected",
-			"released-before-commit/charged-twice", "lost-in-failover/charged-twice")
+		want := []string{"released-before-commit/charged-twice", "lost-in-failover/charged-twice"}
+		checkExample(t, springExample(t), "", strings.Join(want, ","), want...)
 	})
 	t.Run("python fixed", func(t *testing.T) {
 		t.Parallel()
-		checkExample(t, pythonExample(t), "1", "")
+		checkExample(t, pythonExample(t), "1", paymentFaults+",race")
 	})
 	t.Run("python buggy", func(t *testing.T) {
 		t.Parallel()

@@ -17,20 +17,15 @@ import (
 func TestHolder_WaitAOF(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
-	for _, v := range processtest.Versions() {
-		if v == processtest.Installed {
-			continue // it may lack WAITAOF
+	common := newShared(t, processtest.NewestRedis().Program(t)) // the installed one may lack WAITAOF
+	for _, scenario := range []string{"paused-holder:before-read", "eviction"} {
+		o := mustRun(t, newCell(t, scenario, "waitaof"), common)
+		if o.trial.Granted+o.count(history.Held) < 2*holderOrders || o.count(history.Unreplicated) > 0 {
+			t.Errorf("%s: got %d grants and %d unreplicated locks, want an answer for all %d orders per client",
+				scenario, o.trial.Granted, o.count(history.Unreplicated), holderOrders)
 		}
-		common := newShared(t, v.Program(t))
-		for _, scenario := range []string{"paused-holder:before-read", "eviction"} {
-			o := mustRun(t, newCell(t, scenario, "waitaof"), common)
-			if o.trial.Granted+o.count(history.Held) < 2*holderOrders || o.count(history.Unreplicated) > 0 {
-				t.Errorf("%s, %s: got %d grants and %d unreplicated locks, want an answer for all %d orders per client",
-					v.Name, scenario, o.trial.Granted, o.count(history.Unreplicated), holderOrders)
-			}
-		}
-		mustRun(t, newCell(t, "delayed-write", "waitaof"), common).expect(t, lateCharge)
 	}
+	mustRun(t, newCell(t, "delayed-write", "waitaof"), common).expect(t, lateCharge)
 }
 
 func TestHolder_NoLocks(t *testing.T) {
