@@ -28,12 +28,7 @@ func (r *Runner) warmUpAll(ctx context.Context) error {
 		}
 	}
 	for _, in := range []*service.Instance{r.A, r.B} {
-		switch {
-		case !r.Profile.Asynchronous || !r.standby[in] || r.tookOver[in]:
-		case in.BlameHelper():
-			r.standby[in] = false
-			return r.warmUpAll(ctx)
-		default:
+		if r.Profile.Asynchronous && r.standby[in] && !r.tookOver[in] {
 			return r.requireTakeOver(ctx, in)
 		}
 	}
@@ -41,7 +36,8 @@ func (r *Runner) warmUpAll(ctx context.Context) error {
 }
 
 // requireTakeOver stops the other instance, to see whether one that gets no jobs is a standby or has no working worker.
-// In the second case every race would pass, because only one worker would take part.
+// In the second case every race would pass, because only one worker would take part. So the instance is restarted if
+// it has lost a process, and otherwise that is an error.
 func (r *Runner) requireTakeOver(ctx context.Context, in *service.Instance) error {
 	other, within := r.Other(in), r.Timeout+r.Recovery
 	other.Kill()
@@ -49,12 +45,12 @@ func (r *Runner) requireTakeOver(ctx context.Context, in *service.Instance) erro
 	if err == nil {
 		err = t.finish(ctx, 0)
 	}
-	if err != nil {
+	if err != nil && !in.BlameHelper() {
 		message := fmt.Sprintf("the worker of instance %s has done no job, not even within %v after %s was stopped. "+
 			"If it takes longer to take over, raise --recovery", in.Name, within, other.Name)
 		return cmp.Or(context.Cause(ctx), in.Explain(message, err))
 	}
-	r.tookOver[in], r.standby[in] = true, false
+	r.tookOver[in], r.standby[in] = err == nil, false
 	return r.warmUpAll(ctx)
 }
 
