@@ -121,7 +121,8 @@ var listOptions = regexp.MustCompile(`^(limit|starting_after|price|created\.[gl]
 
 func list(k *kind) handler {
 	return func(s *stripe, r *Request) *Reply {
-		// A filter that was ignored could show the service an object, and so keep it from creating one twice.
+		// Unknown filters are refused. If they were ignored, the list could have an object that Stripe would leave out.
+		// The service might then skip a duplicate that it would create in production.
 		for _, name := range slices.Sorted(maps.Keys(r.params)) {
 			if !slices.Contains(listFilters, name) && !listOptions.MatchString(name) {
 				return unmodeled(r, " with "+name)

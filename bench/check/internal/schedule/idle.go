@@ -64,9 +64,9 @@ func (r *Runner) learnIdle(ctx context.Context) error {
 	return r.learnCreation(ctx, log.Steps().After(log.Of(trace.Answered).Last().Index).Where(trace.Event.Wrote).Any())
 }
 
-// learnCreation finds out whether the service goes on working after the user's create command has ended. writesLate
-// reports that a write has followed the answer to an earlier request. That write may have been the work of create, so
-// learnCreation then waits longer for it.
+// learnCreation runs the user's create command, and measures for how long the service keeps working after that command
+// has exited. If writesLate is set, an earlier run has seen a late write that create may have caused, and learnCreation
+// waits longer.
 func (r *Runner) learnCreation(ctx context.Context, writesLate bool) error {
 	if r.Create == "" {
 		return nil
