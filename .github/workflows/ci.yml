@@ -4,12 +4,16 @@ on:
   push:
     branches: [main]
   pull_request:
+  # These two also run the tests in .ci/weekly-tests.
+  schedule:
+    - cron: "17 3 * * 1"
+  workflow_dispatch:
 
 permissions:
   contents: read
 
 concurrency:
-  group: ${{ github.workflow }}-${{ github.ref }}
+  group: ${{ github.workflow }}-${{ github.event_name }}-${{ github.ref }}
   cancel-in-progress: true
 
 jobs:
@@ -24,4 +28,6 @@ jobs:
           cache: false # the script checks that a bare machine works
       - uses: mamba-org/setup-micromamba@v2 # for the newest Redis and Valkey
       # Real-time priorities and debootstrap need root.
-      - run: sudo env "PATH=$PATH" .ci/run
+      - run: sudo env "PATH=$PATH" "WEEKLY=$WEEKLY" .ci/run
+        env:
+          WEEKLY: ${{ github.event_name == 'schedule' || github.event_name == 'workflow_dispatch' }}

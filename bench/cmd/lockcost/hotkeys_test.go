@@ -10,7 +10,6 @@ import (
 	"lockcost/env/envtest"
 	"lockcost/results"
 	"lockcost/results/store"
-	"lockcost/workloads"
 )
 
 // runHot runs one rate on hot keys, and returns the summary on one line and each path's result.
@@ -72,20 +71,22 @@ func TestRun_OneAttemptOnHotKey(t *testing.T) {
 // A queue is close to ideal. redis-py sleeps for 100 ms between attempts, as poll=100ms does.
 func TestRun_QueueAgainstPolling(t *testing.T) {
 	envtest.Long(t)
-	envtest.Retry(t, testRunQueueAgainstPolling)
+	t.Run("own locks", func(t *testing.T) {
+		envtest.Retry(t, func(t *testing.T, times *envtest.Times) {
+			testQueueAgainstPolling(t, times, "row-lock", "setnx:poll=100ms")
+		})
+	})
+	t.Run("libraries", func(t *testing.T) {
+		needClients(t)
+		envtest.Retry(t, func(t *testing.T, times *envtest.Times) {
+			testQueueAgainstPolling(t, times, "redisson:lock=fair", "redis-py")
+		})
+	})
 }
 
-func testRunQueueAgainstPolling(t *testing.T, times *envtest.Times) {
-	for _, name := range []string{"redis-py", "redisson"} {
-		if _, err := must(workloads.Find(name))(t).Client().InstallDir(); err != nil {
-			envtest.Missing(t, err)
-		}
-	}
-	summary, paths := runHot(t, "--paths row-lock,redisson:lock=fair,redis-py,setnx:poll=100ms --keys 1 --hold 10ms "+
-		"--rate 45 --duration 10s --seed 1")
-	for name, polls := range map[string]bool{
-		"row-lock": false, "redisson:lock=fair": false, "redis-py": true, "setnx:poll=100ms": true,
-	} {
+func testQueueAgainstPolling(t *testing.T, times *envtest.Times, queue, poller string) {
+	summary, paths := runHot(t, "--paths "+queue+","+poller+" --keys 1 --hold 10ms --rate 45 --duration 10s --seed 1")
+	for name, polls := range map[string]bool{queue: false, poller: true} {
 		h := paths[name]
 		if h.Requests == 0 {
 			t.Errorf("%s: got no requests", name)
@@ -98,7 +99,7 @@ func testRunQueueAgainstPolling(t *testing.T, times *envtest.Times) {
 			times.Errorf("%s: got a P99 of %v, want several polling intervals", name, p99)
 		}
 	}
-	if !times.Failed() && !strings.Contains(summary, "causes the latency of redis-py and setnx:poll=100ms:") {
-		t.Error("want the summary to blame the polling interval of the last two paths")
+	if !times.Failed() && !strings.Contains(summary, "causes the latency of "+poller+":") {
+		t.Errorf("want the summary to blame the polling interval of %s", poller)
 	}
 }

@@ -102,6 +102,7 @@ func TestRun_UnixSocket(t *testing.T) {
 }
 
 func TestRun_WaitAOFNeedsAppendFsync(t *testing.T) {
+	t.Parallel()
 	version := processtest.NewestRedis()
 	primary := processtest.RedisOf(t, version, "appendonly yes", "repl-diskless-sync-delay 0")
 	host, port, _ := net.SplitHostPort(primary)
