@@ -35,7 +35,8 @@ type deployment struct {
 	router redis.UniversalClient
 	db     *sql.DB
 	zk     *zk.Conn
-	flags  []string
+	flags  []string // for every command
+	limits []string // for run
 	before []string
 }
 
@@ -131,10 +132,10 @@ func (d *deployment) checkContents(t *testing.T, want []string) {
 
 // runArgs uses the longest TTL that all paths accept, so that expiry cannot hide a leaked lock.
 func (d *deployment) runArgs(paths, dir string, rounds int) []string {
-	return append([]string{
+	return slices.Concat([]string{
 		"run", "--paths", paths, "--out", dir, "--rounds", strconv.Itoa(rounds), "--rate", "20", "--duration", "200ms",
 		"--warmup", "0s", "--hold", "50ms", "--ttl", "40s", "--op-timeout", "5s",
-	}, d.flags...)
+	}, d.flags, d.limits)
 }
 
 // signalRun starts a run and signals it as soon as a lock is held.
@@ -272,6 +273,7 @@ func TestCleanup_ClusterAndPostgres(t *testing.T) {
 	t.Parallel()
 	d := deploy(t, env.Spec{Topology: env.TopologyCluster, LedgerService: postgres.Servers})
 	d.testComplete(t, "combined,redisson:lock=fenced")
+	d.limits = []string{"--max-connections", "16"} // PostgreSQL starts a process for each, in every round
 	d.testInterrupt(t, "combined")
 	d.testKill(t, "combined")
 }
