@@ -91,6 +91,11 @@ func TestRun_Verdicts(t *testing.T) {
 			change: func(p *Plan) { p.Start, p.Recovery = p.Start+" work & "+p.Start, time.Second }},
 		{way: "worker-stops-early", only: "repeat", holds: func(r *results.CheckReport) bool { return r.Restarts != nil },
 			change: func(p *Plan) { p.Start, p.Timeout = p.Start+" work & "+p.Start, 5*time.Second }},
+		{way: "second-worker-exits", only: "race", want: "race?",
+			holds: func(r *results.CheckReport) bool { return strings.Contains(r.Checks[0].Reason, "no second worker") },
+			change: func(p *Plan) {
+				p.Start, p.Timeout, p.Budget = p.Start+" work & "+p.Start, 5*time.Second, 20*time.Second
+			}},
 		{way: "leader", only: "repeat", holds: func(r *results.CheckReport) bool { return r.Restarts == nil },
 			change: func(p *Plan) { p.Start, p.Timeout = "sleep 3 & "+p.Start, 5*time.Second }},
 		{way: "job-with-marker", only: "holder-killed", change: recovers, want: "holder-killed/not-done not-resumed",

@@ -41,6 +41,11 @@ func (t *trial) overtake(ctx context.Context, s Schedule, b *breakpoint, first *
 	if err != nil {
 		return err
 	}
+	// A job that stays in the queue counts as kept out, but only if a worker was there to take it.
+	if death := r.instance.Death(); death != "" && !t.servedBy(r.instance) {
+		return unplannedf("%s, so no second worker has met the first. If it exits by design, run it in a loop in --start",
+			death)
+	}
 	if second == nil {
 		return t.tryAgain(ctx, s, r, silentAfter)
 	}

@@ -47,7 +47,8 @@ func (r *Runner) requireTakeOver(ctx context.Context, in *service.Instance) erro
 	}
 	if err != nil && !in.BlameHelper() {
 		message := fmt.Sprintf("the worker of instance %s has done no job, not even within %v after %s was stopped. "+
-			"If it takes longer to take over, raise --recovery", in.Name, within, other.Name)
+			"If it exits by design, run it in a loop in --start. If it takes longer to take over, raise --recovery",
+			in.Name, within, other.Name)
 		return cmp.Or(context.Cause(ctx), in.Explain(message, err))
 	}
 	r.tookOver[in], r.standby[in] = err == nil, false

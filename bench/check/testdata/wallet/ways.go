@@ -327,6 +327,22 @@ var ways = map[string]way{
 			workOnce()
 		}
 	}},
+	"second-worker-exits": {credit: enqueue, worker: func() {
+		const (
+			overlaps = `SELECT count(*) > 0 FROM jobs a JOIN jobs b USING (id) JOIN wallets USING (id)
+				WHERE a.done AND NOT b.done AND status = 'new'`
+			take = `UPDATE jobs SET done = TRUE
+				WHERE number = (SELECT number FROM jobs WHERE NOT done LIMIT 1 FOR UPDATE SKIP LOCKED) RETURNING id`
+		)
+		for range time.Tick(100 * time.Millisecond) {
+			if query[bool](db, overlaps) {
+				return
+			}
+			if id := ""; db.QueryRow(take).Scan(&id) == nil {
+				creditOnce(id)
+			}
+		}
+	}},
 	"worker-stops-early": {credit: enqueue, worker: func() {
 		stops := cache.Incr(ctx, "workers").Val() == 1 // only the first does
 		for !stops || query[int](db, "SELECT count(*) FROM jobs WHERE done") < 3 {
