@@ -17,7 +17,6 @@ import (
 	"lockcost/bench/check/internal/trace"
 	"lockcost/env"
 	"lockcost/env/child"
-	servers "lockcost/env/process"
 )
 
 // Instance is one copy of the service. If the service has no start command, it consists of the commands of the
@@ -46,11 +45,9 @@ func (s *Service) newInstance(name string, stack *env.Stack) (_ *Instance, err e
 	if in.network, err = s.newNetwork(stack, in); err != nil {
 		return nil, err
 	}
-	addr, err := servers.FreeAddr()
-	if err != nil {
+	if in.port, err = freePort(); err != nil {
 		return nil, err
 	}
-	_, in.port, _ = net.SplitHostPort(addr)
 	if s.Logs != "" {
 		if in.log, err = s.createLog(name); err != nil {
 			return nil, err
