@@ -82,6 +82,10 @@ func TestRun_Verdicts(t *testing.T) {
 		{way: "heartbeat", only: "race", holds: func(r *results.CheckReport) bool {
 			return strings.Contains(strings.Join(r.Inferred, " "), "SET worker:")
 		}},
+		{way: "poller-starts-late", only: "race", holds: func(r *results.CheckReport) bool {
+			return r.Steps[0].Text == "EXISTS paused" &&
+				!slices.ContainsFunc(r.Steps, func(s results.ServiceStep) bool { return s.Text == "SCARD workers" })
+		}},
 		{way: "workers-race", only: "no-lock", want: "no-lock/done-twice", holds: func(r *results.CheckReport) bool {
 			return slices.ContainsFunc(r.Findings[0].Timeline, func(s results.CheckStep) bool {
 				return strings.Contains(s.Text, "FROM jobs")

@@ -41,27 +41,41 @@ func (r *Runner) learnIdle(ctx context.Context) error {
 	if err := t.await(ctx, "the command of --request did not end", func() bool { return request.answered }); err != nil {
 		return err
 	}
-	from, err := t.watch(ctx)
-	if err != nil {
+	log, err := r.learnIdleSteps(ctx, t, watchWindow)
+	if err == nil && r.Profile.Settle > watchWindow {
+		// A heartbeat that the first window has missed could keep the service from being idle for that long.
+		log, err = r.learnIdleSteps(ctx, t, r.Profile.Settle)
+	}
+	if err = cmp.Or(err, t.close(ctx)); err != nil {
 		return err
 	}
-	now := t.record(trace.Event{Kind: trace.Noted})
-	log := t.run().Log.Before(now.Index)
-	r.Profile.Idle = idleSteps(log, from, now.At)
 	r.Profile.StateSteps = maps.Clone(r.Profile.StateSteps)
 	maps.DeleteFunc(r.Profile.StateSteps, func(shape string, _ bool) bool {
 		_, idle := r.Profile.Idle[shape]
 		return idle
 	})
-	_, late := gaps(workOf(log.Where(func(e trace.Event) bool {
+	return r.learnCreation(ctx, log.Steps().After(log.Of(trace.Answered).Last().Index).Where(trace.Event.Wrote).Any())
+}
+
+// learnIdleSteps watches a trial whose request has been answered, and sets the idle steps and a first settle time. It
+// returns the trial's log.
+func (r *Runner) learnIdleSteps(ctx context.Context, t *trial, window time.Duration) (trace.Log, error) {
+	from, err := t.watch(ctx, window)
+	if err != nil {
+		return nil, err
+	}
+	log := t.run().Log
+	r.Profile.Idle = idleSteps(log, from, time.Since(t.start))
+	work := workOf(log.Where(func(e trace.Event) bool {
 		step, idle := r.Profile.IdleStep(e)
 		return !idle || e.Modified() && !step.Modifies
-	})))
-	r.setSettle(late, func(shape string) bool { return late > minSettle/2 && !r.Profile.Idle[shape].Modifies })
-	if err := t.close(ctx); err != nil {
-		return err
-	}
-	return r.learnCreation(ctx, log.Steps().After(log.Of(trace.Answered).Last().Index).Where(trace.Event.Wrote).Any())
+	}))
+	_, late := gaps(work)
+	r.setSettle(late, func(shape string) bool {
+		duringWork := log.Before(work.Last().Index + 1).Like(shape).Any()
+		return late > minSettle/2 && duringWork && !r.Profile.Idle[shape].Modifies
+	})
+	return log, nil
 }
 
 // learnCreation runs the user's create command, and measures for how long the service keeps working after that command
@@ -85,7 +99,8 @@ func (r *Runner) learnCreation(ctx context.Context, writesLate bool) error {
 		err = t.awaitIdle(ctx, pause)
 		log = t.run().Log
 	}
-	if _, late := gaps(workOf(log)); log.Steps().Any() {
+	if slices.ContainsFunc(log.Steps(), func(e trace.Event) bool { return !e.RedisNoOp() }) {
+		_, late := gaps(workOf(log))
 		r.Profile.CreateSettle = max(minLateSettle, late*3/2)
 	}
 	return err
@@ -117,7 +132,7 @@ func (r *Runner) learnStateSteps(ctx context.Context) error {
 
 // watch returns when the outcome of a request has been the same for a whole window in which no new kind of step has
 // come. It returns the index of the last event before that window.
-func (t *trial) watch(ctx context.Context) (from int, _ error) {
+func (t *trial) watch(ctx context.Context, window time.Duration) (from int, _ error) {
 	read := func() (run trace.Run, err error) {
 		run = t.run()
 		run.State, err = t.readState(ctx)
@@ -127,13 +142,13 @@ func (t *trial) watch(ctx context.Context) (from int, _ error) {
 	for deadline := time.Now().Add(t.Timeout); err == nil; {
 		from = before.Log.Last().Index
 		next, lastNew, seen := 0, time.Now(), map[string]bool{}
-		if !t.wait(ctx, t.Timeout+watchWindow, func() bool {
+		if !t.wait(ctx, t.Timeout+window, func() bool {
 			for ; next < len(t.log); next++ {
 				if e := t.log[next]; !e.Background && !seen[e.Shape] {
 					lastNew, seen[e.Shape] = time.Now(), true
 				}
 			}
-			return time.Since(lastNew) >= watchWindow
+			return time.Since(lastNew) >= window
 		}) {
 			return 0, t.neverIdle()
 		}
@@ -219,21 +234,24 @@ func idleKeys(steps trace.Log, from int) (keys []string) {
 	return keys
 }
 
-// gaps returns the longest time without a step in a log, and the longest such time while no request was running.
+// gaps returns the longest time without a step in a log, and the longest such time while no request was running. A
+// no-op does not end a gap of the second kind, because it may be that of a poller.
 func gaps(log trace.Log) (longest, late time.Duration) {
-	events, running := log.Where(func(e trace.Event) bool { return !e.Background }), 0
-	for i, e := range events {
-		if sent := e.Kind == trace.Sent || e.Kind == trace.FollowedUp; sent {
-			running++
-			continue // it is lockcost that has waited
+	var previous trace.Event
+	running := 0
+	for _, e := range log {
+		switch gap := e.At - previous.At; {
+		case e.Background || running == 0 && e.RedisNoOp():
+			continue
+		case e.Kind == trace.Sent || e.Kind == trace.FollowedUp:
+			running++ // it is lockcost that has waited
+		case previous.Kind == 0:
+		case running == 0:
+			longest, late = max(longest, gap), max(late, gap)
+		default:
+			longest = max(longest, gap)
 		}
-		if i > 0 {
-			gap := e.At - events[i-1].At
-			if longest = max(longest, gap); running == 0 {
-				late = max(late, gap)
-			}
-		}
-		if e.Kind == trace.Answered {
+		if previous = e; e.Kind == trace.Answered {
 			running--
 		}
 	}

@@ -146,7 +146,7 @@ func (x *exchange) Executed(reply trace.Reply) {
 		e.Background, e.Polled, x.hold = false, true, t.breakpointFor(x)
 	}
 	// A worker's command that no serial run has, and that changes nothing, is that of a poller too slow to be known.
-	vain := e.Step.Server == trace.Redis && !e.Modified() && t.profile.Steps[0] != nil && t.profile.Count(e.Shape) == 0
+	vain := e.RedisNoOp() && t.profile.Steps[0] != nil && t.profile.Count(e.Shape) == 0
 	switch e.Background = e.Background && !e.MovedMoney() || vain && !t.serving(x.instance); {
 	case !e.Background:
 		t.logLastPoll(x)

@@ -134,6 +134,12 @@ func (r *Runner) learnSteps(ctx context.Context) error {
 		return &service.OutputError{Message: "the provider has no event to send to --webhook"}
 	}
 	r.learnTimes(slices.Concat(first, second))
+	for i, c := range r.Commands() {
+		var err error
+		if first[i].Log, err = r.withoutPolls(ctx, c, first[i], second[i]); err != nil {
+			return err
+		}
+	}
 	setSteps := func() {
 		for i := range first {
 			p.Steps[i] = p.StepsOf(first[i].Part(0), second[i].Part(0))

@@ -95,7 +95,8 @@ func (t *trial) append(e trace.Event) trace.Event {
 	if t.log == nil {
 		t.start = now
 	}
-	if !e.Background {
+	// Until the steps of a request are known, a no-op may be that of a poller, which would never let the service be idle.
+	if !e.Background && (t.profile.Steps[0] != nil || !e.RedisNoOp()) {
 		t.active = now
 	}
 	e.Index, e.At = len(t.log), now.Sub(t.start)

@@ -222,7 +222,7 @@ func (t *trial) awaitStop(ctx context.Context, r *request, silence time.Duration
 // refusedByLock reports whether a step is a command on a lock that has changed nothing, as a failed acquire is. The
 // caller must hold t.mu.
 func (t *trial) refusedByLock(e trace.Event) bool {
-	return e.Step.Server == trace.Redis && t.lockKeys[e.Step.Key] && !e.Modified()
+	return e.RedisNoOp() && t.lockKeys[e.Step.Key]
 }
 
 // contend sends the second request to an instance, and lets it run until it stops. It verifies that the request has

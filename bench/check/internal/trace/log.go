@@ -99,6 +99,9 @@ func (e Event) Wrote() bool {
 // Modified reports whether the event is a step that has changed a key, a row or an object at the provider.
 func (e Event) Modified() bool { return e.Wrote() || len(e.Reply.Changes) > 0 }
 
+// RedisNoOp reports whether the event is a Redis command that has changed nothing, such as a read or an empty poll.
+func (e Event) RedisNoOp() bool { return e.Kind == Executed && e.Step.Server == Redis && !e.Modified() }
+
 // MovedMoney reports whether the event is a call that has charged, refunded, or changed a hold on a card.
 func (e Event) MovedMoney() bool { return e.Reply.Call.Money != provider.Money{} }
 

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 	"os"
+	"sync"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -147,6 +148,19 @@ func workOnce() {
 	if number, id := nextJob(db); id != "" {
 		creditOnce(id)
 		exec(db, "UPDATE jobs SET done = TRUE WHERE number = $1", number)
+	}
+}
+
+// pollAfterPause returns a create function that starts a poller when it has not been called for three seconds. That is
+// when lockcost has just finished watching the idle service.
+func pollAfterPause() func(string) {
+	var last time.Time
+	start := sync.OnceFunc(func() { go every(40*time.Millisecond, func() { cache.SCard(ctx, "workers") })() })
+	return func(string) {
+		if !last.IsZero() && time.Since(last) > 3*time.Second {
+			start()
+		}
+		last = time.Now()
 	}
 }
 
@@ -314,6 +328,13 @@ var ways = map[string]way{
 	"heartbeat": {credit: creditOnce, background: every(2*time.Second, func() {
 		cache.Set(ctx, "worker:"+os.Getenv("PORT"), time.Now().Unix(), time.Minute)
 	})},
+	"poller-starts-late": {create: pollAfterPause(), credit: func(id string) {
+		later(100*time.Millisecond, func() {
+			if cache.Exists(ctx, "paused").Val() == 0 {
+				creditOnce(id)
+			}
+		})
+	}},
 	"workers-race": {credit: enqueue, background: inTurns(func() {
 		if number, id := nextJob(db); id != "" {
 			if query[bool](db, "SELECT status = 'new' FROM wallets WHERE id = $1", id) {
