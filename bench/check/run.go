@@ -52,14 +52,14 @@ func Run(
 		schema, err = readSchema(ctx, stack.Ledger)
 	}
 	if err != nil {
-		return nil, preferCause(ctx, err)
+		return nil, preferCause(ctx, svc.NameExits(err))
 	}
 	s.runner.Profile.SetSchema(schema)
 	s.directCalls = svc.DirectCalls()
 	if err = s.run(ctx); err == nil {
 		err = s.runner.Recheck(ctx, s.results)
 	}
-	return s.report(err == nil), preferCause(ctx, err)
+	return s.report(err == nil), preferCause(ctx, svc.NameExits(err))
 }
 
 // preferCause returns the reason for a cancellation instead of an error that merely follows from it.

@@ -73,9 +73,9 @@ func (t *trial) inBackground(x *exchange) bool {
 	return renews || t.restarted[x.instance] || t.polls(shape)
 }
 
-// servesState reports whether a step is attributed to the user's state command, which must be running. The command
-// gets the steps that it has made in earlier runs, all reads, and the Redis commands that no request sends. It does not
-// get other writes, because a worker may be writing at the same time.
+// servesState reports whether an instance makes a step on behalf of the user's state command. While that command runs,
+// this is assumed of the steps that it has caused before, of all reads, and of the Redis commands that no request
+// sends. Any other write may be that of a worker.
 func (t *trial) servesState(e trace.Event) bool {
 	harmless := e.Step.Kind == trace.Read || e.Step.Server == trace.Redis && t.profile.Count(e.Shape) == 0
 	return t.readsState.Load() && (t.profile.StateSteps[e.Shape] || harmless && len(t.profile.StateSteps) > 0)

@@ -35,9 +35,9 @@ func (r *Runner) warmUpAll(ctx context.Context) error {
 	return nil
 }
 
-// requireTakeOver stops the other instance, to see whether one that gets no jobs is a standby or has no working worker.
-// In the second case every race would pass, because only one worker would take part. So the instance is restarted if
-// it has lost a process, and otherwise that is an error.
+// requireTakeOver verifies that an instance which gets no jobs is a standby: it must do a job once the other instance
+// has been stopped. If its worker were broken instead, every race would pass, because only one worker would take part.
+// An instance that fails this test is restarted if one of its processes has exited. Otherwise the search ends.
 func (r *Runner) requireTakeOver(ctx context.Context, in *service.Instance) error {
 	other, within := r.Other(in), r.Timeout+r.Recovery
 	other.Kill()

@@ -17,6 +17,7 @@ import (
 	"lockcost/bench/check/internal/trace"
 	"lockcost/env"
 	"lockcost/env/child"
+	"lockcost/env/port"
 )
 
 // Instance is one copy of the service. If the service has no start command, it consists of the commands of the
@@ -38,6 +39,7 @@ type Instance struct {
 	fewestParts int
 	lost        string // see lostPart
 	helper      string // see CountParts
+	startup     startup
 }
 
 func (s *Service) newInstance(name string, stack *env.Stack) (_ *Instance, err error) {
@@ -45,7 +47,7 @@ func (s *Service) newInstance(name string, stack *env.Stack) (_ *Instance, err e
 	if in.network, err = s.newNetwork(stack, in); err != nil {
 		return nil, err
 	}
-	if in.port, err = freePort(); err != nil {
+	if in.port, err = port.Services.Free(); err != nil {
 		return nil, err
 	}
 	if s.Logs != "" {
@@ -88,7 +90,7 @@ func (in *Instance) Start() (err error) {
 		return err
 	}
 	in.connected.Store(false)
-	in.parts, in.lost, in.helper = nil, "", ""
+	in.parts, in.lost, in.helper, in.startup = nil, "", "", startup{}
 	s, output := in.service, in.writer()
 	in.process, err = startProcess(in.tag.Apply(s.Start), s.Dir, in.environ(in.network, ""), output, output)
 	if err != nil {
@@ -189,11 +191,6 @@ func (in *Instance) Explain(message string, err error) error {
 	var parts []string
 	if failed, ok := errors.AsType[*OutputError](err); ok && failed.Output != "" {
 		parts = append(parts, "The command's output ends with:\n"+Indent(failed.Output))
-	}
-	for _, each := range []*Instance{in.service.A, in.service.B} {
-		if each.helper != "" {
-			parts = append(parts, fmt.Sprintf("A process of instance %s has exited (%.60s).", each.Name, each.helper))
-		}
 	}
 	if output := in.output.String(); output != "" {
 		parts = append(parts, "The output of instance "+in.Name+" ends with:\n"+Indent(output))

@@ -2,6 +2,7 @@ package service
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"net"
@@ -76,8 +77,47 @@ func (all parts) exited() string {
 	return ""
 }
 
+// startup follows the processes of an instance that is not ready yet. It cannot tell a worker that has crashed from a
+// migration that has finished, so it serves only to explain an error.
+type startup struct {
+	sampled time.Time
+	parts   parts
+	exited  string // the last process that has exited, unless another has started since
+}
+
+func (s *startup) sample(p *process) {
+	const interval = 200 * time.Millisecond // because it reads all of /proc
+	if time.Since(s.sampled) < interval {
+		return
+	}
+	now := p.parts()
+	s.exited = cmp.Or(s.parts.exited(), s.exited)
+	for _, command := range now {
+		if !slices.Contains(slices.Collect(maps.Values(s.parts)), command) {
+			s.exited = ""
+		}
+	}
+	s.sampled, s.parts = time.Now(), now
+}
+
+// NameExits adds the processes that have exited by themselves to the output of an *OutputError. It returns err.
+func (s *Service) NameExits(err error) error {
+	failed, ok := errors.AsType[*OutputError](err)
+	for _, in := range []*Instance{s.A, s.B} {
+		command := fmt.Sprintf("%.60s", cmp.Or(in.lost, in.helper, in.startup.exited))
+		if ok && !strings.Contains(failed.Message, "exited ("+command) && command != "" {
+			failed.Output += fmt.Sprintf("\nA process of instance %s has exited (%s).", in.Name, command)
+			failed.Output = strings.TrimPrefix(failed.Output, "\n")
+		}
+	}
+	return err
+}
+
 // lostPart is like parts.exited for a process that has not been replaced.
 func (in *Instance) lostPart() string {
+	if in.parts == nil {
+		in.startup.sample(in.process)
+	}
 	const replacement = 300 * time.Millisecond // for a server to start another worker
 	if command := in.parts.exited(); in.lost == "" && command != "" {
 		time.Sleep(replacement)
