@@ -86,6 +86,7 @@ func TestRun_Verdicts(t *testing.T) {
 			return r.Steps[0].Text == "EXISTS paused" &&
 				!slices.ContainsFunc(r.Steps, func(s results.ServiceStep) bool { return s.Text == "SCARD workers" })
 		}},
+		{way: "slow-second-job", only: "race", want: "no-lock/done-twice"},
 		{way: "workers-race", only: "no-lock", want: "no-lock/done-twice", holds: func(r *results.CheckReport) bool {
 			return slices.ContainsFunc(r.Findings[0].Timeline, func(s results.CheckStep) bool {
 				return strings.Contains(s.Text, "FROM jobs")

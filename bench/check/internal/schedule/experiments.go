@@ -64,13 +64,13 @@ func (r *Runner) probeLock(ctx context.Context, c service.Command, lock verdict.
 
 // withoutPolls returns the log of the first of two serial runs, without the no-ops that are in both only because a
 // poller has happened to look. It holds each no-op whose key is not the thing's own, and drops it if the work does not
-// wait for it. Without a worker, a run is too short for such a coincidence.
+// wait for it.
 func (r *Runner) withoutPolls(ctx context.Context, c service.Command, first, second trace.Run) (trace.Log, error) {
 	log, request := first.Log, first.Part(0)
-	steps := r.Profile.StepsOf(request, second.Part(0))
-	if !slices.ContainsFunc(steps, func(s verdict.Step) bool { return s.Late }) {
+	if r.Start == "" || request.Log.Last().At < minSettle { // too short for such a coincidence
 		return log, nil
 	}
+	steps := r.Profile.StepsOf(request, second.Part(0))
 	for _, s := range steps {
 		changes := request.Log.Like(s.Shape).Where(trace.Event.Modified).Any()
 		if s.Occurrence > 1 || changes || !s.Event.RedisNoOp() || strings.Contains(s.Event.Step.Key, first.ID) {

@@ -164,7 +164,10 @@ func (t *trial) sendAndHold(ctx context.Context, s Schedule, after bool) (*break
 	}
 	b := t.breakAt(breakpoint{Position: s.At.Position, after: after})
 	r := t.send(t.A, s.First)
-	err := t.await(ctx, "the request did not get to its step", func() bool { return b.instance != nil || t.finished(r) })
+	err := t.await(ctx, "the request did not get to its step", func() bool {
+		// The step is expected, so a worker that is slower than in the serial runs gets more time.
+		return b.instance != nil || r.answered && t.quiet(t.profile.Settle+silentAfter)
+	})
 	if err == nil && !t.reached(b) {
 		err = unplannedf("the request ended before it got to %s", s.At.Event.Step.Text)
 	}
@@ -209,9 +212,15 @@ func (t *trial) awaitStop(ctx context.Context, r *request, silence time.Duration
 		switch {
 		case len(steps.After(from).Like(last.Shape)) >= t.profile.Count(last.Shape)+spins && !last.Durable():
 			return true
+		case r.answered && !t.profile.Asynchronous && r.command.Number != trace.FollowUp:
+			return true
 		case r.answered:
-			over := !t.profile.Asynchronous && r.command.Number != trace.FollowUp
-			return over || min(silent, time.Since(t.active)) >= t.profile.Settle
+			patience := t.profile.Settle
+			if t.profile.Asynchronous && !t.effects().After(from).Any() && !t.refusedByLock(last) {
+				// The job has not made its last change. It may have nothing to do, or its worker may only be slow.
+				patience = max(patience+silence, t.profile.LongestGap)
+			}
+			return min(silent, time.Since(t.active)) >= patience
 		case t.refusedByLock(last):
 			return silent >= blockedAfter
 		}

@@ -335,6 +335,18 @@ var ways = map[string]way{
 			}
 		})
 	}},
+	// It is slow only while another job is running, so no serial run shows for how long a job may be silent.
+	"slow-second-job": {credit: func(id string) {
+		later(0, func() {
+			defer cache.Decr(ctx, "running:"+id)
+			if cache.Incr(ctx, "running:"+id).Val() > 1 {
+				time.Sleep(time.Second)
+			}
+			if balance(id) == "0" {
+				deposit(db, id)
+			}
+		})
+	}},
 	"workers-race": {credit: enqueue, background: inTurns(func() {
 		if number, id := nextJob(db); id != "" {
 			if query[bool](db, "SELECT status = 'new' FROM wallets WHERE id = $1", id) {
