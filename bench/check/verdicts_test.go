@@ -82,10 +82,10 @@ func TestRun_Verdicts(t *testing.T) {
 		{way: "heartbeat", only: "race", holds: func(r *results.CheckReport) bool {
 			return strings.Contains(strings.Join(r.Inferred, " "), "SET worker:")
 		}},
-		{way: "poller-starts-late", only: "race", holds: func(r *results.CheckReport) bool {
-			return r.Steps[0].Text == "EXISTS paused" &&
-				!slices.ContainsFunc(r.Steps, func(s results.ServiceStep) bool { return s.Text == "SCARD workers" })
-		}},
+		{way: "poller-starts-late", only: "repeat", change: func(p *Plan) { p.State = "sleep 0.1; " + p.State },
+			holds: func(r *results.CheckReport) bool {
+				return len(r.Steps) == 4 && strings.HasPrefix(r.Steps[3].Text, "PUBLISH")
+			}},
 		{way: "slow-second-job", only: "race", want: "no-lock/done-twice"},
 		{way: "workers-race", only: "no-lock", want: "no-lock/done-twice", holds: func(r *results.CheckReport) bool {
 			return slices.ContainsFunc(r.Findings[0].Timeline, func(s results.CheckStep) bool {

@@ -336,7 +336,7 @@ func (t *trial) outcome(ctx context.Context) (trace.Run, error) {
 		before := t.run().Log
 		state, err := t.readState(ctx)
 		run := t.run()
-		idle := !run.Log[len(before):].Steps().Any() && run.Log.Money() == before.Money()
+		idle := !run.Log[len(before):].Steps().Where(t.isActivity).Any() && run.Log.Money() == before.Money()
 		if err != nil || idle && t.now(func() bool { return t.quiet(0) }) {
 			run.State = state
 			return run, err

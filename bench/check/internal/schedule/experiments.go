@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"strings"
 
 	"lockcost/bench/check/internal/service"
 	"lockcost/bench/check/internal/trace"
@@ -60,51 +59,6 @@ func (r *Runner) probeLock(ctx context.Context, c service.Command, lock verdict.
 		keepsOut = verdict.KeepsOut(lock, t.run())
 	}
 	return keepsOut, t.finish(ctx, 0)
-}
-
-// withoutPolls returns the log of the first of two serial runs, without the no-ops that are in both only because a
-// poller has happened to look. It holds each no-op whose key is not the thing's own, and drops it if the work does not
-// wait for it.
-func (r *Runner) withoutPolls(ctx context.Context, c service.Command, first, second trace.Run) (trace.Log, error) {
-	log, request := first.Log, first.Part(0)
-	if r.Start == "" || request.Log.Last().At < minSettle { // too short for such a coincidence
-		return log, nil
-	}
-	steps := r.Profile.StepsOf(request, second.Part(0))
-	for _, s := range steps {
-		changes := request.Log.Like(s.Shape).Where(trace.Event.Modified).Any()
-		if s.Occurrence > 1 || changes || !s.Event.RedisNoOp() || strings.Contains(s.Event.Step.Key, first.ID) {
-			continue
-		}
-		needless, err := r.finishesWithout(ctx, c, s, steps)
-		if err != nil {
-			return nil, err
-		}
-		if needless {
-			log = log.Where(func(e trace.Event) bool { return e.Shape != s.Shape || e.Index > request.Log.Last().Index })
-		}
-	}
-	return log, nil
-}
-
-// finishesWithout reports whether a request is answered, and makes all its changes, while one of its steps is held or
-// has not come.
-func (r *Runner) finishesWithout(
-	ctx context.Context, c service.Command, held verdict.Step, steps []verdict.Step,
-) (finished bool, _ error) {
-	t, err := r.begin(ctx, r.A)
-	if err != nil {
-		return false, err
-	}
-	defer t.abandon()
-	t.breakAt(breakpoint{Position: held.Position})
-	request := t.send(r.A, c)
-	missing := func(s verdict.Step) bool { return s.Event.Modified() && len(t.log.Like(s.Shape)) < s.Occurrence }
-	t.wait(ctx, t.Timeout, func() bool {
-		finished = request.answered && request.err == nil && !slices.ContainsFunc(steps, missing)
-		return finished || t.quiet(max(minLateSettle, r.Profile.Settle, 3*r.Profile.LongestGap))
-	})
-	return finished, t.finish(ctx, 0)
 }
 
 // learnLateSteps finds out which writes the answer does not wait for, by holding them from the last one backward. The

@@ -106,6 +106,41 @@ func (r *Runner) learnCreation(ctx context.Context, writesLate bool) error {
 	return err
 }
 
+// learnMissedPolls looks for a poller that learnIdle has not seen, and whose steps have fallen into two serial runs by
+// chance. If the runs share a no-op on the same key, it watches the idle service for ten times as long as a run takes.
+// A step that comes then too is added to the idle steps, and removed from the runs.
+func (r *Runner) learnMissedPolls(ctx context.Context, a, b *trace.Run) error {
+	foundIn := func(log trace.Log) func(trace.Event) bool {
+		return func(e trace.Event) bool {
+			return e.RedisNoOp() && slices.ContainsFunc(log, func(other trace.Event) bool {
+				return other.RedisNoOp() && other.Step.Operation == e.Step.Operation && other.Step.Key == e.Step.Key
+			})
+		}
+	}
+	shared := a.Log.Steps().Where(foundIn(b.Log))
+	if r.Start == "" || !shared.Any() {
+		return nil
+	}
+	t := r.observe(ctx, a.ID)
+	defer t.abandon()
+	var polls trace.Log
+	t.wait(ctx, min(10*max(a.Log.Last().At, b.Log.Last().At), r.Timeout), func() bool {
+		polls = shared.Where(foundIn(t.log))
+		return len(polls) == len(shared)
+	})
+	idle := maps.Clone(r.Profile.Idle) // earlier trials may still read the map
+	for _, e := range polls {
+		step := idle[e.Shape]
+		step.Text, step.Keys = e.Step.Text, append(slices.Clip(step.Keys), e.Step.Key)
+		idle[e.Shape] = step
+	}
+	r.Profile.Idle = idle
+	for _, run := range []*trace.Run{a, b} {
+		run.Log = slices.DeleteFunc(slices.Clone(run.Log), foundIn(polls))
+	}
+	return context.Cause(ctx)
+}
+
 // learnStateSteps reads the states of two new things, and keeps the steps that have come both times.
 func (r *Runner) learnStateSteps(ctx context.Context) error {
 	var logs [2]trace.Log

@@ -127,6 +127,9 @@ func (r *Runner) learnSteps(ctx context.Context) error {
 			return err
 		}
 		a[0].Log, b[0].Log = workOf(a[0].Log), workOf(b[0].Log)
+		if err := r.learnMissedPolls(ctx, &a[0], &b[0]); err != nil {
+			return err
+		}
 		first, second = append(first, a[0]), append(second, b[0])
 	}
 	p, problems := &r.Profile, r.Gateway.Problems()
@@ -134,12 +137,6 @@ func (r *Runner) learnSteps(ctx context.Context) error {
 		return &service.OutputError{Message: "the provider has no event to send to --webhook"}
 	}
 	r.learnTimes(slices.Concat(first, second))
-	for i, c := range r.Commands() {
-		var err error
-		if first[i].Log, err = r.withoutPolls(ctx, c, first[i], second[i]); err != nil {
-			return err
-		}
-	}
 	setSteps := func() {
 		for i := range first {
 			p.Steps[i] = p.StepsOf(first[i].Part(0), second[i].Part(0))

@@ -30,7 +30,7 @@ type trial struct {
 
 	mu          sync.Mutex
 	start       time.Time // of the first event
-	active      time.Time // when anything last happened outside the background
+	active      time.Time // of the latest event for which isActivity is true
 	log         trace.Log
 	requests    []*request
 	inFlight    []*exchange // without those in the background
@@ -95,13 +95,18 @@ func (t *trial) append(e trace.Event) trace.Event {
 	if t.log == nil {
 		t.start = now
 	}
-	// Until the steps of a request are known, a no-op may be that of a poller, which would never let the service be idle.
-	if !e.Background && (t.profile.Steps[0] != nil || !e.RedisNoOp()) {
+	if t.isActivity(e) {
 		t.active = now
 	}
 	e.Index, e.At = len(t.log), now.Sub(t.start)
 	t.log = append(t.log, e)
 	return e
+}
+
+// isActivity reports whether an event shows that the service is not idle. Until the steps of a request are known, a
+// no-op does not, because it may be that of a poller which never stops.
+func (t *trial) isActivity(e trace.Event) bool {
+	return !e.Background && (t.profile.Steps[0] != nil || !e.RedisNoOp())
 }
 
 func (t *trial) note(text string) { t.record(trace.Event{Kind: trace.Noted, Text: text}) }

@@ -215,9 +215,10 @@ func (t *trial) awaitStop(ctx context.Context, r *request, silence time.Duration
 		case r.answered && !t.profile.Asynchronous && r.command.Number != trace.FollowUp:
 			return true
 		case r.answered:
-			patience := t.profile.Settle
-			if t.profile.Asynchronous && !t.effects().After(from).Any() && !t.refusedByLock(last) {
-				// The job has not made its last change. It may have nothing to do, or its worker may only be slow.
+			patience, made := t.profile.Settle, t.effects().After(from)
+			complete := made.Any() && len(made) >= t.profile.Count(made[0].Shape)
+			if t.profile.Asynchronous && !complete && !t.refusedByLock(last) {
+				// The job may have nothing to do, or its worker may only be slow.
 				patience = max(patience+silence, t.profile.LongestGap)
 			}
 			return min(silent, time.Since(t.active)) >= patience

@@ -49,7 +49,7 @@ func (r *Runner) requireTakeOver(ctx context.Context, in *service.Instance) erro
 		message := fmt.Sprintf("the worker of instance %s has done no job, not even within %v after %s was stopped. "+
 			"If it exits by design, run it in a loop in --start. If it takes longer to take over, raise --recovery",
 			in.Name, within, other.Name)
-		return cmp.Or(context.Cause(ctx), in.Explain(message, err))
+		return cmp.Or(context.Cause(ctx), in.ExplainNoWork(message, err))
 	}
 	r.tookOver[in], r.standby[in] = err == nil, false
 	return r.warmUpAll(ctx)
@@ -100,7 +100,7 @@ func (r *Runner) warmUp(ctx context.Context, in *service.Instance) (*trial, erro
 			if in.Listens() {
 				limit = "--timeout"
 			}
-			return nil, in.Explain(fmt.Sprintf("instance %s has not done a request after %v (%s): %v",
+			return nil, in.ExplainNoWork(fmt.Sprintf("instance %s has not done a request after %v (%s): %v",
 				in.Name, time.Since(start).Round(time.Second), limit, err), err)
 		}
 		last = err

@@ -37,9 +37,9 @@ type Instance struct {
 
 	parts       parts // nil until it is ready
 	fewestParts int
-	lost        string // see lostPart
-	helper      string // see CountParts
-	startup     startup
+	lost        string   // see lostPart
+	helper      string   // see CountParts
+	startup     *startup // of the last start
 }
 
 func (s *Service) newInstance(name string, stack *env.Stack) (_ *Instance, err error) {
@@ -90,13 +90,15 @@ func (in *Instance) Start() (err error) {
 		return err
 	}
 	in.connected.Store(false)
-	in.parts, in.lost, in.helper, in.startup = nil, "", "", startup{}
+	in.parts, in.lost, in.helper = nil, "", ""
 	s, output := in.service, in.writer()
 	in.process, err = startProcess(in.tag.Apply(s.Start), s.Dir, in.environ(in.network, ""), output, output)
 	if err != nil {
 		in.process = nil
 		return fmt.Errorf("--start: %w", err)
 	}
+	in.startup = new(startup)
+	go in.startup.watch(in.process)
 	return nil
 }
 
@@ -187,15 +189,17 @@ func (in *Instance) Exited() error {
 }
 
 // Explain returns an error with the message, the output of the command that has caused err, and that of the instance.
-func (in *Instance) Explain(message string, err error) error {
-	var parts []string
+func (in *Instance) Explain(message string, err error) error { return in.explain(message, err) }
+
+func (in *Instance) explain(message string, err error) *OutputError {
+	explained := &OutputError{Message: message + in.service.CallProblems()}
 	if failed, ok := errors.AsType[*OutputError](err); ok && failed.Output != "" {
-		parts = append(parts, "The command's output ends with:\n"+Indent(failed.Output))
+		explained.addOutput("The command's output ends with:\n" + Indent(failed.Output))
 	}
 	if output := in.output.String(); output != "" {
-		parts = append(parts, "The output of instance "+in.Name+" ends with:\n"+Indent(output))
+		explained.addOutput("The output of instance " + in.Name + " ends with:\n" + Indent(output))
 	}
-	return &OutputError{Message: message + in.service.CallProblems(), Output: strings.Join(parts, "\n")}
+	return explained
 }
 
 // Indent indents each line of a command's output.

@@ -44,9 +44,10 @@ func (in *Instance) CountParts() (helperEnded bool) {
 	if !in.process.running() {
 		return false
 	}
+	in.startup.over.Store(true)
 	now := in.process.parts()
 	if helperEnded = len(now) < in.fewestParts && in.parts != nil; helperEnded {
-		in.helper = cmp.Or(in.lost, in.parts.exited())
+		in.helper = cmp.Or(in.lost, cmp.Or(in.parts.exited()...))
 	}
 	if in.parts, in.lost = now, ""; in.fewestParts == 0 || len(now) < in.fewestParts {
 		in.fewestParts = len(now)
@@ -66,60 +67,35 @@ func (in *Instance) BlameHelper() bool {
 
 var directory = regexp.MustCompile(`\B/\S*/`)
 
-// exited returns the command line of a process that has exited, without the directories of its absolute paths. It
-// returns "" if there is none.
-func (all parts) exited() string {
+// exited returns the beginning of the command line of each process that has exited, without the directories of its
+// absolute paths.
+func (all parts) exited() (commands []string) {
 	for part, command := range all {
 		if !alive(part) {
-			return cmp.Or(trace.Printable(directory.ReplaceAllString(strings.TrimSpace(command), "")), "unknown")
+			command = trace.Printable(directory.ReplaceAllString(strings.TrimSpace(command), ""))
+			commands = append(commands, fmt.Sprintf("%.60s", cmp.Or(command, "unknown")))
 		}
 	}
-	return ""
+	slices.Sort(commands)
+	return commands
 }
 
-// startup follows the processes of an instance that is not ready yet. It cannot tell a worker that has crashed from a
-// migration that has finished, so it serves only to explain an error.
-type startup struct {
-	sampled time.Time
-	parts   parts
-	exited  string // the last process that has exited, unless another has started since
-}
-
-func (s *startup) sample(p *process) {
-	const interval = 200 * time.Millisecond // because it reads all of /proc
-	if time.Since(s.sampled) < interval {
-		return
-	}
-	now := p.parts()
-	s.exited = cmp.Or(s.parts.exited(), s.exited)
-	for _, command := range now {
-		if !slices.Contains(slices.Collect(maps.Values(s.parts)), command) {
-			s.exited = ""
-		}
-	}
-	s.sampled, s.parts = time.Now(), now
-}
-
-// NameExits adds the processes that have exited by themselves to the output of an *OutputError. It returns err.
+// NameExits adds the processes that a ready instance has lost to the output of an *OutputError. It returns err.
 func (s *Service) NameExits(err error) error {
 	failed, ok := errors.AsType[*OutputError](err)
 	for _, in := range []*Instance{s.A, s.B} {
-		command := fmt.Sprintf("%.60s", cmp.Or(in.lost, in.helper, in.startup.exited))
-		if ok && !strings.Contains(failed.Message, "exited ("+command) && command != "" {
-			failed.Output += fmt.Sprintf("\nA process of instance %s has exited (%s).", in.Name, command)
-			failed.Output = strings.TrimPrefix(failed.Output, "\n")
+		command := cmp.Or(in.lost, in.helper)
+		if ok && command != "" && !strings.Contains(failed.Message, command) {
+			failed.addOutput(fmt.Sprintf("A process of instance %s has exited (%s).", in.Name, command))
 		}
 	}
 	return err
 }
 
-// lostPart is like parts.exited for a process that has not been replaced.
+// lostPart returns the command line of a process that has exited and has not been replaced, or "" if there is none.
 func (in *Instance) lostPart() string {
-	if in.parts == nil {
-		in.startup.sample(in.process)
-	}
 	const replacement = 300 * time.Millisecond // for a server to start another worker
-	if command := in.parts.exited(); in.lost == "" && command != "" {
+	if command := cmp.Or(in.parts.exited()...); in.lost == "" && command != "" {
 		time.Sleep(replacement)
 		if in.parts = in.process.parts(); len(in.parts) < in.fewestParts {
 			in.lost = command
@@ -135,7 +111,7 @@ func (in *Instance) Death() string {
 	case in.process == nil || in.Running():
 		return ""
 	case in.process.running():
-		return fmt.Sprintf("a process of instance %s has exited (%.60s)", in.Name, in.lost)
+		return fmt.Sprintf("a process of instance %s has exited (%s)", in.Name, in.lost)
 	}
 	return fmt.Sprintf("instance %s has exited (%v)", in.Name, in.process.cmd.ProcessState)
 }

@@ -330,16 +330,15 @@ var ways = map[string]way{
 	})},
 	"poller-starts-late": {create: pollAfterPause(), credit: func(id string) {
 		later(100*time.Millisecond, func() {
-			if cache.Exists(ctx, "paused").Val() == 0 {
-				creditOnce(id)
-			}
+			creditOnce(id)
+			cache.Publish(ctx, "credits", id) // a no-op on a shared key, like the poller's
 		})
 	}},
 	// It is slow only while another job is running, so no serial run shows for how long a job may be silent.
 	"slow-second-job": {credit: func(id string) {
 		later(0, func() {
-			defer cache.Decr(ctx, "running:"+id)
-			if cache.Incr(ctx, "running:"+id).Val() > 1 {
+			defer cache.IncrBy(ctx, "running:"+id, -1)
+			if cache.IncrBy(ctx, "running:"+id, 1).Val() > 1 {
 				time.Sleep(time.Second)
 			}
 			if balance(id) == "0" {
