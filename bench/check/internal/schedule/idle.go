@@ -106,14 +106,15 @@ func (r *Runner) learnCreation(ctx context.Context, writesLate bool) error {
 	return err
 }
 
-// learnMissedPolls looks for a poller that learnIdle has not seen, and whose steps have fallen into two serial runs by
-// chance. If the runs share a no-op on the same key, it watches the idle service for ten times as long as a run takes.
-// A step that comes then too is added to the idle steps, and removed from the runs.
-func (r *Runner) learnMissedPolls(ctx context.Context, a, b *trace.Run) error {
+// learnMissedIdleSteps looks for a poller or a heartbeat that learnIdle has not seen, and whose steps have fallen into
+// two serial runs by chance. If the runs share a Redis command on the same key, it watches the idle service for ten
+// times as long as a run takes. A command that comes then too is added to the idle steps, and removed from the runs.
+func (r *Runner) learnMissedIdleSteps(ctx context.Context, a, b *trace.Run) error {
 	foundIn := func(log trace.Log) func(trace.Event) bool {
 		return func(e trace.Event) bool {
-			return e.RedisNoOp() && slices.ContainsFunc(log, func(other trace.Event) bool {
-				return other.RedisNoOp() && other.Step.Operation == e.Step.Operation && other.Step.Key == e.Step.Key
+			return e.Step.Server == trace.Redis && !e.Polled && slices.ContainsFunc(log, func(other trace.Event) bool {
+				return other.Step.Operation == e.Step.Operation && other.Step.Key == e.Step.Key &&
+					other.Modified() == e.Modified()
 			})
 		}
 	}
@@ -123,20 +124,21 @@ func (r *Runner) learnMissedPolls(ctx context.Context, a, b *trace.Run) error {
 	}
 	t := r.observe(ctx, a.ID)
 	defer t.abandon()
-	var polls trace.Log
+	var missed trace.Log
 	t.wait(ctx, min(10*max(a.Log.Last().At, b.Log.Last().At), r.Timeout), func() bool {
-		polls = shared.Where(foundIn(t.log))
-		return len(polls) == len(shared)
+		missed = shared.Where(foundIn(t.log))
+		return len(missed) == len(shared)
 	})
 	idle := maps.Clone(r.Profile.Idle) // earlier trials may still read the map
-	for _, e := range polls {
+	for _, e := range missed {
 		step := idle[e.Shape]
 		step.Text, step.Keys = e.Step.Text, append(slices.Clip(step.Keys), e.Step.Key)
+		step.Modifies = step.Modifies || e.Modified()
 		idle[e.Shape] = step
 	}
 	r.Profile.Idle = idle
 	for _, run := range []*trace.Run{a, b} {
-		run.Log = slices.DeleteFunc(slices.Clone(run.Log), foundIn(polls))
+		run.Log = slices.DeleteFunc(slices.Clone(run.Log), foundIn(missed))
 	}
 	return context.Cause(ctx)
 }

@@ -127,7 +127,7 @@ func (r *Runner) learnSteps(ctx context.Context) error {
 			return err
 		}
 		a[0].Log, b[0].Log = workOf(a[0].Log), workOf(b[0].Log)
-		if err := r.learnMissedPolls(ctx, &a[0], &b[0]); err != nil {
+		if err := r.learnMissedIdleSteps(ctx, &a[0], &b[0]); err != nil {
 			return err
 		}
 		first, second = append(first, a[0]), append(second, b[0])
