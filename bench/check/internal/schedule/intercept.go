@@ -145,9 +145,11 @@ func (x *exchange) Executed(reply trace.Reply) {
 		// A poller has found work. Only the reply shows that, so only the reply can be held.
 		e.Background, e.Polled, x.hold = false, true, t.breakpointFor(x)
 	}
-	// A worker's command that no serial run has, and that changes nothing, is that of a poller too slow to be known.
-	vain := e.RedisNoOp() && t.profile.Steps[0] != nil && t.profile.Count(e.Shape) == 0
-	switch e.Background = e.Background && !e.MovedMoney() || vain && !t.serving(x.instance); {
+	// A worker's no-op that no serial run has is that of a poller too slow to be known. An asynchronous service has a
+	// worker even while it serves a request, which must not seem to be spinning because of that poller.
+	unknown := e.RedisNoOp() && t.profile.Steps[0] != nil && t.profile.Count(e.Shape) == 0
+	byWorker := t.profile.Asynchronous || !t.serving(x.instance)
+	switch e.Background = e.Background && !e.MovedMoney() || unknown && byWorker; {
 	case !e.Background:
 		t.logLastPoll(x)
 		t.append(*e)

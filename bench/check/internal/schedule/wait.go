@@ -204,7 +204,11 @@ func (t *trial) awaitStop(ctx context.Context, r *request, silence time.Duration
 			return true
 		}
 		if i := slices.IndexFunc(t.inFlight, func(x *exchange) bool { return x.event.Request == r.number }); i >= 0 {
-			return !t.inFlight[i].sent.IsZero() && min(time.Since(t.inFlight[i].sent), time.Since(since)) >= blockedAfter
+			x, patience := t.inFlight[i], blockedAfter
+			if x.event.Step.Kind == trace.Read { // it is more likely to be slow than to wait for a lock
+				patience = max(patience, silence)
+			}
+			return !x.sent.IsZero() && min(time.Since(x.sent), time.Since(since)) >= patience
 		}
 		steps := t.log.Steps().By(r.number)
 		last := steps.Last()

@@ -37,15 +37,18 @@ func (p *Profile) Timeline(run trace.Run) (lines []results.CheckStep) {
 	return lines
 }
 
-// foldQueueTraffic replaces each long series of Redis commands that no serial run has with one note. A queue's worker
-// may send dozens of them when it reconnects. The step at which the fault has struck is kept.
+// isQueueTraffic reports whether an event is a Redis command of an asynchronous service that no serial run has, and
+// that concerns no lock. It is then most likely that of a queue's worker, such as a heartbeat.
+func (e evidence) isQueueTraffic(s trace.Event) bool {
+	return e.Asynchronous && s.Step.Server == trace.Redis && e.Count(s.Shape) == 0 && !e.onLock(s.Step)
+}
+
+// foldQueueTraffic replaces each long series of such commands with one note. A worker may send dozens of them when it
+// reconnects. The step at which the fault has struck is kept.
 func (e evidence) foldQueueTraffic(log trace.Log) (folded trace.Log) {
 	const longest = 3
 	struck := log.Where(func(s trace.Event) bool { return s.Kind == trace.Blocked || s.ReplyLost })
-	matters := func(s trace.Event) bool {
-		return !e.Asynchronous || s.Step.Server != trace.Redis || e.Count(s.Shape) > 0 || e.onLock(s.Step) ||
-			struck.Any() && s.Index == struck[0].Index
-	}
+	matters := func(s trace.Event) bool { return !e.isQueueTraffic(s) || struck.Any() && s.Index == struck[0].Index }
 	for len(log) > 0 {
 		n := slices.IndexFunc(log, matters)
 		if n < 0 {

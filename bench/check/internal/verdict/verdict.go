@@ -320,7 +320,8 @@ func (p *Profile) Writes(run trace.Run) trace.Log {
 // Arrived reports whether a request has got far enough to meet another. One that a rate limit has refused, or that
 // has sent no step at all, proves nothing about the lock.
 func (p *Profile) Arrived(run trace.Run, request int) bool {
-	steps, e := run.Log.Steps().By(request), p.examine(run)
+	e := p.examine(run)
+	steps := slices.DeleteFunc(run.Log.Steps().By(request), e.isQueueTraffic)
 	if steps.Where(func(s trace.Event) bool { return e.onLock(s.Step) || s.Wrote() }).Any() {
 		return true
 	}

@@ -164,6 +164,9 @@ func pollAfterPause() func(string) {
 	}
 }
 
+// createdHere holds the IDs of the wallets that this instance has created. It gets the first request for those.
+var createdHere sync.Map
+
 var ways = map[string]way{
 	"claim-then-two-commits": {credit: withClaim(3*time.Second, func(id string) {
 		deposit(db, id)
@@ -334,8 +337,13 @@ var ways = map[string]way{
 			cache.Publish(ctx, "credits", id) // a no-op on a shared key, like the poller's
 		})
 	}},
-	// It is slow only while another job is running, so no serial run shows for how long a job may be silent.
-	"slow-second-job": {credit: func(id string) {
+	// It is slow only while another job is running, so no serial run shows for how long it may be silent.
+	"slow-second-job": {create: func(id string) { createdHere.Store(id, true) }, credit: func(id string) {
+		if _, ok := createdHere.Load(id); !ok {
+			cache.HGet(ctx, "worker:1", "info") // as if a poller had just woken up
+			cache.HGet(ctx, "worker:2", "info")
+			time.Sleep(200 * time.Millisecond)
+		}
 		later(0, func() {
 			defer cache.IncrBy(ctx, "running:"+id, -1)
 			if cache.IncrBy(ctx, "running:"+id, 1).Val() > 1 {
