@@ -64,7 +64,7 @@ failover: build ## anomalies of each path under faults (30 min)
 	$(BIN) plot $(RUN) --out $(PLOTS) > /dev/null
 	@echo "Figures saved to $(PLOTS)"
 
-CAPACITY_FLAGS ?= --slo p99=5ms --start-rate 1000 $(if $(QUICK),--rounds 1 --duration 2s)
+CAPACITY_FLAGS ?= --slo p99=5ms --start-rate 1000 $(if $(QUICK),--duration 500ms)
 
 capacity: build ## highest rate that meets an SLO (15 min)
 	$(BIN) sweep --env process --out $(RUN) $(CAPACITY_FLAGS) $(OR_INCONCLUSIVE)

@@ -31,7 +31,6 @@ import (
 	"lockcost/results"
 	"lockcost/results/analysis"
 	"lockcost/results/store"
-	"lockcost/results/units"
 	"lockcost/workloads"
 )
 
@@ -59,7 +58,7 @@ func TestMain(m *testing.M) {
 	m.Run()
 	// Printed any earlier, a note would split a line of results. b.Log prints nothing if there are sub-benchmarks.
 	for i, record := range records {
-		notes := text.JoinNonEmpty(" ", text.Repeated(record), text.Disturbed(record))
+		notes := text.JoinNonEmpty(" ", text.Problems(record), text.Disturbed(record))
 		if notes != "" && len(records) > 1 {
 			notes = fmt.Sprintf("Repetition %d: %s", i+1, notes)
 		}
@@ -87,7 +86,7 @@ func benchmark(b *testing.B, metric results.SpanName) {
 	}
 	plan.JobRate = results.Tables(records[0].Paths)[0].Job.RatePerS // so that the names hold for every repetition
 	for _, path := range plan.Paths {
-		entry := results.Path{Path: path.Name, Conditions: plan.Conditions(results.Network{})}
+		entry := results.Path{Path: path.Name, Options: path.Options(), Conditions: plan.Conditions(results.Network{})}
 		if !entry.Measures(metric) {
 			continue
 		}
@@ -95,7 +94,7 @@ func benchmark(b *testing.B, metric results.SpanName) {
 			entry = *measured
 		}
 		repetition := 0
-		b.Run(fmt.Sprintf("path=%s/rate=%v", path.Label(), entry.RatePerS), func(b *testing.B) {
+		b.Run(store.BenchName(entry), func(b *testing.B) {
 			for b.Loop() { // only sets b.N, and makes testing call this function once per repetition
 			}
 			if repetition == len(records) {
@@ -177,17 +176,9 @@ func report(b *testing.B, record *results.Record, name string, metric results.Sp
 			b.ReportMetric(float64(latency.ValueNS), strings.ToLower(p.Title())+"-ns")
 		}
 	}
-	outcomes := analysis.CountOutcomes(path)
-	b.ReportMetric(outcomes.Ratio(outcomes.Granted), "granted/op")
-	if all := path.Summary[metric][results.P99].WithDiscardedNS; all > 0 {
-		b.Logf("With the discarded rounds, the P99 is %s.", units.Duration(all))
-	}
-	if path.Disturbed() {
-		b.ReportMetric(1, "DISTURBED")
-	}
-	if problem := analysis.Problem(*path, metric); problem != "" && int64(b.N) >= results.MinSamples(results.P99) {
-		b.ReportMetric(1, "INCONCLUSIVE")
-		b.Log(problem)
+	b.ReportMetric(analysis.FailedRatio(*path, metric), "failed/op")
+	for _, unit := range store.BenchFlags(*path, metric) {
+		b.ReportMetric(1, unit)
 	}
 }
 

@@ -13,18 +13,18 @@ import (
 // cost draws a panel for each table of the summary, with the P99s and what each path adds to them.
 func (s *runPlotter) cost() chart.Page {
 	var panels chart.Stack
-	for _, t := range text.CostTables(s.record) {
+	for _, t := range results.Tables(s.record.Paths) {
 		panels = append(panels, s.costPanel(t))
 	}
 	title := "What each remedy adds to the latency of " + text.BaselineName(s.record)
-	page := s.page(title, text.Differences(s.record), panels)
+	page := s.page(title, "", panels)
 	page.Wide = s.hasJob()
 	note := "Gray bars are totals, and blue bars are what a remedy adds. A line is a 95 % confidence interval. " +
 		"\"Less than\" marks a difference that this run cannot tell from zero. ping sends a PING instead of taking a lock."
 	if s.hasJob() {
 		note += " The job acquires the lock, charges an order in a SQL database (the ledger), and releases the lock."
 	}
-	if analysis.Problems(s.record.Paths) != "" {
+	if analysis.Problems(s.record.Paths) != nil {
 		note += " The summary of the run says why some results are inconclusive."
 	}
 	page.Notes = slices.Concat([]string{note}, page.Notes)
@@ -88,7 +88,7 @@ func totalCell(p *results.Path, metric results.SpanName, at results.Percentile) 
 		return chart.Cell{Text: w}
 	}
 	latency := p.Summary[metric][at]
-	label := text.InMillis(text.LatencyMillis(latency, at))
+	label := text.QuoteLatency(latency).String()
 	return withInterval(chart.Cell{Text: label, Value: float64(latency.ValueNS), Fill: chart.LightGray}, latency.Interval)
 }
 
@@ -103,7 +103,7 @@ func withInterval(cell chart.Cell, interval *results.Interval) chart.Cell {
 // costCell draws what a path, which may be nil, adds to a percentile. A cost that is not resolved gets no bar,
 // because the lengths of such bars would rank the paths by chance.
 func costCell(t results.Table, p *results.Path, metric results.SpanName, at results.Percentile) chart.Cell {
-	if p == nil || p.Cost == nil || !p.Measures(metric) || text.Incomparable(t, p, metric) {
+	if p == nil || p.Cost == nil || !p.Measures(metric) || !text.Comparable(t.Of(metric), p, metric) {
 		return chart.Cell{}
 	}
 	cost := p.Cost[metric][at]

@@ -61,9 +61,9 @@ func kneePanel(l results.Limit, s style) chart.Panel {
 	var rates []float64
 	for _, step := range l.Steps {
 		rates = append(rates, step.RatePerS)
-		point := chart.Point{X: step.RatePerS, Y: math.NaN(), Hollow: step.Outcome != results.StepPassed}
-		if step.ValueNS != nil {
-			point.Y = float64(*step.ValueNS)
+		point := chart.Point{X: step.RatePerS, Y: math.NaN(), Hollow: !step.Passed()}
+		if step.ValueNS > 0 && step.ValueNS < results.Never {
+			point.Y = float64(step.ValueNS)
 		}
 		steps.Points = append(steps.Points, point)
 		slo.Points = append(slo.Points, chart.Point{X: step.RatePerS, Y: float64(l.SLO.LimitNS)})

@@ -45,10 +45,10 @@ func (s *runPlotter) hasJob() bool { return s.record.Plan.Effect == results.Effe
 // warning returns the label for a metric of a path that cannot be trusted, or "" if it can. The text summary gives
 // the reason.
 func warning(p results.Path, metric results.SpanName) string {
-	if p.Control || analysis.Problem(p, metric) == "" {
+	if p.Control || analysis.ProblemOf(p, metric) == nil {
 		return ""
 	}
-	return "INCONCLUSIVE"
+	return strings.ToUpper(text.ProblemWord(analysis.ProblemOf(p, metric)))
 }
 
 // rowOf returns a row with the name of a path.
@@ -73,7 +73,7 @@ func skipReason(p results.Path) string {
 	case slices.ContainsFunc(p.Usable(), func(run results.Run) bool { return run.Granted > 0 }):
 		return ""
 	case len(p.Usable()) == 0:
-		return analysis.Problem(p, results.SpanJob)
+		return text.Explain(analysis.ProblemOf(p, results.SpanJob))
 	}
 	return text.JoinNonEmpty(": ", "no grant in "+units.Count(int(o.Offered), "operation"), o.Kinds())
 }

@@ -9,7 +9,6 @@ import (
 	"lockcost/plots/internal/chart"
 	"lockcost/plots/text"
 	"lockcost/results"
-	"lockcost/results/analysis"
 )
 
 // wait plots the P99 of the wait for a hot key against the key's utilization, with a panel for each network.
@@ -29,8 +28,8 @@ func (s *runPlotter) wait() chart.Page {
 		"The ideal queue is FIFO with instant hand-over, and has the arrivals and hold times of "+text.BaselineName(s.record)+
 			". A hollow dot is a lower bound, because over 1 % of the jobs gave up.", chart.Panels{Panels: panels})
 	page.Notes = nil // no wait is excluded after a driver stall
-	if problems := analysis.Problems(s.record.Paths); problems != "" {
-		page.Notes = []string{"Inconclusive: " + problems + "."}
+	if problems := text.Problems(s.record); problems != "" {
+		page.Notes = []string{problems}
 	}
 	return page
 }

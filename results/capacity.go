@@ -3,7 +3,7 @@ package results
 import "time"
 
 // CapacitySchema names the layout of capacity.json.
-const CapacitySchema = "lockcost/capacity/v7"
+const CapacitySchema = "lockcost/capacity/v8"
 
 // Capacity is the content of capacity.json, the record of one `lockcost sweep`.
 // Points have the measurements. Limits are computed from them by
@@ -59,7 +59,7 @@ type Limit struct {
 	SLO SLO `json:"slo"`
 	// LowPerS is the highest rate up to which every step passed; nil if there is none.
 	LowPerS *float64 `json:"low_per_s"`
-	// HighPerS is the lowest rate at which every run failed; nil if there is none.
+	// HighPerS is the lowest rate whose step failed; nil if there is none.
 	HighPerS   *float64   `json:"high_per_s"`
 	Bottleneck Bottleneck `json:"bottleneck,omitempty"` // the bottleneck at HighPerS
 	// Confirmed is set if both ends have Search.Rounds long runs.
@@ -73,40 +73,18 @@ func (l Limit) Label() string { return l.Name() + l.suffix() }
 // Name returns the name of the path with its options.
 func (l Limit) Name() string { return Path{Path: l.Path, Options: l.Options}.Name() }
 
-// Bottleneck is what kept a path from meeting its SLO at a rate.
-type Bottleneck string
-
-// The bottlenecks.
-const (
-	BottleneckDriver    Bottleneck = "driver" // the servers' own limit is unknown
-	BottleneckNoise     Bottleneck = "noise"  // the machine was disturbed, so the servers' own limit is unknown
-	BottleneckLockCPU   Bottleneck = "lock server CPU"
-	BottleneckLedgerCPU Bottleneck = "ledger CPU"
-	BottleneckLedger    Bottleneck = "ledger" // jobs queue there, but its CPU is not known to be saturated
-	BottleneckPool      Bottleneck = "connection pool"
-	BottleneckErrors    Bottleneck = "errors"
-	BottleneckLatency   Bottleneck = "latency" // the SLO was missed with nothing known to be saturated
-)
-
-// StepOutcome is the result of a step.
-type StepOutcome string
-
-// The outcomes of a step.
-const (
-	StepPassed StepOutcome = "passed"
-	StepMixed  StepOutcome = "mixed" // some long runs passed and some failed
-	StepFailed StepOutcome = "failed"
-)
-
 // Step is the result of checking a Point against one SLO. It is based on the point's long runs or, if there are
 // none, on its best probe.
 type Step struct {
-	RatePerS float64 `json:"rate_per_s"`
-	Probes   int     `json:"probes"`
-	Runs     int     `json:"runs"`
-	// ValueNS is the SLO's percentile in the slowest evaluated run; nil with too few samples.
-	ValueNS    *int64      `json:"value_ns"`
-	Outcome    StepOutcome `json:"outcome"`
-	Reason     string      `json:"reason,omitempty"` // why a run failed
-	Bottleneck Bottleneck  `json:"bottleneck,omitempty"`
+	SLOCheck
+	Probes int `json:"probes"`
+	Runs   int `json:"runs"`
+	// Bottleneck is set if the rate was too high: the percentile was above the limit, or the path did not keep up.
+	Bottleneck Bottleneck `json:"bottleneck,omitempty"`
 }
+
+// Passed reports whether the step has met the SLO, or lacks only the rounds to confirm that.
+func (s Step) Passed() bool { return !s.Failed() && (s.Outcome == SLOMet || s.Doubt == DoubtRounds) }
+
+// Failed reports whether the rate was too high. A step that has neither passed nor failed was too close to call.
+func (s Step) Failed() bool { return s.Bottleneck != "" }

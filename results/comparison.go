@@ -124,10 +124,13 @@ func (i Interval) Including(ns int64) *Interval {
 	return &Interval{min(i.LowNS, ns), max(i.HighNS, ns)}
 }
 
-// Uncertain reports whether the confidence interval extends more than a quarter of the value to either side.
-func (l Latency) Uncertain() bool {
-	return l.Interval != nil && 4*max(l.ValueNS-l.Interval.LowNS, l.Interval.HighNS-l.ValueNS) > l.ValueNS
+// Wide reports whether the interval, which may be nil, extends more than a quarter of a value to either side of it.
+func (i *Interval) Wide(valueNS int64) bool {
+	return i != nil && 4*max(valueNS-i.LowNS, i.HighNS-valueNS) > max(valueNS, -valueNS)
 }
+
+// Uncertain reports whether the value should not be quoted without its confidence interval.
+func (l Latency) Uncertain() bool { return !l.LowerBound && l.Interval.Wide(l.ValueNS) }
 
 // Bound tells how a measured value relates to the true one.
 type Bound string
@@ -144,7 +147,7 @@ func (l Latency) Bound() Bound {
 	switch {
 	case l.LowerBound:
 		return LowerBound
-	case 10*(l.ValueNS-l.LowNS) > l.ValueNS:
+	case 10*(l.ValueNS-l.LowNS) > l.ValueNS && l.Interval == nil: // an interval includes LowNS
 		return UpperBound
 	}
 	return Exact
@@ -163,13 +166,19 @@ type Cost struct {
 	Interval *Interval `json:"interval"`
 }
 
-// Resolved reports whether the cost has a confidence interval that excludes zero.
+// ResolutionNS is the smallest difference that can be relied on. Paths that send the same commands can differ by
+// nearly as much.
+const ResolutionNS = 10_000
+
+// Resolved reports whether the cost is at least ResolutionNS, and has a confidence interval that excludes zero.
 // An unresolved cost is not the same as no cost.
 func (c Cost) Resolved() bool {
-	return c.Interval != nil && (c.Interval.LowNS > 0 || c.Interval.HighNS < 0)
+	return c.Interval != nil && (c.Interval.LowNS > 0 || c.Interval.HighNS < 0) && max(c.DiffNS, -c.DiffNS) >= ResolutionNS
 }
 
 // BoundNS returns a duration that the cost is below. That is the upper end of its confidence interval, which it must
-// have, but at least half of the interval's width. An upper end that is near zero by chance would make an uncertain
-// cost look exact.
-func (c Cost) BoundNS() int64 { return max(c.Interval.HighNS, (c.Interval.HighNS-c.Interval.LowNS)/2) }
+// have, but at least ResolutionNS and half of the interval's width. An upper end that is near zero by chance would
+// make an uncertain cost look exact.
+func (c Cost) BoundNS() int64 {
+	return max(c.Interval.HighNS, (c.Interval.HighNS-c.Interval.LowNS)/2, ResolutionNS)
+}

@@ -7,6 +7,8 @@ const (
 	// granted, or an optimistic job begins the attempt that succeeds. A job that gave up counts as
 	// a timeout.
 	SpanKeyWait SpanName = "key_wait"
+	// SpanKeyWaitFailed repeats the samples of SpanKeyWait whose jobs did not get the key.
+	SpanKeyWaitFailed SpanName = "key_wait_failed"
 	// SpanIdealWait is how long the job would have waited in a FIFO queue that hands the key over without delay.
 	// It is simulated from the recorded arrival times and the times for which the jobs held the key.
 	SpanIdealWait SpanName = "ideal_wait"

@@ -3,19 +3,25 @@ package results
 import (
 	"fmt"
 	"math"
+	"strconv"
 	"strings"
 )
 
 // TailProbability is the error probability on each side of a two-sided bound at 95 %.
 const TailProbability = 0.025
 
-var quantiles = map[Percentile]float64{P50: 0.5, P90: 0.9, P99: 0.99, P999: 0.999}
+// Quantile returns the percentile as a number between 0 and 1, or 0 if it is not valid.
+func (p Percentile) Quantile() float64 {
+	digits, ok := strings.CutPrefix(string(p), "p")
+	// Unlike a division by 100, the exponent adds no rounding error.
+	q, err := strconv.ParseFloat(strings.Replace(digits, "_", ".", 1)+"e-2", 64)
+	if !ok || err != nil || q <= 0 || q >= 1 {
+		return 0
+	}
+	return q
+}
 
-// Quantile returns the percentile as a number from 0 to 1, or 0 for an unknown
-// name.
-func (p Percentile) Quantile() float64 { return quantiles[p] }
-
-// Valid reports whether p is one of Percentiles.
+// Valid reports whether p names a percentile above 0 and below 100, such as p95 or p99_99.
 func (p Percentile) Valid() bool { return p.Quantile() > 0 }
 
 // InTail reports whether the percentile is P99 or higher, and so is decided by rare events.
@@ -25,7 +31,7 @@ func (p Percentile) InTail() bool { return p.Quantile() >= P99.Quantile() }
 func ParsePercentile(text string) (Percentile, error) {
 	p := Percentile(strings.ReplaceAll(strings.ToLower(strings.TrimSpace(text)), ".", "_"))
 	if !p.Valid() {
-		return "", fmt.Errorf("unknown percentile %q: want p50, p90, p99 or p99.9", text)
+		return "", fmt.Errorf("unknown percentile %q: want one between p0 and p100, such as p95 or p99.9", text)
 	}
 	return p, nil
 }

@@ -21,7 +21,7 @@ import (
 
 // Schema names the layout of run.json. It gets a new number when a change breaks
 // existing readers.
-const Schema = "lockcost/run/v7"
+const Schema = "lockcost/run/v8"
 
 // Record is the content of run.json: the record of one `lockcost run`. All times
 // are in nanoseconds.
@@ -34,7 +34,8 @@ type Record struct {
 	Environment Environment `json:"environment"`
 	Driver      Driver      `json:"driver"`
 	Plan        Plan        `json:"plan"`
-	Anomalies   []Anomaly   `json:"anomalies,omitempty"` // including those of solo runs and invalid runs
+	Anomalies   []Anomaly   `json:"anomalies,omitempty"`  // including those of solo runs and invalid runs
+	SLOChecks   []SLOCheck  `json:"slo_checks,omitempty"` // for each SLO and path, once the run is complete
 	Paths       []Path      `json:"paths"`
 }
 

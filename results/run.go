@@ -5,17 +5,6 @@ import (
 	"time"
 )
 
-// Verdict classifies whether the numbers of a run can be trusted.
-type Verdict string
-
-// The verdicts. See analysis.Classify.
-const (
-	Valid     Verdict = "valid"
-	Saturated Verdict = "saturated" // the system did not keep up
-	Failing   Verdict = "failing"   // over 1 % of the operations failed, or lacked an acknowledgment
-	Invalid   Verdict = "invalid"   // the driver or a proxy was at fault
-)
-
 // Run holds the measurements of one path in one round. The paths of a round take turns in short time slices, and a
 // Run covers all the slices of its path. Each run uses new keys and new connections.
 //
@@ -29,12 +18,13 @@ type Run struct {
 	Aborted     string    `json:"aborted,omitempty"` // the error that interrupted it, such as a dead server
 	// Verdict judges the whole job, and AcquireVerdict the acquire alone: see VerdictOf.
 	Verdict        Verdict          `json:"verdict"`
-	Reasons        []string         `json:"reasons"`
+	Reasons        []Reason         `json:"reasons,omitempty"`
 	AcquireVerdict Verdict          `json:"acquire_verdict,omitempty"`
-	AcquireReasons []string         `json:"acquire_reasons"`
-	Warnings       []string         `json:"warnings,omitempty"`      // do not affect the verdict
-	Failovers      []string         `json:"failovers,omitempty"`     // changes of primary
-	AuditFailure   string           `json:"audit_failure,omitempty"` // why the ledger could not be audited
+	AcquireReasons []Reason         `json:"acquire_reasons,omitempty"`
+	VerdictDrivers []int            `json:"verdict_drivers,omitempty"` // of a merged run: those with that Verdict
+	Warnings       []string         `json:"warnings,omitempty"`        // do not affect the verdict
+	Failovers      []string         `json:"failovers,omitempty"`       // changes of primary
+	AuditFailure   string           `json:"audit_failure,omitempty"`   // why the ledger could not be audited
 	Offered        int64            `json:"offered"`
 	Completed      int64            `json:"completed"`
 	Expired        int64            `json:"expired"` // not started within the operation timeout
@@ -46,6 +36,7 @@ type Run struct {
 	// The parts of Errors and TimedOut that come from operations that already held the lock.
 	FailedAfterAcquire   int64             `json:"failed_after_acquire,omitempty"`
 	TimedOutAfterAcquire int64             `json:"timed_out_after_acquire,omitempty"`
+	RatePerS             float64           `json:"rate_per_s"`     // planned, for the drivers that made this run
 	AchievedPerS         float64           `json:"achieved_per_s"` // completions within the window
 	Spans                map[SpanName]Span `json:"spans"`
 	Driver               DriverStats       `json:"driver_stats"`
@@ -61,7 +52,8 @@ type Run struct {
 	// is nil and Work is zero.
 	CPUNS      map[string]float64 `json:"cpu_ns_per_op,omitempty"`
 	Work       Work               `json:"work_per_op,omitzero"`
-	Contention *Contention        `json:"contention,omitempty"` // only with hot keys
+	ServerCPUs int                `json:"server_cpus,omitempty"` // how many the servers shared; 0 if unknown
+	Contention *Contention        `json:"contention,omitempty"`  // only with hot keys
 }
 
 // Work is the mean number of round trips and commits of an operation. A count is nil if it
@@ -80,7 +72,8 @@ type Work struct {
 type SpanName string
 
 // The spans. Acquire and job count from the start of the operation, or from its intended
-// start time if it had to wait for a worker, which avoids coordinated omission.
+// start time if it had to wait for a worker, which avoids coordinated omission. They include
+// the operations that waited in vain, such as those whose WAIT timed out.
 const (
 	SpanAcquire        SpanName = "acquire"
 	SpanAcquireService SpanName = "acquire_service" // the acquire, always from the actual start
@@ -91,13 +84,16 @@ const (
 	SpanLag            SpanName = "lag"       // start delay caused by the driver
 	SpanQueueing       SpanName = "queueing"  // start delay because all workers were busy
 	SpanPoolWait       SpanName = "pool_wait" // all operations: waiting for a client connection
-	SpanRefused        SpanName = "refused"   // latency if the lock was held or not replicated
-	SpanFailed         SpanName = "failed"    // latency of operations that ended with an error
+	SpanRefused        SpanName = "refused"   // latency of the operations that failed at once
 	SpanExcluded       SpanName = "excluded"  // latency in the catch-up burst after a driver stall
 	// Acquire and job from the intended start time, with nothing excluded, as wrk2
 	// measures them. They include the driver's own lag and stalls.
 	SpanAcquireIntended SpanName = "acquire_intended"
 	SpanJobIntended     SpanName = "job_intended"
+
+	// The samples of acquire and job that belong to operations that failed.
+	SpanAcquireFailed SpanName = "acquire_failed"
+	SpanJobFailed     SpanName = "job_failed"
 
 	// Only for lock clients in other languages.
 	SpanClientCall  SpanName = "client_call"  // part of acquire_service: the library's own call
@@ -105,9 +101,13 @@ const (
 	SpanClientPlain SpanName = "client_plain" // a plain write through the library's connection, without a lock
 )
 
+// MinWait is how long an error or a refusal must have taken to count as a wait. Faster ones are only in SpanRefused,
+// because a server that rejects everything would otherwise look fast. A timeout always counts as a wait.
+const MinWait = 10 * time.Millisecond
+
 // InAcquire reports whether the span ends with the acquire or earlier.
 func (s SpanName) InAcquire() bool {
-	return !slices.Contains([]SpanName{SpanEffect, SpanRelease, SpanJob, SpanJobIntended, SpanFailed}, s)
+	return !slices.Contains([]SpanName{SpanEffect, SpanRelease, SpanJob, SpanJobIntended, SpanJobFailed}, s)
 }
 
 // Intended returns the counterpart of SpanAcquire or SpanJob that counts from the intended start time and excludes
@@ -122,13 +122,16 @@ func (s SpanName) Intended() SpanName {
 	return s
 }
 
+// Failed returns the span that repeats those samples of SpanAcquire, SpanJob or SpanKeyWait whose operations failed.
+func (s SpanName) Failed() SpanName { return s + "_failed" }
+
 // Metrics lists the latencies that the summary compares.
 var Metrics = []SpanName{SpanAcquire, SpanJob}
 
 // PooledSpans lists the spans whose samples are merged over all runs of a path to give Path.Summary.
 var PooledSpans = []SpanName{
-	SpanAcquire, SpanJob, SpanAcquireIntended, SpanJobIntended, SpanWait,
-	SpanClientCall, SpanClientIPC, SpanClientPlain, SpanKeyWait, SpanIdealWait, SpanColdJob,
+	SpanAcquire, SpanJob, SpanAcquireIntended, SpanJobIntended, SpanAcquireFailed, SpanJobFailed, SpanWait,
+	SpanClientCall, SpanClientIPC, SpanClientPlain, SpanKeyWait, SpanKeyWaitFailed, SpanIdealWait, SpanColdJob,
 }
 
 // Span holds the distribution of one span in one run, in nanoseconds. Minimum and
@@ -199,6 +202,10 @@ type DriverStats struct {
 	StallMaxNS       int64   `json:"driver_stall_max_ns"`
 	CPUBusyRatio     float64 `json:"cpu_busy_ratio"` // utilization of the driver's CPUs, 0 to 1, without polling
 	Overflow         int64   `json:"overflow"`       // samples outside the histograms' range
+	// The shortest and the mean time for which an acquire and its release together used a connection. They include the
+	// warm-up, whose first operations meet no queue.
+	MinUseNS  int64 `json:"min_connection_use_ns,omitempty"`
+	MeanUseNS int64 `json:"mean_connection_use_ns,omitempty"`
 }
 
 // Count is the number of runs of all paths.
@@ -219,7 +226,7 @@ func (r Run) Failed() (n int64) {
 
 // VerdictOf returns the verdict of a span, and its reasons. What goes wrong under the lock,
 // such as a stall of the ledger, does not count against the acquire.
-func (r Run) VerdictOf(span SpanName) (Verdict, []string) {
+func (r Run) VerdictOf(span SpanName) (Verdict, []Reason) {
 	if span.InAcquire() && r.AcquireVerdict != "" {
 		return r.AcquireVerdict, r.AcquireReasons
 	}
@@ -233,6 +240,16 @@ func (r Run) FailedIn(span SpanName) (failed, timedOut int64) {
 		return r.Failed() - r.FailedAfterAcquire, r.TimedOut - r.TimedOutAfterAcquire
 	}
 	return r.Failed(), r.TimedOut
+}
+
+// Failures counts the operations that did not reach the end of a span, whatever the reason was, and all operations
+// that the span applies to.
+func (r Run) Failures(span SpanName) (failed, offered int64) {
+	if c := r.Contention; span == SpanKeyWait && c != nil {
+		return c.Jobs - c.Granted, c.Jobs
+	}
+	errors, _ := r.FailedIn(span)
+	return errors + r.Expired + r.Unreplicated + r.Held, r.Offered
 }
 
 // Usable returns the runs whose samples count. It leaves out invalid runs, and runs that were aborted and then

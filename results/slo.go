@@ -67,3 +67,49 @@ func (s *SLO) UnmarshalText(text []byte) (err error) {
 	*s, err = ParseSLO(string(text))
 	return err
 }
+
+// SLOOutcome is the verdict on an SLO. analysis.CheckSLO has the rule.
+type SLOOutcome string
+
+// The outcomes.
+const (
+	SLOMet          SLOOutcome = "met"
+	SLOInconclusive SLOOutcome = "inconclusive"
+	SLOMissed       SLOOutcome = "missed"
+)
+
+// Doubt is the reason why an SLO is inconclusive.
+type Doubt string
+
+// The doubts.
+const (
+	NoDoubt       Doubt = ""
+	DoubtNotRun   Doubt = "not-run"  // a path was skipped, or none has the SLO's span
+	DoubtSamples  Doubt = "samples"  // too few for the percentile
+	DoubtRounds   Doubt = "rounds"   // too few for a confidence interval
+	DoubtInterval Doubt = "interval" // the confidence interval includes the limit
+	DoubtNoise    Doubt = "noise"    // disturbances of the machine decide the outcome
+	DoubtDriver   Doubt = "driver"   // the driver's own stalls or limits decide it
+	DoubtBacklog  Doubt = "backlog"  // the path did not keep up, so a longer run may be slower
+	DoubtHeadroom Doubt = "headroom" // jobs queued because the servers share this machine
+	DoubtRate     Doubt = "rate"     // the SLO was met, but below the planned rate
+)
+
+// Never is the latency, in nanoseconds, with which a failed operation counts against an SLO. It is the largest integer
+// that every reader of JSON represents exactly.
+const Never int64 = 1<<53 - 1
+
+// SLOCheck is the verdict on one SLO for one path on one network, with the evidence.
+type SLOCheck struct {
+	SLO      SLO        `json:"slo"`
+	Path     string     `json:"path"` // see Path.Label; "" with DoubtNotRun
+	Span     SpanName   `json:"span"` // that of the SLO, or what replaces the acquire for this path
+	RatePerS float64    `json:"rate_per_s"`
+	Outcome  SLOOutcome `json:"outcome"`
+	Doubt    Doubt      `json:"doubt,omitempty"`
+	// ValueNS is the SLO's percentile if each failed operation counts as Never, or 0 with too few samples. Interval is
+	// its 95 % confidence interval, or nil with fewer than MinRounds.
+	ValueNS     int64     `json:"value_ns"`
+	Interval    *Interval `json:"interval,omitempty"`
+	FailedRatio float64   `json:"failed_ratio"`
+}

@@ -11,6 +11,7 @@ func TestParseSLO(t *testing.T) {
 		"p99=5ms":           {SpanAcquire, P99, 5e6},
 		" P99.9=10ms ":      {SpanAcquire, P999, 10e6},
 		"p99_9=10ms":        {SpanAcquire, P999, 10e6},
+		"p99.95=1s":         {SpanAcquire, "p99_95", 1e9},
 		"job:p50=20ms":      {SpanJob, P50, 20e6},
 		"acquire:p90=800us": {SpanAcquire, P90, 800e3},
 	} {
@@ -29,7 +30,7 @@ func TestParseSLO(t *testing.T) {
 	}
 	for text, want := range map[string]string{
 		"p99=5":        "unit",
-		"p95=5ms":      "p50, p90, p99 or p99.9",
+		"p100=5ms":     "between p0 and p100",
 		"5ms":          "such as p99=5ms",
 		"p99=0s":       "above 0",
 		"p99=-1ms":     "above 0",

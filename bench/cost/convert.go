@@ -26,9 +26,9 @@ func toRuns(recordings []*load.Recording, round int) []results.Run {
 			Spans: r.Recorded, Driver: r.Stats,
 		}
 		if r.Window > 0 && offered > 0 {
-			// InWindow counts the operations of all paths, because a backlog cannot be blamed on one of them.
-			// Divide it in proportion to the operations that each path was offered.
-			completed := float64(r.InWindow) * float64(r.Offered) / float64(offered)
+			// InWindow counts the operations of all paths, because they share the servers' backlog. Divide it in
+			// proportion to the operations that each path was offered, but blame no path for more than it left unfinished.
+			completed := max(float64(r.InWindow)*float64(r.Offered)/float64(offered), float64(r.OnTime))
 			runs[i].AchievedPerS = completed * float64(len(recordings)) / r.Window.Seconds()
 		}
 	}

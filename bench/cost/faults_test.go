@@ -75,10 +75,6 @@ func schedule(plan Plan, n results.Network) Schedule {
 	return Schedule{Paths: plan.Paths, Conditions: plan.Conditions(n), Duration: plan.Duration, Hot: plan.Keys > 0}
 }
 
-func anyHasPrefix(reasons []string, start string) bool {
-	return slices.ContainsFunc(reasons, func(r string) bool { return strings.HasPrefix(r, start) })
-}
-
 func faultPlan(path workloads.Path) Plan {
 	plan := DefaultPlan()
 	plan.Ledger = false
@@ -193,7 +189,7 @@ func TestMeasure_TooFewWorkers(t *testing.T) {
 	if run.Verdict == results.Valid {
 		t.Errorf("verdict %s: %v; want saturated or invalid", run.Verdict, run.Reasons)
 	}
-	if !anyHasPrefix(run.Reasons, "workers") {
+	if !slices.Contains(run.Reasons, results.ReasonWorkers) {
 		t.Errorf("the reasons do not name the workers: %v", run.Reasons)
 	}
 	if run.Driver.Queued == 0 || run.Offered != run.Completed+run.Expired {
@@ -219,8 +215,7 @@ func TestMeasure_UnresponsiveRedis(t *testing.T) {
 			t.Error(err)
 		}
 	})
-	if run.Verdict == results.Valid ||
-		!slices.ContainsFunc(run.Reasons, func(r string) bool { return strings.Contains(r, "timed out") }) {
+	if run.Verdict == results.Valid || !slices.Contains(run.Reasons, results.ReasonTimeouts) {
 		t.Errorf("verdict %s: %v; want timeouts", run.Verdict, run.Reasons)
 	}
 	if run.Censored() < run.Offered/3 {
@@ -266,7 +261,7 @@ func TestMeasure_PoolExhausted(t *testing.T) {
 		t.Errorf("pool wait is at most %v, with one connection and WAITs of 100 ms",
 			time.Duration(run.Spans[results.SpanPoolWait].MaxNS))
 	}
-	if !anyHasPrefix(run.Reasons, "pool") {
+	if !slices.Contains(run.Reasons, results.ReasonPoolWait) {
 		t.Errorf("verdict %s does not name the pool: %v", run.Verdict, run.Reasons)
 	}
 }
@@ -283,8 +278,9 @@ func TestMeasure_Contention(t *testing.T) {
 	if run.Held == 0 || run.Granted == 0 || run.Held+run.Granted != run.Offered {
 		t.Errorf("granted %d, held %d of %d", run.Granted, run.Held, run.Offered)
 	}
-	// An operation that a driver stall has delayed is in neither span.
-	acquired, refused := run.Spans[results.SpanAcquire].Count, run.Spans[results.SpanRefused].Count
+	// An operation that a driver stall has delayed is in neither span. On a busy machine, a refusal can be a wait.
+	waited := run.Spans[results.SpanAcquireFailed].Count
+	acquired, refused := run.Spans[results.SpanAcquire].Count-waited, run.Spans[results.SpanRefused].Count+waited
 	if acquired > run.Granted || refused > run.Held || acquired+refused+run.Driver.Excluded != run.Offered {
 		t.Errorf("acquire has %d samples and refused %d, with %d excluded; want %d and %d",
 			acquired, refused, run.Driver.Excluded, run.Granted, run.Held)

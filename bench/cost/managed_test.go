@@ -186,7 +186,7 @@ func TestRun_HAProxyFailover(t *testing.T) {
 		t.Fatal(err)
 	}
 	checkWarning(t, record, `^Failover in round 2: the primary changed: READONLY errors began at [\d:.]+ UTC`)
-	if problems := analysis.Problems(record.Paths); strings.Contains(problems, "saturated:") {
+	if problems := text.Problems(record); strings.Contains(problems, "overloaded") {
 		t.Errorf("problems = %q, want the failover not to count as saturation", problems)
 	}
 	if last := record.Paths[1].Runs[2]; last.Granted == 0 || last.Errors["redis-readonly"] > 0 {

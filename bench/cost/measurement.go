@@ -36,6 +36,7 @@ type measurement struct {
 	logs      *intervallog.Writer
 	watch     func(experiment.Interval)
 
+	tasks     []*job.Task // one for each path
 	anomalies []results.Anomaly
 }
 
@@ -59,7 +60,7 @@ func (m *measurement) run(ctx context.Context) ([]results.Run, error) {
 	var jobs []load.Job
 	for _, session := range m.sessions.paths {
 		task := &job.Task{Dataset: m.data, Session: session}
-		jobs = append(jobs, task.Job)
+		m.tasks, jobs = append(m.tasks, task), append(jobs, task.Job)
 	}
 
 	stopSeeding := m.data.SeedInBackground(ctx)
@@ -170,6 +171,8 @@ func (p Plan) causeOfLoss(path workloads.Path) string {
 func (m *measurement) annotate(runs []results.Run, failovers []string, noise results.Noise) {
 	for i, session := range m.sessions.paths {
 		run := &runs[i]
+		run.RatePerS, run.ServerCPUs = m.schedule.RatePerS/float64(max(m.plan.Share.Count, 1)), len(m.stack.Pinned)
+		run.Driver.MinUseNS, run.Driver.MeanUseNS = m.tasks[i].Use.Nanoseconds()
 		run.Failovers = failovers
 		run.Noise = noise
 		lockWait, ledgerWait := session.PoolWaits()

@@ -49,6 +49,7 @@ type Plan struct {
 	workloads.LockSettings
 
 	Paths []workloads.Path // without ping, which is always measured as well
+	SLOs  []results.SLO    // each path is checked against these
 	Rate  float64
 	// JobRate, if not 0, is the rate at which whole jobs are measured. If it is 0, they are measured at Rate,
 	// halved until the ledger can keep up. If the two rates differ, or if a busy ledger shares one CPU with
@@ -141,7 +142,10 @@ func (p Plan) DefaultDuration() time.Duration {
 // default plan does. Without hot keys it is at least nine, because a single stall then does not widen a
 // confidence interval.
 func (p Plan) DefaultRounds() int {
-	if p.Keys > 0 {
+	switch {
+	case p.Keys > 0 && len(p.SLOs) > 0:
+		return results.MinRounds
+	case p.Keys > 0:
 		return 1
 	}
 	d := DefaultPlan()

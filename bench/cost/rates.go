@@ -196,5 +196,5 @@ func (p Plan) tooHighInRounds(c results.Comparison) bool {
 		lowest = minSyncedRate
 	}
 	return p.mayHalve(c.Conditions) && c.RatePerS/2 >= lowest && !c.Paths[0].JobQueued &&
-		slices.ContainsFunc(c.Subjects(), func(e *results.Path) bool { return analysis.Queued(*e) != "" })
+		slices.ContainsFunc(c.Subjects(), func(e *results.Path) bool { return analysis.Queued(*e) })
 }

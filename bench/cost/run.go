@@ -70,7 +70,10 @@ func Run(
 		return record, cmp.Or(err, ctx.Err())
 	}
 	record.Interrupted = err != nil || ctx.Err() != nil
-	return record, errors.Join(err, analysis.Summarize(record.Paths), save())
+	if err = errors.Join(err, analysis.Summarize(record.Paths)); !record.Interrupted {
+		record.SLOChecks = analysis.CheckSLOs(record, plan.SLOs)
+	}
+	return record, errors.Join(err, save())
 }
 
 // needsAllCPUs reports whether the driver should give up its pinning. That keeps it apart from servers on this machine,

@@ -74,7 +74,7 @@ func inSecondRound(t *testing.T, stack *env.Stack, inject func(*redis.Client)) f
 
 func checkWarning(t *testing.T, record *results.Record, pattern string) {
 	t.Helper()
-	if warnings := text.Warnings(record); !slices.ContainsFunc(warnings, regexp.MustCompile(pattern).MatchString) {
+	if warnings := text.Notes(record); !slices.ContainsFunc(warnings, regexp.MustCompile(pattern).MatchString) {
 		t.Errorf("warnings = %q, want one that matches %q", warnings, pattern)
 	}
 }
@@ -136,7 +136,7 @@ func testRunLedgerStall(t *testing.T, times *envtest.Times) {
 	if record.Anomalies != nil {
 		t.Errorf("got anomalies %v, want none", record.Anomalies)
 	}
-	if problems := analysis.Problems(record.Paths); problems != "" { // as after a stall in a third round
+	if problems := text.Problems(record); problems != "" { // as after a stall in a third round
 		times.Errorf("got problems %q, want none", problems)
 	}
 	for _, p := range record.Paths[1:] {
@@ -175,7 +175,7 @@ func TestRun_OutOfMemory(t *testing.T) {
 		t.Fatal(err)
 	}
 	checkWarning(t, record, `^Errors: \d+ redis-oom \(setnx [\d.]+ %\)`)
-	if problems := analysis.Problems(record.Paths); !strings.Contains(problems, "of the operations failed") {
+	if problems := text.Problems(record); !strings.Contains(problems, "of the operations failed") {
 		t.Errorf("problems = %q, want the errors, for exit status 3", problems)
 	}
 }

@@ -26,7 +26,7 @@ func TestSweep_RepeatsDisturbedRuns(t *testing.T) {
 	plan := sweep.DefaultPlan()
 	plan.Paths, plan.Ledger, plan.Warmup = []workloads.Path{setnx}, false, 0
 	plan.SLOs = []results.SLO{{Span: results.SpanAcquire, Percentile: results.P50, LimitNS: 500e6}}
-	plan.MaxRate, plan.ConfirmDuration, plan.ConfirmRounds = plan.StartRate, 500*time.Millisecond, 1
+	plan.MaxRate, plan.ConfirmDuration, plan.ConfirmRounds = plan.StartRate, 500*time.Millisecond, results.MinRounds
 	stack := processtest.Start(t, plan.Spec())
 	dir, err := store.Sweeps.Create(t.TempDir())
 	if err != nil {

@@ -153,6 +153,7 @@ func (c *collector) add(s sample, stalls []driverStall) {
 		}
 	case !s.expired:
 		c.inWindow++
+		c.recorders[s.job].recording.OnTime++
 	}
 	// A long wait for a worker overlaps many short driver stalls, but the system under test causes it.
 	// So exclude the sample only if the lag is at least as long as the queueing.

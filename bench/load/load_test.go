@@ -74,7 +74,7 @@ func TestRun_Accounting(t *testing.T) {
 	if got := samples(r, results.SpanPoolWait); got != 500 {
 		t.Errorf("%d waits for connections, want one for each operation", got)
 	}
-	if got := samples(r, results.SpanJob, results.SpanRefused, results.SpanFailed, results.SpanExcluded); got != 500 {
+	if got := samples(r, results.SpanJob, results.SpanRefused, results.SpanExcluded); got != 500 {
 		t.Errorf("%d operations have a time, want 500", got)
 	}
 	if acquire, total := samples(r, results.SpanAcquire), samples(r, results.SpanJob); acquire != total {

@@ -13,6 +13,7 @@ type Outcome uint8
 const (
 	Done     Outcome = iota // success
 	Refused                 // an expected rejection, such as a held lock
+	GaveUp                  // like Refused, but always after a wait, such as for a replica
 	Failed                  // any other error
 	TimedOut                // deadline exceeded: the latency is a lower bound
 )
@@ -54,6 +55,9 @@ func (o *Op) End(stage int) {
 	o.stages[stage], o.ends[stage] = now-o.marked, now
 	o.marked = now
 }
+
+// Elapsed returns for how long the current stage has lasted.
+func (o *Op) Elapsed() time.Duration { return o.clock.Now() - o.marked }
 
 // Record sets the duration of a nested stage without ending the current one.
 func (o *Op) Record(stage int, d time.Duration) { o.stages[stage] = d }

@@ -27,7 +27,8 @@ const (
 	spanQueueing
 	spanPoolWait
 	spanRefused
-	spanFailed
+	spanAcquireFailed
+	spanJobFailed
 	spanExcluded
 	spanStages
 )
@@ -41,7 +42,8 @@ func newRecorder(job int, plan Plan, start time.Time) *recorder {
 		spanAcquire: results.SpanAcquire, spanJob: results.SpanJob,
 		spanAcquireIntended: results.SpanAcquireIntended, spanJobIntended: results.SpanJobIntended,
 		spanLag: results.SpanLag, spanQueueing: results.SpanQueueing, spanPoolWait: results.SpanPoolWait,
-		spanRefused: results.SpanRefused, spanFailed: results.SpanFailed, spanExcluded: results.SpanExcluded,
+		spanRefused: results.SpanRefused, spanExcluded: results.SpanExcluded,
+		spanAcquireFailed: results.SpanAcquireFailed, spanJobFailed: results.SpanJobFailed,
 	}
 	for _, name := range append(names, plan.Stages...) {
 		r.spans = append(r.spans, span{name: name, all: hlog.NewHistogram(), allAdjusted: hlog.NewHistogram()})
@@ -81,14 +83,11 @@ func (r *recorder) endInterval(step func(samples int)) Interval {
 	return r.interval
 }
 
+// add records an operation in exactly one of spanJob, spanExcluded and spanRefused, and in the spans of its parts.
 func (r *recorder) add(s sample, lag, queueing time.Duration, stalls []driverStall) {
 	r.count(s, queueing)
-	r.addIntended(s)
 	if s.expired {
-		if !s.excluded {
-			r.spans[spanAcquire].addTimeout(s.started - s.intended)
-			r.spans[spanJob].addTimeout(s.started - s.intended)
-		}
+		r.addFailure(s, s.done-s.intended)
 		return
 	}
 	if queueing > 0 {
@@ -98,24 +97,30 @@ func (r *recorder) add(s sample, lag, queueing time.Duration, stalls []driverSta
 		r.spans[spanLag].add(lag, 0)
 	}
 	r.spans[spanPoolWait].add(s.poolWait, 0)
-
-	latency := queueing + s.done - s.started
-	switch {
-	case s.excluded:
-		r.excluded++
-		r.spans[spanExcluded].add(latency, 0)
-	case s.outcome == Refused:
-		r.spans[spanRefused].add(latency, 0)
-	case s.outcome == Failed:
-		r.spans[spanFailed].add(latency, 0)
-		r.addStages(s, queueing, stalls) // the acquire may have succeeded
-	case s.outcome == TimedOut:
-		r.addTimedOut(s, latency)
-		r.addStages(s, queueing, stalls)
-	default:
-		r.spans[spanJob].add(latency, stallOverlap(stalls, s.started, s.done))
-		r.addStages(s, queueing, stalls)
+	if s.outcome == Done || s.acquired() {
+		r.spans[spanAcquireIntended].add(cmp.Or(s.ends[0], s.done)-s.intended, 0)
 	}
+
+	switch latency := queueing + s.done - s.started; {
+	case s.outcome == Done:
+		r.spans[spanJobIntended].add(s.done-s.intended, 0)
+		if s.excluded {
+			r.excluded++
+			r.spans[spanExcluded].add(latency, 0)
+			return
+		}
+		r.spans[spanJob].add(latency, stallOverlap(stalls, s.started, s.done))
+	case s.outcome == TimedOut: // the timeout counts from the intended start
+		r.addFailure(s, s.done-s.intended)
+	case s.outcome == GaveUp || latency >= results.MinWait:
+		r.addFailure(s, latency)
+	default:
+		r.spans[spanRefused].add(latency, 0)
+		if !s.acquired() {
+			return
+		}
+	}
+	r.addStages(s, queueing, stalls)
 }
 
 func (r *recorder) count(s sample, queueing time.Duration) {
@@ -133,14 +138,14 @@ func (r *recorder) count(s sample, queueing time.Duration) {
 	all.Completed++
 	in.Completed++
 	switch s.outcome {
-	case Refused:
+	case Refused, GaveUp:
 		all.Refused[s.kind]++
 	case Failed, TimedOut:
 		all.Failed[s.kind]++
 		if s.outcome == TimedOut {
 			all.TimedOut++
 		}
-		if s.stages[0] != notReached {
+		if s.acquired() {
 			all.FailedLate++
 			if s.outcome == TimedOut {
 				all.TimedOutLate++
@@ -151,26 +156,20 @@ func (r *recorder) count(s sample, queueing time.Duration) {
 	}
 }
 
-// addIntended records the latencies counted from the intended start time, which include both lag and queueing.
-func (r *recorder) addIntended(s sample) {
-	timed := s.outcome == Done || s.outcome == TimedOut
-	if timed {
-		r.spans[spanJobIntended].add(s.done-s.intended, 0)
-	}
-	if timed || s.ends[0] > 0 {
-		r.spans[spanAcquireIntended].add(cmp.Or(s.ends[0], s.done)-s.intended, 0)
-	}
-}
-
-func (r *recorder) addTimedOut(s sample, latency time.Duration) {
-	r.spans[spanFailed].add(latency, 0)
-	r.spans[spanJob].addTimeout(latency)
-	if s.stages[0] != notReached {
+// addFailure records an operation that waited in vain. A driver stall neither excludes nor shortens it.
+func (r *recorder) addFailure(s sample, latency time.Duration) {
+	lowerBound := s.expired || s.outcome == TimedOut
+	r.spans[spanJob].addFailure(latency, lowerBound)
+	r.spans[spanJobFailed].addFailure(latency, lowerBound)
+	r.spans[spanJobIntended].add(s.done-s.intended, 0)
+	if s.acquired() {
 		return
 	}
-	r.spans[spanAcquire].addTimeout(latency)
-	if len(r.spans) > spanStages {
-		r.spans[spanStages].addTimeout(s.done - s.started)
+	r.spans[spanAcquire].addFailure(latency, lowerBound)
+	r.spans[spanAcquireFailed].addFailure(latency, lowerBound)
+	r.spans[spanAcquireIntended].add(s.done-s.intended, 0)
+	if len(r.spans) > spanStages && !s.expired {
+		r.spans[spanStages].addFailure(s.done-s.started, lowerBound)
 	}
 }
 
@@ -180,7 +179,7 @@ func (r *recorder) addStages(s sample, queueing time.Duration, stalls []driverSt
 			continue
 		}
 		// A stage set with Op.Record has no end time. It is nested in the first stage, so use that stage's end.
-		end := cmp.Or(s.ends[i], s.ends[0])
+		end := cmp.Or(s.ends[i], s.ends[0], s.done)
 		stalled := stallOverlap(stalls, end-s.stages[i], end)
 		r.spans[spanStages+i].add(s.stages[i], stalled)
 		if i == 0 {

@@ -39,6 +39,8 @@ type Recording struct {
 	// InWindow counts operations that completed inside the measured window, whatever their
 	// intended start. It is close to Offered unless the system is saturated.
 	InWindow int64
+	// OnTime counts those of this job's Offered operations that completed inside the window.
+	OnTime int64
 	// Window is the planned length of the measured window, or its real length if the run was cut short. Rates
 	// are computed by dividing by it.
 	Window      time.Duration
@@ -46,8 +48,8 @@ type Recording struct {
 	Interrupted bool      // cut short, by its context or by an error
 	// Paused is how long the driver was stalled by something other than its own work, during the whole schedule.
 	Paused time.Duration
-	// Spans has a histogram of the observed durations for each span. Operations that were delayed by a driver
-	// stall are counted in Stats.Excluded, and left out of the spans for the acquire, the job and the stages.
+	// Spans has a histogram of the observed durations for each span. Successful operations that a driver stall
+	// delayed are counted in Stats.Excluded, and left out of the spans for the acquire, the job and the stages.
 	Spans map[results.SpanName]*hlog.Histogram
 	// Recorded summarizes the same spans in the form that the result files store. It includes lower bounds for
 	// the percentiles that driver stalls may have raised.

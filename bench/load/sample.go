@@ -19,6 +19,9 @@ type sample struct {
 	stages, ends            [MaxStages]time.Duration
 }
 
+// acquired reports whether the operation completed its first stage.
+func (s sample) acquired() bool { return s.ends[0] > 0 }
+
 // delays splits the time from the intended to the actual start into lag, caused by the
 // driver, and queueing, caused by the system. Driver stalls during the wait for a worker
 // count as lag.

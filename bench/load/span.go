@@ -24,10 +24,12 @@ func (s *span) add(latency, stalled time.Duration) {
 	s.adjusted = append(s.adjusted, int64(max(latency-stalled, 0)))
 }
 
-// addTimeout records an operation that timed out, so that latency is only a lower bound.
-func (s *span) addTimeout(latency time.Duration) {
+// addFailure records how long an operation waited in vain. If it was cut off, that is only a lower bound.
+func (s *span) addFailure(latency time.Duration, lowerBound bool) {
 	s.add(latency, 0)
-	s.timedOut = min(latency, cmp.Or(s.timedOut, latency))
+	if lowerBound {
+		s.timedOut = min(latency, cmp.Or(s.timedOut, latency))
+	}
 }
 
 func (s *span) record() results.Span {

@@ -101,7 +101,7 @@ func testRunTimeout(t *testing.T, times *envtest.Times) {
 		t.Errorf("failures %v and %d expired, want 200 of kind deadline", r.Failed, r.Expired)
 	}
 	// The timeout runs from the intended start, so a late operation has less time.
-	if got := r.Spans[results.SpanFailed].Span().MaxNS; got < int64(150*time.Millisecond) {
+	if got := r.Spans[results.SpanJobFailed].Span().MaxNS; got < int64(150*time.Millisecond) {
 		times.Errorf("longest timeout = %v, want 200 ms", time.Duration(got))
 		return
 	}

@@ -60,7 +60,7 @@ func (r review) cost() text.Section {
 			signed(commands), signed(commits), r.connections(remedy),
 		})
 		if remedy.Problem != "" {
-			section.Notes = append(section.Notes, name+": "+remedy.Problem+".")
+			section.Notes = append(section.Notes, name+": "+string(remedy.Problem)+".")
 		}
 	}
 	return section

@@ -12,46 +12,63 @@ import (
 	"lockcost/results/units"
 )
 
-// Cost is CostMillis with its unit.
-func Cost(c results.Cost) string { return InMillis(CostMillis(c)) }
+// A Quote is a result as every table, sentence and figure shows it, in milliseconds.
+type Quote struct {
+	Value    string // the one number to quote, such as "1.43" or "less than 0.022", or a word if there is none
+	Interval string // its 95 % confidence interval, such as "1.2 to 2.6", if that is wide
+}
 
-// CostMillis formats a difference from the baseline as its 95 % confidence interval in milliseconds, such as
-// "1.2 to 2.6". One that is not resolved is given as a bound, such as "less than 0.30", or as "unresolved" if there
-// were too few rounds for an interval. The zero Cost is "–".
-func CostMillis(c results.Cost) string {
+// QuoteCost quotes a difference from the baseline. One that is not resolved is given as a bound, or as "unresolved" if
+// there were too few rounds for an interval. The zero Cost is "–".
+func QuoteCost(c results.Cost) Quote {
 	switch {
 	case c.Rounds == 0:
-		return absent
+		return Quote{Value: absent}
 	case c.Interval == nil:
-		return "unresolved"
+		return Quote{Value: "unresolved"}
 	case !c.Resolved():
-		return "less than " + units.MillisUp(c.BoundNS())
+		return Quote{Value: "less than " + units.MillisUp(c.BoundNS())}
 	}
-	return units.MillisRange(c.Interval.LowNS, c.Interval.HighNS)
+	return quote(c.DiffNS, c.Interval)
 }
 
-// LatencyMillis is like Latency, but in milliseconds and without a unit. It gives an uncertain percentile as its
-// confidence interval, such as "1.2–6.0".
-func LatencyMillis(l results.Latency, at results.Percentile) string {
+// QuoteLatency quotes a percentile, with the signs that Latency uses. The zero Latency is "–".
+func QuoteLatency(l results.Latency) Quote {
 	switch {
 	case l.Samples == 0:
-		return absent
-	case l.Uncertain() && !l.LowerBound:
-		return units.Millis(l.Interval.LowNS, 2) + "–" + units.MillisUp(l.Interval.HighNS)
-	case at.InTail() && (l.Interval == nil || 20*(l.Interval.HighNS-l.Interval.LowNS) > l.ValueNS):
-		// A third digit would be noise.
-		return boundSigns[l.Bound()] + units.Millis(l.ValueNS, 2)
+		return Quote{Value: absent}
+	case l.Bound() != results.Exact:
+		return Quote{Value: boundSigns[l.Bound()] + units.Millis(l.ValueNS, 3)}
 	}
-	return boundSigns[l.Bound()] + units.Millis(l.ValueNS, 3)
+	return quote(l.ValueNS, l.Interval)
 }
 
-// InMillis adds the unit to a result of CostMillis or LatencyMillis, unless that is not a number.
-func InMillis(text string) string {
-	if strings.ContainsAny(text, "0123456789") {
-		return text + " ms"
+func quote(ns int64, interval *results.Interval) Quote {
+	q := Quote{Value: units.Millis(ns, 3)}
+	if interval.Wide(ns) {
+		q.Interval = units.MillisRange(interval.LowNS, interval.HighNS)
 	}
-	return text
+	return q
 }
+
+// Cell returns the quote without a unit, such as "1.43 (1.0 to 2.6)".
+func (q Quote) Cell() string {
+	if q.Interval == "" {
+		return q.Value
+	}
+	return q.Value + " (" + q.Interval + ")"
+}
+
+// String returns the quote with its unit, such as "1.43 ms (1.0 to 2.6)".
+func (q Quote) String() string {
+	if strings.ContainsAny(q.Value, "0123456789") {
+		q.Value += " ms"
+	}
+	return q.Cell()
+}
+
+// Cost formats a difference from the baseline with its unit; see QuoteCost.
+func Cost(c results.Cost) string { return QuoteCost(c).String() }
 
 var boundSigns = map[results.Bound]string{results.LowerBound: "≥", results.UpperBound: "≤"}
 

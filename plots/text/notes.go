@@ -4,72 +4,32 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 
 	"lockcost/results"
 	"lockcost/results/analysis"
 	"lockcost/results/units"
 )
 
-// Notes returns the sentences below the summary table, warnings first. They say only what may
-// change the reader's decision, and leave the rest to WriteDetails.
+// Notes returns the paragraphs below the summary table. Only an overload comes before the answer. They say only what
+// may change the reader's decision, and leave the rest to WriteDetails.
 func Notes(r *results.Record) []string {
-	notes := append(Warnings(r), Clients(r.Environment)...)
 	if r.Plan.Keys > 0 {
-		return nonEmpty(append(notes, hotKeyNotes(r)...))
+		return nonEmpty(slices.Concat(problemNotes(r), sloNotes(r), Warnings(r), Clients(r.Environment), hotKeyNotes(r)))
 	}
-	return nonEmpty(append(notes, Differences(r), extraWork(r), JoinNonEmpty(" ", ranking(r), syncHint(r)), legend(r)))
+	return nonEmpty(slices.Concat(problemNotes(r), []string{answer(r)}, sloNotes(r), Warnings(r), Clients(r.Environment),
+		[]string{JoinNonEmpty(" ", extraWork(r), ledgerHint(r), legend(r))}))
 }
 
-// ranking returns a sentence that names the remedies that are among the cheapest in every comparison, or "" if the
-// results allow no ranking.
-func ranking(r *results.Record) string {
-	if r.Plan.Effect != results.EffectCharge {
-		return "There was no ledger, so only the locks were measured and the paths are not ranked."
-	}
-	var cheapest []string
-	ranked := 0
-	for _, c := range results.Comparisons(r.Paths) {
-		if !c.Paths[0].Measures(results.SpanJob) {
-			continue
-		}
-		here := names(analysis.CheapestRemedies(c))
-		if len(here) == 0 {
-			return ""
-		}
-		ranked++
-		if ranked == 1 {
-			cheapest = here
-		}
-		cheapest = slices.DeleteFunc(cheapest, func(name string) bool { return !slices.Contains(here, name) })
-	}
+// ledgerHint says which cost is hidden because there was no ledger, or because it did not sync.
+func ledgerHint(r *results.Record) string {
 	switch {
-	case ranked == 0:
-		return ""
-	case len(cheapest) == 0:
-		return "Which remedy is the cheapest depends on the network."
-	}
-	return "The cheapest remedy at P50 is " + List(cheapest, "or") + limitOf(cheapest) + "."
-}
-
-// limitOf returns a caveat if idempotent is among the cheapest remedies, so that a reader does not think that it
-// prevents a second payment.
-func limitOf(cheapest []string) string {
-	const limit = "stops a second record but not a second payment"
-	switch {
-	case !slices.Contains(cheapest, "idempotent"):
-		return ""
-	case len(cheapest) == 1:
-		return ", which " + limit
-	}
-	return "; idempotent " + limit
-}
-
-// syncHint suggests --ledger-sync if the ledger did not sync, which hides the cost of a commit.
-func syncHint(r *results.Record) string {
-	if r.Plan.LedgerSync || r.Plan.Env == "external" || ledgerCommits(r.Paths) != "not synced" {
+	case r.Plan.Effect != results.EffectCharge:
+		return "There was no ledger, so only the locks were measured."
+	case r.Plan.LedgerSync || r.Plan.Env == "external" || ledgerCommits(r.Paths) != "not synced":
 		return ""
 	}
-	return "Use --ledger-sync to measure with fsync too."
+	return "Use --ledger-sync to include fsync."
 }
 
 // extraWork returns a sentence that lists the round trips and commits that each path adds to the baseline. They
@@ -130,29 +90,23 @@ func ledgerCommits(paths []results.Path) string {
 
 // legend explains the notation that the table uses.
 func legend(r *results.Record) string {
-	const rangeLegend = "Ranges and \"less than\" are 95 % confidence intervals."
-	var baseline, control, ranges, few, lower, upper string
-	for _, p := range r.Paths {
-		if p.Path == "ping" {
-			control = "ping takes no lock."
-		}
-		for _, c := range summaryColumns(r) {
-			cost, latency := p.Cost[c.span][c.at], p.Summary[c.span][c.at]
-			switch {
-			case !c.shows(&p):
-			case !c.cost && latency.LowerBound:
-				lower = "≥ marks a lower bound, due to timeouts or a growing backlog."
-			case !c.cost && latency.Uncertain():
-				ranges = rangeLegend
-			case !c.cost && latency.Bound() == results.UpperBound:
-				upper = "≤ marks a value that a stall of the load generator may have raised."
-			case !c.cost || cost.Rounds == 0:
-			case cost.Interval == nil:
-				few = fmt.Sprintf("It takes %d rounds to resolve a difference.", results.MinRounds)
-			default:
-				baseline, ranges = "The baseline is "+BaselineName(r)+".", rangeLegend
-			}
+	var cells []string
+	for _, g := range metricGroups(r) {
+		for _, p := range g.Paths {
+			cells = append(cells, g.row(p)...)
 		}
 	}
-	return JoinNonEmpty(" ", baseline, control, ranges, few, lower, upper)
+	table := strings.Join(cells, " ")
+	explain := func(sentence string, marks ...string) string {
+		if slices.ContainsFunc(marks, func(mark string) bool { return strings.Contains(table, mark) }) {
+			return sentence
+		}
+		return ""
+	}
+	return JoinNonEmpty(" ",
+		explain("ping takes no lock.", "ping"),
+		explain(`Ranges and "less than" are 95 % confidence intervals.`, "(", "less than"),
+		explain(fmt.Sprintf("It takes %d rounds to resolve a difference.", results.MinRounds), "unresolved"),
+		explain("≥ marks a lower bound, due to timeouts or a growing backlog.", "≥"),
+		explain("≤ marks a value that a stall of the load generator may have raised.", "≤"))
 }

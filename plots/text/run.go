@@ -73,7 +73,7 @@ func Durability(plan results.Plan, paths []results.Path) string {
 
 // latencies returns a table of one span, with a row for each path and percentile.
 func latencies(c results.Comparison, title string, span results.SpanName) Section {
-	rows := [][]string{{"path", "", "all rounds", "typical round", "from intended start", "added, in ms"}}
+	rows := [][]string{{"path", "", "all rounds", "typical round", "intended start", "added, in ms"}}
 	if c.Discarded() > 0 {
 		rows[0] = slices.Replace(rows[0], 2, 3, "kept rounds", "all rounds")
 	}
@@ -85,16 +85,13 @@ func latencies(c results.Comparison, title string, span results.SpanName) Sectio
 				continue
 			}
 			pooled, typical, intended := Latency(l), absent, absent
-			if l.Bound() == results.UpperBound {
-				pooled = units.Duration(l.LowNS) + " to " + units.Duration(l.ValueNS)
-			}
 			if l.TypicalNS > 0 {
 				typical = units.Duration(l.TypicalNS)
 			}
 			if span.Intended() != span {
 				intended = Latency(p.Summary[span.Intended()][at])
 			}
-			row := []string{name, at.Title(), pooled, typical, intended, CostMillis(p.Cost[span][at])}
+			row := []string{name, at.Title(), pooled, typical, intended, QuoteCost(p.Cost[span][at]).Cell()}
 			if c.Discarded() > 0 {
 				row = slices.Insert(row, 3, units.Duration(l.WithDiscardedNS))
 			}
@@ -146,13 +143,13 @@ func notes(r *results.Record) (notes []string) {
 		if o.Errors > 0 {
 			notes = append(notes, fmt.Sprintf("Errors of %s: %s.", p.Label(), o.Kinds()))
 		}
-		if p.JobQueued && analysis.Queued(p) != "" {
+		if p.JobQueued && analysis.Queued(p) {
 			notes = append(notes, fmt.Sprintf("The job of %s at %s/s is not shown, because %s.",
-				p.Label(), units.Rate(p.RatePerS), analysis.Queued(p)))
+				p.Label(), units.Rate(p.RatePerS), explainQueue(p)))
 		}
 	}
 	notes = nonEmpty(append(notes, lowerRateNote(r)))
-	notes = append(notes, "“From intended start” measures from the time at which a job was due, as wrk2 does. It "+
+	notes = append(notes, "“Intended start” measures from the time at which a job was due, as wrk2 does. It "+
 		"includes the load generator's lag and stalls, and every sample of the rounds that count.")
 	return append(append(notes, singleHostNote(r.Plan.Env)...), r.Environment.Notes...)
 }
@@ -173,7 +170,7 @@ func findings(p results.Path) (notes []string) {
 	for _, run := range p.Runs {
 		found := slices.Concat(run.Failovers, run.Warnings)
 		if len(run.Reasons) > 0 && !run.Interrupted && run.Disturbance == "" {
-			found = append(found, string(run.Verdict)+": "+run.Reasons[0])
+			found = append(found, string(run.Verdict)+": "+explainVerdict(run, results.SpanJob))
 		}
 		for _, finding := range found {
 			kind, _, _ := strings.Cut(finding, ":")

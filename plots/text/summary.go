@@ -87,101 +87,87 @@ func replication(r *results.Record) string {
 	return " with " + units.Count(*replicas, "replica")
 }
 
-// column is a column of the summary.
-type column struct {
-	span results.SpanName
-	at   results.Percentile
-	cost bool // it holds differences from the baseline instead of totals
+// A metricGroup is a part of the summary's table: one metric of the paths of one comparison.
+type metricGroup struct {
+	results.Comparison
+	metric results.SpanName
 }
 
-// summaryColumns returns the columns of the summary. The last is a cost at P50, which resolves far smaller
-// differences than a P99 can.
-func summaryColumns(r *results.Record) []column {
-	acquire, job := results.SpanAcquire, results.SpanJob
-	if r.Plan.Effect != results.EffectCharge {
-		return []column{
-			{acquire, results.P50, false}, {acquire, results.P99, false},
-			{acquire, results.P99, true}, {acquire, results.P50, true},
+// metricGroups returns the acquire, the job and the job with synced commits of each network, as far as they were
+// measured. Only the acquire has the control.
+func metricGroups(r *results.Record) (groups []metricGroup) {
+	for _, t := range results.Tables(r.Paths) {
+		for _, g := range []metricGroup{
+			{t.Acquire, results.SpanAcquire}, {t.Job, results.SpanJob}, {t.Synced, results.SpanJob},
+		} {
+			g.Paths = slices.DeleteFunc(slices.Clone(g.Paths), func(p *results.Path) bool {
+				return !p.Measures(g.metric) || p.Control && g.metric == results.SpanJob
+			})
+			if len(g.Paths) > 0 {
+				groups = append(groups, g)
+			}
 		}
 	}
-	return []column{
-		{acquire, results.P50, false}, {acquire, results.P99, false}, {job, results.P50, false}, {job, results.P99, false},
-		{acquire, results.P99, true}, {job, results.P99, true}, {job, results.P50, true},
+	return groups
+}
+
+func (g metricGroup) heading(plan results.Plan) string {
+	heading := fmt.Sprintf("%s at %s/s, %s", g.metric, units.Rate(g.RatePerS), Network(plan, g.Network))
+	if g.LedgerSync {
+		heading += ", commits synced"
 	}
+	return heading
 }
 
-func (c column) cell(t results.Table, name string) string {
-	switch p := t.Of(c.span).Find(name); {
-	case p == nil || !c.shows(p):
-		return ""
-	case !c.cost:
-		return LatencyMillis(p.Summary[c.span][c.at], c.at)
-	case p.Cost == nil:
-		return ""
-	case Incomparable(t, p, c.span):
-		return inconclusive
-	default:
-		return CostMillis(p.Cost[c.span][c.at])
-	}
-}
-
-// shows reports whether the column has a value of a path. With synced commits, the tail is that of the disk, and the
-// rounds are too short for it.
-func (c column) shows(p *results.Path) bool {
-	return p.Measures(c.span) && (!p.LedgerSync || c.at == results.P50)
-}
-
-// Incomparable reports whether the result of a path, or that of its baseline, is too doubtful to compare them.
-func Incomparable(t results.Table, p *results.Path, metric results.SpanName) bool {
-	return analysis.Problem(*p, metric)+analysis.Problem(*t.Of(metric).Baseline(), metric) != ""
-}
-
-func (c column) header() (top, bottom string) {
-	if c.cost {
-		return "added to", string(c.span) + " " + c.at.Title()
-	}
-	return string(c.span), c.at.Title()
-}
-
-// CostTables returns the tables of the summary, which are those of the networks and then those with synced commits.
-// The latter have no acquire, and leave out the control.
-func CostTables(r *results.Record) []results.Table {
-	tables := results.Tables(r.Paths)
-	for _, t := range tables {
-		if t.Synced.Paths != nil {
-			t.Synced.Paths = t.Synced.Subjects()
-			tables = append(tables, results.Table{Job: t.Synced})
+// row returns the name of a path, its P50 and P99, what it adds to them, and the share of its operations that failed.
+func (g metricGroup) row(p *results.Path) []string {
+	var levels, costs [2]string
+	for i, at := range []results.Percentile{results.P50, results.P99} {
+		if g.LedgerSync && at.InTail() { // that tail is the disk's, and the rounds are too short for it
+			break
+		}
+		levels[i] = QuoteLatency(p.Summary[g.metric][at]).Cell()
+		if p.Cost != nil {
+			costs[i] = QuoteAdded(g.Comparison, p, g.metric, at).Cell()
 		}
 	}
-	return tables
+	return []string{p.Name(), levels[0], levels[1], costs[0], costs[1], units.Percent(analysis.FailedRatio(*p, g.metric))}
 }
 
-// summaryTable returns the CostTables as one, with a heading for each.
+// Comparable reports whether neither a path nor the baseline of its comparison has a problem in a metric.
+func Comparable(c results.Comparison, p *results.Path, metric results.SpanName) bool {
+	return analysis.ProblemOf(*p, metric) == nil && analysis.ProblemOf(*c.Baseline(), metric) == nil
+}
+
+// QuoteAdded quotes what a path adds to a percentile of the baseline. If they are not Comparable, a word says why.
+func QuoteAdded(c results.Comparison, p *results.Path, metric results.SpanName, at results.Percentile) Quote {
+	switch problem := analysis.ProblemOf(*p, metric); {
+	case problem != nil:
+		return Quote{Value: ProblemWord(problem)}
+	case !Comparable(c, p, metric):
+		return Quote{Value: inconclusive}
+	}
+	return QuoteCost(p.Cost[metric][at])
+}
+
+// summaryTable returns the metricGroups as one table. It has columns for the costs only if paths are compared.
 func summaryTable(r *results.Record) []string {
-	tables := CostTables(r)
-	columns := slices.DeleteFunc(summaryColumns(r), func(c column) bool {
-		return !slices.ContainsFunc(tables, func(t results.Table) bool {
-			return slices.ContainsFunc(t.Job.Paths, func(p *results.Path) bool { return c.cell(t, p.Name()) != "" })
-		})
-	})
-	header := [][]string{{"all times"}, {"in ms"}}
-	for _, c := range columns {
-		top, bottom := c.header()
-		header[0], header[1] = append(header[0], top), append(header[1], bottom)
+	columns := func(row []string) []string {
+		if slices.ContainsFunc(r.Paths, func(p results.Path) bool { return p.Cost != nil }) {
+			return row
+		}
+		return slices.Delete(row, 3, 5)
 	}
 	var groups []rowGroup
-	for _, t := range tables {
-		g := rowGroup{heading: Heading(r.Plan, t)}
-		for _, p := range t.Job.Paths {
-			row := []string{p.Name()}
-			for _, c := range columns {
-				row = append(row, c.cell(t, p.Name()))
-			}
-			g.rows = append(g.rows, row)
+	for _, g := range metricGroups(r) {
+		group := rowGroup{heading: g.heading(r.Plan)}
+		for _, p := range g.Paths {
+			group.rows = append(group.rows, columns(g.row(p)))
 		}
-		groups = append(groups, g)
+		groups = append(groups, group)
 	}
-	return pathTable(header, groups)
+	header := columns([]string{"in ms", "P50", "P99", "added to P50", "added to P99", "failed"})
+	return pathTable([][]string{header}, groups)
 }
 
 // clientTable returns a table that splits the acquire latency of each lock library into its parts. It returns nil

@@ -89,6 +89,7 @@ func TestSummary_Golden(t *testing.T) {
 		},
 		"wrong-data": func(r *results.Record) {
 			r.Paths[0].Runs[0].Errors = map[string]int64{"lost": 300}
+			r.Paths[0].Runs[0].Verdict, r.Paths[0].Runs[0].Reasons = results.Failing, []results.Reason{results.ReasonErrors}
 			r.Anomalies = []results.Anomaly{
 				{Kind: results.LostLock, Count: 300, Paths: []string{"setnx"}},
 				{Kind: results.DuplicateCharge, Count: 4, Paths: []string{"setnx"}},
@@ -100,6 +101,26 @@ func TestSummary_Golden(t *testing.T) {
 			eachPath(synced, func(p *results.Path) { p.LedgerSync, p.RatePerS = true, 250 })
 			r.Plan.LedgerSync = true
 			r.Paths = append(r.Paths, synced.Paths...)
+		},
+		"no-replica-on-one-network": func(r *results.Record) {
+			far := fourPaths()
+			eachPath(far, func(p *results.Path) { p.ReplicaRTTNS = 150e6 })
+			for i := range far.Paths[1].Runs {
+				far.Paths[1].Runs[i] = resultstest.WithWaitTimeouts(500, i)
+				far.Paths[1].Runs[i].Disturbance = results.OtherProcesses
+			}
+			r.Paths = append(r.Paths, far.Paths...)
+		},
+		"slo": func(r *results.Record) {
+			for i := range r.Paths[1].Runs {
+				run := &r.Paths[1].Runs[i]
+				run.Verdict, run.Reasons = results.Saturated, []results.Reason{results.ReasonPoolTooSmall}
+				run.Driver.PoolSize, run.Driver.MinUseNS = 1, 1.6e6
+			}
+			r.Paths[1].Options = map[string]string{"pool": "1"}
+			r.Paths[2].Runs[0] = resultstest.Run(0, slices.Repeat([]int64{9e6}, 20)...)
+			slo := results.SLO{Span: results.SpanAcquire, Percentile: results.P99, LimitNS: 5e6}
+			r.SLOChecks = analysis.CheckSLOs(r, []results.SLO{slo})
 		},
 		"two-rounds": func(r *results.Record) { eachPath(r, func(p *results.Path) { p.Runs = p.Runs[:2] }) },
 		"no-ledger": func(r *results.Record) {
@@ -124,6 +145,7 @@ func TestSummary_Golden(t *testing.T) {
 			eachPath(remote, func(p *results.Path) {
 				p.Network = results.Network{ReplicaRTTNS: 1e6, LedgerRTTNS: 1e6}
 				p.Runs[0].Errors = map[string]int64{"redis-oom": 375}
+				p.Runs[0].Verdict, p.Runs[0].Reasons = results.Failing, []results.Reason{results.ReasonErrors}
 				p.Runs[1].Driver.Excluded = 90
 				p.Runs[2] = resultstest.Run(2, slices.Repeat([]int64{300e6}, 500)...)
 				ledger := resultstest.Run(2, append(slices.Repeat([]int64{300e6}, 499), 1e9)...)
@@ -181,7 +203,7 @@ func checkWidth(t *testing.T, text string) {
 }
 
 // A path whose P99 is at its timeout has no cost, which must not read as a cost within the noise.
-func TestDifferences_UnknownCost(t *testing.T) {
+func TestAnswer_UnknownCost(t *testing.T) {
 	r := fourPaths()
 	r.Paths = []results.Path{r.Paths[0], r.Paths[2], r.Paths[3]}
 	run := resultstest.Run(0, slices.Concat(slices.Repeat([]int64{280e3}, 480), slices.Repeat([]int64{1e9}, 20))...)
@@ -194,8 +216,8 @@ func TestDifferences_UnknownCost(t *testing.T) {
 	if err := analysis.Summarize(r.Paths); err != nil {
 		t.Fatal(err)
 	}
-	const want = "At P99, a cost of fencing is unknown; every other difference is within the noise."
-	if got := Differences(r); got != want {
+	const want = "The cost of fencing is unknown."
+	if got := answer(r); !strings.HasSuffix(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

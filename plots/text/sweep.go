@@ -28,13 +28,13 @@ func WriteSweep(w io.Writer, c *results.Capacity) error {
 	}
 	sections := append([]Section{anomalySection(c.Anomalies, c.Environment), header}, LimitTables(c)...)
 	notes := Clients(c.Environment)
-	for _, problem := range analysis.SweepProblems(c) {
+	for _, problem := range SweepProblems(c) {
 		notes = append(notes, problem+".")
 	}
 	if len(c.Limits) > 0 {
 		notes = append(notes,
-			fmt.Sprintf("A range needs %s of at least %v at each end. All of them must pass at the lower rate and fail at "+
-				"the higher one.",
+			fmt.Sprintf("A range needs %s of at least %v at each end. The SLO is met at the lower rate. At the "+
+				"higher one it is missed, or the rate is not sustained.",
 				units.Count(c.Search.Rounds, "run"), time.Duration(c.Search.DurationNS)))
 	}
 	if slices.ContainsFunc(c.Limits, func(l results.Limit) bool { return l.Bottleneck == results.BottleneckDriver }) {
@@ -46,10 +46,28 @@ func WriteSweep(w io.Writer, c *results.Capacity) error {
 		Section{Title: "Notes", Notes: notes}))
 }
 
+// SweepProblems lists the inconclusive results of a summarized sweep.
+func SweepProblems(c *results.Capacity) (problems []string) {
+	for _, l := range c.Limits {
+		name := fmt.Sprintf("%s, %s", l.Label(), l.Effect.Title())
+		switch {
+		case !l.Confirmed:
+			problems = append(problems, name+": the range is not confirmed")
+		case l.Bottleneck == results.BottleneckNoise:
+			problems = append(problems, fmt.Sprintf("%s: %s/s failed only while this machine was disturbed",
+				name, units.Rate(*l.HighPerS)))
+		case l.LowPerS == nil:
+			problems = append(problems, fmt.Sprintf("%s: no rate met %s (%s)",
+				name, l.SLO.Title(), sloEvidence(l.Steps[0].SLOCheck)))
+		}
+	}
+	return problems
+}
+
 // Limit formats the range of a limit, such as "1,600 to 2,000/s". If the driver or the machine's
 // noise was the bottleneck, the range has no upper end.
 func Limit(l results.Limit) string {
-	open := l.HighPerS == nil || l.Bottleneck == results.BottleneckDriver || l.Bottleneck == results.BottleneckNoise
+	open := l.HighPerS == nil || l.Bottleneck.Local()
 	var text string
 	switch {
 	case l.LowPerS == nil && open:
@@ -85,11 +103,8 @@ func limits(c *results.Capacity, slo results.SLO, network results.Network) Secti
 		}
 		value := absent
 		if low, _ := analysis.Bracket(l.Steps); low >= 0 {
-			span := slo.Span
-			if span == results.SpanAcquire && (results.Path{Path: l.Path}).Lockless() {
-				span = results.SpanJob
-			}
-			value = fmt.Sprintf("%s %s %s", span, slo.Percentile.Title(), units.Duration(*l.Steps[low].ValueNS))
+			span := l.Steps[low].Span
+			value = fmt.Sprintf("%s %s %s", span, slo.Percentile.Title(), units.Duration(l.Steps[low].ValueNS))
 		}
 		rows = append(rows, []string{l.Name(), l.Effect.Title(), Limit(l), cmp.Or(string(l.Bottleneck), "not reached"),
 			value})

@@ -18,7 +18,8 @@ func degrade(t *testing.T, r *results.Record) *results.Record {
 	r.Paths = append(r.Paths, resultstest.FailingPath())
 	r.Plan.NotRun = []string{"waitaof: this Redis has no WAITAOF"}
 	bad := &r.Paths[2].Runs[1]
-	bad.Verdict, bad.Reasons, bad.Warnings = results.Invalid, []string{"driver stalled"}, []string{"drift: it went up"}
+	bad.Verdict, bad.Reasons = results.Invalid, []results.Reason{results.ReasonDriverStalls}
+	bad.Driver.Excluded, bad.Warnings = 300, []string{"drift: it went up"}
 	if err := analysis.Summarize(r.Paths); err != nil {
 		t.Fatal(err)
 	}

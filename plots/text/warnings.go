@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"lockcost/results"
 	"lockcost/results/analysis"
@@ -26,7 +27,7 @@ func Warnings(r *results.Record) []string {
 		lowerRate = lowerRateNote(r)
 	}
 	return nonEmpty([]string{
-		errorNote(paths), problemNote(r), abortedNote(r), failoverNote(r), lowerRate,
+		errorNote(paths), abortedNote(r), failoverNote(r), lowerRate,
 		utilizationNote(r, paths), rttNote(paths), stalls, cmp.Or(Disturbed(r), Excluded(r)), discardedNote(r),
 		notRunNote(r.Plan), unavailableNote(r.Environment), releaseNote(r),
 	})
@@ -37,14 +38,7 @@ func errorNote(paths []*results.Path) string {
 	if all.Errors == 0 {
 		return ""
 	}
-	var shares []string
-	for _, name := range names(paths) {
-		if o := analysis.CountOutcomes(named(paths, name)...); o.Errors > 0 {
-			shares = append(shares, name+" "+units.Percent(o.Ratio(o.Errors)))
-		}
-	}
-	return fmt.Sprintf("Errors: %s (%s). The percentiles include timeouts, but no other failed calls.",
-		all.Kinds(), strings.Join(shares, ", "))
+	return fmt.Sprintf("Errors: %s. The percentiles include all that did not fail at once.", all.Kinds())
 }
 
 // names returns the distinct names of the paths.
@@ -55,17 +49,6 @@ func names(paths []*results.Path) (all []string) {
 		}
 	}
 	return all
-}
-
-func named(paths []*results.Path, name string) []*results.Path {
-	return slices.DeleteFunc(slices.Clone(paths), func(p *results.Path) bool { return p.Name() != name })
-}
-
-func problemNote(r *results.Record) string {
-	if problems := analysis.Problems(r.Paths); problems != "" {
-		return "Inconclusive: " + problems + "."
-	}
-	return ""
 }
 
 func abortedNote(r *results.Record) string {
@@ -150,6 +133,9 @@ func rttNote(paths []*results.Path) string {
 	return ""
 }
 
+// notablePause is longer than the delays that any shared machine has now and then.
+const notablePause = 50 * time.Millisecond
+
 // stallNote reports the stalls of the acquire. It reports those of the job too, unless they are just the same
 // stalls. It blames a server only for a stall that this machine's noise cannot explain, and otherwise only
 // names the operation that took longest.
@@ -160,7 +146,9 @@ func stallNote(r *results.Record) string {
 	subject, caveat := "A server", ""
 	for _, span := range results.Metrics {
 		s := analysis.FindStalls(r.Paths, span)
-		if s.LongestNS > 2*reportedNS {
+		// The ledger runs at a low priority, so its short pauses matter only if they raise a P99.
+		notable := span == results.SpanAcquire || s.LongestNS > int64(notablePause) || s.Worst != nil
+		if notable && s.LongestNS > 2*reportedNS {
 			reportedNS = s.LongestNS
 			switch {
 			case s.Ambiguous:
@@ -170,7 +158,7 @@ func stallNote(r *results.Record) string {
 				subject, caveat = "Something", "It may have been a process that lockcost cannot see from here."
 			}
 			stalls = append(stalls, fmt.Sprintf("during the %s, for up to %s", span, units.Duration(s.LongestNS)))
-		} else if o := s.Slowest; o.NS > 2*reportedNS {
+		} else if o := s.Slowest; o.NS > max(2*reportedNS, o.MedianNS+int64(notablePause)) {
 			reportedNS = o.NS
 			outliers = append(outliers, fmt.Sprintf("%s of %s took %s (%s times its P50)",
 				span, o.Path.Name(), units.Duration(o.NS), units.Int(o.NS/o.MedianNS)))
@@ -178,7 +166,8 @@ func stallNote(r *results.Record) string {
 		if s.Worst == nil || example != "" || Disturbed(r) != "" {
 			continue
 		}
-		if p99 := s.Worst.Summary[span][results.P99]; p99.TypicalNS > 0 && 2*p99.TypicalNS < p99.ValueNS {
+		if p99 := s.Worst.Summary[span][results.P99]; reportedNS > 0 && p99.TypicalNS > 0 &&
+			2*p99.TypicalNS < p99.ValueNS {
 			example = fmt.Sprintf("The %s P99 of %s is %s, but only %s in a typical round.",
 				span, s.Worst.Name(), Latency(p99), units.Duration(p99.TypicalNS))
 		}

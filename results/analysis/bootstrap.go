@@ -5,6 +5,7 @@ import (
 	"math"
 	"math/rand/v2"
 	"slices"
+	"sort"
 
 	"gonum.org/v1/gonum/stat/distuv"
 
@@ -30,47 +31,73 @@ type roundBucket struct {
 	round int // an index into samples
 }
 
+// newTail returns the tail of the given rounds, each of which is a list of buckets in any order.
+func newTail(rounds [][]hlog.Bucket) tail {
+	t := tail{samples: make([]int64, len(rounds))}
+	for i, buckets := range rounds {
+		for _, b := range buckets {
+			t.buckets = append(t.buckets, roundBucket{b, i})
+			t.samples[i] += b.Count
+		}
+	}
+	slices.SortFunc(t.buckets, func(a, b roundBucket) int { return cmp.Compare(b.NS, a.NS) })
+	return t
+}
+
 // tailsOf returns the samples of a span as they were observed, and with the stalls of the driver subtracted. Those
-// are the most and the least that they can have been. An acquire whose WAIT has timed out has no sample, but it was
-// among the slowest, so the former include it.
+// are the most and the least that they can have been.
 func tailsOf(runs []results.Run, span results.SpanName) (observed, adjusted tail, err error) {
-	for _, run := range runs {
-		all, short, err := hlog.Buckets(run, span)
-		if err != nil {
+	all, short := make([][]hlog.Bucket, len(runs)), make([][]hlog.Bucket, len(runs))
+	for i, run := range runs {
+		if all[i], short[i], err = hlog.Buckets(run, span); err != nil {
 			return tail{}, tail{}, err
 		}
-		all = append(all, hlog.Bucket{NS: run.Spans[results.SpanRefused].MaxNS, Count: run.Unreplicated})
-		observed.addRound(all)
-		adjusted.addRound(short)
 	}
-	for _, t := range []tail{observed, adjusted} {
-		slices.SortFunc(t.buckets, func(a, b roundBucket) int { return cmp.Compare(b.NS, a.NS) })
-	}
-	return observed, adjusted, nil
+	return newTail(all), newTail(short), nil
 }
 
-func (t *tail) addRound(buckets []hlog.Bucket) {
-	var samples int64
-	for _, b := range buckets {
-		t.buckets = append(t.buckets, roundBucket{b, len(t.samples)})
-		samples += b.Count
-	}
-	t.samples = append(t.samples, samples)
-}
+// once returns the weights with which each round counts once.
+func (t tail) once() []int64 { return slices.Repeat([]int64{1}, len(t.samples)) }
 
-// percentile returns the pooled percentile if each round counts as often as its weight says, or 0 without samples.
-func (t tail) percentile(at results.Percentile, weights []int64) int64 {
-	var total int64
+// count returns the number of samples if each round counts as often as its weight says.
+func (t tail) count(weights []int64) (total int64) {
 	for round, weight := range weights {
 		total += weight * t.samples[round]
 	}
-	slower := total - round(at.Quantile()*float64(total)) // the rank that HdrHistogram uses
+	return total
+}
+
+// quantile returns the pooled quantile q if each round counts as often as its weight says, or 0 without samples.
+func (t tail) quantile(q float64, weights []int64) int64 {
+	total := t.count(weights)
+	slower := total - max(1, round(q*float64(total))) // the rank that HdrHistogram uses
 	for _, b := range t.buckets {
-		if slower -= weights[b.round] * b.Count; slower < 0 {
+		if slower -= weights[b.round] * b.Count; slower < 0 && total > 0 {
 			return b.NS
 		}
 	}
 	return 0
+}
+
+// percentile returns the pooled percentile of all rounds, or 0 without samples.
+func (t tail) percentile(at results.Percentile) int64 { return t.quantile(at.Quantile(), t.once()) }
+
+// interval returns the 95 % confidence interval of the pooled percentile, or nil if there are too few rounds.
+//
+// A few rounds can resemble each other by chance. So the interval is at least as wide as it would be for independent
+// samples, of which a binomial number lies below the true percentile (Hahn and Meeker, "Statistical Intervals", 1991).
+func (t tail) interval(at results.Percentile) *results.Interval {
+	if len(t.samples) < results.MinRounds {
+		return nil
+	}
+	q, n := at.Quantile(), t.count(t.once())
+	below := func(probability float64) float64 {
+		binomial := distuv.Binomial{N: float64(n), P: q}
+		return float64(sort.Search(int(n), func(k int) bool { return binomial.CDF(float64(k)) >= probability }))
+	}
+	low, high := below(results.TailProbability)/float64(n), (below(1-results.TailProbability)+1)/float64(n)
+	return bootstrap(len(t.samples), func(weights []int64) int64 { return t.quantile(q, weights) }).
+		Including(t.quantile(low, t.once())).Including(t.quantile(min(high, 1), t.once()))
 }
 
 // bootstrap returns the 95 % confidence interval of a statistic of n rounds, where n is at least 2. The statistic gets

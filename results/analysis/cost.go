@@ -14,7 +14,7 @@ func costs(p, base *results.Path) (map[results.SpanName]map[results.Percentile]r
 		if !p.Measures(span) || !base.Measures(span) || mostlyFailed(p.Usable(), span) || mostlyFailed(base.Usable(), span) {
 			continue
 		}
-		if span == results.SpanJob && Queued(*p)+Queued(*base) != "" {
+		if span == results.SpanJob && (Queued(*p) || Queued(*base)) {
 			continue
 		}
 		all[span] = map[results.Percentile]results.Cost{}
@@ -100,12 +100,13 @@ func pooledCost(runs, base []results.Run, span results.SpanName, at results.Perc
 	if err != nil {
 		return results.Cost{}, err
 	}
+	q := at.Quantile()
 	// An operation that overlapped a stall of the driver took something between its adjusted and its observed time.
 	least := func(weights []int64) int64 {
-		return adjusted.percentile(at, weights) - baseObserved.percentile(at, weights)
+		return adjusted.quantile(q, weights) - baseObserved.quantile(q, weights)
 	}
 	most := func(weights []int64) int64 {
-		return observed.percentile(at, weights) - baseAdjusted.percentile(at, weights)
+		return observed.quantile(q, weights) - baseAdjusted.quantile(q, weights)
 	}
 
 	n, faster := len(runs), 0
@@ -120,8 +121,7 @@ func pooledCost(runs, base []results.Run, span results.SpanName, at results.Perc
 	if n >= results.MinRounds {
 		interval = results.Interval{LowNS: bootstrap(n, least).LowNS, HighNS: bootstrap(n, most).HighNS}
 	}
-	each := slices.Repeat([]int64{1}, n)
-	return newCost(n, faster, (least(each)+most(each))/2, interval), nil
+	return newCost(n, faster, observed.percentile(at)-baseObserved.percentile(at), interval), nil
 }
 
 // newCost returns the cost of a path that was faster than the baseline in some of its rounds. It drops the interval if

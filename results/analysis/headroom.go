@@ -1,12 +1,10 @@
 package analysis
 
 import (
-	"fmt"
 	"math"
 	"time"
 
 	"lockcost/results"
-	"lockcost/results/units"
 )
 
 // A machine can sustain a rate and still be too close to its limit. Jobs then queue at the ledger for a CPU or for
@@ -43,25 +41,21 @@ func Saturated(p results.Path) bool {
 		p.Solo.Censored() > 0)
 }
 
-// Queued returns an explanation if the latencies of a path's jobs mainly reflect queueing on this
-// machine, and "" otherwise. It tolerates queueing in as many rounds as the trimmed mean of a cost
-// ignores.
-func Queued(p results.Path) string {
-	if !p.NeedsHeadroom {
-		return ""
-	}
-	var waits []time.Duration
-	usable, service := p.Usable(), ServiceTime(p)
-	for _, run := range usable {
+// Queued reports whether the latencies of a path's jobs mainly reflect queueing on this machine. It tolerates
+// queueing in as many rounds as the trimmed mean of a cost ignores.
+func Queued(p results.Path) bool {
+	return p.NeedsHeadroom && len(QueueWaits(p)) > trimCount(len(p.Usable()))
+}
+
+// QueueWaits returns how long the median job queued at the ledger, for each round in which that was too long.
+func QueueWaits(p results.Path) (waits []time.Duration) {
+	service := ServiceTime(p)
+	for _, run := range p.Usable() {
 		if wait := queueing(p, run); wait > maxRoundWait*service {
 			waits = append(waits, wait)
 		}
 	}
-	if len(waits) <= trimCount(len(usable)) {
-		return ""
-	}
-	return fmt.Sprintf("this machine was too busy: in %d of %s, jobs queued at the ledger for about %s",
-		len(waits), units.Count(len(usable), "round"), units.Duration(int64(Median(waits))))
+	return waits
 }
 
 // ServiceTime returns how long the ledger takes for one job of a path if there is no queue,

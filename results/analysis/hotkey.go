@@ -2,10 +2,8 @@ package analysis
 
 import (
 	"cmp"
-	"fmt"
 
 	"lockcost/results"
-	"lockcost/results/units"
 )
 
 // hotKeyOf computes a path's results on the hot keys, or returns nil if no job had a hot key. It requires that
@@ -76,14 +74,4 @@ func hotRequests(p results.Path, run results.Run) float64 {
 	}
 	cold := float64(run.Spans[results.SpanColdJob].Count)
 	return *perJob(run.Work)*(cold+float64(run.Contention.Jobs)) - *perJob(p.Solo.Work)*cold
-}
-
-// keyOverload returns a message if more jobs arrived for a hot key than it can serve, and "" otherwise.
-func keyOverload(p results.Path) string {
-	h := p.HotKey
-	if h == nil || h.Utilization < 1 {
-		return ""
-	}
-	return fmt.Sprintf("the key is the limit: it serves at most %s jobs/s, and %s arrive",
-		units.Rounded(h.LimitPerS), units.Rounded(h.Utilization*h.LimitPerS))
 }

@@ -225,8 +225,8 @@ func writeRate(n results.Noise) float64 {
 func stalled(run results.Run) bool { return delayedBeyond(run, unrelated(run.Noise)) }
 
 func delayedBeyond(run results.Run, noise results.Noise) bool {
-	// The acquires whose WAIT has timed out are only in SpanRefused.
-	if run.Unreplicated > 0 && run.Spans[results.SpanRefused].MaxNS > explainedDelay(noise, results.SpanAcquire) {
+	// If most WAITs time out, the median below is itself a timeout.
+	if run.Unreplicated > 0 && run.Spans[results.SpanAcquireFailed].MaxNS > explainedDelay(noise, results.SpanAcquire) {
 		return true
 	}
 	return slices.ContainsFunc(results.Metrics, func(metric results.SpanName) bool {
@@ -249,6 +249,28 @@ func explainedDelay(n results.Noise, metric results.SpanName) int64 {
 		share += n.OtherProcessesRatio
 	}
 	return int64(min(share, delayFactor)*float64(n.WindowNS)) + int64(delaySlack)
+}
+
+// noiseDelay returns the longest delay of a span that a run's noise can have caused, in nanoseconds. It is 0 if the
+// machine was not disturbed.
+func noiseDelay(run results.Run, span results.SpanName) int64 {
+	noise, level := unrelated(run.Noise), 0.0
+	for _, part := range noiseLevels(noise) {
+		level += part
+	}
+	if run.Disturbance == "" && level <= maxRoundNoise {
+		return 0
+	}
+	return explainedDelay(noise, span)
+}
+
+// excused reports whether a run's noise can explain that operations failed or fell behind in a span. Noise only
+// delays: it does so for a limited time, and spares some operations.
+func excused(run results.Run, span results.SpanName) bool {
+	failed, offered := run.Failures(span)
+	delay, samples := noiseDelay(run, span), run.Spans[span]
+	return delay > 0 && samples.MaxNS-samples.MinNS <= delay && !unexplained(run) &&
+		(failed < offered || span == results.SpanJob && run.FailedAfterAcquire > 0) // but it can starve the ledger
 }
 
 // unexplained reports whether something went wrong in a run that no delay can have caused.

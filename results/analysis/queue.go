@@ -54,7 +54,7 @@ func SetContention(run *results.Run, turns []Turn, keys int, window, timeout tim
 	}
 	run.Contention = &q.counts
 	for name, s := range map[results.SpanName]*samples{
-		results.SpanKeyWait: &q.wait, results.SpanIdealWait: &q.ideal,
+		results.SpanKeyWait: &q.wait, results.SpanKeyWaitFailed: &q.inVain, results.SpanIdealWait: &q.ideal,
 		results.SpanHandOver: &q.handOver, results.SpanColdJob: &q.cold,
 	} {
 		if s.Count() > 0 {
@@ -80,9 +80,9 @@ func (s *samples) add(d time.Duration, lowerBound bool) {
 
 // queues collects the statistics of all hot keys.
 type queues struct {
-	counts                      results.Contention
-	timeout                     time.Duration
-	wait, ideal, handOver, cold samples
+	counts                              results.Contention
+	timeout                             time.Duration
+	wait, inVain, ideal, handOver, cold samples
 }
 
 func (q *queues) count(t Turn, window time.Duration) {
@@ -104,9 +104,11 @@ func (q *queues) count(t Turn, window time.Duration) {
 		c.GaveUp++
 		if q.timeout > 0 { // a poller stops early if it would sleep past the timeout
 			q.wait.add(max(wait, q.timeout), true)
+			q.inVain.add(max(wait, q.timeout), true)
 		}
-	case wait >= q.timeout && q.timeout > 0:
-		q.wait.add(wait, true)
+	case wait >= results.MinWait:
+		q.wait.add(wait, wait >= q.timeout)
+		q.inVain.add(wait, wait >= q.timeout)
 	}
 }
 

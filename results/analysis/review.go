@@ -117,7 +117,7 @@ type Remedy struct {
 	Work results.Work `json:"work_per_job"`
 	// Cost is the latency that the remedy adds to a job that does not call the payment provider.
 	Cost    map[results.Percentile]results.Cost `json:"cost,omitempty"`
-	Problem string                              `json:"problem,omitempty"` // why Cost is inconclusive
+	Problem ProblemKind                         `json:"problem,omitempty"` // why Cost is inconclusive
 	// Disturbed is set if Cost has no P99, because the machine was disturbed (see results.Path.Disturbed).
 	Disturbed bool   `json:"disturbed,omitempty"`
 	Safety    Safety `json:"safety"` // only a few faults are tested
@@ -125,8 +125,10 @@ type Remedy struct {
 
 // SetCost copies the cost and the work of a summarized path.
 func (r *Remedy) SetCost(p results.Path) {
-	r.Work, r.Cost, r.Problem = WorkOf(p), p.Cost[results.SpanJob], Problem(p, results.SpanJob)
-	r.Disturbed = p.Disturbed()
+	r.Work, r.Cost, r.Disturbed = WorkOf(p), p.Cost[results.SpanJob], p.Disturbed()
+	if problem := ProblemOf(p, results.SpanJob); problem != nil {
+		r.Problem = problem.Kind
+	}
 }
 
 // Incident is one order that a trial charged or recorded twice.

@@ -1,104 +1,161 @@
 package analysis
 
 import (
-	"fmt"
 	"slices"
-	"strings"
 
 	"lockcost/results"
-	"lockcost/results/units"
+	"lockcost/results/hlog"
 )
 
-// SLOOutcome is the result of checking a run against an SLO. Higher values are worse.
-type SLOOutcome int
-
-// The outcomes of an SLO check.
-const (
-	SLOMet     SLOOutcome = iota
-	SLOUnknown            // the run does not show whether the SLO is met
-	SLOMissed
-)
-
-// SLOCheck is the outcome for one path on one network.
-type SLOCheck struct {
-	Outcome SLOOutcome
-	Detail  string // the path and the evidence
-}
-
-const missedWhileDisturbed = "it was missed only in rounds in which this machine was disturbed"
-
-// CheckSLO checks every path of a summarized run, including skipped ones, against an SLO
-// at the planned rate. A saturated or failing path misses every SLO, however fast its
-// successful operations were.
-func CheckSLO(r *results.Record, slo results.SLO) (checks []SLOCheck) {
-	for _, p := range r.Paths {
-		if p.Control || !Applies(slo, p) {
-			continue
+// CheckSLOs checks every path of a summarized run, including skipped ones, against each SLO at the planned rate.
+func CheckSLOs(r *results.Record, slos []results.SLO) (checks []results.SLOCheck) {
+	for _, slo := range slos {
+		before := len(checks)
+		for _, p := range r.Paths {
+			if p.Control || !Applies(slo, p) {
+				continue
+			}
+			check := CheckSLO(p, slo)
+			if p.RatePerS < r.Plan.RatePerS && check.Outcome == results.SLOMet {
+				check.Outcome, check.Doubt = results.SLOInconclusive, results.DoubtRate
+			}
+			checks = append(checks, check)
 		}
-		outcome, detail := checkPathSLO(p, slo)
-		if outcome == SLOMissed && missedByNoise(p, slo) {
-			outcome, detail = SLOUnknown, missedWhileDisturbed
+		if len(r.Plan.NotRun) > 0 || len(checks) == before {
+			checks = append(checks, results.SLOCheck{SLO: slo, Outcome: results.SLOInconclusive, Doubt: results.DoubtNotRun})
 		}
-		if p.RatePerS < r.Plan.RatePerS && outcome == SLOMet {
-			outcome = SLOUnknown
-			detail = fmt.Sprintf("it was measured at %s/s, not at %s/s",
-				units.Rate(p.RatePerS), units.Rate(r.Plan.RatePerS))
-		}
-		checks = append(checks, SLOCheck{outcome, p.Label() + ": " + detail})
-	}
-	for _, reason := range r.Plan.NotRun {
-		checks = append(checks, SLOCheck{SLOUnknown, "skipped " + reason})
-	}
-	if checks == nil {
-		return []SLOCheck{{SLOUnknown, "no path was measured"}}
 	}
 	return checks
 }
 
-// missedByNoise reports whether a path that misses an SLO does so only because the machine was disturbed.
-func missedByNoise(p results.Path, slo results.SLO) bool {
+// Applies reports whether an SLO applies to a path. A job SLO does not apply to the lock alone.
+func Applies(slo results.SLO, p results.Path) bool { return p.Measures(spanOf(p, slo.Span)) }
+
+// CheckSLO decides whether a path meets an SLO at the rate at which it was measured. Every command uses this rule:
+//
+//   - A failed operation counts as slower than any limit.
+//   - The SLO is missed if the percentile is above the limit even without all delays that noise can explain. It is
+//     also missed if the pool is too small for the fastest operation, because the queue then outgrows any limit.
+//   - It is met if the upper end of the percentile's confidence interval is within the limit, unless that is only
+//     because samples were left out or the run ended before a backlog had grown.
+//   - Otherwise it is inconclusive.
+func CheckSLO(p results.Path, slo results.SLO) results.SLOCheck {
 	span := spanOf(p, slo.Span)
-	if overload(p, span) != "" {
-		return overloadedByNoise(p, span)
+	c := results.SLOCheck{SLO: slo, Path: p.Label(), Span: span, RatePerS: p.RatePerS, FailedRatio: FailedRatio(p, span)}
+	measured := sloTail(p.Usable(), span, asMeasured)
+	if measured.count(measured.once()) >= results.MinSamples(slo.Percentile) {
+		c.ValueNS, c.Interval = measured.percentile(slo.Percentile), measured.interval(slo.Percentile)
 	}
-	// Noise delays some operations, but not every one.
-	fastEnough := func(run results.Run) bool { return run.Spans[span].MinNS <= slo.LimitNS }
-	if !p.Disturbed() || !slices.ContainsFunc(p.Usable(), fastEnough) {
-		return false
+	overloaded := overload(p, span)
+	if missed(p, c, overloaded) {
+		c.Outcome = results.SLOMissed
+	} else if c.Doubt = doubt(p, c, overloaded); c.Doubt == results.NoDoubt {
+		c.Outcome = results.SLOMet
+	} else {
+		c.Outcome = results.SLOInconclusive
 	}
-	outcome, _ := checkPathSLO(undisturbed(p), slo)
-	return outcome != SLOMissed
+	return c
 }
 
-func checkPathSLO(p results.Path, slo results.SLO) (SLOOutcome, string) {
-	span := spanOf(p, slo.Span)
-	latency := p.Summary[span][slo.Percentile]
-	name := strings.TrimPrefix(string(span), "key_")
-	measured := fmt.Sprintf("%s %s was %s", name, slo.Percentile.Title(), units.Duration(latency.ValueNS))
-	complete := p.Summary[span.Intended()][slo.Percentile]
-	failed, timedOut := errorRatios(p, span)
-	switch {
-	case overload(p, span) != "":
-		return SLOMissed, overload(p, span)
-	case failed+timedOut > MaxErrorRatio:
-		return SLOMissed, units.Percent(failed+timedOut) + " of the operations failed or timed out"
-	case span == results.SpanJob && Queued(p) != "":
-		return SLOUnknown, Queued(p)
-	case latency.Samples == 0:
-		return SLOUnknown, fmt.Sprintf("a %s needs %d samples", slo.Percentile.Title(), results.MinSamples(slo.Percentile))
-	case latency.LowNS > slo.LimitNS:
-		return SLOMissed, measured
-	case latency.ValueNS > slo.LimitNS:
-		return SLOUnknown, fmt.Sprintf("%s, or %s without driver stalls", measured, units.Duration(latency.LowNS))
-	case p.Disturbed() && latency.WithDiscardedNS > slo.LimitNS:
-		return SLOUnknown, missedWhileDisturbed
-	case latency.LowerBound:
-		return SLOUnknown, measured + " or more"
-	case CountOutcomes(&p).Excluded > 0 && complete.ValueNS > slo.LimitNS:
-		return SLOUnknown, fmt.Sprintf("%s, but %s with the samples that followed driver stalls",
-			measured, units.Duration(complete.ValueNS))
-	case Problem(p, span) != "":
-		return SLOUnknown, Problem(p, span)
+func missed(p results.Path, c results.SLOCheck, overloaded *Problem) bool {
+	ownLimit := c.Span == results.SpanJob && Queued(p) ||
+		overloaded != nil && overloaded.Bottleneck == results.BottleneckDriver
+	return poolTooSmall(p) || !ownLimit && c.ValueNS > c.SLO.LimitNS && above(c, p.Usable(), withoutNoise)
+}
+
+// doubt returns what keeps an SLO that was not missed from being met.
+func doubt(p results.Path, c results.SLOCheck, overloaded *Problem) results.Doubt {
+	local := results.DoubtDriver
+	if p.Disturbed() || overloaded != nil && overloaded.Bottleneck == results.BottleneckNoise {
+		local = results.DoubtNoise
 	}
-	return SLOMet, measured
+	switch {
+	case c.Span == results.SpanJob && Queued(p):
+		return results.DoubtHeadroom
+	case c.ValueNS > c.SLO.LimitNS, overloaded != nil && overloaded.Bottleneck.Local(),
+		CountOutcomes(&p).Excluded > 0 && (c.ValueNS == 0 || above(c, counted(p), withExcluded)):
+		return local
+	case c.ValueNS == 0:
+		return results.DoubtSamples
+	// A discarded round cannot prove a miss. But it stands in the way of a pass if the kept rounds were disturbed too, or
+	// if its operations failed, which mere noise rarely brings about.
+	case (p.Disturbed() || anyFailed(p.Discarded, c.Span)) && above(c, slices.Concat(p.Usable(), p.Discarded), asMeasured):
+		return results.DoubtNoise
+	case overloaded != nil && overloaded.Run.Verdict != results.Failing:
+		return results.DoubtBacklog
+	case c.Interval == nil:
+		return results.DoubtRounds
+	case c.Interval.HighNS > c.SLO.LimitNS:
+		return results.DoubtInterval
+	}
+	return results.NoDoubt
+}
+
+// above reports whether the percentile of a check is above its limit in one view of some runs.
+func above(c results.SLOCheck, runs []results.Run, samples sampleView) bool {
+	return sloTail(runs, c.Span, samples).percentile(c.SLO.Percentile) > c.SLO.LimitNS
+}
+
+func anyFailed(runs []results.Run, span results.SpanName) bool {
+	return slices.ContainsFunc(runs, func(run results.Run) bool {
+		failed, _ := run.Failures(span)
+		return failed > 0
+	})
+}
+
+// A sampleView returns the latencies with which the operations of a run count against an SLO. A corrupt histogram has
+// no samples here; Summarize reports it.
+type sampleView func(results.Run, results.SpanName) []hlog.Bucket
+
+func sloTail(runs []results.Run, span results.SpanName, samples sampleView) tail {
+	rounds := make([][]hlog.Bucket, len(runs))
+	for i, run := range runs {
+		rounds[i] = samples(run, span)
+	}
+	return newTail(rounds)
+}
+
+func asMeasured(run results.Run, span results.SpanName) []hlog.Bucket {
+	observed, _, _ := hlog.Buckets(run, span)
+	return withFailuresAt(results.Never, observed, run, span)
+}
+
+// withExcluded also has the operations that followed a driver stall, and times all from their intended start.
+func withExcluded(run results.Run, span results.SpanName) []hlog.Bucket {
+	observed, _, _ := hlog.Buckets(run, span.Intended())
+	return withFailuresAt(results.Never, observed, run, span)
+}
+
+// withoutNoise shortens each operation by all that driver stalls and noise can have added, but makes none faster than
+// the fastest.
+func withoutNoise(run results.Run, span results.SpanName) []hlog.Bucket {
+	_, adjusted, _ := hlog.Buckets(run, span)
+	fastest, delay, failureNS := run.Spans[span].MinNS, noiseDelay(run, span), results.Never
+	if excused(run, span) {
+		failureNS = fastest
+	}
+	if !span.InAcquire() { // noise that starves the ledger delays even the fastest job
+		fastest -= min(delay, run.Spans[results.SpanEffect].MinNS)
+	}
+	buckets := withFailuresAt(failureNS, adjusted, run, span)
+	for i, b := range buckets {
+		buckets[i].NS = max(b.NS-delay, min(b.NS, fastest))
+	}
+	return buckets
+}
+
+// withFailuresAt gives each failed operation of a run the latency ns, in place of the sample that it may have in the
+// buckets. Those must be in ascending order, and are modified.
+func withFailuresAt(ns int64, buckets []hlog.Bucket, run results.Run, span results.SpanName) []hlog.Bucket {
+	waits, _, _ := hlog.Buckets(run, span.Failed())
+	var due int64 // counted from the intended start, a wait can be in a later bucket
+	for i := range buckets {
+		for ; len(waits) > 0 && waits[0].NS <= buckets[i].NS; waits = waits[1:] {
+			due += waits[0].Count
+		}
+		removed := min(due, buckets[i].Count)
+		buckets[i].Count, due = buckets[i].Count-removed, due-removed
+	}
+	failed, _ := run.Failures(span)
+	return append(buckets, hlog.Bucket{NS: ns, Count: failed})
 }

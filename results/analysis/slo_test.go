@@ -1,78 +1,114 @@
 package analysis
 
 import (
+	"slices"
 	"testing"
 
-	"github.com/google/go-cmp/cmp"
-
 	"lockcost/results"
+	"lockcost/results/resultstest"
 )
 
-func TestCheckSLO(t *testing.T) {
-	path := func(l results.Latency) results.Path {
-		l.Samples = 1000
-		return results.Path{
-			Path:       "setnx",
-			Conditions: results.Conditions{RatePerS: 1000, Effect: results.EffectCharge},
-			Runs:       []results.Run{{Verdict: results.Valid, Offered: 1000, Granted: 1000}},
-			Summary: map[results.SpanName]map[results.Percentile]results.Latency{
-				results.SpanAcquire: {results.P99: l}, results.SpanJob: {results.P99: l},
-			},
+var busyLoop = results.Noise{WindowNS: 2e9, CPUs: 2, OtherProcessesRatio: 0.4}
+
+func repeat(n int, ns int64) []int64 { return slices.Repeat([]int64{ns}, n) }
+
+func TestCheckSLOs(t *testing.T) {
+	// Each edit changes a record with ten rounds of 500 operations that take 1 ms.
+	type edit = func(*results.Record)
+	rounds := func(n int, change func(*results.Run)) edit {
+		return func(r *results.Record) {
+			for i := range n {
+				change(&r.Paths[0].Runs[i])
+			}
 		}
 	}
-	latency := results.Latency{ValueNS: 5000, LowNS: 4000}
-	unchanged := func(*results.Record) {}
-	reduceRate := func(r *results.Record) { r.Paths[0].RatePerS = 500 }
-	type outcomes = []SLOOutcome
+	slow := func(n int, ns int64) func(*results.Run) {
+		return func(r *results.Run) { *r = resultstest.Run(r.Round, append(repeat(500-n, 1e6), repeat(n, ns)...)...) }
+	}
+	waitTimeouts := func(n, late int) func(*results.Run) {
+		return func(r *results.Run) {
+			*r = resultstest.WithWaitTimeouts(n, r.Round, append(repeat(500-n-late, 1e6), repeat(late, 50e6)...)...)
+		}
+	}
+	saturated := func(reason results.Reason) edit {
+		return rounds(10, func(r *results.Run) { r.Verdict, r.Reasons = results.Saturated, []results.Reason{reason} })
+	}
+	noise := func(n results.Noise) edit {
+		return rounds(10, func(r *results.Run) { r.Noise, r.Disturbance = n, results.OtherProcesses })
+	}
+	rejections := rounds(9, func(r *results.Run) { r.Errors = map[string]int64{"redis-oom": 5} })
+	lowerRate := func(r *results.Record) { r.Paths[0].RatePerS = 500 }
+	const met, missed, open = results.SLOMet, results.SLOMissed, results.SLOInconclusive
 	for _, c := range []struct {
 		name, slo string
-		edit      func(*results.Record)
-		want      outcomes
+		edits     []edit
+		want      results.SLOOutcome
+		doubt     results.Doubt
 	}{
-		{"at the limit", "p99=5us", unchanged, outcomes{SLOMet}},
-		{"above the limit", "p99=3999ns", unchanged, outcomes{SLOMissed}},
-		{"above only with driver stalls", "p99=4us", unchanged, outcomes{SLOUnknown}},
-		{"too few samples", "p99.9=1s", unchanged, outcomes{SLOUnknown}},
-		{"met at a reduced rate", "p99=1s", reduceRate, outcomes{SLOUnknown}},
-		{"missed at a reduced rate", "job:p99=1us", reduceRate, outcomes{SLOMissed}},
-		{"lower bound", "p99=1s", func(r *results.Record) {
-			r.Paths[0] = path(results.Latency{ValueNS: 1, LowerBound: true})
-		}, outcomes{SLOUnknown}},
-		{"saturated", "p99=1s", func(r *results.Record) {
-			r.Paths[0].Runs[0].Verdict = results.Saturated
-		}, outcomes{SLOMissed}},
-		{"failing", "p99=1s", func(r *results.Record) {
-			r.Paths[0].Runs[0].Unreplicated = 20
-		}, outcomes{SLOMissed}},
-		{"mostly excluded", "p99=1s", func(r *results.Record) {
-			r.Paths[0].Runs[0].Driver.Excluded = 900
-		}, outcomes{SLOUnknown}},
-		{"met only after exclusions", "p99=5us", func(r *results.Record) {
-			r.Paths[0].Runs[0].Driver.Excluded = 70
-			r.Paths[0].Summary[results.SpanAcquireIntended] = map[results.Percentile]results.Latency{
-				results.P99: {ValueNS: 9000},
-			}
-		}, outcomes{SLOUnknown}},
-		{"skipped", "p99=1s", func(r *results.Record) {
+		{"at the limit", "p99=1ms", nil, met, ""},
+		{"above the limit", "p99=999us", nil, missed, ""},
+		{"any percentile is met", "p95=5ms", []edit{rounds(10, slow(15, 9e6))}, met, ""},
+		{"any percentile is missed", "p97.5=5ms", []edit{rounds(10, slow(15, 9e6))}, missed, ""},
+		{"the interval includes the limit", "p99=3ms", []edit{rounds(2, slow(20, 4e6))}, open, results.DoubtInterval},
+		{"also if all rounds are alike", "p99=3ms", []edit{rounds(10, slow(5, 4e6))}, open, results.DoubtInterval},
+		{"0.8 % time out and as many are late", "p99=30ms", []edit{rounds(2, waitTimeouts(20, 20))}, missed, ""},
+		{"a timeout is slower than any limit", "p99=1h", []edit{rounds(10, waitTimeouts(6, 0))}, missed, ""},
+		{"but it counts only once", "p99=30ms", []edit{rounds(10, waitTimeouts(3, 0))}, met, ""},
+		{"failures that the percentile allows", "p90=5ms", []edit{rounds(10, waitTimeouts(10, 0))}, met, ""},
+		{"0.9 % fail at once", "p99.9=1s", []edit{rejections}, missed, ""},
+		{"too few samples", "p99.99=1s", nil, open, results.DoubtSamples},
+		{"too few rounds", "p99=1s", []edit{func(r *results.Record) {
+			r.Paths[0].Runs = r.Paths[0].Runs[:5]
+		}}, open, results.DoubtRounds},
+		{"met at a reduced rate", "p99=1s", []edit{lowerRate}, open, results.DoubtRate},
+		{"missed at a reduced rate", "job:p99=1us", []edit{lowerRate}, missed, ""},
+		{"a backlog", "p99=1s", []edit{saturated(results.ReasonBacklog)}, open, results.DoubtBacklog},
+
+		{"noise explains slow operations", "p99=5ms", []edit{rounds(10, slow(50, 9e6)), noise(busyLoop)},
+			open, results.DoubtNoise},
+		{"but not longer ones than it lasts", "p99=5ms", []edit{
+			rounds(10, slow(50, 300e6)), noise(results.Noise{WindowNS: 2e9, CPUs: 2, OtherProcessesRatio: 0.02}),
+		}, missed, ""},
+		{"nor the fastest", "p99=500us", []edit{noise(busyLoop)}, missed, ""},
+		{"nor errors", "p99.9=1s", []edit{rejections, noise(busyLoop)}, missed, ""},
+		{"nor that no lock is granted", "p99=1s", []edit{rounds(10, waitTimeouts(500, 0)), noise(busyLoop)}, missed, ""},
+		{"nor a pool that is too small", "p99=1s", []edit{saturated(results.ReasonPoolTooSmall), noise(busyLoop)},
+			missed, ""},
+		{"failures in a discarded round", "p99=5ms", []edit{func(r *results.Record) {
+			r.Paths[0].Discarded = []results.Run{resultstest.WithWaitTimeouts(100, 10, repeat(400, 1e6)...)}
+		}}, open, results.DoubtNoise},
+
+		{"above only with driver stalls", "p99=900us", []edit{func(r *results.Record) {
+			editSpans(r.Paths[0], results.SpanAcquire, func(s *results.Span) {
+				s.AdjustedHistogram = resultstest.Run(0, repeat(500, 800e3)...).Spans[results.SpanAcquire].Histogram
+			})
+		}}, open, results.DoubtDriver},
+		{"met only after exclusions", "p99=5ms", []edit{rounds(10, func(r *results.Run) {
+			r.Driver.Excluded = 35
+			r.Spans[results.SpanAcquireIntended] = noisyRun(0, 9e6, results.Noise{}).Spans[results.SpanAcquire]
+		})}, open, results.DoubtDriver},
+		{"no valid round", "p99=1s", []edit{rounds(10, func(r *results.Run) {
+			r.Verdict = results.Invalid
+		})}, open, results.DoubtDriver},
+		{"skipped", "p99=1s", []edit{func(r *results.Record) {
 			r.Plan.NotRun = []string{"path setnx-wait: no replica"}
-		}, outcomes{SLOMet, SLOUnknown}},
-		{"only the control", "p99=1s", func(r *results.Record) {
+		}}, open, results.DoubtNotRun},
+		{"only the control", "p99=1s", []edit{func(r *results.Record) {
 			r.Paths[0].Control = true
-		}, outcomes{SLOUnknown}},
+		}}, open, results.DoubtNotRun},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			slo, err := results.ParseSLO(c.slo)
 			if err != nil {
 				t.Fatal(err)
 			}
-			record := &results.Record{Plan: results.Plan{RatePerS: 1000}, Paths: []results.Path{path(latency)}}
-			c.edit(record)
-			var got outcomes
-			for _, check := range CheckSLO(record, slo) {
-				got = append(got, check.Outcome)
+			record := &results.Record{Plan: results.Plan{RatePerS: 1000}, Paths: []results.Path{steady("setnx", 1000)}}
+			for _, edit := range c.edits {
+				edit(record)
 			}
-			if diff := cmp.Diff(c.want, got); diff != "" {
-				t.Errorf("outcomes (-want +got):\n%s", diff)
+			checks := CheckSLOs(record, []results.SLO{slo})
+			if got := checks[len(checks)-1]; got.Outcome != c.want || got.Doubt != c.doubt {
+				t.Errorf("got %+v, want %s %s", got, c.want, c.doubt)
 			}
 		})
 	}

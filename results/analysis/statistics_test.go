@@ -5,6 +5,8 @@ import (
 	"math/rand/v2"
 	"testing"
 
+	"gonum.org/v1/gonum/stat/distuv"
+
 	"lockcost/results"
 	"lockcost/results/hlog"
 )
@@ -98,6 +100,36 @@ func TestTrimmedMean_Coverage(t *testing.T) {
 			if share := covered / trials; share < 0.935 || share > 0.99 {
 				t.Errorf("%s, %d values: coverage %.3f, want about 0.95", name, n, share)
 			}
+		}
+	}
+}
+
+// Rounds that differ in their speed leave the interval to the bootstrap, and rounds that do not test its binomial part.
+// A 95 % interval misses more than 24 times in 300 with a probability of 1 %.
+func TestInterval_Coverage(t *testing.T) {
+	const trials, maxMisses, samples = 300, 24, 100
+	for _, c := range []struct {
+		at    results.Percentile
+		drift float64 // the standard deviation between rounds; that within a round is 1
+	}{{results.P50, 1}, {results.P99, 0}, {results.P99, 0.3}} {
+		rng, misses := rand.New(rand.NewPCG(5, 6)), 0
+		lognormal := func(z float64) int64 { return round(1e6 * math.Exp(z/4)) }
+		truth := lognormal(distuv.Normal{Sigma: math.Hypot(1, c.drift)}.Quantile(c.at.Quantile()))
+		for range trials {
+			rounds := make([][]hlog.Bucket, results.MinRounds)
+			for i := range rounds {
+				speed := c.drift * rng.NormFloat64()
+				for range samples {
+					rounds[i] = append(rounds[i], hlog.Bucket{NS: lognormal(speed + rng.NormFloat64()), Count: 1})
+				}
+			}
+			if in := newTail(rounds).interval(c.at); truth < in.LowNS || truth > in.HighNS {
+				misses++
+			}
+		}
+		t.Logf("%+v: %d misses in %d", c, misses, trials)
+		if misses > maxMisses {
+			t.Errorf("%+v: got %d misses, want at most %d", c, misses, maxMisses)
 		}
 	}
 }

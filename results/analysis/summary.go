@@ -3,7 +3,6 @@
 package analysis
 
 import (
-	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -94,21 +93,24 @@ func addIntervals(latencies map[results.Percentile]results.Latency, runs []resul
 	}
 	for at, l := range latencies {
 		if at.InTail() {
-			pooled := func(weights []int64) int64 { return observed.percentile(at, weights) }
-			l.Interval = bootstrap(len(runs), pooled).Including(l.ValueNS).Including(l.LowNS)
+			l.Interval = observed.interval(at).Including(l.ValueNS).Including(l.LowNS)
 			latencies[at] = l
 		}
 	}
 	return nil
 }
 
-// mostlyFailed reports whether more than half of the operations have no sample in a span because they failed or were
-// not replicated. The rest are then the lucky ones, and their latency is not the path's.
+// mostlyFailed reports whether more than half of the operations have no sample in a span because they ended at once
+// with an error. The rest are then the lucky ones, and their latency is not the path's.
 func mostlyFailed(runs []results.Run, span results.SpanName) bool {
+	metric := results.SpanJob
+	if span.InAcquire() {
+		metric = results.SpanAcquire
+	}
 	var missing, completed int64
 	for _, run := range runs {
-		failed, timedOut := run.FailedIn(span) // timeouts do have a sample
-		missing += failed - timedOut + run.Unreplicated
+		failed, _ := run.Failures(metric)
+		missing += failed - run.Held - run.Spans[metric.Failed()].Count
 		completed += run.Completed
 	}
 	return 2*missing > completed
@@ -127,33 +129,6 @@ func censored(runs []results.Run, span results.SpanName, ns int64) bool {
 		}
 	}
 	return 2*behind >= len(runs)
-}
-
-// CheapestRemedies returns the path with the cheapest job at P50, followed by those whose confidence
-// intervals overlap its own. It does not rank variants of the baseline, and does not compare a lock
-// client, whose latency includes IPC, with a built-in lock. It returns nil unless there are at least
-// two paths to rank, and all of them have an interval and a trustworthy result.
-func CheapestRemedies(c results.Comparison) []*results.Path {
-	cost := func(p *results.Path) results.Cost { return p.Cost[results.SpanJob][results.P50] }
-	base := c.Baseline()
-	var ranked []*results.Path
-	for _, p := range c.Subjects() {
-		switch {
-		case Problem(*p, results.SpanJob) != "", base.Kind == results.KindGuarded: // the baseline may be the cheapest
-			return nil
-		case p.Path == base.Path && p.Options["guard"] == base.Options["guard"], p.IsClient() != base.IsClient():
-		case cost(p).Interval == nil:
-			return nil
-		default:
-			ranked = append(ranked, p)
-		}
-	}
-	if len(ranked) < 2 {
-		return nil
-	}
-	slices.SortStableFunc(ranked, func(a, b *results.Path) int { return cmp.Compare(cost(a).DiffNS, cost(b).DiffNS) })
-	limit := cost(ranked[0]).Interval.HighNS
-	return slices.DeleteFunc(ranked, func(p *results.Path) bool { return cost(p).Interval.LowNS > limit })
 }
 
 func round(x float64) int64 { return int64(math.Round(x)) }

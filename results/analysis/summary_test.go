@@ -66,11 +66,11 @@ func TestSummarize_StallInOneRound(t *testing.T) {
 	}
 }
 
-// These operations are in no histogram of both paths, but the cost at P99 must not be shown as small.
-func TestSummarize_SlowOperationsOutsideThePairs(t *testing.T) {
+// A single round has these operations, but the cost at P99 must not be shown as small.
+func TestSummarize_SlowOperationsInOneRound(t *testing.T) {
 	for name, edit := range map[string]func(*results.Run){
 		"WAIT timed out": func(run *results.Run) {
-			run.Unreplicated, run.Spans[results.SpanRefused] = 40, resultstest.SpanOf(100e6)
+			*run = resultstest.WithWaitTimeouts(40, run.Round, repeat(460, 100e3)...)
 		},
 		"interrupted round": func(run *results.Run) {
 			*run = resultstest.Run(run.Round, slices.Repeat([]int64{100e6}, 500)...)
@@ -168,13 +168,13 @@ func TestSummarize_RoundsThatTimedOut(t *testing.T) {
 		}
 		p := summarized(t, steady("setnx", 100), fencing)[1]
 		cost, ok := p.Cost[results.SpanJob][results.P50]
-		problem := Problem(p, results.SpanJob)
-		if ok != wantCost || ok && cost.DiffNS != 50e3 || (problem == "") != wantCost {
-			t.Errorf("%d rounds timed out: cost %+v, problem %q; want a cost of 50 µs and no problem: %v",
+		problem := ProblemOf(p, results.SpanJob)
+		if ok != wantCost || ok && cost.DiffNS != 50e3 || (problem == nil) != wantCost {
+			t.Errorf("%d rounds timed out: cost %+v, problem %v; want a cost of 50 µs and no problem: %v",
 				timedOut, cost, problem, wantCost)
 		}
-		if problem := Problem(p, results.SpanAcquire); problem != "" {
-			t.Errorf("%d rounds timed out: the acquire has the problem %q, want none", timedOut, problem)
+		if problem := ProblemOf(p, results.SpanAcquire); problem != nil {
+			t.Errorf("%d rounds timed out: the acquire has the problem %v, want none", timedOut, problem)
 		}
 	}
 }
@@ -200,11 +200,11 @@ func TestSummarize_CorruptHistogram(t *testing.T) {
 }
 
 func TestProblem_ErrorRatio(t *testing.T) {
-	for errors, want := range map[int64]string{50: "", 51: "1.02 % of the operations failed (51 redis-oom)"} {
+	for errors, want := range map[int64]bool{50: false, 51: true} {
 		p := steady("setnx", 100)
 		p.Runs[0].Errors = map[string]int64{"redis-oom": errors}
-		if got := Problem(summarized(t, p)[0], results.SpanAcquire); got != want {
-			t.Errorf("%d errors: got %q, want %q", errors, got, want)
+		if got := ProblemOf(summarized(t, p)[0], results.SpanAcquire).IsResult(); got != want {
+			t.Errorf("%d errors in 5000 operations: overloaded = %v, want %v", errors, got, want)
 		}
 	}
 }
@@ -228,5 +228,12 @@ func TestWorkOf_InvalidSoloRun(t *testing.T) {
 	}
 	if got := WorkOf(results.Path{Solo: &solo}).LedgerRoundTrips; got == nil || *got != 6 {
 		t.Errorf("ledger round trips = %v, want 6", got)
+	}
+}
+
+func TestSummarize_NoCostBelowTheResolution(t *testing.T) {
+	c := summarized(t, steady("setnx", 100), steady("idempotent", 103))[1].Cost[results.SpanAcquire][results.P99]
+	if c.Resolved() || c.BoundNS() != results.ResolutionNS {
+		t.Errorf("cost %+v with the bound %d ns, want only a bound of 10 µs", c, c.BoundNS())
 	}
 }

@@ -1,13 +1,10 @@
 package analysis
 
 import (
-	"fmt"
-	"maps"
 	"math"
 	"slices"
 
 	"lockcost/results"
-	"lockcost/results/units"
 )
 
 // MaxErrorRatio is the share of a path's operations that may fail before its result
@@ -35,56 +32,55 @@ func SetVerdicts(r *results.Run, p results.Path, plan results.Plan) {
 // driver stalled for most of it or failed to start its operations, and saturated if the
 // system did not keep up. Invalid takes precedence and carries both sets of reasons. The
 // rate of an interrupted run is not checked.
-func Classify(r results.Run, p results.Path, plan results.Plan, span results.SpanName) (results.Verdict, []string) {
+func Classify(r results.Run, p results.Path, plan results.Plan, span results.SpanName,
+) (results.Verdict, []results.Reason) {
 	c := classifier{run: r, plan: plan, span: span, lockless: p.Lockless()}
-	c.invalidIf(r.ProxyFault != "", "%s", r.ProxyFault)
-	stats := r.Driver
-	c.invalidIf(stats.Overflow > 0, "%d samples were outside the histograms' range", stats.Overflow)
-	c.invalidIf(float64(stats.Excluded) > maxExcludedRatio*float64(r.Offered),
-		"too many driver stalls: %d of %d operations of a round were excluded", stats.Excluded, r.Offered)
+	c.invalid.addIf(r.ProxyFault != "", results.ReasonProxy)
+	c.invalid.addIf(r.Driver.Overflow > 0, results.ReasonOverflow)
+	c.invalid.addIf(float64(r.Driver.Excluded) > maxExcludedRatio*float64(r.Offered), results.ReasonDriverStalls)
 	c.checkRate()
 	c.checkTimeouts()
 	c.checkRedisCPU()
 	if p.Path != results.NullPath && r.Contention == nil { // with hot keys, a full pool is part of the result
 		c.checkPools()
 	}
-	switch {
-	case len(c.invalid) > 0:
-		return results.Invalid, slices.Concat(c.invalid, c.saturated, c.failures())
-	case len(c.saturated) > 0:
-		return results.Saturated, append(c.saturated, c.failures()...)
-	case c.failures() != nil:
-		return results.Failing, c.failures()
+	failed, timedOut := r.FailedIn(span)
+	c.failing.addIf(float64(failed-timedOut) > MaxErrorRatio*float64(r.Offered), results.ReasonErrors)
+	c.failing.addIf(float64(r.Unreplicated) > MaxErrorRatio*float64(r.Offered), results.ReasonUnreplicated)
+
+	switch all := slices.Concat(c.invalid, c.saturated, c.failing); {
+	case c.invalid != nil:
+		return results.Invalid, all
+	case c.saturated != nil:
+		return results.Saturated, all
+	case c.failing != nil:
+		return results.Failing, all
 	}
-	return results.Valid, []string{}
+	return results.Valid, nil
 }
 
 // classifier collects the reasons for a verdict.
 type classifier struct {
-	run       results.Run
-	plan      results.Plan
-	span      results.SpanName
-	invalid   []string
-	saturated []string
-	lockless  bool // the path takes no lock
+	run      results.Run
+	plan     results.Plan
+	span     results.SpanName
+	lockless bool // the path takes no lock
+
+	invalid, saturated, failing reasonSet
 }
 
-func (c *classifier) invalidIf(cond bool, format string, args ...any) {
-	if cond {
-		c.invalid = append(c.invalid, fmt.Sprintf(format, args...))
-	}
-}
+type reasonSet []results.Reason
 
-func (c *classifier) saturatedIf(cond bool, format string, args ...any) {
-	if cond {
-		c.saturated = append(c.saturated, fmt.Sprintf(format, args...))
+func (s *reasonSet) addIf(cond bool, reason results.Reason) {
+	if cond && !slices.Contains(*s, reason) {
+		*s = append(*s, reason)
 	}
 }
 
 // latencySpan returns the span to compare the pool wait with: acquire, or the next span
 // with enough samples. It returns "" if there is none.
 func (c *classifier) latencySpan() results.SpanName {
-	names := []results.SpanName{results.SpanAcquire, results.SpanJob, results.SpanRefused, results.SpanFailed}
+	names := []results.SpanName{results.SpanAcquire, results.SpanJob, results.SpanRefused}
 	for _, name := range names {
 		if c.run.Spans[name].P50NS != nil && (name != results.SpanAcquire || !c.lockless) {
 			return name
@@ -106,21 +102,18 @@ func (c *classifier) checkRate() {
 	if c.run.Interrupted || missing <= max((1-minAchievedRatio)*target*seconds, noise) {
 		return
 	}
-	achieved := fmt.Sprintf("%s/s of %s/s were achieved", units.Rate(c.run.AchievedPerS), units.Rate(target))
 	if idle := float64(stats.LateAtEnd); idle > missing/2 || stats.InFlightAtEnd == 0 && c.run.Expired == 0 {
 		// A driver stall near the end leaves some operations unstarted. The rest still count.
-		c.invalidIf(missing > maxUnstartedRatio*target*seconds, "%s, with workers idle", achieved)
+		c.invalid.addIf(missing > maxUnstartedRatio*target*seconds, results.ReasonDriverLate)
 		return
 	}
 	// A slow lock server delays acquires and releases alike, so many of the operations in flight are still
 	// acquiring. With a slow ledger, hardly any are.
 	slowLock := 4*stats.AcquiringAtEnd >= stats.InFlightAtEnd
-	if c.run.Contention != nil { // a hot key's queue varies too much for this check; see keyOverload
+	if c.run.Contention != nil { // a hot key's queue varies too much for this check; see overload
 		return
 	}
-	c.saturatedIf(slowLock || !c.span.InAcquire(),
-		"%s: %d operations were in flight when the window began, and %d when it ended",
-		achieved, stats.InFlightAtStart, stats.InFlightAtEnd)
+	c.saturated.addIf(slowLock || !c.span.InAcquire(), results.ReasonBacklog)
 }
 
 // targetRate returns the rate that the run should have achieved, per second. With random arrivals or interleaved
@@ -137,13 +130,12 @@ func targetRate(r results.Run, plan results.Plan) float64 {
 func (c *classifier) checkTimeouts() {
 	stats := c.run.Driver
 	if c.run.Expired > 0 {
-		c.invalidIf(stats.Queued == 0, "%d operations expired with workers idle", c.run.Expired)
-		c.saturatedIf(stats.Queued > 0, "%d of %d operations expired with all workers busy",
-			c.run.Expired, c.run.Offered)
+		c.invalid.addIf(stats.Queued == 0, results.ReasonDriverLate)
+		c.saturated.addIf(stats.Queued > 0, results.ReasonTimeouts)
 	}
 	tolerance := (1 - minAchievedRatio) * float64(c.run.Offered)
 	_, timedOut := c.run.FailedIn(c.span)
-	c.saturatedIf(float64(timedOut) > tolerance, "%d of %d operations timed out", timedOut, c.run.Offered)
+	c.saturated.addIf(float64(timedOut) > tolerance, results.ReasonTimeouts)
 	if len(c.saturated) > 0 || float64(stats.Queued) > tolerance {
 		c.checkWorkers()
 	}
@@ -155,18 +147,16 @@ func (c *classifier) checkWorkers() {
 	seconds := float64(c.plan.OpTimeoutNS+c.plan.HoldNS) / 1e9
 	needed := math.Ceil(c.plan.DriverRate() * seconds)
 	stats := c.run.Driver
-	c.saturatedIf(stats.Queued > 0 && float64(stats.Workers) < needed,
-		"workers: %d, but rate × (timeout + hold) needs %.0f; %d operations were queued",
-		stats.Workers, needed, stats.Queued)
+	c.saturated.addIf(stats.Queued > 0 && float64(stats.Workers) < needed, results.ReasonWorkers)
 }
 
 // checkRedisCPU checks for a CPU-bound Redis server.
 func (c *classifier) checkRedisCPU() {
-	for _, name := range slices.Sorted(maps.Keys(c.run.CPUNS)) {
+	for name, ns := range c.run.CPUNS {
 		switch results.RoleOf(name) {
 		case results.RolePrimary, results.RoleReplica, results.RoleRedlock:
-			busy := c.run.CPUNS[name] * c.run.AchievedPerS / 1e9
-			c.saturatedIf(busy > maxRedisUtilization, "%s was busy for %s of the time", name, units.Percent(busy))
+			busy := ns * c.run.AchievedPerS / 1e9
+			c.saturated.addIf(busy > maxRedisUtilization, results.ReasonRedisCPU)
 		}
 	}
 }
@@ -176,12 +166,15 @@ func (c *classifier) checkPools() {
 	const at = results.P50 // not the P99, because any long stall of a server exhausts the pool
 	name := c.latencySpan()
 	stats := c.run.Driver
-	pool, size := "lock client", stats.PoolSize
+	fewestBusy := c.plan.DriverRate() * float64(stats.MinUseNS) / 1e9 // by Little's law
+	c.saturated.addIf(stats.PoolWaitNS > 0 && fewestBusy > float64(stats.PoolSize), results.ReasonPoolTooSmall)
+
+	reason, size := results.ReasonPoolWait, stats.PoolSize
 	if stats.LedgerPoolWaitNS > stats.PoolWaitNS {
 		if c.span.InAcquire() {
 			return
 		}
-		pool, size = "ledger", stats.LedgerPoolSize
+		reason, size = results.ReasonLedgerPoolWait, stats.LedgerPoolSize
 		if _, found := c.run.Spans[results.SpanJob]; found {
 			name = results.SpanJob
 		}
@@ -191,41 +184,11 @@ func (c *classifier) checkPools() {
 	if !okWait || !okLatency || float64(wait) <= maxPoolWaitRatio*float64(latency) {
 		return
 	}
-	advice := ""
-	if c.plan.Env == "external" {
-		advice = "; see --max-connections"
-	}
-	c.saturatedIf(size > 0 && size < stats.Workers,
-		"pool: operations waited %s for a connection at %s, over a tenth of the %s latency of %s; "+
-			"the %s has %d connections for %d workers%s",
-		units.Duration(wait), at.Title(), name, units.Duration(latency), pool, size, stats.Workers, advice)
+	c.saturated.addIf(size > 0 && size < stats.Workers, reason)
 }
 
-// failures returns a reason if too many operations failed with an error other than a timeout, and another if too
-// many locks were not replicated.
-func (c *classifier) failures() (reasons []string) {
-	r := c.run
-	tolerance := MaxErrorRatio * float64(r.Offered)
-	if failed, timedOut := r.FailedIn(c.span); float64(failed-timedOut) > tolerance {
-		reasons = append(reasons, fmt.Sprintf("%d of %d operations failed", failed-timedOut, r.Offered))
-	}
-	if float64(r.Unreplicated) > tolerance {
-		reasons = append(reasons, fmt.Sprintf("%d of %d locks were not acknowledged by enough replicas",
-			r.Unreplicated, r.Offered))
-	}
-	return reasons
-}
-
-// FirstReason returns the first reason of the first complete run in which the span has
-// this verdict, or "" if there is no such run.
-func FirstReason(runs []results.Run, span results.SpanName, v results.Verdict) string {
-	for _, run := range runs {
-		if verdict, reasons := run.VerdictOf(span); verdict == v && !run.Interrupted {
-			if len(reasons) > 0 {
-				return reasons[0]
-			}
-			return string(v)
-		}
-	}
-	return ""
+// hasReason reports whether the verdict of a run's span has a reason.
+func hasReason(run results.Run, span results.SpanName, reason results.Reason) bool {
+	_, reasons := run.VerdictOf(span)
+	return slices.Contains(reasons, reason)
 }

@@ -1,7 +1,7 @@
 package analysis
 
 import (
-	"strings"
+	"slices"
 	"testing"
 
 	"lockcost/results"
@@ -39,32 +39,32 @@ func TestClassify(t *testing.T) {
 		name   string
 		change change
 		want   results.Verdict
-		reason string // must start one of the reasons; "" for none
+		reason results.Reason // one of the reasons; "" for none
 	}{
 		{"just inside every threshold", func(*results.Run, *results.Path, *results.Plan) {}, results.Valid, ""},
 		{"driver stalls", func(r *results.Run, _ *results.Path, _ *results.Plan) {
 			r.Driver.Excluded = 3001
-		}, results.Invalid, "too many driver stalls: 3001 of 6000"},
+		}, results.Invalid, results.ReasonDriverStalls},
 		{"overflow", func(r *results.Run, _ *results.Path, _ *results.Plan) {
 			r.Driver.Overflow = 1
-		}, results.Invalid, "1 samples"},
+		}, results.Invalid, results.ReasonOverflow},
 		{"99 % of the rate", func(r *results.Run, _ *results.Path, _ *results.Plan) {
 			r.AchievedPerS = 990
 		}, results.Valid, ""},
 		{"low rate, workers idle", func(r *results.Run, _ *results.Path, _ *results.Plan) {
 			r.AchievedPerS = 899.9
-		}, results.Invalid, "900/s of 1,000/s"},
+		}, results.Invalid, results.ReasonDriverLate},
 		{"driver stall at the end", func(r *results.Run, _ *results.Path, _ *results.Plan) {
 			r.AchievedPerS = 900
 		}, results.Valid, ""},
 		{"low rate, workers busy", func(r *results.Run, _ *results.Path, _ *results.Plan) {
 			r.AchievedPerS = 989.9
 			r.Driver.InFlightAtEnd = 61
-		}, results.Saturated, "990/s of 1,000/s"},
+		}, results.Saturated, results.ReasonBacklog},
 		{"low rate, driver late", func(r *results.Run, _ *results.Path, _ *results.Plan) {
 			r.AchievedPerS = 800
 			r.Driver.InFlightAtEnd, r.Driver.LateAtEnd = 1200, 1000
-		}, results.Invalid, "800/s of 1,000/s were achieved, with workers idle"},
+		}, results.Invalid, results.ReasonDriverLate},
 		{"shortfall within noise", func(r *results.Run, _ *results.Path, plan *results.Plan) {
 			r.AchievedPerS, plan.RatePerS = 9.5, 10
 			r.Driver.InFlightAtEnd = 3
@@ -72,20 +72,20 @@ func TestClassify(t *testing.T) {
 		{"timeouts", func(r *results.Run, _ *results.Path, _ *results.Plan) {
 			r.Errors = map[string]int64{"redis-timeout": 31, "ledger-timeout": 30}
 			r.TimedOut = 61
-		}, results.Saturated, "61 of 6000 operations timed out"},
+		}, results.Saturated, results.ReasonTimeouts},
 		{"few timeouts", func(r *results.Run, _ *results.Path, _ *results.Plan) {
 			r.Errors = map[string]int64{"redis-timeout": 60, "redis-error": 60}
 			r.TimedOut = 60
 		}, results.Valid, ""},
 		{"failed", func(r *results.Run, _ *results.Path, _ *results.Plan) {
 			r.Errors = map[string]int64{"redis-error": 61}
-		}, results.Failing, "61 of 6000 operations failed"},
+		}, results.Failing, results.ReasonErrors},
 		{"not replicated", func(r *results.Run, _ *results.Path, _ *results.Plan) {
 			r.Unreplicated = 61
-		}, results.Failing, "61 of 6000 locks"},
+		}, results.Failing, results.ReasonUnreplicated},
 		{"too few workers, nothing expired", func(r *results.Run, _ *results.Path, _ *results.Plan) {
 			r.Driver.Queued, r.Driver.Workers = 61, 1
-		}, results.Saturated, "workers: 1"},
+		}, results.Saturated, results.ReasonWorkers},
 		{"low rate, interrupted", func(r *results.Run, _ *results.Path, _ *results.Plan) {
 			r.AchievedPerS = 400
 			r.Interrupted = true
@@ -97,47 +97,53 @@ func TestClassify(t *testing.T) {
 		{"Poisson, offered rate missed", func(r *results.Run, _ *results.Path, plan *results.Plan) {
 			plan.Arrivals = "poisson"
 			r.Offered, r.AchievedPerS = 6120, 900
-		}, results.Invalid, "900/s of 1,020/s"},
+		}, results.Invalid, results.ReasonDriverLate},
 		{"queued alone", func(r *results.Run, _ *results.Path, _ *results.Plan) { r.Driver.Queued = 50 }, results.Valid, ""},
 		{"expired", func(r *results.Run, _ *results.Path, _ *results.Plan) {
 			r.Expired, r.Driver.Queued = 1, 50
-		}, results.Saturated, "1 of 6000 operations expired"},
+		}, results.Saturated, results.ReasonTimeouts},
 		{"expired, workers idle", func(r *results.Run, _ *results.Path, _ *results.Plan) {
 			r.Expired = 1
-		}, results.Invalid, "1 operations expired with workers idle"},
+		}, results.Invalid, results.ReasonDriverLate},
 		{"too few workers", func(r *results.Run, _ *results.Path, _ *results.Plan) {
 			r.Expired, r.Driver.Queued, r.Driver.Workers = 1, 50, 999
-		}, results.Saturated, "workers: 999"},
+		}, results.Saturated, results.ReasonWorkers},
 		{"too few workers for the hold", func(r *results.Run, _ *results.Path, plan *results.Plan) {
 			r.Expired, r.Driver.Queued, plan.HoldNS = 1, 50, 1_000_000_001
-		}, results.Saturated, "workers: 2000"},
+		}, results.Saturated, results.ReasonWorkers},
 		{"pool", func(r *results.Run, _ *results.Path, _ *results.Plan) {
 			r.Spans[results.SpanPoolWait] = resultstest.SpanOf(50_001)
-		}, results.Saturated, "pool: operations waited 50.0 µs"},
+		}, results.Saturated, results.ReasonPoolWait},
+		{"pool too small for the fastest operation", func(r *results.Run, _ *results.Path, _ *results.Plan) {
+			r.Driver.PoolSize, r.Driver.PoolWaitNS, r.Driver.MinUseNS = 1, 1, 1_001_000
+		}, results.Saturated, results.ReasonPoolTooSmall},
+		{"pool just large enough for it", func(r *results.Run, _ *results.Path, _ *results.Plan) {
+			r.Driver.PoolSize, r.Driver.PoolWaitNS, r.Driver.MinUseNS = 1, 1, 999_000
+		}, results.Valid, ""},
 		{"pool, only in a stall", func(r *results.Run, _ *results.Path, _ *results.Plan) {
 			setP99(r, results.SpanPoolWait, 400_000)
 		}, results.Valid, ""},
 		{"the ledger's pool", func(r *results.Run, _ *results.Path, _ *results.Plan) {
 			r.Spans[results.SpanPoolWait] = resultstest.SpanOf(200_001)
 			r.Driver.LedgerPoolSize, r.Driver.LedgerPoolWaitNS = 10, 5
-		}, results.Saturated, "pool: operations waited 200 µs for a connection at P50"},
+		}, results.Saturated, results.ReasonLedgerPoolWait},
 		{"the ledger's pool, only in a stall", func(r *results.Run, _ *results.Path, _ *results.Plan) {
 			setP99(r, results.SpanPoolWait, 1_500_000)
 			r.Driver.LedgerPoolSize, r.Driver.LedgerPoolWaitNS = 10, 5
 		}, results.Valid, ""},
 		{"proxy bypassed", func(r *results.Run, _ *results.Path, _ *results.Plan) {
 			r.ProxyFault = "replica-1 bypasses its proxy"
-		}, results.Invalid, "replica-1 bypasses"},
+		}, results.Invalid, results.ReasonProxy},
 		{"pool as large as the workers", func(r *results.Run, _ *results.Path, _ *results.Plan) {
 			r.Spans[results.SpanPoolWait] = resultstest.SpanOf(50_001)
 			r.Driver.PoolSize = 2000
 		}, results.Valid, ""},
 		{"null's rate", func(r *results.Run, p *results.Path, _ *results.Plan) {
 			p.Path, r.AchievedPerS = "null", 890
-		}, results.Invalid, "890/s of 1,000/s"},
+		}, results.Invalid, results.ReasonDriverLate},
 		{"empty run", func(r *results.Run, _ *results.Path, _ *results.Plan) {
 			*r = results.Run{}
-		}, results.Invalid, "0/s of 1,000/s"},
+		}, results.Invalid, results.ReasonDriverLate},
 	}
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
@@ -147,20 +153,11 @@ func TestClassify(t *testing.T) {
 			if verdict != c.want {
 				t.Errorf("got %s %q, want %s", verdict, reasons, c.want)
 			}
-			if c.reason == "" && len(reasons) > 0 || c.reason != "" && !anyHasPrefix(reasons, c.reason) {
-				t.Errorf("reasons %q, want one that starts with %q", reasons, c.reason)
+			if c.reason == "" && len(reasons) > 0 || c.reason != "" && !slices.Contains(reasons, c.reason) {
+				t.Errorf("reasons %q, want %q among them", reasons, c.reason)
 			}
 		})
 	}
-}
-
-func anyHasPrefix(reasons []string, with string) bool {
-	for _, reason := range reasons {
-		if strings.HasPrefix(reason, with) {
-			return true
-		}
-	}
-	return false
 }
 
 func TestClassify_InvalidOverridesSaturated(t *testing.T) {
@@ -168,7 +165,7 @@ func TestClassify_InvalidOverridesSaturated(t *testing.T) {
 	run.Driver.Overflow = 3
 	run.Expired, run.Driver.Queued, run.Driver.Workers = 60, 600, 10
 	verdict, reasons := Classify(run, path, plan, results.SpanJob)
-	if verdict != results.Invalid || len(reasons) != 3 || !anyHasPrefix(reasons, "workers: 10") {
+	if verdict != results.Invalid || len(reasons) != 3 || !slices.Contains(reasons, results.ReasonWorkers) {
 		t.Errorf("got %s %q, want invalid with 3 reasons", verdict, reasons)
 	}
 }

@@ -3,6 +3,7 @@ package hlog
 
 import (
 	"fmt"
+	"math/bits"
 	"slices"
 
 	hdrhistogram "github.com/HdrHistogram/hdrhistogram-go"
@@ -16,6 +17,7 @@ const (
 	histogramLowestNS  = 1
 	histogramHighestNS = 3_600_000_000_000 // one hour
 	histogramDigits    = 3
+	histogramBits      = 11 // the significant bits that HdrHistogram keeps for that many digits
 )
 
 // Samples holds the samples of an interval. It needs only a few kilobytes, while a Histogram needs 270 KB, but
@@ -217,7 +219,8 @@ func Buckets(run results.Run, name results.SpanName) (observed, adjusted []Bucke
 
 func (s *Samples) buckets() (all []Bucket) {
 	s.packed.ForEachBucket(func(ns, count int64) bool {
-		all = append(all, Bucket{ns, count})
+		// Like Quantile, give the upper edge of the bucket.
+		all = append(all, Bucket{min(ns|(1<<max(0, bits.Len64(uint64(ns))-histogramBits)-1), s.maxNS), count})
 		return true
 	})
 	return all

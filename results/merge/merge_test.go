@@ -1,6 +1,7 @@
 package merge
 
 import (
+	"fmt"
 	"math"
 	"math/rand/v2"
 	"os"
@@ -100,8 +101,8 @@ func (m fixture) run(dir string, run, driver, drivers int) results.Run {
 	n := all.Count()
 	cpu := 1000.0
 	return results.Run{
-		Round: run, Interleaved: 1, StartedAt: started, Verdict: results.Valid, Reasons: []string{},
-		AcquireVerdict: results.Valid, AcquireReasons: []string{}, Offered: n, Completed: n,
+		Round: run, Interleaved: 1, StartedAt: started, Verdict: results.Valid,
+		AcquireVerdict: results.Valid, Offered: n, Completed: n,
 		Granted: n, Errors: map[string]int64{},
 		AchievedPerS: float64(n) / testSeconds, Spans: map[results.SpanName]results.Span{results.SpanAcquire: hlog.Record(
 			results.SpanAcquire, all, all), results.SpanJob: hlog.Record(results.SpanJob, all, all)},
@@ -189,33 +190,34 @@ func TestMerge_WorstVerdictWins(t *testing.T) {
 		name    string
 		edit    func(driver int, r *results.Run)
 		verdict results.Verdict
-		reason  string
+		reason  string // the reasons and the drivers
 	}{
 		{"all valid", func(int, *results.Run) {}, results.Valid, ""},
 		{"one invalid", func(driver int, r *results.Run) {
 			if driver == 2 {
-				r.Verdict, r.Reasons = results.Invalid, []string{"stalled"}
+				r.Verdict, r.Reasons = results.Invalid, []results.Reason{results.ReasonDriverStalls}
 			}
-		}, results.Invalid, "driver 2: stalled"},
+		}, results.Invalid, "[driver-stalls] [2]"},
 		{"one saturated", func(driver int, r *results.Run) {
 			if driver == 1 {
 				r.Verdict = results.Saturated
 			}
-		}, results.Saturated, "drivers 1"},
+		}, results.Saturated, "[1]"},
 		{"one saturated, merged invalid", func(driver int, r *results.Run) {
 			r.AchievedPerS /= 2
 			if driver == 1 {
 				r.Verdict = results.Saturated
 			}
-		}, results.Invalid, "drivers 1"},
-		{"merged rate missed", func(_ int, r *results.Run) { r.AchievedPerS /= 2 }, results.Invalid, "idle"},
+		}, results.Invalid, "[driver-late] []"},
+		{"merged rate missed", func(_ int, r *results.Run) { r.AchievedPerS /= 2 }, results.Invalid, "[driver-late]"},
 	} {
 		load := fixture{t: t, start: time.Unix(1e9, 0), edit: func(driver int, r *results.Record) {
 			c.edit(driver, &r.Paths[0].Runs[0])
 		}}
 		merged, _ := merge(t, load.write(3))
 		run := merged.Paths[0].Runs[0]
-		if text := strings.Join(run.Reasons, "; "); run.Verdict != c.verdict || !strings.Contains(text, c.reason) {
+		text := fmt.Sprint(run.Reasons, run.VerdictDrivers)
+		if run.Verdict != c.verdict || !strings.Contains(text, c.reason) {
 			t.Errorf("%s: got %s (%q), want %s (%q)", c.name, run.Verdict, text, c.verdict, c.reason)
 		}
 	}

@@ -31,6 +31,7 @@ func mergeRuns(runs []results.Run, log []hlog.Interval) (results.Run, error) {
 		sum.Granted += run.Granted
 		sum.Held += run.Held
 		sum.Unreplicated += run.Unreplicated
+		sum.RatePerS += run.RatePerS
 		sum.AchievedPerS += run.AchievedPerS
 		if run.DriverPauseRatio >= sum.DriverPauseRatio { // with the user's servers, no other noise is known
 			sum.Noise = run.Noise
@@ -80,8 +81,7 @@ func mergeSpan(runs []results.Run, name results.SpanName, pooled, adjusted *hlog
 	return sum
 }
 
-// mergeDriverStats adds the counters of o to in. For the longest stall and the CPU utilization it keeps the higher
-// value.
+// mergeDriverStats adds the counters of o to in. Of the other statistics, it keeps the more extreme value.
 func mergeDriverStats(in *results.DriverStats, o results.DriverStats) {
 	in.Workers += o.Workers
 	in.Queued += o.Queued
@@ -94,6 +94,7 @@ func mergeDriverStats(in *results.DriverStats, o results.DriverStats) {
 	in.LedgerPoolSize += o.LedgerPoolSize
 	in.PoolWaitNS += o.PoolWaitNS
 	in.LedgerPoolWaitNS += o.LedgerPoolWaitNS
+	in.MinUseNS, in.MeanUseNS = min(cmp.Or(in.MinUseNS, o.MinUseNS), o.MinUseNS), max(in.MeanUseNS, o.MeanUseNS)
 	in.Stalls += o.Stalls
 	in.StallMaxNS = max(in.StallMaxNS, o.StallMaxNS)
 	in.CPUBusyRatio = max(in.CPUBusyRatio, o.CPUBusyRatio)

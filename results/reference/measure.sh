@@ -38,7 +38,7 @@ measure() {
 	echo "lockcost $*"
 	(cd "results/reference/$dir" && exec "$lockcost" "$@" --out "$top/$run") || status=$?
 	# A run succeeds even if the machine stayed disturbed, but its P99 is then no reference for a lock.
-	if [ $status = 0 ] && grep -qs 'verdict: disturbed' "$run/bench.txt"; then status=3; fi
+	if [ $status = 0 ] && grep -qs DISTURBED "$run/bench.txt"; then status=3; fi
 	case $status in
 	0) publish "$dir" "$run" ;;
 	3) fail "The run is inconclusive, so results/reference/$dir is unchanged. To publish it anyway, run:" \

@@ -38,9 +38,10 @@ func SpanOf(ns int64) results.Span {
 // operations.
 func FailingPath() results.Path {
 	return results.Path{Path: "etcd",
-		Runs: []results.Run{{Verdict: results.Valid, Offered: 6000, Completed: 6000, AchievedPerS: 1000,
+		Runs: []results.Run{{Verdict: results.Failing, Reasons: []results.Reason{results.ReasonErrors},
+			Offered: 6000, Completed: 6000, AchievedPerS: 1000,
 			Errors: map[string]int64{"connection refused": 5900, "timeout": 100}, TimedOut: 100,
-			Spans: map[results.SpanName]results.Span{results.SpanFailed: SpanOf(90_000)}}}}
+			Spans: map[results.SpanName]results.Span{results.SpanRefused: SpanOf(90_000)}}}}
 }
 
 // Run returns a valid run in which both the acquire and the job have these samples, in
@@ -53,10 +54,22 @@ func Run(round int, samples ...int64) results.Run {
 	n := h.Count()
 	run := results.Run{
 		Round: round, StartedAt: time.Unix(int64(10*round), 0), Verdict: results.Valid,
-		Offered: n, Completed: n, Granted: n, Spans: map[results.SpanName]results.Span{},
+		RatePerS: 1000, Offered: n, Completed: n, Granted: n, Spans: map[results.SpanName]results.Span{},
 	}
 	for _, span := range results.Metrics {
 		run.Spans[span] = hlog.Record(span, h, h)
+	}
+	return run
+}
+
+// WithWaitTimeouts returns a run like that of Run, with n more operations whose WAIT timed out after 100 ms.
+func WithWaitTimeouts(n, round int, samples ...int64) results.Run {
+	waits := slices.Repeat([]int64{100e6}, n)
+	run := Run(round, slices.Concat(samples, waits)...)
+	run.Granted, run.Unreplicated = int64(len(samples)), int64(n)
+	run.Verdict, run.Reasons = results.Failing, []results.Reason{results.ReasonUnreplicated}
+	for _, span := range results.Metrics {
+		run.Spans[span.Failed()] = Run(round, waits...).Spans[span]
 	}
 	return run
 }
@@ -80,7 +93,7 @@ func Sweep() *results.Capacity {
 		Plan:        results.Plan{Paths: []string{"setnx", "fencing"}, Arrivals: "constant", Networks: []results.Network{{}}},
 		Search: results.Search{
 			SLOs:    []results.SLO{{Span: results.SpanAcquire, Percentile: results.P99, LimitNS: 5e6}},
-			MaxPerS: 64000, DurationNS: 10e9, Rounds: 2,
+			MaxPerS: 64000, DurationNS: 10e9, Rounds: results.MinRounds,
 		},
 	}
 	for _, name := range c.Plan.Paths {
@@ -92,7 +105,7 @@ func Sweep() *results.Capacity {
 			{results.EffectNone, 10_000, 3000}, {results.EffectNone, 13_000, 8000},
 			{results.EffectCharge, 1300, 3000}, {results.EffectCharge, 2000, 8000},
 		} {
-			p := Path(name, step.micros, step.micros)
+			p := Path(name, slices.Repeat([]int64{step.micros}, results.MinRounds)...)
 			p.RatePerS, p.Effect = step.rate, step.effect
 			c.Points = append(c.Points, results.Point{Path: p})
 		}

@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -25,9 +26,10 @@ func benchText(t *testing.T, r *results.Record) string {
 }
 
 func TestWriteBench_Golden(t *testing.T) {
-	run := results.Run{Verdict: results.Valid, Completed: 6000, Granted: 3000, Spans: map[results.SpanName]results.Span{
-		results.SpanAcquire: resultstest.SpanOf(1_000_000), results.SpanJob: resultstest.SpanOf(2_000_000),
-		results.SpanLag: resultstest.SpanOf(50_000)}}
+	run := results.Run{Verdict: results.Valid, Offered: 6000, Completed: 6000, Held: 3000,
+		Spans: map[results.SpanName]results.Span{
+			results.SpanAcquire: resultstest.SpanOf(1_000_000), results.SpanJob: resultstest.SpanOf(2_000_000),
+			results.SpanLag: resultstest.SpanOf(50_000)}}
 	path := func(name string, effect results.Effect, runs ...results.Run) results.Path {
 		return results.Path{Path: name, Conditions: results.Conditions{RatePerS: 1e6, Effect: effect}, Runs: runs}
 	}
@@ -58,20 +60,20 @@ func TestWriteBench_Benchfmt(t *testing.T) {
 	r.Paths[3].Options = map[string]string{"note": "a b/c"}
 	r.Paths[3].Runs[0].AcquireVerdict = results.Saturated
 	reader := benchfmt.NewReader(strings.NewReader(benchText(t, r)), "bench.txt")
-	verdicts := map[string]int{}
+	lines := 0
 	for reader.Scan() {
 		switch record := reader.Result().(type) {
 		case *benchfmt.SyntaxError:
 			t.Fatal(record)
 		case *benchfmt.Result:
-			verdicts[record.GetConfig("verdict")]++
-			if _, parts := record.Name.Parts(); len(parts) != 2 {
-				t.Fatalf("%s has %d parts, want 2", record.Name, len(parts))
+			lines++
+			if _, parts := record.Name.Parts(); len(parts) != 5 {
+				t.Fatalf("%s has %d parts, want the path, the rate and three RTTs", record.Name, len(parts))
 			}
 		}
 	}
-	if runs := r.Count(); verdicts["saturated"] != 1 || verdicts["valid"] != runs-1 {
-		t.Errorf("got verdicts %v, want 1 saturated acquire and %d valid", verdicts, runs-1)
+	if lines != r.Count() {
+		t.Errorf("got %d results, want one for each of %d runs", lines, r.Count())
 	}
 }
 
@@ -79,28 +81,20 @@ func TestWriteBench_Benchstat(t *testing.T) {
 	if testing.Short() {
 		t.Skip("long: builds benchstat")
 	}
-	path := filepath.Join(t.TempDir(), "bench.txt")
-	if err := os.WriteFile(path, []byte(benchText(t, resultstest.Reference[results.Record](t, "charge/run.json"))),
-		0o644); err != nil {
-		t.Fatal(err)
-	}
-	out, err := exec.Command("go", "tool", "-modfile=../../.ci/tools/go.mod", "benchstat", "-filter", "verdict:valid",
-		"-col", "/path", path).CombinedOutput()
-	if err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
-	// The header of each table is a line of paths, with the baseline first, and a line of units.
-	var headers [][]string
-	for line := range strings.Lines(string(out)) {
-		if strings.ContainsRune(line, '│') {
-			headers = append(headers, strings.Fields(strings.ReplaceAll(line, "│", " ")))
+	// The guide's command compares two runs on different networks, one of which has a saturated round.
+	args := []string{"tool", "-modfile=../../.ci/tools/go.mod", "benchstat", "-ignore", "/replica-rtt"}
+	for i, verdict := range []results.Verdict{results.Valid, results.Saturated} {
+		p := resultstest.Path("setnx-wait", slices.Repeat([]int64{int64(1+i) * 1000}, 6)...)
+		p.ReplicaRTTNS, p.Runs[0].Verdict = int64(i)*1e6, verdict
+		file := filepath.Join(t.TempDir(), "bench.txt")
+		if err := os.WriteFile(file, []byte(benchText(t, &results.Record{Paths: []results.Path{p}})), 0o644); err != nil {
+			t.Fatal(err)
 		}
+		args = append(args, file)
 	}
-	if !slices.ContainsFunc(headers, func(units []string) bool { return slices.Contains(units, "p99-sec") }) {
-		t.Fatalf("got no table of p99-sec, want one:\n%s", out)
-	}
-	const baseline = "setnx@replica=1ms,ledger=1ms,client=1ms"
-	if paths := headers[0]; paths[0] != baseline || !slices.Contains(paths, "setnx-wait") {
-		t.Errorf("got columns %q, want %s first, and setnx-wait", paths, baseline)
+	out, err := exec.Command("go", args...).CombinedOutput()
+	want := regexp.MustCompile(`p99-sec.*\nAcquire/path=setnx-wait/rate=1000 .*\+100.00% \(p=\S+ n=6\)`)
+	if err != nil || !want.Match(out) {
+		t.Errorf("got %v and\n%s\nwant a P99 that has doubled in all six rounds", err, out)
 	}
 }

@@ -46,7 +46,7 @@ func csvRow(p results.Path, span results.SpanName, at results.Percentile) []stri
 	latency, hasLatency := p.Summary[span][at]
 	cost := p.Cost[span][at]
 	level, diff := cmp.Or(latency.Interval, &results.Interval{}), cmp.Or(cost.Interval, &results.Interval{})
-	outcomes := analysis.CountOutcomes(&p)
+	failed, offered := analysis.Failures(p, span)
 	metric := string(span)
 	if p.LedgerSync { // its network also has rows without synced commits
 		metric += "_synced"
@@ -56,7 +56,7 @@ func csvRow(p results.Path, span results.SpanName, at results.Percentile) []stri
 		metric, strings.ToLower(at.Title()),
 		optional(latency.ValueNS, hasLatency), optional(cost.DiffNS, cost.Resolved()),
 		optional(diff.LowNS, cost.Interval != nil), optional(diff.HighNS, cost.Interval != nil),
-		fmt.Sprint(outcomes.Offered), fmt.Sprint(outcomes.Errors),
+		fmt.Sprint(offered), fmt.Sprint(failed),
 		optional(level.LowNS, latency.Interval != nil), optional(level.HighNS, latency.Interval != nil),
 		string(latency.Bound()),
 	}

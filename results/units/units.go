@@ -45,6 +45,8 @@ func Percent(ratio float64) string {
 		return fmt.Sprintf("%.0f %%", p)
 	case p >= 10 && p < 99.95:
 		return fmt.Sprintf("%.1f %%", p)
+	case p > 0 && p < 0.005:
+		return "<0.01 %"
 	default:
 		return fmt.Sprintf("%.2f %%", p)
 	}
@@ -91,7 +93,7 @@ func Shorten(text string, width int) string {
 
 // Millis formats a duration with the given number of significant digits, or more if it needs no decimals: 0.214, 1.08.
 func Millis(ns int64, digits int) string {
-	return fmt.Sprintf("%.*f", decimals(ns, digits), float64(ns)/1e6)
+	return fmt.Sprintf("%.*f", decimals(max(ns, -ns), digits), float64(ns)/1e6)
 }
 
 // MillisUp formats an upper bound, which it rounds up to two significant digits.
@@ -100,16 +102,14 @@ func MillisUp(ns int64) string {
 	return fmt.Sprintf("%.*f", places, roundUp(ns, places))
 }
 
-// MillisRange formats a confidence interval that excludes zero, such as "1.2 to 2.6". It rounds outward, but not to
-// zero, and shows two digits of the interval's width, or three of its ends if those are fewer.
+// MillisRange formats a confidence interval that excludes zero, such as "0.25 to 430". It rounds each end outward to
+// two significant digits, but not to zero.
 func MillisRange(low, high int64) string {
-	sign, near, far := 1.0, low, high
+	down := func(ns int64) string { return fmt.Sprintf("%.*f", decimals(ns, 2), roundDown(ns, decimals(ns, 2))) }
 	if high < 0 {
-		sign, near, far = -1, -high, -low
+		return "-" + MillisUp(-low) + " to -" + down(-high)
 	}
-	places := max(min(decimals(far-near, 2), decimals(far, 3)), decimals(near, 1))
-	a, b := sign*roundDown(near, places), sign*roundUp(far, places)
-	return fmt.Sprintf("%.*f to %.*f", places, min(a, b), places, max(a, b))
+	return down(low) + " to " + MillisUp(high)
 }
 
 const maxDecimals = 3

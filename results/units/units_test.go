@@ -18,8 +18,8 @@ func TestDuration(t *testing.T) {
 
 func TestFormat_Rounding(t *testing.T) {
 	for got, want := range map[string]string{
-		MillisRange(1_207_000, 2_579_000): "1.2 to 2.6", MillisRange(1_084_000, 1_098_000): "1.08 to 1.10",
-		MillisRange(6_400, 152_000): "0.006 to 0.152", MillisRange(-370_100, -282_000): "-0.371 to -0.282",
+		MillisRange(1_207_000, 2_579_000): "1.2 to 2.6", MillisRange(1_084_000, 1_098_000): "1.0 to 1.1",
+		MillisRange(6_400, 152_000): "0.006 to 0.16", MillisRange(-370_100, -282_000): "-0.38 to -0.28",
 		MillisRange(300, 900): "0.001 to 0.001", MillisRange(12e6, 450e6): "12 to 450",
 		MillisUp(301_000): "0.31", MillisUp(300_000): "0.30", MillisUp(0): "0.001", MillisUp(123e6): "123",
 		Millis(214_400, 3): "0.214", Millis(1_079_900, 3): "1.08", Millis(97_200, 3): "0.097", Millis(2500e6, 2): "2500",

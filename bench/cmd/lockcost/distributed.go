@@ -115,7 +115,7 @@ func (f *runFlags) createDriverDir(c *cobra.Command) (*store.Dir[results.Record]
 	if err := f.check(c); err != nil {
 		return nil, err
 	}
-	if err := checkSLOs(f.slos, f.plan); err != nil {
+	if err := checkSLOs(f.plan); err != nil {
 		return nil, err
 	}
 	own := merge.DriverDir(f.out, f.plan.Share.Number)

@@ -76,7 +76,7 @@ type summarizer[R any] struct {
 	anomalies func(*R) string
 	// gate, if set, returns an error if a completed measurement misses a requirement, such as an SLO. That
 	// error takes precedence over problems.
-	gate func(*cobra.Command, *R) error
+	gate func(*R) error
 }
 
 // end prints the results and returns the command's error. It removes the directory if
@@ -115,7 +115,7 @@ func (m *measurement[R]) report(record *R, err error, a summarizer[R]) error {
 		return &statusError{exitInterrupted, errors.Join(err, errors.New(message))}
 	}
 	if err == nil && a.gate != nil {
-		err = a.gate(m.command, record)
+		err = a.gate(record)
 	}
 	return cmp.Or(err, inconclusive(a.problems(record)))
 }

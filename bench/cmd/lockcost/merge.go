@@ -9,7 +9,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"lockcost/plots/text"
-	"lockcost/results/analysis"
 	"lockcost/results/merge"
 	"lockcost/results/store"
 )
@@ -59,7 +58,7 @@ func mergeRun(c *cobra.Command, o *output, dir string, details bool) error {
 	}
 	err = o.print(c, record, func(w io.Writer) error { return writeRun(w, record, details) })
 	fmt.Fprintf(c.ErrOrStderr(), "Results saved to %s. Plot them with: %s plot %s\n", dir, c.Root().CommandPath(), dir)
-	problem := analysis.Problems(record.Paths)
+	problem := text.Problems(record)
 	if record.Interrupted {
 		problem = "the run is incomplete"
 	}

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -16,7 +15,6 @@ import (
 	"lockcost/bench/load"
 	"lockcost/plots/text"
 	"lockcost/results"
-	"lockcost/results/analysis"
 	"lockcost/results/store"
 	"lockcost/workloads"
 	"lockcost/workloads/lock"
@@ -32,7 +30,6 @@ type runFlags struct {
 	explicitTopology bool // the number of replicas or of Sentinels is set
 	external         externalFlags
 	sloArgs          []string
-	slos             []results.SLO
 	driver           string
 	details          bool
 }
@@ -145,6 +142,9 @@ func (f *runFlags) check(c *cobra.Command) (err error) {
 	if err := f.checkDriver(c); err != nil {
 		return err
 	}
+	if p.SLOs, err = parseSLOs(f.sloArgs); err != nil {
+		return err
+	}
 	if !c.Flags().Changed("duration") {
 		p.Duration = p.DefaultDuration()
 	}
@@ -153,9 +153,6 @@ func (f *runFlags) check(c *cobra.Command) (err error) {
 	}
 	if f.driver == "" { // several drivers agree on a seed later
 		p.Seed = seedOrRandom(p.Seed)
-	}
-	if f.slos, err = parseSLOs(f.sloArgs); err != nil {
-		return err
 	}
 	return p.Check()
 }
@@ -195,7 +192,7 @@ func (f *runFlags) run(c *cobra.Command, _ []string) error {
 		if f.driver != "" { // it was restored from the record
 			return errors.New("a run with several drivers cannot be resumed: start a new one")
 		}
-		return checkSLOs(f.slos, f.plan)
+		return checkSLOs(f.plan)
 	})
 	if err != nil {
 		return err
@@ -210,20 +207,14 @@ func (f *runFlags) run(c *cobra.Command, _ []string) error {
 		count:     (*results.Record).Count,
 		write:     func(w io.Writer, r *results.Record) error { return writeRun(w, r, f.details) },
 		anomalies: func(r *results.Record) string { return text.Anomalies(r.Anomalies) },
-		gate: func(c *cobra.Command, r *results.Record) error {
-			err := enforceSLOs(f.slos, r)
-			if err == nil && f.slos != nil {
-				f.log(c, "SLO met by all paths:", strings.Join(f.sloArgs, ", "))
-			}
-			return err
-		},
+		gate:      enforceSLOs,
 		problems: func(r *results.Record) string {
 			// If the rate had to be lowered on the user's servers, that reveals a limit of their ledger and is
 			// reported. On servers that lockcost started, it only reflects this machine.
 			if r.Plan.Env == envExternal {
-				return cmp.Or(analysis.Problems(r.Paths), text.LowerRate(r))
+				return cmp.Or(text.Problems(r), text.LowerRate(r))
 			}
-			return analysis.Problems(r.Paths)
+			return text.Problems(r)
 		},
 	})
 }

@@ -2,14 +2,13 @@ package main
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"strings"
 
 	"lockcost/bench/cost"
 	"lockcost/bench/internal/experiment"
+	"lockcost/plots/text"
 	"lockcost/results"
-	"lockcost/results/analysis"
 )
 
 func parseSLOs(args []string) (slos []results.SLO, err error) {
@@ -24,8 +23,8 @@ func parseSLOs(args []string) (slos []results.SLO, err error) {
 }
 
 // checkSLOs rejects the SLOs that the planned run could not verify, for example because it has too few samples.
-func checkSLOs(slos []results.SLO, p *cost.Plan) error {
-	for _, slo := range slos {
+func checkSLOs(p *cost.Plan) error {
+	for _, slo := range p.SLOs {
 		duration := p.Duration
 		if slo.Span == results.SpanJob && p.JobDuration > 0 { // the machine decides which of the two applies
 			duration = min(duration, p.JobDuration)
@@ -40,6 +39,8 @@ func checkSLOs(slos []results.SLO, p *cost.Plan) error {
 				"--slo %s: --ledger-sync measures at a lower rate; use --durability strict to sync at --rate", slo),
 			experiment.ErrorIf(samples < need, "--slo %s: needs %d samples, but the run has %d: raise --rounds or --duration",
 				slo, need, samples),
+			experiment.ErrorIf(p.Rounds < results.MinRounds,
+				"--slo %s: needs %d rounds for a confidence interval: raise --rounds", slo, results.MinRounds),
 		); err != nil {
 			return err
 		}
@@ -47,27 +48,9 @@ func checkSLOs(slos []results.SLO, p *cost.Plan) error {
 	return nil
 }
 
-// enforceSLOs returns an error with status 4 if a path missed an SLO, or with status 3 if
-// that is unknown for any path.
-func enforceSLOs(slos []results.SLO, record *results.Record) error {
-	var missed, unknown []error
-	for _, slo := range slos {
-		details := map[analysis.SLOOutcome][]string{}
-		for _, check := range analysis.CheckSLO(record, slo) {
-			details[check.Outcome] = append(details[check.Outcome], check.Detail)
-		}
-		if paths := details[analysis.SLOMissed]; paths != nil {
-			missed = append(missed, fmt.Errorf("SLO %s missed by %s", slo, strings.Join(paths, "; ")))
-		}
-		if paths := details[analysis.SLOUnknown]; paths != nil {
-			unknown = append(unknown, fmt.Errorf("SLO %s not verified for %s", slo, strings.Join(paths, "; ")))
-		}
-	}
-	switch {
-	case missed != nil:
-		return &statusError{exitViolation, errors.Join(append(missed, unknown...)...)}
-	case unknown != nil:
-		return &statusError{exitInconclusive, errors.Join(unknown...)}
-	}
-	return nil
+// enforceSLOs returns an error with status 4 if a path missed an SLO, or else with status 3 if that is inconclusive for
+// any path.
+func enforceSLOs(record *results.Record) error {
+	verdicts := func(outcome results.SLOOutcome) string { return strings.Join(text.SLOVerdicts(record, outcome), "\n") }
+	return violation(verdicts(results.SLOMissed), inconclusive(verdicts(results.SLOInconclusive)))
 }

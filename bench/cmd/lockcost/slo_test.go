@@ -4,6 +4,7 @@ import (
 	"errors"
 	"testing"
 
+	"lockcost/results/analysis"
 	"lockcost/results/store"
 )
 
@@ -21,7 +22,8 @@ func TestEnforceSLOs_ExitStatus(t *testing.T) {
 	} {
 		record.Plan.NotRun = c.skipped
 		got := exitOK
-		err := enforceSLOs(must(parseSLOs(c.slos))(t), record)
+		record.SLOChecks = analysis.CheckSLOs(record, must(parseSLOs(c.slos))(t))
+		err := enforceSLOs(record)
 		if status, ok := errors.AsType[*statusError](err); ok {
 			got = status.status
 		}

@@ -10,7 +10,6 @@ import (
 	"lockcost/bench/cost/sweep"
 	"lockcost/plots/text"
 	"lockcost/results"
-	"lockcost/results/analysis"
 	"lockcost/results/store"
 )
 
@@ -30,8 +29,8 @@ func newSweep() *cobra.Command {
 whole job. Short probes find a rate that meets the SLO and a higher one that does not, and longer
 runs confirm both. Sweep reports this range and the bottleneck.
 
-An SLO is a percentile (p50, p90, p99 or p99.9) and its limit, such as p99=5ms. It applies to the
-time to acquire the lock. With the prefix "job:", as in job:p99=20ms, it applies to the whole job.`,
+An SLO is any percentile and its limit, such as p99=5ms or p95=800us. It applies to the time to
+acquire the lock. With the prefix "job:", as in job:p99=20ms, it applies to the whole job.`,
 		Example: `  lockcost sweep                                  # four paths at p99=5ms: about 10 minutes
   lockcost sweep --slo p99=5ms --slo job:p99=20ms
   lockcost sweep --redis 10.0.0.5:6379            # your own Redis
@@ -51,7 +50,7 @@ func (f *sweepFlags) flags(c *cobra.Command) {
 		set.Float64Var(&p.StartRate, "start-rate", p.StartRate, "first rate to try, per second")
 		set.Float64Var(&p.MaxRate, "max-rate", p.MaxRate, "highest rate to try")
 		set.DurationVar(&p.ConfirmDuration, "duration", p.ConfirmDuration,
-			"duration of a confirming run; a probe takes a tenth as long")
+			"duration of a confirming run; a probe takes a third as long")
 		set.IntVar(&p.ConfirmRounds, "rounds", p.ConfirmRounds, "number of confirming runs at each end of the range")
 	})
 	c.Flag("slo").Usage = "latency `SLO` to meet; repeatable (default p99=5ms)"
@@ -65,7 +64,6 @@ func (f *sweepFlags) check(c *cobra.Command) error {
 	if err := f.runFlags.check(c); err != nil {
 		return err
 	}
-	f.sweep.SLOs = f.slos
 	return f.sweep.Check()
 }
 
@@ -84,6 +82,6 @@ func (f *sweepFlags) run(c *cobra.Command, _ []string) error {
 		count:     (*results.Capacity).Count,
 		write:     text.WriteSweep,
 		anomalies: func(r *results.Capacity) string { return text.Anomalies(r.Anomalies) },
-		problems:  func(r *results.Capacity) string { return strings.Join(analysis.SweepProblems(r), "; ") },
+		problems:  func(r *results.Capacity) string { return strings.Join(text.SweepProblems(r), "; ") },
 	})
 }

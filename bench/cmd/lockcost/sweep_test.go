@@ -20,8 +20,7 @@ import (
 // smallSweep returns the arguments of a minimal sweep.
 func smallSweep(dir string, more ...string) []string {
 	return append([]string{"sweep", "--out", dir, "--ledger-engine", "none", "--start-rate", "200", "--max-rate", "400",
-		"--rounds", "1", "--duration", "500ms",
-		"--warmup", "100ms", "--slo", "p50=500ms"}, more...)
+		"--duration", "500ms", "--warmup", "100ms", "--slo", "p50=500ms"}, more...)
 }
 
 func TestSweep_SavedResults(t *testing.T) {

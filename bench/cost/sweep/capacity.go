@@ -21,10 +21,9 @@ import (
 // each run.
 type Plan struct {
 	cost.Plan
-	SLOs []results.SLO
 	// StartRate and MaxRate are the first and the highest rate to try, per second.
 	StartRate, MaxRate float64
-	// ConfirmDuration is the length of a run that confirms a rate; a probe takes a tenth of it. Both are
+	// ConfirmDuration is the length of a run that confirms a rate; a probe takes a third of it. Both are
 	// longer if the SLOs' percentiles need more samples.
 	ConfirmDuration time.Duration
 	ConfirmRounds   int // number of long runs that confirm the passing rate, and the failing one
@@ -33,7 +32,7 @@ type Plan struct {
 // DefaultPlan returns the defaults of `lockcost sweep`. The caller adds paths and SLOs.
 func DefaultPlan() Plan {
 	p := Plan{Plan: cost.DefaultPlan(), StartRate: 500, MaxRate: 64000}
-	p.ConfirmDuration, p.ConfirmRounds = 10*time.Second, 2
+	p.ConfirmDuration, p.ConfirmRounds = 3*time.Second, results.MinRounds
 	p.Warmup = 300 * time.Millisecond
 	return p
 }
@@ -49,7 +48,8 @@ func (p Plan) Check() error {
 			p.MaxRate, p.StartRate, load.MaxRate),
 		experiment.ErrorIf(p.ConfirmDuration < minDuration || p.ConfirmDuration > 5*time.Minute,
 			"--duration %v: must be from 500ms to 5m", p.ConfirmDuration),
-		experiment.ErrorIf(p.ConfirmRounds < 1, "--rounds %d: must be at least 1", p.ConfirmRounds),
+		experiment.ErrorIf(p.ConfirmRounds < results.MinRounds,
+			"--rounds %d: an SLO needs at least %d for a confidence interval", p.ConfirmRounds, results.MinRounds),
 		experiment.ErrorIf(slices.ContainsFunc(p.Paths, isControl),
 			"--paths: the controls null and ping take no lock, so they have no capacity limit"),
 	)
@@ -85,7 +85,7 @@ const sampleFactor = 2
 func (p Plan) runDuration(rate float64, long bool) time.Duration {
 	length := p.ConfirmDuration
 	if !long {
-		length = max(p.ConfirmDuration/10, minDuration)
+		length = max(p.ConfirmDuration/3, minDuration)
 	}
 	for _, slo := range p.SLOs {
 		need := time.Duration(sampleFactor * float64(results.MinSamples(slo.Percentile)) / rate * float64(time.Second))

@@ -2,7 +2,6 @@ package sweep
 
 import (
 	"testing"
-	"time"
 
 	"lockcost/results"
 )
@@ -14,8 +13,8 @@ func TestPlan_RunDuration(t *testing.T) {
 		if n := rate * p.runDuration(rate, false).Seconds(); int64(n) < results.MinSamples(results.P99) {
 			t.Errorf("a probe at %v/s has %v samples, too few for a P99", rate, n)
 		}
-		if got := p.runDuration(rate, true); got < 10*time.Second {
-			t.Errorf("a confirming run at %v/s takes %v, want at least 10s", rate, got)
+		if got := p.runDuration(rate, true); got < p.ConfirmDuration {
+			t.Errorf("a confirming run at %v/s takes %v, want at least %v", rate, got, p.ConfirmDuration)
 		}
 	}
 }

@@ -37,7 +37,8 @@ func next(steps []results.Step, s results.Search) (rate float64, long, ok bool) 
 		}
 	}
 	for _, i := range []int{low, high} {
-		if i >= 0 && i < len(steps) && steps[i].Runs < s.Rounds {
+		// An invalid run does not count toward the rounds that it takes to meet an SLO.
+		if i >= 0 && i < len(steps) && (steps[i].Runs < s.Rounds || i == low && steps[i].Doubt == results.DoubtRounds) {
 			return steps[i].RatePerS, true, true
 		}
 	}

@@ -51,6 +51,7 @@ const (
 type Task struct {
 	*dataset.Dataset
 	Session *workloads.Session
+	Use     ConnectionUse
 }
 
 // jobTimer times the stages of one worker's jobs. It wraps the path's locker, lease and ledger guard, so that
@@ -65,6 +66,8 @@ type jobTimer struct {
 	// clock of HotKeys.Now, and payments is how many times it paid.
 	granted  time.Duration
 	payments int32
+
+	acquireUse time.Duration // see ConnectionUse
 
 	pool   pool.Trace
 	redis  redis.Trace
@@ -132,6 +135,7 @@ func (c *jobTimer) TryLock(ctx context.Context, key string, ttl time.Duration) (
 	if c.Lease, err = c.Session.Locker.TryLock(ctx, key, ttl); err != nil {
 		return nil, err
 	}
+	c.acquireUse = c.op.Elapsed() - c.pool.Wait
 	c.op.End(stageAcquire)
 	if !c.Session.WaitsInLedger() {
 		c.grant()
@@ -193,7 +197,12 @@ func (c *jobTimer) Unlock(ctx context.Context) error {
 		c.op.End(stageEffect)
 	}
 	defer c.op.End(stageRelease)
-	return c.Lease.Unlock(ctx)
+	start := c.op.Elapsed() - c.pool.Wait
+	err := c.Lease.Unlock(ctx)
+	if err == nil {
+		c.Use.add(c.acquireUse + c.op.Elapsed() - c.pool.Wait - start)
+	}
+	return err
 }
 
 // trace records the parts of the operation's acquire.
@@ -229,7 +238,7 @@ func Classify(err error) (load.Outcome, string) {
 	case errors.Is(err, lock.ErrHeld):
 		return load.Refused, KindHeld
 	case errors.Is(err, lock.ErrUnreplicated):
-		return load.Refused, KindUnreplicated
+		return load.GaveUp, KindUnreplicated
 	case errors.Is(err, lock.ErrLost): // takes precedence over any ledger error that the lost lock caused
 		return load.Failed, lock.Kind(lock.ErrLost)
 	case errors.Is(err, ledger.ErrStale):

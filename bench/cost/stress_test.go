@@ -1,0 +1,162 @@
+package cost
+
+import (
+	"context"
+	"errors"
+	"math"
+	"slices"
+	"sync"
+	"testing"
+	"time"
+
+	"lockcost/bench/cost/internal/job"
+	"lockcost/bench/internal/experiment"
+	"lockcost/bench/load"
+	"lockcost/env"
+	"lockcost/env/envtest"
+	"lockcost/env/process/processtest"
+	"lockcost/results"
+	"lockcost/results/analysis"
+	"lockcost/workloads/lock"
+)
+
+// notingLocker notes the time and the outcome of every acquire, independently of the load generator.
+type notingLocker struct {
+	lock.Locker
+	mu    sync.Mutex
+	calls []notedCall
+}
+
+type notedCall struct {
+	took time.Duration
+	err  error
+}
+
+func (l *notingLocker) TryLock(ctx context.Context, key string, ttl time.Duration) (lock.Lease, error) {
+	start := time.Now()
+	lease, err := l.Locker.TryLock(ctx, key, ttl)
+	call := notedCall{time.Since(start), err}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.calls = append(l.calls, call)
+	return lease, err
+}
+
+// measureNoted runs the plan's only path for one round, during which it calls fault. It returns the summarized path,
+// and the acquires as they were noted.
+func measureNoted(t *testing.T, plan Plan, fault func(*env.Stack)) (results.Path, []notedCall) {
+	t.Helper()
+	stack := processtest.Start(t, plan.Spec())
+	testbed, err := openTestbed(t.Context(), plan, stack)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer testbed.Close(t.Context())
+	s := schedule(plan, plan.Networks()[0])
+	open, err := testbed.reopen(t.Context(), s.Conditions, s.Paths...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer open.close()
+	task := &job.Task{Dataset: testbed.namespace.Allocate(plan.load(s), s.Effect), Session: open.paths[0]}
+	locker := &notingLocker{Locker: task.Session.Locker}
+	task.Session.Locker, task.Plan.Sleep = locker, true
+
+	var faults sync.WaitGroup
+	faults.Go(func() { fault(stack) })
+	recording, err := load.Run(t.Context(), task.Plan, task.Job)
+	faults.Wait()
+	if err != nil {
+		t.Fatal(err)
+	}
+	paths := []results.Path{s.entry(0)}
+	paths[0].Runs = toRuns([]*load.Recording{recording}, 0)
+	if err := analysis.Summarize(paths); err != nil {
+		t.Fatal(err)
+	}
+	return paths[0], locker.calls
+}
+
+func TestSummary_AgreesWithEveryOperation(t *testing.T) {
+	envtest.Long(t)
+	plan := faultPlan(mustFind(t, "setnx-wait"))
+	plan.Warmup, plan.Duration, plan.ReplicaRTTs = 0, 5*time.Second, []time.Duration{1500 * time.Microsecond}
+	t.Run("replica pauses", func(t *testing.T) {
+		path, calls := measureNoted(t, plan, func(stack *env.Stack) {
+			time.Sleep(time.Second)
+			err := stack.Faults.Pause("replica-1")
+			time.Sleep(250 * time.Millisecond)
+			if err := errors.Join(err, stack.Faults.Resume("replica-1")); err != nil {
+				t.Error(err)
+			}
+		})
+		checkAgreement(t, path, calls)
+	})
+	t.Run("pool too small", func(t *testing.T) {
+		plan.Paths[0] = mustFind(t, "setnx-wait:pool=1")
+		path, calls := measureNoted(t, plan, func(*env.Stack) {})
+		checkAgreement(t, path, calls)
+	})
+}
+
+func checkAgreement(t *testing.T, path results.Path, calls []notedCall) {
+	t.Helper()
+	var times []time.Duration
+	var wantFailed int64
+	for _, call := range calls {
+		times = append(times, call.took)
+		if call.err != nil {
+			wantFailed++
+		}
+	}
+	slices.Sort(times)
+	n, run := int64(len(times)), path.Runs[0]
+	failed, offered := analysis.Failures(path, results.SpanAcquire)
+	samples, excluded := run.Spans[results.SpanAcquire].Count, run.Driver.Excluded
+	if wantFailed == 0 || failed != wantFailed || offered != n || samples+excluded != n {
+		t.Errorf("%d of %d failed, with %d samples and %d excluded; want %d of %d, and at least one",
+			failed, offered, samples, excluded, wantFailed, n)
+	}
+	for at, l := range path.Summary[results.SpanAcquire] {
+		// The operations that were excluded after a stall of the driver can have had any rank.
+		rank := int64(math.Round(at.Quantile()*float64(samples))) - 1
+		low, high := times[rank], times[min(rank+excluded, n-1)]
+		if got := time.Duration(l.ValueNS); got < low || got > high+high/10 {
+			t.Errorf("%s = %v, want %v to %v", at.Title(), got, low, high)
+		}
+	}
+	slo := results.SLO{Span: results.SpanAcquire, Percentile: results.P99, LimitNS: 30e6}
+	if check := analysis.CheckSLO(path, slo); check.Outcome != results.SLOMissed {
+		t.Errorf("got %+v, want a miss", check)
+	}
+}
+
+// Beside a busy loop, a real limit is still named, and a healthy path is still not blamed.
+func TestRun_OverloadOnABusyMachine(t *testing.T) {
+	envtest.Long(t)
+	t.Setenv(RepeatEnv, "")
+	for _, c := range []struct {
+		path       string
+		replicaRTT time.Duration
+		want       string
+	}{
+		{"setnx-wait:pool=1", 1500 * time.Microsecond, `700/s × [\d.]+ ms needs more than 1 connection`},
+		{"setnx-wait", 250 * time.Millisecond, `the replica did not acknowledge in time, and 100 % of the operations failed`},
+	} {
+		t.Run(c.path, func(t *testing.T) {
+			plan := runPlan(t, "setnx", c.path)
+			plan.Rate, plan.Duration, plan.ReplicaRTTs = 700, 200*time.Millisecond, []time.Duration{c.replicaRTT}
+			plan.SLOs = []results.SLO{{Span: results.SpanAcquire, Percentile: results.P99, LimitNS: 5e6}}
+			stack := processtest.Start(t, plan.Spec())
+			disturb := sync.OnceFunc(func() { envtest.Disturb(t, 1) })
+			record, err := Run(t.Context(), plan, stack, newRunDir(t), nil, func(experiment.Progress) { disturb() })
+			if err != nil {
+				t.Fatal(err)
+			}
+			checkWarning(t, record, c.want)
+			if got := record.SLOChecks; got[0].Outcome == results.SLOMissed || got[1].Outcome != results.SLOMissed {
+				t.Errorf("got %+v, want only the second path to miss the SLO", got)
+			}
+		})
+	}
+}
