@@ -32,9 +32,11 @@ OR_INCONCLUSIVE = || [ $$? -eq 3 ]
 # Every server 1 ms away; then loopback; then the first network with a ledger that syncs. The
 # rounds are short, because a small machine measures the acquire and the job apart.
 RUN_FLAGS ?= --client-rtt 1ms,0 --replica-rtt 1ms,0 --ledger-rtt 1ms,0 --ledger-sync \
-	--rounds $(if $(QUICK),6,8) --duration 400ms,job=200ms
+	$(if $(LONG),$(LONG_ROUNDS),$(ROUNDS))
+ROUNDS      = --rounds $(if $(QUICK),6,8) --duration 400ms,job=200ms
+LONG_ROUNDS = --rounds 24 --duration 1800ms,job=1s
 
-plots: build ## latency of the four paths, with figures (2 to 4 min; RUN_FLAGS='--rate 2000')
+plots: build ## latency of the four paths, with figures (2 min; LONG=1 repeats README's run in 20 min)
 	$(BIN) run --env process --out $(RUN) $(RUN_FLAGS) $(OR_INCONCLUSIVE)
 	@$(BIN) plot $(RUN) --out $(PLOTS) --quiet > /dev/null
 	@echo "Figures saved to $(PLOTS). Details: $(BIN) plot $(RUN) --details"

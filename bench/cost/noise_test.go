@@ -76,7 +76,14 @@ func TestRun_RepeatsDisturbedRound(t *testing.T) {
 func TestRun_MachineStaysDisturbed(t *testing.T) {
 	envtest.Long(t)
 	plan, stack := noisePlan(t)
-	record, err := Run(t.Context(), plan, stack, newRunDir(t), nil, disturbIn(t, func(int) bool { return true }))
+	envtest.Disturb(t, runtime.NumCPU())
+	announced := false
+	record, err := Run(t.Context(), plan, stack, newRunDir(t), nil, func(p experiment.Progress) {
+		announced = announced || strings.Contains(p.Warning, "this machine is busy")
+		if p.Unit == "rounds" && (!announced || p.Total != plan.Rounds+p.Added) {
+			t.Errorf("got the progress %+v, want it after a warning, and with the repeats marked as added", p)
+		}
+	})
 	if err != nil {
 		t.Fatal(err)
 	}

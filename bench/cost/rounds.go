@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -83,6 +84,11 @@ func (r *runner) solo(ctx context.Context, entry results.Path) error {
 	entry.Solo = &runs[0]
 	entry.Solo.Disturbance = analysis.Disturbance(runs[0])
 	r.solos = append(r.solos, entry)
+	if cause := entry.Solo.Disturbance; len(r.solos) == 1 && analysis.Busy(runs[0]) {
+		r.watch(experiment.Progress{Warning: "this machine is busy because of " + cause.Title() + ". Disturbed rounds are " +
+			"repeated, so the run can take twice as long. If the machine stays busy, the P99s describe it and not the " +
+			"locks, and costs are given only at P50."})
+	}
 	return nil
 }
 
@@ -106,7 +112,7 @@ func (r *runner) round(ctx context.Context, c results.Comparison, progress exper
 		}
 		runs, err := t.Measure(ctx, s, func(in experiment.Interval) { r.watch(progress.WithInterval(in)) })
 		for i, run := range runs {
-			group[i].Runs = append(group[i].Runs, run)
+			group[i].Runs = append(group[i].Runs, withoutUnusedHistograms(*group[i], run))
 		}
 		if t.plan.Share.Count == 0 {
 			analysis.SelectRounds(c, t.plan.Rounds)
@@ -116,6 +122,19 @@ func (r *runner) round(ctx context.Context, c results.Comparison, progress exper
 		}
 	}
 	return nil
+}
+
+// withoutUnusedHistograms halves the size of a run whose entry measures only the acquire or only the job. The interval
+// logs keep all samples.
+func withoutUnusedHistograms(entry results.Path, run results.Run) results.Run {
+	run.Spans = maps.Clone(run.Spans)
+	for name, span := range run.Spans {
+		if !entry.Measures(name) {
+			span.Histogram, span.AdjustedHistogram = "", ""
+			run.Spans[name] = span
+		}
+	}
+	return run
 }
 
 // arrange returns the number of a comparison's next round, and the entries of each of its schedules, in random order.
@@ -179,6 +198,7 @@ func (p Plan) roundLength(c results.Comparison) time.Duration {
 // progress estimates the rest of the run, given how many rounds each comparison has left.
 func (r *runner) progress(left []int) experiment.Progress {
 	p := experiment.Progress{Step: "measuring", Unit: "rounds"}
+	planned := 0
 	for i, c := range results.Comparisons(r.record.Paths) {
 		each := r.testbed.plan.roundLength(c)
 		if r.expected > 0 { // connecting, auditing and saving take time too
@@ -187,6 +207,10 @@ func (r *runner) progress(left []int) experiment.Progress {
 		p.Done += c.Rounds() + c.Discarded()
 		p.Total += c.Rounds() + c.Discarded() + left[i]
 		p.Remaining += each * time.Duration(left[i])
+		if !c.Paths[0].JobQueued { // otherwise the next comparison takes its place
+			planned += r.testbed.plan.Rounds
+		}
 	}
+	p.Added = max(0, p.Total-planned)
 	return p
 }

@@ -22,7 +22,7 @@ const (
 
 // drainMargin is how long driver stalls are retained past an operation's deadline, so that
 // its sample can still be matched against them.
-const drainMargin = 5 * time.Second
+const drainMargin = 10 * time.Second
 
 // driver holds the state of one run.
 type driver struct {

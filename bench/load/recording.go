@@ -9,7 +9,7 @@ import (
 
 // Interval holds the results of one job's operations that completed in one second of the measured window, or in
 // its final fraction of a second. The last interval also has the operations that were in flight when the window
-// ended. If several jobs share a window of less than five seconds, each job gets a single Interval for all of
+// ended. If several jobs share a window of less than ten seconds, each job gets a single Interval for all of
 // it.
 type Interval struct {
 	Job           int                          // index in the jobs of Interleave

@@ -2,7 +2,6 @@ package analysis
 
 import (
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -47,14 +46,15 @@ func TestQueued(t *testing.T) {
 			t.Fatal(err)
 		}
 		costs, problems := r.Paths[1].Cost, Problems(r.Paths)
-		if (costs[results.SpanJob] == nil) != c.withheld || strings.Contains(problems, "too busy") != c.withheld {
-			t.Errorf("%s: job costs %v and problems %q, want withheld = %v", name, costs[results.SpanJob], problems, c.withheld)
+		queued := problems != nil && problems[0].Kind == NoHeadroom
+		if (costs[results.SpanJob] == nil) != c.withheld || queued != c.withheld {
+			t.Errorf("%s: job costs %v and problems %v, want withheld = %v", name, costs[results.SpanJob], problems, c.withheld)
 		}
 		if costs[results.SpanAcquire] == nil {
 			t.Errorf("%s: the acquire has no cost", name)
 		}
-		checks := CheckSLO(r, results.SLO{Span: results.SpanJob, Percentile: results.P50, LimitNS: int64(time.Second)})
-		if slices.ContainsFunc(checks, func(c SLOCheck) bool { return c.Outcome != SLOMet }) != c.withheld {
+		checks := CheckSLOs(r, []results.SLO{{Span: results.SpanJob, Percentile: results.P50, LimitNS: 1e9}})
+		if slices.ContainsFunc(checks, func(c results.SLOCheck) bool { return c.Outcome != results.SLOMet }) != c.withheld {
 			t.Errorf("%s: SLO checks %v, want one that is not met = %v", name, checks, c.withheld)
 		}
 	}
@@ -72,16 +72,18 @@ func TestNearLimit(t *testing.T) {
 }
 
 func TestCheckSLO_LoweredJob(t *testing.T) {
-	acquire, job := resultstest.Path("setnx", 100), resultstest.Path("setnx", 100)
+	acquire, job := steady("setnx", 100), steady("setnx", 100)
 	acquire.Effect, job.RatePerS, job.JobOnly = results.EffectNone, 500, true
 	r := &results.Record{Plan: results.Plan{RatePerS: 1000}, Paths: []results.Path{acquire, job}}
 	if err := Summarize(r.Paths); err != nil {
 		t.Fatal(err)
 	}
-	for span, want := range map[results.SpanName]SLOOutcome{results.SpanAcquire: SLOMet, results.SpanJob: SLOUnknown} {
-		checks := CheckSLO(r, results.SLO{Span: span, Percentile: results.P99, LimitNS: int64(time.Second)})
+	for span, want := range map[results.SpanName]results.SLOOutcome{
+		results.SpanAcquire: results.SLOMet, results.SpanJob: results.SLOInconclusive,
+	} {
+		checks := CheckSLOs(r, []results.SLO{{Span: span, Percentile: results.P99, LimitNS: 1e9}})
 		if len(checks) != 1 || checks[0].Outcome != want {
-			t.Errorf("%s: got %v, want one check with outcome %d", span, checks, want)
+			t.Errorf("%s: got %v, want one check with outcome %s", span, checks, want)
 		}
 	}
 }

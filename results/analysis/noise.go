@@ -101,6 +101,11 @@ func Disturbance(run results.Run) results.Disturbance {
 	return ""
 }
 
+// Busy reports whether a run was disturbed by far more than the passing noise of an idle machine.
+func Busy(run results.Run) bool {
+	return Disturbance(run) != "" && noiseLevel(run.Noise) > 10*maxRoundNoise
+}
+
 // undisturbed returns a summarized copy of a summarized path, without the runs in which the machine was disturbed.
 func undisturbed(p results.Path) results.Path {
 	if p.Disturbed() {
@@ -216,6 +221,14 @@ func noiseLevels(n results.Noise) map[results.Disturbance]float64 {
 	}
 }
 
+// noiseLevel returns the sum of the noiseLevels that the servers cannot have caused.
+func noiseLevel(n results.Noise) (level float64) {
+	for _, part := range noiseLevels(unrelated(n)) {
+		level += part
+	}
+	return level
+}
+
 // writeRate returns the bytes per second that were written for other processes.
 func writeRate(n results.Noise) float64 {
 	return float64(n.OtherWritesBytes) / time.Duration(max(n.WindowNS, 1)).Seconds()
@@ -254,14 +267,10 @@ func explainedDelay(n results.Noise, metric results.SpanName) int64 {
 // noiseDelay returns the longest delay of a span that a run's noise can have caused, in nanoseconds. It is 0 if the
 // machine was not disturbed.
 func noiseDelay(run results.Run, span results.SpanName) int64 {
-	noise, level := unrelated(run.Noise), 0.0
-	for _, part := range noiseLevels(noise) {
-		level += part
-	}
-	if run.Disturbance == "" && level <= maxRoundNoise {
+	if run.Disturbance == "" && noiseLevel(run.Noise) <= maxRoundNoise {
 		return 0
 	}
-	return explainedDelay(noise, span)
+	return explainedDelay(unrelated(run.Noise), span)
 }
 
 // excused reports whether a run's noise can explain that operations failed or fell behind in a span. Noise only

@@ -9,9 +9,9 @@ FIX     = conditional:provider-key=yes
 
 ##@ These measure times, so the machine must be idle
 
-charge: ## the cost of the four default paths, on the networks of make plots (2 min)
+charge: ## the cost of the four default paths, as with make plots LONG=1 (20 min)
 	$(MEASURE) charge run --env process --client-rtt 1ms,0 --replica-rtt 1ms,0 --ledger-rtt 1ms,0 --ledger-sync \
-		--rounds 8 --duration 400ms
+		--rounds 24 --duration 1800ms,job=1s
 
 remedies: ## the cost of claims and idempotency keys (3 min)
 	$(MEASURE) remedies run --env process --client-rtt 1ms --replica-rtt 1ms --ledger-rtt 1ms --ledger-sync \

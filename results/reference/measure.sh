@@ -59,6 +59,9 @@ publish() {
 		# An argument may be a file in the user's home directory, whose name should not be published.
 		sed "s|=$HOME/|=~/|" "$file" >"results/reference/$dir/${file##*/}"
 	done
+	# Nobody reads the rounds of a run by eye, and their indentation would be a third of the file.
+	file=results/reference/$dir/run.json
+	[ ! -f "$file" ] || printf '%s\n' "$(sed 's/^ *//' "$file" | tr -d '\n')" >"$file"
 	rm -f "plots/reference/$dir"/*.svg
 	for file in "$run"/*.svg; do
 		git grep -qF "plots/reference/$dir/${file##*/}" -- '*.md' || continue

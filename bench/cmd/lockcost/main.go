@@ -123,14 +123,14 @@ A job takes a lock, pays for an order and records the charge in a SQL database, 
 is the ledger's check against a second charge. A path is a lock together with a guard.
 
 Exit status: 0 success; 1 failure; 2 usage error; 3 a result is missing or inconclusive, or the
-system was saturated; 4 wrong data, a lost lock or a missed SLO; 130 interrupted.`,
-		Example: `  lockcost review --lock redisson       # what should our service change, and what will it cost?
-  lockcost check --config lockcost.yaml # can our own code do it twice?
-  lockcost run                          # what does each remedy cost?
+system was overloaded; 4 wrong data, a lost lock or a missed SLO; 130 interrupted.`,
+		Example: `  lockcost run                          # what does each remedy cost at 1000 acquires a second?
   lockcost run --redis 10.0.0.5:6379    # ... on your own Redis?
+  lockcost sweep --slo p99=5ms          # how much load can it take?
   lockcost failover --quick             # what goes wrong when the primary dies?
   lockcost drill --redis 10.0.0.5:6379  # does your own Redis lose locks in a failover?
-  lockcost sweep --slo p99=5ms          # how much load can it take?`,
+  lockcost review --lock redisson       # what should our service change, and what will it cost?
+  lockcost check --config lockcost.yaml # can our own code do it twice?`,
 		Version:       cmp.Or(version, experiment.Revision()),
 		SilenceErrors: true,
 		SilenceUsage:  true,
@@ -160,12 +160,12 @@ system was saturated; 4 wrong data, a lost lock or a missed SLO; 130 interrupted
 	root.PersistentFlags().String("config", "", "YAML `file` of flag values; flags and environment variables override it")
 	root.PersistentFlags().Bool("help-all", false, "print this help with all flags")
 	root.AddCommand(
-		newReview(review.DefaultPlan()),
-		newCheck(),
 		newRun(),
 		newFailover(),
 		newDrill(),
 		newSweep(),
+		newReview(review.DefaultPlan()),
+		newCheck(),
 		newPlot(),
 		newMerge(),
 		newList(),

@@ -65,7 +65,7 @@ func (p *progress) show(now experiment.Progress) {
 	case now.Done == p.done || now.Done < now.Total && now.Done%max(1, now.Total/maxLines) != 0:
 		return
 	default:
-		line = fmt.Sprintf("%d of %d %s done", now.Done, now.Total, now.Unit)
+		line = fmt.Sprintf("%d of %d %s done%s", now.Done, now.Total, now.Unit, added(now))
 		if now.Last != "" {
 			line += ", last " + now.Last
 		}
@@ -86,7 +86,15 @@ func barLabel(now experiment.Progress) string {
 	if in := now.Interval; in != nil && in.P99 > 0 {
 		text += fmt.Sprintf(" (%s: acquire P99 %s)", in.Path, units.Duration(in.P99))
 	}
-	return text + timeLeft(now)
+	return text + added(now) + timeLeft(now)
+}
+
+// added explains a total that has grown, or returns "".
+func added(now experiment.Progress) string {
+	if now.Added <= 0 {
+		return ""
+	}
+	return fmt.Sprintf(" (%d added for a busy machine)", now.Added)
 }
 
 // timeLeft returns the estimated time to the end; "" if there is no estimate yet.

@@ -51,6 +51,6 @@ func checkSLOs(p *cost.Plan) error {
 // enforceSLOs returns an error with status 4 if a path missed an SLO, or else with status 3 if that is inconclusive for
 // any path.
 func enforceSLOs(record *results.Record) error {
-	verdicts := func(outcome results.SLOOutcome) string { return strings.Join(text.SLOVerdicts(record, outcome), "\n") }
-	return violation(verdicts(results.SLOMissed), inconclusive(verdicts(results.SLOInconclusive)))
+	verdicts := func(outcome results.SLOOutcome) string { return strings.Join(text.SLOVerdicts(record, outcome), " ") }
+	return cmp.Or(violation(verdicts(results.SLOMissed), nil), inconclusive(verdicts(results.SLOInconclusive)))
 }

@@ -12,6 +12,7 @@ type Progress struct {
 
 	Unit        string // what Done and Total count, such as "runs"; "" before the first measurement
 	Done, Total int
+	Added       int           // how many of Total were not planned, but are needed because the machine is busy
 	Last        string        // the most recently finished item, if any
 	Remaining   time.Duration // an estimate
 	Interval    *Interval     // the latest interval of a run in progress, or nil
