@@ -1,6 +1,8 @@
 package text
 
 import (
+	"cmp"
+	"fmt"
 	"strings"
 	"testing"
 
@@ -11,18 +13,21 @@ import (
 func TestREADME_CostTable(t *testing.T) {
 	record := resultstest.Reference[results.Record](t, "charge/run.json")
 	network := results.Tables(record.Paths)[0]
+	titles := map[string]string{
+		"setnx": "plain SETNX", "setnx-wait": "SETNX + `WAIT 1 100`", "fencing": "fencing token",
+		"idempotent": "idempotent insert",
+	}
 	var table string
 	for _, p := range network.Acquire.Subjects() {
-		acquire := p.Summary[results.SpanAcquire]
-		cells := []string{
-			Code(p.Name()), QuoteLatency(acquire[results.P50]).String(), QuoteLatency(acquire[results.P99]).String(), "", "", "",
-		}
+		var added, work string
 		if p.Cost != nil {
-			cells[3] = Bold(Cost(p.Cost[results.SpanAcquire][results.P99]))
-			cells[4] = Cost(network.Job.Find(p.Name()).Cost[results.SpanJob][results.P50])
-			cells[5] = Cost(network.Synced.Find(p.Name()).Cost[results.SpanJob][results.P50])
+			added = Bold(Cost(p.Cost[results.SpanAcquire][results.P99]))
+			extra := ExtraWork(*network.Job.Find(p.Name()), *network.Job.Baseline())
+			work = cmp.Or(strings.TrimPrefix(extra, "adds "), "no round trip or commit")
 		}
-		table += "| " + strings.Join(cells, " | ") + " |\n"
+		acquire := p.Summary[results.SpanAcquire]
+		table += fmt.Sprintf("| %s (%s) | %s | %s | %s | %s |\n", titles[p.Path], Code(p.Name()),
+			QuoteLatency(acquire[results.P50]), QuoteLatency(acquire[results.P99]), added, work)
 	}
 	resultstest.Table(t, "../../README.md", table)
 }

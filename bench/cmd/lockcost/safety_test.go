@@ -1,6 +1,7 @@
 package main
 
 import (
+	"fmt"
 	"math"
 	"slices"
 	"strings"
@@ -41,6 +42,23 @@ func TestREADME_SafetyMatrix(t *testing.T) {
 	}
 	_, want, _ := strings.Cut(page.String(), "\n\n") // without the heading
 	resultstest.Table(t, "../../../README.md", want)
+}
+
+func TestREADME_FailoverTime(t *testing.T) {
+	scenarios := must(store.Failovers.Load(referenceDir + "failover/quick"))(t).Scenarios
+	crash := scenarios[slices.IndexFunc(scenarios, func(s results.Scenario) bool {
+		return s.Scenario == "crash-steady" && s.Path == "setnx"
+	})]
+	readme := readDocs(t)["../../../README.md"]
+	for _, want := range []string{
+		fmt.Sprintf("failover took %.1f s", float64(crash.Times[results.FirstWrite].MedianNS)/1e9),
+		fmt.Sprintf("`down-after-milliseconds` at %d", crash.DownAfterNS/1e6),
+		fmt.Sprintf("no lock for %.1f s", float64(crash.Times[results.Outage].MedianNS)/1e9),
+	} {
+		if !strings.Contains(readme, want) {
+			t.Errorf("README does not say %q", want)
+		}
+	}
 }
 
 // README's recommendation passes every fault, and takes no more round trips or commits than a plain lock.
