@@ -2,114 +2,225 @@ package plots
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
+	"strings"
 
 	"lockcost/plots/internal/chart"
 	"lockcost/plots/text"
 	"lockcost/results"
 	"lockcost/results/analysis"
+	"lockcost/results/units"
 )
 
-// cost draws a panel for each table of the summary, with the P99s and what each path adds to them.
-func (s *runPlotter) cost() chart.Page {
-	var panels chart.Stack
-	for _, t := range results.Tables(s.record.Paths) {
-		panels = append(panels, s.costPanel(t))
+// A series is a percentile of one metric of the paths of a comparison. It has a bar in each row of a column.
+type series struct {
+	results.Comparison
+	metric results.SpanName
+	at     results.Percentile
+	tag    string
+}
+
+// tailOf returns the series at P99, or at P50 if the P99 says nothing about the paths.
+func tailOf(c results.Comparison, metric results.SpanName) series {
+	if c.LedgerSync || c.Paths[0].Disturbed() {
+		return series{c, metric, results.P50, ""}
 	}
-	title := "What each remedy adds to the latency of " + text.BaselineName(s.record)
-	page := s.page(title, "", panels)
-	page.Wide = s.hasJob()
-	note := "Gray bars are totals, and blue bars are what a remedy adds. A line is a 95 % confidence interval. " +
-		"\"Less than\" marks a difference that this run cannot tell from zero. ping sends a PING instead of taking a lock."
+	return series{c, metric, results.P99, ""}
+}
+
+func (v series) measured() bool {
+	return slices.ContainsFunc(v.Paths, func(p *results.Path) bool { return p.Measures(v.metric) })
+}
+
+func (v series) rate() string { return fmt.Sprintf("%s %ss/s", units.Rate(v.RatePerS), v.metric) }
+
+// cost draws a slide about the first network, and a second page if there are other networks or a job.
+func (s *runPlotter) cost() (all []chart.Page) {
+	var rest chart.Stack
+	for i, t := range results.Tables(s.record.Paths) {
+		network, paths := capitalize(text.Network(s.record.Plan, t.Job.Network)), rowPaths(t.Acquire, t.Job)
+		acquire, job := tailOf(t.Acquire, results.SpanAcquire), tailOf(t.Job, results.SpanJob)
+		body := s.rows(paths, paths.latency(acquire), paths.added(acquire), paths.jobMedian(t))
+		if i == 0 {
+			all = append(all, s.slide(s.finding(t), network, body))
+		} else {
+			rest = append(rest, chart.Titled{Title: network, Body: body})
+		}
+		if job.measured() && !job.LedgerSync {
+			body = s.rows(paths, paths.latency(job), paths.added(job))
+			rest = append(rest, chart.Titled{Title: network + ": the whole job", Body: body})
+		}
+	}
+	if rest != nil {
+		all = append(all, s.slide("Further latencies and costs, by network", "", rest))
+	}
+	return all
+}
+
+// slide returns a page that has its title above the body, and two lines below it.
+func (s *runPlotter) slide(title, network string, body chart.Body) chart.Page {
+	page := s.page(title, "", body)
+	servers, note := text.Headline(s.record), ""
 	if s.hasJob() {
-		note += " The job acquires the lock, charges an order in a SQL database (the ledger), and releases the lock."
+		note = "A job acquires the lock, charges an order in a SQL ledger, and unlocks."
 	}
-	if analysis.Problems(s.record.Paths) != nil {
-		note += " The summary of the run says why some results are inconclusive."
+	if network != "" && results.Tables(s.record.Paths)[0].Synced.Paths != nil {
+		servers = strings.Replace(servers, ", commits not synced", "", 1)
+		note += " Synced: each commit waits for the disk."
 	}
-	page.Notes = slices.Concat([]string{note}, page.Notes)
+	page.Slide, page.Caption, page.Notes = true, nil, []string{
+		text.JoinNonEmpty(" ", "Lines are 95 % confidence intervals.", cmp.Or(strings.Join(page.Notes, " "), note)),
+		text.JoinNonEmpty(" · ", network, servers),
+	}
 	return page
 }
 
-// A costColumn shows a percentile, or what a path adds to it.
-type costColumn struct {
-	metric results.SpanName
-	at     results.Percentile
-	added  bool
-}
-
-func (s *runPlotter) costColumns(t results.Table) []costColumn {
-	acquire, job, p50, p99 := results.SpanAcquire, results.SpanJob, results.P50, results.P99
-	switch {
-	case t.Job.LedgerSync:
-		return []costColumn{{job, p50, false}, {job, p50, true}}
-	case !s.hasJob():
-		return []costColumn{{acquire, p99, false}, {acquire, p99, true}, {acquire, p50, true}}
+// rows leaves out the empty columns. If all are empty, one stays to say why.
+func (s *runPlotter) rows(paths pathRows, columns ...chart.Column) chart.Rows {
+	body := chart.Rows{Columns: slices.DeleteFunc(slices.Clone(columns), chart.Column.Empty)}
+	if len(body.Columns) == 0 {
+		body.Columns = columns[:1]
 	}
-	return []costColumn{{acquire, p99, false}, {acquire, p99, true}, {job, p99, false}, {job, p99, true}, {job, p50, true}}
-}
-
-func (s *runPlotter) costPanel(t results.Table) chart.Titled {
-	var body chart.Rows
-	columns := s.costColumns(t)
-	for _, c := range columns {
-		column := chart.Column{Title: string(c.metric) + " " + c.at.Title()}
-		if c.added {
-			column.Title, column.Weight = "added to "+column.Title, 1.3
+	for _, p := range paths {
+		row := chart.Row{Name: p.Path, Detail: optionsOf(*p)}
+		if label := s.label(p); label != p.Name() {
+			row = chart.Row{Name: label, Detail: p.Name()}
 		}
-		body.Columns = append(body.Columns, column)
-	}
-	if t.Job.LedgerSync { // an empty column keeps the bars as short as in the other panels
-		body.Columns = append(body.Columns, chart.Column{Weight: 3.6})
-	}
-	for _, job := range t.Job.Paths {
-		row := rowOf(*job)
-		row.Placeholder = skipReason(*cmp.Or(t.Acquire.Find(job.Name()), job))
-		for _, c := range columns {
-			switch p := t.Of(c.metric).Find(job.Name()); {
-			case row.Placeholder != "":
-			case c.added:
-				row.Cells = append(row.Cells, costCell(t, p, c.metric, c.at))
-			default:
-				row.Cells = append(row.Cells, totalCell(p, c.metric, c.at))
-			}
+		if p.IsClient() {
+			row.Detail = text.JoinNonEmpty(", ", row.Detail, "includes IPC")
 		}
 		body.Rows = append(body.Rows, row)
 	}
-	return chart.Titled{Title: text.Heading(s.record.Plan, t), Body: body}
+	return body
 }
 
-// totalCell draws a percentile of a path, which may be nil.
-func totalCell(p *results.Path, metric results.SpanName, at results.Percentile) chart.Cell {
-	if p == nil || !p.Measures(metric) {
-		return chart.Cell{}
+// pathRows has the path of each row.
+type pathRows []*results.Path
+
+// rowPaths returns each path of the comparisons once. It leaves out the controls, unless there is nothing else.
+func rowPaths(all ...results.Comparison) pathRows {
+	var union results.Comparison
+	for _, c := range all {
+		for _, p := range c.Paths {
+			if union.Find(p.Name()) == nil {
+				union.Paths = append(union.Paths, p)
+			}
+		}
 	}
-	if w := warning(*p, metric); w != "" {
-		return chart.Cell{Text: w}
+	if union.Baseline() == nil {
+		return union.Paths
 	}
-	latency := p.Summary[metric][at]
-	label := text.QuoteLatency(latency).String()
-	return withInterval(chart.Cell{Text: label, Value: float64(latency.ValueNS), Fill: chart.LightGray}, latency.Interval)
+	return union.Subjects()
 }
 
-// withInterval adds an error bar to a cell, unless the interval is nil.
-func withInterval(cell chart.Cell, interval *results.Interval) chart.Cell {
+func (r pathRows) latency(v series) chart.Column {
+	return r.column(capitalize(string(v.metric))+" latency", series.total,
+		series{v.Comparison, v.metric, results.P50, "P50"}, series{v.Comparison, v.metric, results.P99, "P99"})
+}
+
+// added returns an empty column if the first series has no sound baseline.
+func (r pathRows) added(all ...series) chart.Column {
+	if base := all[0].Baseline(); base == nil || analysis.ProblemOf(*base, all[0].metric) != nil {
+		return chart.Column{}
+	}
+	return r.column(fmt.Sprintf("Added to the %s's %s", all[0].metric, all[0].at.Title()), series.added, all...)
+}
+
+// jobMedian shows what each path adds to the job's P50, or the P50 itself if no cost is known.
+func (r pathRows) jobMedian(t results.Table) chart.Column {
+	all := []series{{t.Job, results.SpanJob, results.P50, ""}}
+	if t.Synced.Paths != nil {
+		all[0].tag = "unsynced"
+		all = append(all, series{t.Synced, results.SpanJob, results.P50, "synced"})
+	}
+	if column := r.added(all...); !column.Empty() {
+		return column
+	}
+	return r.column("Job latency, P50", series.total, all...)
+}
+
+func (r pathRows) column(title string, draw func(series, *results.Path) chart.Bar, all ...series) chart.Column {
+	column := chart.Column{Title: title, Detail: "at " + all[0].rate(), Cells: make([][]chart.Bar, len(r))}
+	for _, v := range all {
+		if v.RatePerS != all[0].RatePerS {
+			column.Detail += fmt.Sprintf(", %s at %s/s", v.tag, units.Rate(v.RatePerS))
+		}
+		for i, row := range r {
+			bar := chart.Bar{Text: "not measured"}
+			if p := v.Find(row.Name()); p != nil && p.Measures(v.metric) {
+				bar = draw(v, p)
+				if failed := analysis.FailedRatio(*p, v.metric); failed > 0 {
+					bar.Note = text.JoinNonEmpty(", ", bar.Note, units.Percent(failed)+" failed")
+				}
+			} else if v.metric == results.SpanAcquire && row.Lockless() {
+				bar.Text = "takes no lock"
+			}
+			bar.Tag = v.tag
+			column.Cells[i] = append(column.Cells[i], bar)
+		}
+	}
+	return column
+}
+
+// total draws the percentile of a path.
+func (v series) total(p *results.Path) chart.Bar {
+	latency, problem := p.Summary[v.metric][v.at], analysis.ProblemOf(*p, v.metric)
+	bar := barOf(text.QuoteLatency(latency), latency.ValueNS, latency.Interval)
+	switch {
+	case problem != nil:
+		return chart.Bar{Text: bar.Text, Note: text.ProblemWord(problem), Worst: problem.IsResult()}
+	case v.at.InTail() && p.Disturbed(): // a bar would compare the machine's pauses, and dwarf the P50s
+		return chart.Bar{Text: bar.Text, Note: "machine disturbed"}
+	case v.at.InTail():
+		bar.Fill = chart.Gray
+	default:
+		bar.Fill = chart.LightGray
+	}
+	return bar
+}
+
+// added draws what a path adds to the percentile. A cost that is not resolved is not filled, because the lengths of
+// such bars would rank the paths by chance.
+func (v series) added(p *results.Path) chart.Bar {
+	if p == v.Baseline() {
+		if analysis.ProblemOf(*p, v.metric) != nil {
+			return v.total(p)
+		}
+		return chart.Bar{Text: "baseline: " + v.total(p).Text}
+	}
+	quote, cost := text.QuoteAdded(v.Comparison, p, v.metric, v.at), p.Cost[v.metric][v.at]
+	switch {
+	case !v.known(p):
+		return chart.Bar{Text: quote.Value, Worst: analysis.ProblemOf(*p, v.metric).IsResult()}
+	case !cost.Resolved():
+		return barOf(quote, cost.BoundNS(), cost.Interval)
+	}
+	bar := barOf(quote, cost.DiffNS, cost.Interval)
+	if bar.Fill = chart.SkyBlue; v.LedgerSync {
+		bar.Fill = chart.Blue
+	}
+	if cost.DiffNS > 0 {
+		bar.Text = "+" + bar.Text
+	}
+	return bar
+}
+
+// known reports whether a path has a cost, or at least a bound for it.
+func (v series) known(p *results.Path) bool {
+	return p.Cost[v.metric][v.at].Interval != nil && text.Comparable(v.Comparison, p, v.metric)
+}
+
+// barOf returns a bar without a fill. The interval may be nil.
+func barOf(q text.Quote, ns int64, interval *results.Interval) chart.Bar {
+	bar := chart.Bar{Text: brief(q), Note: q.Interval, Value: float64(ns)}
 	if interval != nil {
-		cell.Low, cell.High = float64(interval.LowNS), float64(interval.HighNS)
+		bar.Low, bar.High = float64(interval.LowNS), float64(interval.HighNS)
 	}
-	return cell
+	return bar
 }
 
-// costCell draws what a path, which may be nil, adds to a percentile. A cost that is not resolved gets no bar,
-// because the lengths of such bars would rank the paths by chance.
-func costCell(t results.Table, p *results.Path, metric results.SpanName, at results.Percentile) chart.Cell {
-	if p == nil || p.Cost == nil || !p.Measures(metric) || !text.Comparable(t.Of(metric), p, metric) {
-		return chart.Cell{}
-	}
-	cost := p.Cost[metric][at]
-	cell := withInterval(chart.Cell{Text: text.Cost(cost)}, cost.Interval)
-	if cost.Resolved() {
-		cell.Value, cell.Fill, cell.Bold = float64(cost.DiffNS), chart.Blue, true
-	}
-	return cell
-}
+// brief returns a quote with its unit and without its interval.
+func brief(q text.Quote) string { return text.Quote{Value: q.Value}.String() }
+
+func capitalize(s string) string { return strings.ToUpper(s[:1]) + s[1:] }

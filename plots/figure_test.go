@@ -55,14 +55,7 @@ func manyPaths(t *testing.T) *results.Record {
 func TestFigures_LabelsAndLayout(t *testing.T) {
 	type draw = func(*testing.T) []figure
 	run := func(change func(*results.Record)) draw {
-		return func(t *testing.T) []figure {
-			record := load(t, "charge")
-			change(record)
-			if err := analysis.Summarize(record.Paths); err != nil {
-				t.Fatal(err)
-			}
-			return runFigures(record)
-		}
+		return func(t *testing.T) []figure { return runFigures(edited(t, change)) }
 	}
 	sweep := func(change func(*results.Capacity)) draw {
 		record := resultstest.Sweep()

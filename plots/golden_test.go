@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"lockcost/plots/internal/chart"
 	"lockcost/results/resultstest"
 )
 
@@ -14,23 +15,40 @@ const duration = `[\d.]+ [nµm]?s`
 
 var (
 	version  = regexp.MustCompile(`\b(Redis|Sentinel|MariaDB|PostgreSQL|etcd|ZooKeeper) \d+\.[^ ,]+`)
-	count    = regexp.MustCompile(`[\d,]+ (CPUs|operations|dial)\b`)
-	rate     = regexp.MustCompile(`^[\d,]+ (jobs|acquires)/s`)
+	count    = regexp.MustCompile(`[\d,]+ (CPUs|operations|dial|rounds)\b`)
+	rate     = regexp.MustCompile(`[\d,]+( jobs| acquires|)/s`)
 	quantity = regexp.MustCompile(`[-+−≤≥]?(` + duration + `|\d[\d.,]*)`)
+	quoted   = regexp.MustCompile(`(less than |[-−≤≥])?[\d.]+ ms( \(.*?\))?`)
 	// An axis tick, a value, an interval, a fitted line, or the time of an event.
 	measured = regexp.MustCompile(`^([-+−≤≥±×\d., ]|[nµm]?s|k?B|/s|to|less than|–|RTT|\(unconfirmed\))+$` +
 		`|^[a-z ]+ ` + duration + `$`)
 )
 
 // mask hides the numbers that change when a reference is measured again.
-func mask(text string, sweep bool) string {
+func mask(text string) string {
 	if measured.MatchString(text) {
 		return quantity.ReplaceAllString(text, "N")
 	}
-	if sweep { // a sweep finds its rates
-		text = rate.ReplaceAllString(text, "N $1/s")
-	}
+	text = rate.ReplaceAllString(text, "N$1/s") // a sweep finds its rates, and a run those of the job
 	return count.ReplaceAllString(version.ReplaceAllString(text, "$1 VERSION"), "N $1")
+}
+
+// outline returns the labels of bar charts without those of the bars, which depend on what a run has resolved.
+func outline(body chart.Body) (texts []string) {
+	switch b := body.(type) {
+	case chart.Stack:
+		for _, part := range b {
+			texts = slices.Concat(texts, []string{part.Title}, outline(part.Body))
+		}
+	case chart.Rows:
+		for _, row := range b.Rows {
+			texts = append(texts, strings.TrimSpace(row.Name+"  "+row.Detail))
+		}
+		for _, column := range b.Columns {
+			texts = append(texts, column.Title+" "+column.Detail)
+		}
+	}
+	return texts
 }
 
 // checkFigures checks the layout of the figures, and compares their names and distinct texts
@@ -45,9 +63,14 @@ func checkFigures(t *testing.T, name string, figures []figure) {
 		}
 		fmt.Fprintln(&got, f.name)
 		var seen []string
-		for _, text := range checkTexts(t, f.name, svg) {
-			text = mask(text, strings.HasPrefix(name, "sweep"))
-			if !slices.Contains(seen, text) {
+		texts := checkTexts(t, f.name, svg)
+		if f.Slide {
+			title := strings.TrimSpace(quoted.ReplaceAllString(f.Title, "N ms") + "  " + f.Warning)
+			texts = slices.Concat([]string{title}, outline(f.Body), f.Notes)
+		}
+		for _, text := range texts {
+			text = mask(text)
+			if !strings.HasPrefix(text, "P99.9") && !slices.Contains(seen, text) { // a longer run has more nines
 				seen = append(seen, text)
 				fmt.Fprintln(&got, "  "+text)
 			}

@@ -136,19 +136,6 @@ func JoinNonEmpty(sep string, texts ...string) string {
 // List formats names as "a, b or c".
 func List(names []string, conjunction string) string { return english.WordSeries(names, conjunction) }
 
-// Heading describes the rates and the network of a table, such as "1,000 jobs/s, loopback".
-func Heading(plan results.Plan, t results.Table) string {
-	if t.Acquire.Conditions == t.Job.Conditions || t.Acquire.Paths == nil {
-		return Conditions(plan, t.Job.Conditions)
-	}
-	acquires, then := " acquires/s", ""
-	if t.Acquire.Effect != results.EffectCharge {
-		acquires, then = " acquires/s without a job", "then "
-	}
-	return fmt.Sprintf("%s, %s%s jobs/s, %s",
-		units.Rate(t.Acquire.RatePerS)+acquires, then, units.Rate(t.Job.RatePerS), Network(plan, t.Job.Network))
-}
-
 // rowGroup is a part of a table below a heading. Each row begins with the name of a path.
 type rowGroup struct {
 	heading string

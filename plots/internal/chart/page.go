@@ -5,6 +5,7 @@ import (
 	"html"
 	"image/color"
 
+	"gonum.org/v1/plot/text"
 	"gonum.org/v1/plot/vg"
 	"gonum.org/v1/plot/vg/draw"
 	"gonum.org/v1/plot/vg/vgimg"
@@ -14,7 +15,7 @@ import (
 // Sizes of a page, in points. Its height depends on the content.
 const (
 	pageWidth  vg.Length = 576
-	wideWidth  vg.Length = 720
+	slideWidth vg.Length = 720
 	pageMargin vg.Length = 14
 	pageGap    vg.Length = 8 // above and below the body
 	bodyWidth            = pageWidth - 2*pageMargin
@@ -31,12 +32,12 @@ type Page struct {
 	Caption []string // paragraphs below the title
 	Notes   []string // paragraphs below the body
 	Body    Body
-	Wide    bool // for a body with many columns
+	Slide   bool // large type on a page of 16:9, which grows only if the body needs more height
 }
 
 func (p Page) width() vg.Length {
-	if p.Wide {
-		return wideWidth
+	if p.Slide {
+		return slideWidth
 	}
 	return pageWidth
 }
@@ -49,26 +50,49 @@ type Body interface {
 	draw(c draw.Canvas)
 }
 
+// fit sets paragraphs in a style. On a slide, it enlarges them up to a size, as far as they stay within two lines.
+func (p Page) fit(style text.Style, size vg.Length, paragraphs ...string) block {
+	for large := style; p.Slide && size > style.Font.Size; size -= 0.5 {
+		large.Font.Size = size
+		if b := (block{}).add(large, p.bodyWidth(), paragraphs...); len(b.lines) <= 2 {
+			return b
+		}
+	}
+	return block{}.add(style, p.bodyWidth(), paragraphs...)
+}
+
 func (p Page) header() block {
-	b := block{}.add(bold(textStyle(13.5, textColor)), p.bodyWidth(), p.Title)
+	b := p.fit(bold(textStyle(13.5, textColor)), 18, p.Title)
 	if p.Warning != "" {
 		b = b.add(bold(textStyle(8.5, Vermillion)), p.bodyWidth(), p.Warning)
 	}
 	return b.add(textStyle(8.5, mutedColor), p.bodyWidth(), p.Caption...)
 }
 
-func (p Page) footer() block { return block{}.add(textStyle(8, mutedColor), p.bodyWidth(), p.Notes...) }
+func (p Page) footer() block { return p.fit(textStyle(8, mutedColor), 10, p.Notes...) }
+
+// frame returns the height of everything but the body.
+func (p Page) frame() vg.Length {
+	return 2*pageMargin + p.header().height + p.footer().height + 2*pageGap
+}
+
+func (p Page) bodyHeight() vg.Length {
+	if p.Slide {
+		return max(p.Body.height(), slideWidth*9/16-p.frame())
+	}
+	return p.Body.height()
+}
 
 // height returns whole points, so that the height in pixels is a whole number too.
 func (p Page) height() vg.Length {
-	return vg.Length(int(2*pageMargin + p.header().height + p.Body.height() + p.footer().height + 2*pageGap + 0.999))
+	return vg.Length(int(p.frame() + p.bodyHeight() + 0.999))
 }
 
 func (p Page) draw(c draw.Canvas) {
 	fill(c, color.White, c.Rectangle)
 	p.header().draw(c, pageMargin, c.Max.Y-pageMargin)
 	top := c.Max.Y - pageMargin - p.header().height - pageGap
-	c.Rectangle = box(pageMargin, top-p.Body.height(), pageMargin+p.bodyWidth(), top)
+	c.Rectangle = box(pageMargin, top-p.bodyHeight(), pageMargin+p.bodyWidth(), top)
 	p.Body.draw(c)
 	p.footer().draw(c, pageMargin, c.Min.Y-pageGap)
 }

@@ -55,6 +55,9 @@ func wrap(style text.Style, s string, width vg.Length) (lines []string) {
 		}
 		for style.Width(word) > width {
 			n := fitLen(style, word, width)
+			if hyphen := strings.LastIndex(word[:n], "-"); hyphen > n/2 {
+				n = hyphen + 1
+			}
 			lines = append(lines, word[:n])
 			word = word[n:]
 		}

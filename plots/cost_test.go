@@ -1,0 +1,147 @@
+package plots
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"lockcost/plots/internal/chart"
+	"lockcost/plots/text"
+	"lockcost/results"
+	"lockcost/results/analysis"
+	"lockcost/results/resultstest"
+)
+
+// edited returns the reference run after a change. It keeps only the first rounds, which are quick to summarize.
+func edited(t *testing.T, change func(*results.Record)) *results.Record {
+	t.Helper()
+	r := resultstest.Reference[results.Record](t, "charge/run.json")
+	r.Plan.Rounds = min(r.Plan.Rounds, 8)
+	for i, p := range r.Paths {
+		r.Paths[i].Runs, r.Paths[i].Discarded = p.Runs[:min(len(p.Runs), r.Plan.Rounds)], nil
+	}
+	change(r)
+	if err := analysis.Summarize(r.Paths); err != nil {
+		t.Fatal(err)
+	}
+	return r
+}
+
+// eachRun returns a change to every run of the paths whose names begin with a prefix.
+func eachRun(prefix string, change func(*results.Run)) func(*results.Record) {
+	return func(r *results.Record) {
+		for _, p := range r.Paths {
+			for i := range p.Runs {
+				if strings.HasPrefix(p.Path, prefix) {
+					change(&p.Runs[i])
+				}
+			}
+		}
+	}
+}
+
+func disturb(run *results.Run) { run.Disturbance = "steal" }
+
+// timeOut lets every WAIT time out, so that no lock is granted.
+func timeOut(run *results.Run) { *run = resultstest.WithWaitTimeouts(400, run.Round) }
+
+func saturate(run *results.Run) {
+	slow := resultstest.Run(run.Round, slices.Repeat([]int64{300e6, 400e6, 900e6}, 150)...)
+	run.Spans, run.Noise = slow.Spans, slow.Noise
+	run.Verdict, run.AcquireVerdict = results.Saturated, results.Saturated
+	run.Reasons = []results.Reason{results.ReasonPoolTooSmall}
+	run.AcquireReasons = run.Reasons
+}
+
+func tenPaths(r *results.Record) {
+	for _, p := range r.Paths {
+		if name := p.Path; !p.Control && name != "setnx" {
+			for i := range 2 {
+				p.Path = fmt.Sprintf("%s-of-the-payment-service-v%d", name, i+1)
+				p.Options = map[string]string{"pool": "128", "round-trips": "2"}
+				r.Paths = append(r.Paths, p)
+			}
+		}
+	}
+}
+
+func TestCost_TitleAndPanels(t *testing.T) {
+	keep := func(is func(results.Path) bool) func(*results.Record) {
+		return func(r *results.Record) {
+			r.Paths = slices.DeleteFunc(r.Paths, func(p results.Path) bool { return !is(p) })
+		}
+	}
+	firstNetwork := keep(func(p results.Path) bool { return p.ClientRTTNS > 0 })
+	wait := results.Tables(edited(t, firstNetwork).Paths)[0].Acquire.Find("setnx-wait").Cost[results.SpanAcquire]
+	p50, p99 := brief(text.QuoteCost(wait[results.P50])), brief(text.QuoteCost(wait[results.P99]))
+	for name, c := range map[string]struct {
+		change        func(*results.Record)
+		title         string
+		panels, worst int
+	}{
+		"quiet":     {func(*results.Record) {}, "1,000 acquires/s and 1 ms RTT, SETNX + WAIT 1 100 adds " + p99, 3, 0},
+		"disturbed": {eachRun("", disturb), "adds " + p50 + " to the lock's P50", 3, 0},
+		"saturated": {eachRun("setnx-wait", saturate), "WAIT 1 100 is overloaded; fencing token adds", 3, 5},
+		"baseline":  {eachRun("setnx", saturate), "2 paths are overloaded", 2, 8},
+		"failing":   {eachRun("setnx-wait", timeOut), "WAIT 1 100 is failing", 3, 5},
+		"ten-paths": {tenPaths, "the costliest of 9 alternatives adds " + p99, 3, 0},
+		"one-path":  {keep(func(p results.Path) bool { return p.Path == "setnx" }), "P99 of plain SETNX is", 2, 0},
+		"control":   {keep(func(p results.Path) bool { return p.Control }), "P99 of ping is", 2, 0},
+		"no-ledger": {keep(func(p results.Path) bool { return p.Effect == results.EffectNone }), "adds " + p99, 2, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			record := edited(t, func(r *results.Record) {
+				firstNetwork(r)
+				c.change(r)
+			})
+			slide := (&runPlotter{record: record}).cost()[0]
+			svg, err := slide.SVG()
+			if err != nil {
+				t.Fatal(err)
+			}
+			checkTexts(t, name, svg)
+			columns, worst := slide.Body.(chart.Rows).Columns, 0
+			for _, column := range columns {
+				worst += len(slices.DeleteFunc(slices.Concat(column.Cells...), func(b chart.Bar) bool { return !b.Worst }))
+			}
+			if !strings.Contains(slide.Title, c.title) || len(columns) != c.panels || worst != c.worst {
+				t.Errorf("got %q, %d panels and %d worst bars; want %q, %d and %d",
+					slide.Title, len(columns), worst, c.title, c.panels, c.worst)
+			}
+		})
+	}
+}
+
+func TestCost_PanelsHaveTheirOwnRates(t *testing.T) {
+	record := edited(t, func(r *results.Record) {
+		for i, p := range r.Paths {
+			if p.LedgerSync {
+				r.Paths[i].RatePerS = 70
+			} else if p.JobOnly && !p.JobQueued {
+				r.Paths[i].RatePerS = 300
+			}
+		}
+	})
+	var got []string
+	for _, column := range (&runPlotter{record: record}).cost()[0].Body.(chart.Rows).Columns {
+		got = append(got, column.Detail)
+	}
+	want := []string{"at 1,000 acquires/s", "at 1,000 acquires/s", "at 300 jobs/s, synced at 70/s"}
+	if !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestRunFigures_PathWithoutGrants(t *testing.T) {
+	for _, f := range runFigures(edited(t, eachRun("setnx-wait", timeOut))) {
+		want := "FAILING"
+		if f.Slide {
+			want = "100 % failed"
+		}
+		if svg, err := f.SVG(); err != nil || !strings.Contains(string(svg), want) {
+			t.Errorf("%s lacks %q (error %v)", f.name, want, err)
+		}
+	}
+}

@@ -1,0 +1,102 @@
+package plots
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"lockcost/plots/text"
+	"lockcost/results"
+	"lockcost/results/analysis"
+	"lockcost/results/units"
+)
+
+// maxClause is the length in bytes beyond which a title counts paths instead of listing them.
+const maxClause = 150
+
+// label names a default path for a reader who does not know lockcost. Other paths keep their names, as do those with
+// options, which may change what they send.
+func (s *runPlotter) label(p *results.Path) string {
+	return cmp.Or(map[string]string{
+		"setnx":      "plain SETNX",
+		"setnx-wait": fmt.Sprintf("SETNX + WAIT %d %d", s.record.Plan.WaitReplicas, s.record.Plan.WaitTimeoutNS/1e6),
+		"fencing":    "fencing token",
+		"idempotent": "idempotent insert",
+	}[p.Name()], p.Name())
+}
+
+// finding says in a sentence which paths of a table did not keep up, and what the others cost.
+func (s *runPlotter) finding(t results.Table) string {
+	v, job := tailOf(t.Acquire, results.SpanAcquire), tailOf(t.Job, results.SpanJob)
+	if !rowPaths(t.Acquire)[0].Measures(v.metric) {
+		v = job
+	}
+	where := "At " + v.rate()
+	if n := v.Network; s.record.Plan.Env != "external" && n.ClientRTTNS > 0 && n.ClientRTTNS == n.ReplicaRTTNS {
+		where += fmt.Sprintf(" and %g ms RTT", float64(n.ClientRTTNS)/1e6)
+	}
+	if v.Paths[0].Disturbed() {
+		where += " on a disturbed machine"
+	}
+	overloads, late := s.overloads(v), ""
+	if inJob := s.overloads(job); overloads == "" && inJob != "" {
+		late = inJob + " at " + job.rate()
+	}
+	return where + ", " + cmp.Or(text.JoinNonEmpty("; ", overloads, s.costs(v), late), "the comparison is inconclusive")
+}
+
+// overloads returns a clause about the paths that are overloaded or failing, or "".
+func (s *runPlotter) overloads(v series) string {
+	var clauses []string
+	for _, p := range v.Subjects() {
+		if problem := analysis.ProblemOf(*p, v.metric); p.Measures(v.metric) && problem.IsResult() {
+			clauses = append(clauses, s.label(p)+" is "+text.ProblemWord(problem))
+		}
+	}
+	if len(clauses) > 1 && len(text.List(clauses, "and")) > maxClause/3 {
+		return units.Count(len(clauses), "path") + " are overloaded or failing"
+	}
+	return text.List(clauses, "and")
+}
+
+// costs returns a clause about the known costs. Without any, it gives the first path's latency, or else "".
+func (s *runPlotter) costs(v series) string {
+	paths := rowPaths(v.Comparison)
+	base, what := paths[0], "the lock's "+v.at.Title()
+	if v.metric == results.SpanJob {
+		what = "the job's " + v.at.Title()
+	}
+	if !base.Measures(v.metric) || analysis.ProblemOf(*base, v.metric) != nil {
+		return ""
+	}
+	var clauses []string
+	var costs []results.Cost
+	for _, p := range paths[1:] {
+		if cost := p.Cost[v.metric][v.at]; v.known(p) {
+			clause := s.label(p) + " " + brief(text.QuoteCost(cost))
+			if costs == nil {
+				clause = s.label(p) + " adds " + brief(text.QuoteCost(cost)) + " to " + what
+			}
+			clauses, costs = append(clauses, clause), append(costs, cost)
+		}
+	}
+	switch list := strings.Join(clauses, ", "); {
+	case costs == nil:
+		return fmt.Sprintf("the %s of %s is %s",
+			v.at.Title(), s.label(base), text.QuoteLatency(base.Summary[v.metric][v.at]))
+	case len(costs) == 1 || len(list) <= maxClause:
+		return list
+	}
+	highest := slices.MaxFunc(costs, func(a, b results.Cost) int { return cmp.Compare(quotedNS(a), quotedNS(b)) })
+	return fmt.Sprintf("the costliest of %d alternatives adds %s to %s", len(costs),
+		brief(text.QuoteCost(highest)), what)
+}
+
+// quotedNS returns the number that text.QuoteCost gives for a cost that has an interval.
+func quotedNS(c results.Cost) int64 {
+	if c.Resolved() {
+		return c.DiffNS
+	}
+	return c.BoundNS()
+}

@@ -1,0 +1,126 @@
+package chart
+
+import (
+	"fmt"
+	"image/color"
+	"strings"
+
+	"gonum.org/v1/plot/text"
+	"gonum.org/v1/plot/vg"
+	"gonum.org/v1/plot/vg/draw"
+)
+
+// Bar is one result in a Column. All durations are in nanoseconds.
+type Bar struct {
+	Tag        string      // in front of the bar, to tell it from the others in its row
+	Text, Note string      // at the end of the bar; the note is smaller and below the text
+	Value      float64     // the end of the bar, which begins at zero
+	Fill       color.Color // nil to draw only the text and the error bar
+	Low, High  float64     // the ends of an error bar, which is drawn if they differ
+	Worst      bool        // draw an arrow that is longer than every bar, instead of a Value
+}
+
+func heightOf(bars ...Bar) (height vg.Length) {
+	for _, b := range bars {
+		height += rowFont + 3
+		if b.Note != "" {
+			height += detailFont
+		}
+	}
+	return height
+}
+
+func (b Bar) styles() (label, note text.Style) {
+	label, note = textStyle(rowFont-1, textColor), textStyle(detailFont-1, mutedColor)
+	if b.Fill != nil || b.Worst {
+		label = bold(textStyle(rowFont, textColor))
+	}
+	if b.Worst {
+		label.Color, note.Color = color.White, color.White
+	}
+	return label, note
+}
+
+func (b Bar) draw(c draw.Canvas, s barScale, y vg.Length) {
+	switch half, tip := heightOf(b)/2-0.5, s.area.Max.X; {
+	case b.Worst:
+		c.FillPolygon(Vermillion, []vg.Point{
+			{X: s.x(0), Y: y - half}, {X: tip - 8, Y: y - half}, {X: tip, Y: y},
+			{X: tip - 8, Y: y + half}, {X: s.x(0), Y: y + half},
+		})
+	case b.Fill != nil:
+		fill(c, b.Fill, box(s.x(min(0, b.Value)), y-0.55*rowFont, s.x(max(0, b.Value)), y+0.55*rowFont))
+	}
+	if b.Low != b.High {
+		line := Stroke(0.9, textColor)
+		c.StrokeLine2(line, s.x(b.Low), y, s.x(b.High), y)
+		for _, end := range []float64{b.Low, b.High} {
+			if s.lo <= end && end <= s.hi { // an end that is cut off has no cap
+				c.StrokeLine2(line, s.x(end), y-3, s.x(end), y+3)
+			}
+		}
+	}
+	label, note := b.styles()
+	x := s.x(max(0, b.Value, b.High)) + 4
+	if b.Note != "" {
+		y += detailFont / 2
+	}
+	drawTextCentered(c, label, x, y, b.Text)
+	drawTextCentered(c, note, x, y-rowFont+1, truncate(note, b.Note, s.area.Max.X-x+1))
+}
+
+// barScale is the linear axis of a Column.
+type barScale struct {
+	area   vg.Rectangle
+	lo, hi float64
+	length vg.Length // from lo to hi
+}
+
+// scaleOf returns the largest scale at which all bars fit into an area with their texts. It cuts error bars off at
+// twice the longest bar, so that one wide interval does not shrink the bars to nothing.
+func scaleOf(bars []Bar, area vg.Rectangle) barScale {
+	s, longest := barScale{area: area, length: area.Size().X}, 0.0
+	for _, b := range bars {
+		s.lo, s.hi, longest = min(s.lo, b.Value, b.Low), max(s.hi, b.Value, b.High), max(longest, b.Value, -b.Value)
+	}
+	s.lo, s.hi = max(s.lo, -2*longest), min(s.hi, 2*longest)
+	for _, b := range bars {
+		label, note := b.styles()
+		room := max(area.Size().X-max(label.Width(b.Text), note.Width(b.Note))-4, 10)
+		if end := s.x(max(0, b.Value, b.High)) - area.Min.X; end > room {
+			s.length *= room / end
+		}
+	}
+	return s
+}
+
+func (s barScale) x(ns float64) vg.Length {
+	return s.area.Min.X + s.length*vg.Length((min(max(ns, s.lo), s.hi)-s.lo)/max(s.hi-s.lo, 1))
+}
+
+// draw draws the axis, without a grid, which would cross the texts.
+func (s barScale) draw(c draw.Canvas) {
+	line, y := Stroke(0.5, mutedColor), s.area.Min.Y
+	c.StrokeLine2(line, s.x(0), y, s.x(0), s.area.Max.Y)
+	if s.lo == s.hi {
+		return
+	}
+	c.StrokeLine2(line, s.x(s.lo), y, s.x(s.hi), y)
+	style := aligned(textStyle(detailFont-1, mutedColor), draw.XCenter)
+	var free vg.Length
+	for _, tick := range linearTicks(milliseconds)(s.lo, s.hi, max(3, int(s.length/40))) {
+		if x, half := s.x(tick.Value), style.Width(tick.Label)/2; tick.Label != "" && x-half > free {
+			c.StrokeLine2(line, x, y, x, y-3)
+			drawText(c, style, x, y-12, tick.Label)
+			free = x + half + 4
+		}
+	}
+}
+
+// milliseconds labels a tick in the unit of the bars' texts.
+func milliseconds(ns float64) string {
+	if ns == 0 {
+		return "0"
+	}
+	return strings.Replace(fmt.Sprintf("%.6g ms", ns/1e6), "-", "−", 1)
+}
