@@ -95,6 +95,8 @@ func (a Address) hint(class Class) string {
 	// MariaDB does not say whether the password was wrong or TLS is required.
 	case class == LoginFailed && a.Engine == MySQL && a.TLS == nil:
 		return ": check the credentials, and add ?tls=true if the server requires TLS"
+	case class == LoginFailed && a.Engine == MySQL && a.TLS.Certificates == nil:
+		return ": check the credentials, and add ssl-cert and ssl-key if the user needs a certificate"
 	case class == Denied && a.Engine == MySQL:
 		return ": grant CREATE, DROP, SELECT, INSERT and UPDATE on the database"
 	case class == Denied:

@@ -2,36 +2,20 @@ package database
 
 import (
 	"cmp"
-	"crypto/tls"
-	"crypto/x509"
 	"database/sql"
-	"fmt"
+	"errors"
+	"maps"
 	"net"
 	"net/url"
-	"os"
 	"strings"
 
 	"github.com/go-sql-driver/mysql"
 )
 
-// sslModes maps the ssl-mode of MySQL's own URLs to the driver's tls parameter.
-var sslModes = map[string]string{
-	"DISABLED": "false", "PREFERRED": "preferred", "REQUIRED": "skip-verify",
-	"VERIFY_CA": "true", "VERIFY_IDENTITY": "true",
-}
-
 func parseMySQLURL(u *url.URL) (Address, error) {
 	query, err := url.ParseQuery(u.RawQuery)
 	if err != nil || u.Hostname() == "" {
 		return Address{}, errMalformed
-	}
-	if query.Has("ssl-mode") {
-		mode, ok := sslModes[strings.ToUpper(query.Get("ssl-mode"))]
-		if !ok {
-			return Address{}, errParameter
-		}
-		query.Set("tls", mode)
-		query.Del("ssl-mode")
 	}
 	c := mysql.NewConfig()
 	c.Net = "tcp"
@@ -43,10 +27,10 @@ func parseMySQLURL(u *url.URL) (Address, error) {
 	query.Del("user") // the driver would send unknown parameters as SET statements
 	query.Del("password")
 	a, err := parseMySQL(c.FormatDSN() + "?" + query.Encode())
-	if err != nil {
+	if errors.Is(err, errMalformed) {
 		return Address{}, errParameter
 	}
-	return a, nil
+	return a, err
 }
 
 func parseMySQL(dsn string) (_ Address, err error) {
@@ -59,15 +43,22 @@ func parseMySQL(dsn string) (_ Address, err error) {
 	if err != nil || c.Net != "unix" && !strings.HasPrefix(c.Net, "tcp") {
 		return Address{}, errMalformed
 	}
-	a := Address{Engine: MySQL, Addr: c.Addr, Database: c.DBName, Connector: mysqlConnector{c}}
+	ssl := takeSSLOptions(c)
+	if err := ssl.apply(c); err != nil {
+		return Address{}, err
+	}
+	a := Address{Engine: MySQL, Addr: c.Addr, Database: c.DBName, Connector: mysqlConnector{c, ssl}}
 	if c.TLS != nil && !c.AllowFallbackToPlaintext {
 		a.TLS = c.TLS
-		a.VerifiesTLS = !c.TLS.InsecureSkipVerify
+		a.VerifiesTLS = !c.TLS.InsecureSkipVerify || c.TLS.VerifyConnection != nil
 	}
 	return a, nil
 }
 
-type mysqlConnector struct{ config *mysql.Config }
+type mysqlConnector struct {
+	config *mysql.Config
+	ssl    sslOptions
+}
 
 func (m mysqlConnector) Open(o Options) (*sql.DB, error) {
 	c := m.config.Clone()
@@ -94,22 +85,23 @@ func (m mysqlConnector) Open(o Options) (*sql.DB, error) {
 func (m mysqlConnector) Credentials() (user, password string) { return m.config.User, m.config.Passwd }
 
 func (m mysqlConnector) WithAddr(proxy string) string {
-	c := m.config.Clone()
+	c := m.withSSLOptions()
 	c.Net = "tcp"
 	c.Addr = proxy
 	return c.FormatDSN()
 }
 
 func (m mysqlConnector) WithCA(file string) (string, error) {
-	pem, err := os.ReadFile(file)
-	if err != nil {
-		return "", err
-	}
-	roots := x509.NewCertPool()
-	if !roots.AppendCertsFromPEM(pem) {
-		return "", fmt.Errorf("%s contains no PEM certificate", file)
-	}
+	c := m.withSSLOptions()
+	c.Params["ssl-ca"] = cmp.Or(c.Params["ssl-ca"], file)
+	_, err := parseMySQL(c.FormatDSN())
+	return c.FormatDSN(), err
+}
+
+// withSSLOptions returns a copy of the configuration whose DSN includes the TLS options.
+func (m mysqlConnector) withSSLOptions() *mysql.Config {
 	c := m.config.Clone()
-	c.TLSConfig = "ca:" + file // a DSN can only name an entry in the driver's registry
-	return c.FormatDSN(), mysql.RegisterTLSConfig(c.TLSConfig, &tls.Config{RootCAs: roots})
+	c.Params = maps.Clone(m.ssl)
+	maps.Copy(c.Params, m.config.Params)
+	return c
 }

@@ -87,7 +87,7 @@ func (p Backend) parse() (s *env.Stack, err error) {
 	s.Ledger = p.Ledger
 	if p.Ledger != "" {
 		address, err := database.Parse(p.Ledger)
-		// The ledger gets no client certificate, because a MariaDB without a CA disconnects a client
+		// The ledger does not get --tls-cert, because a MariaDB without a CA disconnects a client
 		// that presents one.
 		if err == nil && address.VerifiesTLS && p.TLS.CA != "" {
 			s.Ledger, err = address.WithCA(p.TLS.CA)
