@@ -43,6 +43,8 @@ type Service struct {
 	// file and the server's number, and the text of the configuration is in ConfigVariable. It must exec the
 	// server, or print the name of a missing program and exit with status 96.
 	Script string
+	// Inherits names the environment variables that a server process needs besides the usual ones, such as PATH.
+	Inherits []string
 	// QuitSignal is the signal on which a server exits at once and removes its shared
 	// memory, which would stay after SIGKILL. 0 if it has none.
 	QuitSignal syscall.Signal

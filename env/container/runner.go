@@ -194,7 +194,8 @@ func (u *runner) Log() string {
 
 // asNobody is a script that creates the directory $0, gives it to the user nobody, and runs its arguments as that
 // user. An image has either the GNU coreutils or BusyBox, and neither command stays between the engine and the server.
-const asNobody = `mkdir -p "$0" && chown nobody "$0" && cd "$0" || exit
+// At a restart, $0 could be a link that the server has left, so chown must not follow it.
+const asNobody = `mkdir -p "$0" && chown -h nobody "$0" && cd "$0" || exit
 PATH=$PATH:/usr/sbin
 if chroot --version >/dev/null 2>&1; then exec chroot --userspec=nobody --skip-chdir / "$@"; fi
 exec su -s /bin/sh -c 'exec "$0" "$@"' -- nobody "$@"`

@@ -1,6 +1,8 @@
 package external_test
 
 import (
+	"errors"
+	"fmt"
 	"net"
 	"os"
 	"path/filepath"
@@ -49,6 +51,47 @@ func TestLedger_TLS(t *testing.T) {
 		"does not support TLS")
 }
 
+// The server's certificate names no host, like the one that MySQL generates, and the user needs a certificate too.
+func TestLedger_MySQLClientOptions(t *testing.T) {
+	ca := processtest.NewAuthority(t, certExpiry())
+	another := processtest.NewAuthority(t, certExpiry())
+	cert, key := ca.Issue(t, certExpiry())
+	bin := processtest.PublicDir(t)
+	program, err := programs.Share(processtest.Program(t, programs.MySQLServer), bin)
+	script := fmt.Sprintf("#!/bin/sh\nexec %q \"$@\" --ssl-ca=%q --ssl-cert=%q --ssl-key=%q\n",
+		program, ca.File, cert, key)
+	if err := errors.Join(err, os.WriteFile(filepath.Join(bin, "mariadbd"), []byte(script), 0o755)); err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("PATH", bin+":"+os.Getenv("PATH"))
+	s := processtest.Start(t, env.Spec{Ledger: true})
+	if err := env.ExecLedger(t.Context(), s.Ledger,
+		"CREATE USER u IDENTIFIED BY 'p' REQUIRE X509", "GRANT ALL ON lockcost.* TO u"); err != nil {
+		t.Fatal(err)
+	}
+	url := "mysql://u:p@127.0.0.1:" + s.Variables()["LOCKCOST_LEDGER_PORT"] + "/lockcost?"
+	backend := func(query, ca string) external.Backend {
+		return external.Backend{Redis: s.Redis.Primary, Ledger: url + query, TLS: env.TLSOptions{CA: ca}}
+	}
+	cert, key = ca.Issue(t, certExpiry())
+	client := "ssl-cert=" + cert + "&ssl-key=" + key
+	for query, flag := range map[string]string{
+		"": "", "&ssl-mode=REQUIRED": "", "&ssl-ca=" + ca.File: "",
+		"&ssl-mode=VERIFY_CA": ca.File, "&ssl-mode=VERIFY_CA&ssl-ca=" + ca.File: another.File,
+	} {
+		envtest.Inspect(t, start(t, backend(client+query, flag), env.Spec{Ledger: true}))
+	}
+	for query, want := range map[string]string{
+		"ssl-ca=" + ca.File:                                    "ssl-cert",
+		client + "&ssl-ca=" + another.File:                     "unknown authority",
+		client + "&ssl-mode=VERIFY_CA":                         "certificate",
+		client + "&ssl-mode=VERIFY_IDENTITY&ssl-ca=" + ca.File: "does not verify",
+		client + "&tls=true&ssl-ca=" + ca.File:                 "does not verify",
+	} {
+		wantError(t, backend(query, ""), env.Spec{}, want)
+	}
+}
+
 // startLedger starts a MariaDB that needs no password, with an empty database.
 func startLedger(t *testing.T, args ...string) (addr string) {
 	t.Helper()
@@ -58,14 +101,12 @@ func startLedger(t *testing.T, args ...string) (addr string) {
 	}
 	addr = unusedAddr(t)
 	_, port, _ := net.SplitHostPort(addr)
-	cmd, options := processtest.Command(t, program, append([]string{
+	createDatabase := func(dir string) error { return os.Mkdir(filepath.Join(dir, "lockcost"), 0o755) }
+	cmd, options := processtest.Command(t, createDatabase, program, append([]string{
 		"--no-defaults", "--skip-grant-tables", "--bind-address=127.0.0.1", "--innodb-buffer-pool-size=16M",
 		"--port=" + port, "--socket=socket",
 	}, args...)...)
 	cmd.Args, cmd.Stderr = append(cmd.Args, "--datadir="+cmd.Dir), t.Output()
-	if err := os.Mkdir(filepath.Join(cmd.Dir, "lockcost"), 0o755); err != nil {
-		t.Fatal(err)
-	}
 	exited, err := child.Start(cmd, options)
 	if err != nil {
 		t.Fatal(err)

@@ -8,7 +8,9 @@ import (
 	"os/exec"
 	"os/user"
 	"path/filepath"
+	"slices"
 	"strconv"
+	"strings"
 	"syscall"
 
 	"lockcost/env"
@@ -39,10 +41,35 @@ func (h host) Prepare(inst *env.Instance, kind env.Kind, service *env.Service) (
 	if u.program, u.credential, err = DropRoot(u.program, h.stackDir, inst.Dir); err != nil {
 		return nil, err
 	}
-	if service != nil && service.Script == "" {
-		u.command[0], u.writeConfig = u.program, true
+	if service != nil {
+		u.variables = service.Inherits
+		if service.Script == "" {
+			u.command = append([]string{"/bin/sh", "-c", configScript, inst.File, u.program}, u.command[1:]...)
+		}
 	}
 	return u, nil
+}
+
+// configScript writes the configuration to the file $0 and runs its arguments. The server's user must be the one to
+// write it, because that user could have replaced the file with a link.
+const configScript = `set -eu
+umask 077
+printf '%s' "$LOCKCOST_SERVER_CONFIG" >"$0"
+unset LOCKCOST_SERVER_CONFIG
+exec "$@"`
+
+// Environ returns the variables of this process that any server needs, and those named in extra, in the form of
+// os.Environ. The others may hold secrets, and any local user can connect to a server.
+func Environ(extra ...string) []string {
+	// The library path is for a server that the user has built. A fetched server's launcher sets its own.
+	names := append([]string{"PATH", "LD_LIBRARY_PATH", "TMPDIR", "TZ", "LANG", "LC_ALL", "LC_CTYPE"}, extra...)
+	if os.Geteuid() != 0 {
+		names = append(names, "HOME") // for the shims of version managers
+	}
+	return slices.DeleteFunc(os.Environ(), func(variable string) bool {
+		name, _, _ := strings.Cut(variable, "=")
+		return !slices.Contains(names, name)
+	})
 }
 
 // Close implements assembly.Host. Servers write only to the stack directory.
@@ -50,14 +77,14 @@ func (host) Close() error { return nil }
 
 // runner is the process of one server.
 type runner struct {
-	inst        env.Instance
-	command     []string
-	program     string              // the executable that the command's script runs
-	writeConfig bool                // write the configuration to a file instead of passing it to a script
-	hasHelpers  bool                // its script runs other programs first, which must not outlive the driver either
-	credential  *syscall.Credential // nil for the current user
-	pin         []int
-	log         string // beside the server's directory, because some servers need an empty one
+	inst       env.Instance
+	command    []string
+	program    string              // the executable that the command's script runs
+	variables  []string            // see env.Service.Inherits
+	hasHelpers bool                // its script runs other programs first, which must not outlive the driver either
+	credential *syscall.Credential // nil for the current user
+	pin        []int
+	log        string // beside the server's directory, in which root must open nothing
 }
 
 func (u *runner) Start(_ context.Context, text string) (*assembly.Process, error) {
@@ -68,13 +95,7 @@ func (u *runner) Start(_ context.Context, text string) (*assembly.Process, error
 	defer log.Close()
 	cmd := exec.Command(u.command[0], u.command[1:]...)
 	cmd.Dir, cmd.Stdout, cmd.Stderr = u.inst.Dir, log, log
-	if u.writeConfig {
-		if err := os.WriteFile(u.inst.File, []byte(text), 0o644); err != nil { // its directory is private
-			return nil, err
-		}
-	} else {
-		cmd.Env = append(os.Environ(), env.ConfigVariable+"="+text, assembly.ProgramVariable+"="+u.program)
-	}
+	cmd.Env = append(Environ(u.variables...), env.ConfigVariable+"="+text, assembly.ProgramVariable+"="+u.program)
 	options := child.Options{CPUs: u.pin, NewGroup: true, KillGroup: u.hasHelpers, Credential: u.credential}
 	exited, err := child.Start(cmd, options)
 	if err != nil {
@@ -101,6 +122,7 @@ func (u *runner) Log() string {
 // DropRoot prepares for a server to run as the user nobody if this process is root, because any local user can
 // connect to the server. It gives that user dataDir, and returns a path at which that user can run the program, with
 // the credential to start it with. That path may be in sharedDir, which every user must be able to enter.
+// The caller must not open anything in dataDir afterwards. It may use os.RemoveAll, which follows no links.
 //
 // If this process is not root, DropRoot returns program and a nil credential.
 func DropRoot(program, sharedDir, dataDir string) (string, *syscall.Credential, error) {

@@ -55,13 +55,13 @@ func redisConfig(settings []string) string {
 // configFile is the name of a program's configuration in its working directory.
 const configFile = "server.conf"
 
-// Command returns the command of a server with an empty working directory, and the options with which to start it so
-// that it does not run as root.
-func Command(t testing.TB, program string, args ...string) (*exec.Cmd, child.Options) {
+// Command returns the command of a server, and the options with which to start it so that it does not run as root.
+// It calls fill with the empty working directory before it gives that to the server's user.
+func Command(t testing.TB, fill func(dir string) error, program string, args ...string) (*exec.Cmd, child.Options) {
 	t.Helper()
 	shared := PublicDir(t)
 	dir := filepath.Join(shared, "work")
-	if err := os.Mkdir(dir, 0o700); err != nil {
+	if err := errors.Join(os.Mkdir(dir, 0o700), fill(dir)); err != nil {
 		t.Fatal(err)
 	}
 	program, credential, err := process.DropRoot(program, shared, dir)
@@ -69,7 +69,7 @@ func Command(t testing.TB, program string, args ...string) (*exec.Cmd, child.Opt
 		t.Fatal(err)
 	}
 	cmd := exec.Command(program, args...)
-	cmd.Dir = dir
+	cmd.Dir, cmd.Env = dir, process.Environ()
 	return cmd, child.Options{NewGroup: true, Credential: credential}
 }
 
@@ -81,14 +81,13 @@ func serve(t testing.TB, program, config string, args ...string) string {
 	for range 5 { // another program may take the port before the server does
 		port := freePort(t)
 		addr := "127.0.0.1:" + port
-		cmd, options := Command(t, program, args...)
-		cmd.Stdout, cmd.Stderr = &log, &log
 		text := strings.NewReplacer(Port, port, OtherPort, freePort(t)).Replace(config)
-		file := filepath.Join(cmd.Dir, configFile)
-		// A Sentinel rewrites the file, and may run as another user.
-		if err := errors.Join(os.WriteFile(file, []byte(text), 0o600), os.Chmod(file, 0o666)); err != nil {
-			t.Fatal(err)
-		}
+		cmd, options := Command(t, func(dir string) error {
+			file := filepath.Join(dir, configFile)
+			// A Sentinel rewrites the file, and may run as another user.
+			return errors.Join(os.WriteFile(file, []byte(text), 0o600), os.Chmod(file, 0o666))
+		}, program, args...)
+		cmd.Stdout, cmd.Stderr = &log, &log
 		exited, err := child.Start(cmd, options)
 		if err != nil {
 			t.Fatal(err)

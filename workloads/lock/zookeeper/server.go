@@ -26,7 +26,8 @@ var script string
 var Servers = &env.Service{
 	Name: "zookeeper", Title: "ZooKeeper", Port: "2181", MaxNodes: 7,
 	PeerPorts: 2, PeerRoutes: true, // for the quorum and for elections
-	Program: program{}, Script: script,
+	Inherits: []string{"JAVA_HOME", "JAVA_TOOL_OPTIONS", "ZOOKEEPER_HOME"},
+	Program:  program{}, Script: script,
 	Image: "zookeeper:3.9", Volume: "/data",
 	// The RTT probe sends a ConnectRequest (length, version, last zxid, 30 s timeout, session
 	// ID, password length, password) and then pings (length, xid -2, type 11).
