@@ -124,6 +124,8 @@ type Environment struct {
 	// Plan.Replicas then counts the replicas of one shard.
 	ClusterShards int      `json:"cluster_shards,omitempty"`
 	Notes         []string `json:"notes,omitempty"` // caveats
+	// Reports holds what the user's servers said about themselves during a run or a sweep.
+	Reports ServerReports `json:"server_reports,omitempty"`
 	// Incidents lists the failovers of the ledger, a driver that has failed, and anything that could not be removed
 	// from the servers.
 	Incidents []string `json:"incidents,omitempty"`

@@ -31,6 +31,7 @@ type Testbed struct {
 	meter     *usage.Meter
 	primary   *monitor.Primary
 	anomalies []results.Anomaly
+	reports   results.ServerReports
 }
 
 // NewTestbed prepares the stack for the plan. It calls watch before steps that take long.
@@ -40,6 +41,7 @@ func NewTestbed(ctx context.Context, plan Plan, stack *env.Stack, watch func(ste
 	if err != nil {
 		return nil, err
 	}
+	t.reports = t.askServers(ctx).Reports()
 	watch("checking the servers and calibrating the driver")
 	if err := t.prepare(ctx, watch); err != nil {
 		return nil, errors.Join(err, t.Close(ctx))
@@ -239,6 +241,8 @@ func (t *Testbed) Measure(ctx context.Context, s Schedule, watch func(experiment
 	if err := data.Seed(ctx); err != nil {
 		return nil, err
 	}
+	before := t.askServers(ctx)
+	t.reports.Extend(before.Reports()...)
 	if data.Plan.Start, err = t.plan.Share.awaitStart(ctx); err != nil {
 		return nil, err
 	}
@@ -252,6 +256,7 @@ func (t *Testbed) Measure(ctx context.Context, s Schedule, watch func(experiment
 		sessions: open, namespace: t.namespace, data: data, logs: logs, watch: watch,
 	}
 	runs, err := m.run(ctx)
+	t.reports.Extend(t.askServers(ctx).Since(before)...)
 	t.anomalies = append(t.anomalies, m.anomalies...)
 	judged := t.Plan()
 	judged.RatePerS = s.RatePerS
@@ -262,11 +267,20 @@ func (t *Testbed) Measure(ctx context.Context, s Schedule, watch func(experiment
 	return runs, err
 }
 
-// Report appends the anomalies and incidents that Measure and Close have found since the last call to anomalies
-// and e.Incidents. It reports whether there were any.
+func (t *Testbed) askServers(ctx context.Context) monitor.Snapshot {
+	return monitor.Servers{
+		Stack: t.stack, Primary: t.primary, Tables: t.namespace.Tables,
+		WaitsForReplicas: slices.ContainsFunc(t.Paths, workloads.Path.WaitsForReplicas),
+	}.Ask(ctx)
+}
+
+// Report adds what Measure and Close have found since the last call to anomalies, e.Incidents and e.Reports. It
+// reports whether there were any anomalies or incidents.
 func (t *Testbed) Report(anomalies *[]results.Anomaly, e *results.Environment) (found bool) {
 	found = t.anomalies != nil || t.namespace.Incidents != nil
 	*anomalies, t.anomalies = append(*anomalies, t.anomalies...), nil
 	e.Incidents, t.namespace.Incidents = append(e.Incidents, t.namespace.Incidents...), nil
+	e.Reports.Extend(t.reports...)
+	t.reports = nil
 	return found
 }

@@ -37,7 +37,8 @@ func runHeader(r *results.Record) Section {
 	if drivers := plan.Distribution(); drivers != "" {
 		lead = append(lead, "Distributed: "+drivers)
 	}
-	lead = append(lead, JoinNonEmpty("; ", r.Environment.Topology, r.Environment.TLS, Durability(r.Plan, r.Paths)))
+	lead = append(lead, JoinNonEmpty("; ", r.Environment.Topology, r.Environment.TLS,
+		Durability(r.Plan, r.Environment, r.Paths)))
 	if r.Interrupted {
 		lead = append(lead, "INTERRUPTED: partial results.")
 	}
@@ -60,13 +61,13 @@ func contention(plan results.Plan) string {
 }
 
 // Durability describes the servers' fsync settings, or returns "" if they are unknown.
-func Durability(plan results.Plan, paths []results.Path) string {
+func Durability(plan results.Plan, e results.Environment, paths []results.Path) string {
 	var parts []string
 	if level := plan.Durability; level != "" {
 		parts = append(parts, "durability "+level)
 	}
 	if commits := ledgerCommits(paths); commits != "" {
-		parts = append(parts, "ledger commits "+commits)
+		parts = append(parts, JoinNonEmpty(", ", "ledger commits "+commits, commitWait(e)))
 	}
 	return strings.Join(parts, ", ")
 }

@@ -49,7 +49,7 @@ func Headline(r *results.Record) string {
 			if commits := ledgerCommits(r.Paths); commits != "" {
 				ledger += ", commits " + commits
 			}
-			parts = append(parts, ledger)
+			parts = append(parts, JoinNonEmpty(", ", ledger, commitWait(r.Environment)))
 		}
 		seen[role] = true
 	}

@@ -21,13 +21,13 @@ func WriteSweep(w io.Writer, c *results.Capacity) error {
 	}
 	header := Section{Lead: []string{
 		fmt.Sprintf("%s: capacity, %s arrivals%s", c.StartedAt.UTC().Format(timeLayout), c.Plan.Arrivals, contention(c.Plan)),
-		JoinNonEmpty("; ", c.Environment.Topology, c.Environment.TLS, Durability(c.Plan, paths)),
+		JoinNonEmpty("; ", c.Environment.Topology, c.Environment.TLS, Durability(c.Plan, c.Environment, paths)),
 	}}
 	if c.Interrupted {
 		header.Lead = append(header.Lead, "INTERRUPTED: partial results; the same command with --out resumes the sweep.")
 	}
 	sections := append([]Section{anomalySection(c.Anomalies, c.Environment), header}, LimitTables(c)...)
-	notes := Clients(c.Environment)
+	notes := append(serverNotes(c.Environment), Clients(c.Environment)...)
 	for _, problem := range SweepProblems(c) {
 		notes = append(notes, problem+".")
 	}

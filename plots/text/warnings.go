@@ -30,6 +30,7 @@ func Warnings(r *results.Record) []string {
 		errorNote(paths), abortedNote(r), failoverNote(r), lowerRate,
 		utilizationNote(r, paths), rttNote(paths), stalls, cmp.Or(Disturbed(r), Excluded(r)), discardedNote(r),
 		notRunNote(r.Plan), unavailableNote(r.Environment), releaseNote(r),
+		strings.Join(serverNotes(r.Environment), " "),
 	})
 }
 

@@ -85,12 +85,13 @@ func (d Drivers) mergePath(i int, merged *results.Record, dir string) (results.P
 	return path, nil
 }
 
-// environment returns the environment of the first driver, with the notes and incidents of all.
+// environment returns the environment of the first driver, with the notes, incidents and reports of all.
 func (d Drivers) environment() results.Environment {
 	e := d[0].Environment
-	e.Notes, e.Incidents = nil, nil
+	e.Notes, e.Incidents, e.Reports = nil, nil, nil
 	for _, r := range d {
 		e.Incidents = appendNew(e.Incidents, r.Environment.Incidents)
+		e.Reports.Merge(r.Environment.Reports...)
 		e.Notes = appendNew(e.Notes, r.Environment.Notes)
 	}
 	return e

@@ -290,6 +290,25 @@ func TestMerge_KeepsCompletedRounds(t *testing.T) {
 	}
 }
 
+func TestMerge_ServerReports(t *testing.T) {
+	load := fixture{t: t, start: time.Unix(1e9, 0), edit: func(number int, r *results.Record) {
+		report := results.ServerReport{Server: "primary", Forks: 1}
+		report.Replicas.Add(r.StartedAt, 1)
+		if number == 2 {
+			report.Replicas.Add(r.EndedAt, 0)
+		}
+		r.Environment.Reports.Extend(report)
+	}}
+	_, out := merge(t, load.write(3))
+	merged, err := store.Runs.Load(out)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := merged.Environment.Reports; len(got) != 1 || got[0].Forks != 1 || len(got[0].Replicas) != 2 {
+		t.Errorf("reports = %+v, want the one fork that all drivers saw, and the change that one saw", got)
+	}
+}
+
 func TestMerge_TruncatedLog(t *testing.T) {
 	load := fixture{t: t, start: time.Unix(1e9, 0)}
 	run := load.write(2)

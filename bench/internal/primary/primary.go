@@ -146,6 +146,20 @@ func (o *Observer) Poll(ctx context.Context) {
 	}
 }
 
+// Each calls f concurrently with the connection to each shard's last known primary, and waits for the calls.
+func (o *Observer) Each(f func(shard int, conn *redis.Client)) {
+	var wg sync.WaitGroup
+	for _, s := range o.shards {
+		wg.Go(func() {
+			s.observing.Lock()
+			conn := s.current.conn
+			s.observing.Unlock() // a slow f must not delay the news of a failover
+			f(s.index, conn)
+		})
+	}
+	wg.Wait()
+}
+
 // Run observes the primaries until ctx ends. A shard that stalls does not delay the others.
 func (o *Observer) Run(ctx context.Context) {
 	var wg sync.WaitGroup

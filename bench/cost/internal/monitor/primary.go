@@ -1,5 +1,5 @@
 // Package monitor watches the servers and the machine while a schedule runs: changes of the primary,
-// the RTTs of the proxies, the work of each operation, and the noise of the machine.
+// what the servers report, the RTTs of the proxies, the work of each operation, and the noise of the machine.
 package monitor
 
 import (
