@@ -80,6 +80,7 @@ func config(v env.Instance, c env.Ensemble) string {
 	f := strings.Builder{}
 	set := func(key string, value any) { fmt.Fprintf(&f, "%s: %v\n", key, value) }
 	set("data-dir", strconv.Quote(filepath.Join(v.Dir, "data")))
+	set("enable-grpc-gateway", "true") // with a configuration file, it is off by default in 3.4.16
 	set("listen-client-urls", "http://"+v.Addr)
 	set("listen-peer-urls", "http://"+v.Peers[0])
 	set("name", v.Name)
