@@ -5,28 +5,34 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"syscall"
 	"time"
 
+	"lockcost/env/connlimit"
 	"lockcost/env/database"
 )
 
-// Budget is the number of connections that lockcost's pools may open to a user's server. The zero
+// Budget is the number of connections that lockcost may open to a user's server. The zero
 // Budget has no limit, and is used for servers that lockcost started.
 type Budget struct {
 	Connections int           // 0 for no limit
 	Reason      string        // the limit, and how to raise it
 	RTT         time.Duration // round-trip time to the server
+	// Limiter enforces Connections on each server of the kind, also for connections that lockcost has given up.
+	Limiter *connlimit.Limiter `json:"-"`
 }
 
+// unpooled is the part of a Budget that the pools leave for monitors, audits and the like.
+const unpooled = 4
+
 // NewBudget returns the budget for a server with the connection limit l. By default that is a third of the free
-// connections, which leaves room even if one PostgreSQL is both the lock service and the ledger.
+// connections.
 //
 // If allowed (the value of --max-connections) is not 0, the budget is that number instead. It is lowered if
-// necessary to leave a fifth of the free connections unused, plus those that lockcost opens outside its pools.
+// necessary to leave a fifth of the free connections unused.
 func NewBudget(server string, l database.Limit, allowed int) Budget {
-	const unpooled = 4
 	free := l.Max - l.Used
-	most := max(free*4/5-unpooled, free/3, 1)
+	most := max(free*4/5, free/3, 1)
 	if l.Name == "" || allowed > 0 && allowed <= most {
 		return Budget{Connections: allowed, Reason: fmt.Sprintf("--max-connections is %d; raise it", allowed)}
 	}
@@ -47,7 +53,16 @@ func (b Budget) Merge(o Budget) Budget {
 	return o
 }
 
-// ErrBudget means that a load needs more connections than its Budget has.
+// Split returns one of n equal parts of b. users says who gets them, such as "drivers".
+func (b Budget) Split(n int, users string) Budget {
+	if n > 1 && b.Connections > 0 {
+		b.Reason = fmt.Sprintf("%d %s share %d, because %s", n, users, b.Connections, b.Reason)
+		b.Connections = max(b.Connections/n, 1)
+	}
+	return b
+}
+
+// ErrBudget means that a load needs more connections than its Budget has, or than this process can open.
 var ErrBudget = errors.New("too few connections")
 
 // Size divides the budget among the given number of pools and returns the size of each, which is at most want. If
@@ -56,11 +71,23 @@ func (b Budget) Size(pools, need, want int) (int, error) {
 	if b.Connections == 0 {
 		return want, nil
 	}
-	need = pools * min(need, want)
+	need = unpooled + pools*min(need, want)
 	if need > b.Connections {
 		return 0, fmt.Errorf("%w: the load needs %d and may open %d: %s", ErrBudget, need, b.Connections, b.Reason)
 	}
-	return min(want, b.Connections/pools), nil
+	return min(want, (b.Connections-unpooled)/pools), nil
+}
+
+// CheckOpenFiles returns an error that wraps ErrBudget unless this process may open n files for a load, in addition
+// to those that every run needs.
+func CheckOpenFiles(n int) error {
+	const reserve = 128 // for logs, pipes, timers, and connections outside the pools
+	var limit syscall.Rlimit
+	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil || uint64(n+reserve) <= limit.Cur {
+		return err
+	}
+	return fmt.Errorf("%w: this machine limits lockcost to %d open files, and it needs at least %d; raise ulimit -n",
+		ErrBudget, limit.Cur, n+reserve)
 }
 
 // MinRTT returns the shortest of a few pings, or 0 if one fails.

@@ -12,6 +12,8 @@ import (
 
 	"github.com/redis/go-redis/v9"
 	"github.com/redis/go-redis/v9/maintnotifications"
+
+	"lockcost/env/connlimit"
 )
 
 // adminTimeout bounds each dial and each reply of the clients below.
@@ -40,6 +42,8 @@ type Redis struct {
 	// if the Sentinels need none.
 	SentinelUsername string
 	SentinelPassword string
+	// Limiter limits the connections to each server and Sentinel, including one that a failover brings in.
+	Limiter *connlimit.Limiter `json:"-"`
 
 	// Unavailable lists the optional commands that an external primary lacks. The other Redis
 	// servers are assumed to lack them too.
@@ -98,7 +102,33 @@ func (r Redis) Options(addr string) *redis.Options {
 	if o.TLSConfig != nil && o.TLSConfig.ServerName == "" {
 		o.TLSConfig.ServerName, _, _ = net.SplitHostPort(addr)
 	}
+	o.Dialer = r.Dialer(o)
 	return o
+}
+
+// Dialer is like redis.NewDialer, but its connections count toward r.Limiter.
+func (r Redis) Dialer(o *redis.Options) connlimit.DialFunc {
+	if r.Limiter == nil {
+		return redis.NewDialer(o)
+	}
+	return func(ctx context.Context, network, addr string) (net.Conn, error) {
+		ctx, cancel := context.WithTimeout(ctx, o.DialTimeout)
+		defer cancel()
+		conn, err := r.Limiter.Dialer(addr, new(net.Dialer))(ctx, network, addr)
+		if err != nil || o.TLSConfig == nil {
+			return conn, err
+		}
+		config := o.TLSConfig.Clone()
+		if config.ServerName == "" {
+			config.ServerName, _, _ = net.SplitHostPort(addr)
+		}
+		encrypted := tls.Client(conn, config)
+		if err := encrypted.HandshakeContext(ctx); err != nil {
+			_ = conn.Close()
+			return nil, err
+		}
+		return encrypted, nil
+	}
 }
 
 // IsSocket reports whether the address of a Redis server is the path of a Unix socket.
@@ -106,7 +136,7 @@ func IsSocket(addr string) bool { return strings.HasPrefix(addr, "/") }
 
 // SentinelOptions is Options for one of the stack's Sentinels.
 func (r Redis) SentinelOptions(addr string) *redis.Options {
-	return Redis{Username: r.SentinelUsername, Password: r.SentinelPassword, TLS: r.TLS}.Options(addr)
+	return Redis{Username: r.SentinelUsername, Password: r.SentinelPassword, TLS: r.TLS, Limiter: r.Limiter}.Options(addr)
 }
 
 // DialAddr returns the address to dial for a server that announces itself as

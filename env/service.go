@@ -12,6 +12,7 @@ import (
 	"syscall"
 	"time"
 
+	"lockcost/env/connlimit"
 	"lockcost/env/database"
 	"lockcost/env/programs"
 )
@@ -125,6 +126,8 @@ type Member struct {
 
 // Access says how to reach a service.
 type Access struct {
+	Limiter *connlimit.Limiter `json:"-"` // see Budget; only for a service that has a Limit
+
 	Addrs              []string // host:port of each server
 	Username, Password string
 	TLS                *tls.Config // nil for none

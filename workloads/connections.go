@@ -3,7 +3,6 @@ package workloads
 import (
 	"context"
 	"errors"
-	"slices"
 	"sync/atomic"
 	"time"
 
@@ -12,24 +11,6 @@ import (
 	"lockcost/workloads/lock"
 	"lockcost/workloads/lock/redis"
 )
-
-// sharesRedis reports whether the path can use Settings.Redis.
-func (p Path) sharesRedis() bool {
-	return p.client == nil && p.value("pool") == "" && slices.Contains(p.Services(), Redis)
-}
-
-// OpenRedis opens a pool for Settings.Redis with all its connections established. It returns
-// nil if none of the paths would use it.
-func OpenRedis(ctx context.Context, stack *env.Stack, s Settings, paths []Path) (*redis.Client, error) {
-	if !slices.ContainsFunc(paths, Path.sharesRedis) {
-		return nil, nil
-	}
-	config, err := Path{}.redisConfig(stack, s)
-	if err != nil {
-		return nil, err
-	}
-	return redis.OpenWarm(ctx, config)
-}
 
 // OpenLedger opens a pool to the ledger with all its connections established.
 func OpenLedger(ctx context.Context, stack *env.Stack, s Settings, options ...ledger.Option) (*ledger.DB, error) {
@@ -67,9 +48,7 @@ func (c *connections) connect(ctx context.Context, stack *env.Stack, p Path, ser
 	for _, service := range services {
 		switch service {
 		case Redis:
-			if c.redis == nil {
-				c.redis, err = redis.OpenWarm(ctx, config)
-			}
+			c.redis, err = redis.OpenWarm(ctx, config)
 		case RedlockNodes:
 			if len(stack.RedlockNodes) == 0 {
 				return errors.New("no Redlock nodes: set --redlock host:port,…")

@@ -115,7 +115,11 @@ func (n *Namespace) register(ctx context.Context, stores []string) error {
 	// led to several primaries, the marker could not be removed reliably.
 	const connections = 8
 	config := cleanupConfig(n.stack)
-	config.PoolSize, _ = n.stack.Budgets[env.KindRedis].Size(1, 1, connections)
+	size, err := n.stack.Budgets[env.KindRedis].Size(1, 1, connections)
+	if err != nil {
+		return err
+	}
+	config.PoolSize = size
 	client, err := redis.Open(ctx, config)
 	if err != nil {
 		return err

@@ -7,11 +7,13 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+	"time"
 
 	"lockcost/env"
 )
 
-// The maximum pool sizes. With larger pools, the overhead of the connections would dominate the measurement.
+// A pool exceeds these sizes only if the load needs that. Otherwise the overhead of spare connections would dominate
+// the measurement.
 const (
 	maxRedisPool   = 256
 	maxRedlockPool = 128 // to each server
@@ -30,75 +32,115 @@ type Demand struct {
 	Need    int // with fewer, the pool and not the server would limit the load
 	Want    int // enough to ride out a stall of the server too; 0 for the default
 	Clients int // how many clients have such pools at the same time; 0 means 1
-	// Paths lists the paths that each client runs. It matters only for Redis, where some paths have pools of their
-	// own.
+	// Paths lists the paths that each client runs. It matters only for Redis, where each path has its own pool, so
+	// that one that hangs cannot take the connections of another.
 	Paths []Path `json:"-"`
+	// WaitNeed and WaitWant, unless they are 0, replace Need and Want for a path that waits for replicas.
+	WaitNeed, WaitWant int
 }
 
 // PoolSize returns the number of connections in the path's pool to one kind of server. The zero Path stands for
-// the pool that several paths share.
+// any path without special needs.
 //
-// The size is the Want of that server's Demand, limited by the number of workers, by the maximum for that kind of
-// server, and by the pool's share of the server's env.Budget. If that share is less than the Demand's Need, the
-// error wraps env.ErrBudget. Lock libraries and paths with the option pool= have pools of a fixed size, which are
-// subtracted from the budget before it is shared.
+// The size is the Want of that server's Demand, limited by the number of workers. If the server's env.Budget is too
+// small for that, each pool gets its Need and the same fraction of the rest. If it is too small for the Needs, the
+// error wraps env.ErrBudget. Lock libraries and paths with the option pool= have pools of a fixed size.
 func (p Path) PoolSize(stack *env.Stack, s Settings, server env.Kind) (int, error) {
-	demand := s.Demands[server]
-	var most int
+	need, want := p.poolRange(s, server)
+	if server == env.KindRedis && (p.fixedPool() > 0 || p.client != nil) {
+		return want, nil
+	}
+	clients := max(s.Demands[server].Clients, 1)
+	fixed, needs, wants := s.countPools(server)
+	if fixed+wants == 0 {
+		needs, wants = need, want
+	}
+	total, err := stack.Budgets[server].Size(clients, fixed+needs, fixed+wants)
+	switch {
+	case err != nil && fixed > 0:
+		return 0, fmt.Errorf("%w; or run fewer --paths: lock libraries and paths with pool= have their own pools of %d "+
+			"connections in all", err, clients*fixed)
+	case err != nil:
+		return 0, err
+	case total == fixed+wants:
+		return want, nil
+	}
+	return need + (want-need)*(total-fixed-needs)/(wants-needs), nil
+}
+
+// poolRange returns the smallest and the largest size of the path's pool, whatever the budget.
+func (p Path) poolRange(s Settings, server env.Kind) (need, want int) {
+	d := s.Demands[server]
+	need, want = d.Need, d.Want
+	most := maxRedisPool
 	switch {
 	case server == env.KindLedger:
-		most, demand.Want = maxLedgerPool, cmp.Or(demand.Want, DefaultLedgerPool)
+		most, want = maxLedgerPool, cmp.Or(want, DefaultLedgerPool)
 	case server != env.KindRedis:
 		most = s.Workers
 	case p.fixedPool() > 0:
-		return p.fixedPool(), nil
+		return p.fixedPool(), p.fixedPool()
 	case p.client != nil:
-		return 1, nil // only for preflight checks: the library has its own pool
+		return 1, 1 // only for preflight checks: the library has its own pool
 	case p.service == RedlockNodes:
 		most = maxRedlockPool
-	default:
-		most = maxRedisPool
+	case p.waitsForReplicas:
+		need, want = cmp.Or(d.WaitNeed, need), cmp.Or(d.WaitWant, want)
 	}
-	want := min(cmp.Or(demand.Want, most), most)
-	need := min(demand.Need, want)
-	clients := max(demand.Clients, 1)
-	fixed, pools := countPools(demand.Paths)
-	total, err := stack.Budgets[server].Size(clients, fixed+pools*need, fixed+pools*want)
-	if err != nil && fixed > 0 {
-		err = fmt.Errorf("%w; or run fewer --paths: lock libraries and paths with pool= have their own pools of %d "+
-			"connections in all", err, clients*fixed)
-	}
-	if err != nil {
-		return 0, err
-	}
-	return min((total-fixed)/pools, s.Workers), nil
+	want = min(max(min(cmp.Or(want, most), most), need), s.Workers)
+	return min(max(need, 1), want), want
 }
 
-// CheckDemands returns an error for each server that cannot spare the connections that its Demand needs.
-func (s Settings) CheckDemands(stack *env.Stack) error {
-	var errs []error
-	for _, server := range slices.Sorted(maps.Keys(s.Demands)) {
-		_, err := Path{}.PoolSize(stack, s, server)
-		errs = append(errs, err)
-	}
-	return errors.Join(errs...)
-}
-
-// countPools counts the paths' connections to one Redis server. fixed is the total size of the pools that have a
-// fixed size, and pools is the number of other pools.
-func countPools(paths []Path) (fixed, pools int) {
-	redlocks := 0
+// countPools adds up the pools of the Paths of a server's Demand. fixed is the total size of those that have a fixed
+// size, and needs and wants are the totals of the others.
+func (s Settings) countPools(server env.Kind) (fixed, needs, wants int) {
+	paths := s.Demands[server].Paths
 	for i, p := range paths {
 		switch {
 		case p.fixedPool() > 0:
 			fixed += p.fixedPool()
 		case p.client != nil && p.service == Redis && !slices.ContainsFunc(paths[:i], p.SharesClient):
 			fixed += libraryPool
-		case p.service == RedlockNodes:
-			redlocks++
+		case p.service == RedlockNodes || slices.Contains(p.Services(), Redis):
+			need, want := p.poolRange(s, server)
+			needs, wants = needs+need, wants+want
 		}
 	}
-	return fixed, max(redlocks, 1)
+	return fixed, needs, wants
+}
+
+// CheckDemands returns an error for each server that cannot spare the connections that its Demand needs, or one if
+// this process cannot open so many files. The errors wrap env.ErrBudget.
+func (s Settings) CheckDemands(stack *env.Stack) error {
+	var errs []error
+	for _, server := range slices.Sorted(maps.Keys(s.Demands)) {
+		_, err := Path{}.PoolSize(stack, s, server)
+		errs = append(errs, err)
+	}
+	return cmp.Or(errors.Join(errs...), env.CheckOpenFiles(s.openFiles(stack)))
+}
+
+// openFiles returns the number of file descriptors of the pools to Redis and to the ledger.
+func (s Settings) openFiles(stack *env.Stack) (n int) {
+	files := func(p Path, server env.Kind, rtt time.Duration) int {
+		size, _ := p.PoolSize(stack, s, server) // the caller reports the error
+		if rtt > 0 {
+			return 2 * size // each connection has a timer
+		}
+		return size
+	}
+	for _, p := range s.Demands[env.KindRedis].Paths {
+		if slices.Contains(p.Services(), Redis) {
+			n += len(stack.Redis.AllShards()) * files(p, env.KindRedis, s.RedisRTT)
+		}
+		if p.service == RedlockNodes {
+			n += len(stack.RedlockNodes) * files(p, env.KindRedis, s.RedisRTT)
+		}
+	}
+	if s.Ledger {
+		n += files(Path{}, env.KindLedger, s.LedgerRTT)
+	}
+	return n
 }
 
 // fixedPool returns the value of the option pool=, or 0.

@@ -9,6 +9,7 @@ import (
 
 func TestPoolSize(t *testing.T) {
 	library := []Path{mustFind(t, "setnx"), mustFind(t, "redisson")}
+	both := Demand{Need: 4, Want: 20, WaitNeed: 10, WaitWant: 110, Paths: []Path{library[0], mustFind(t, "setnx-wait")}}
 	for name, c := range map[string]struct {
 		path            string
 		server          env.Kind
@@ -21,10 +22,13 @@ func TestPoolSize(t *testing.T) {
 		"most for Redis":      {"setnx", env.KindRedis, Demand{}, 1000, 0, maxRedisPool},
 		"most for Redlock":    {"redlock", env.KindRedis, Demand{}, 1000, 0, maxRedlockPool},
 		"default for ledger":  {"setnx", env.KindLedger, Demand{}, 1000, 0, DefaultLedgerPool},
-		"another service":     {"setnx", "postgres", Demand{Need: 4}, 1000, 30, 30},
-		"share of the budget": {"setnx", env.KindRedis, Demand{Need: 4, Want: 40, Clients: 3}, 1000, 30, 10},
-		"beside a library":    {"setnx", env.KindRedis, Demand{Need: 4, Want: 40, Paths: library}, 1000, 70, 6},
+		"another service":     {"setnx", "postgres", Demand{Need: 4}, 1000, 34, 30},
+		"share of the budget": {"setnx", env.KindRedis, Demand{Need: 4, Want: 40, Clients: 3}, 1000, 34, 10},
+		"beside a library":    {"setnx", env.KindRedis, Demand{Need: 4, Want: 40, Paths: library}, 1000, 74, 6},
 		"too small a budget":  {"setnx", env.KindRedis, Demand{Need: 11, Want: 40, Clients: 3}, 1000, 30, 0},
+		"more if needed":      {"setnx", env.KindRedis, Demand{Need: 600, Want: 1600}, 1000, 0, 600},
+		"with WAIT":           {"setnx-wait", env.KindRedis, both, 1000, 76, 60},
+		"beside WAIT":         {"setnx", env.KindRedis, both, 1000, 76, 12},
 		"the option":          {"setnx:pool=3", env.KindRedis, Demand{Need: 4, Want: 40}, 1000, 0, 3},
 	} {
 		stack := &env.Stack{Budgets: map[env.Kind]env.Budget{c.server: {Connections: c.budget}}}

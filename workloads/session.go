@@ -34,8 +34,7 @@ type Session struct {
 	watchdog      *redis.Watchdog  // nil if no lock is renewed
 	adapter       *clients.Adapter // nil for a built-in locker
 	sharedAdapter bool             // the adapter outlives the session
-	sharedRedis   bool
-	scriptless    bool // lockcost itself runs no script for the path
+	scriptless    bool             // lockcost itself runs no script for the path
 	ownsDB        bool
 }
 
@@ -57,9 +56,6 @@ func (p Path) Open(ctx context.Context, stack *env.Stack, s Settings) (*Session,
 
 // open fills in the session. If it fails, the caller closes the session.
 func (p Path) open(ctx context.Context, stack *env.Stack, s Settings, session *Session) (err error) {
-	if p.sharesRedis() && s.Redis != nil {
-		session.redis, session.sharedRedis = s.Redis, true
-	}
 	if err := session.connect(ctx, stack, p, p.Services(), s); err != nil {
 		return err
 	}
@@ -310,7 +306,7 @@ func (s *Session) Close() error {
 	if s.watchdog != nil {
 		errs = append(errs, s.watchdog.Close())
 	}
-	if s.redis != nil && !s.sharedRedis {
+	if s.redis != nil {
 		errs = append(errs, s.redis.Close())
 	}
 	errs = append(errs, s.redlockNodes.Close())

@@ -5,7 +5,6 @@ import (
 
 	"lockcost/env"
 	"lockcost/workloads/ledger"
-	"lockcost/workloads/lock/redis"
 )
 
 // LockSettings are the same for every lock of an experiment.
@@ -32,7 +31,7 @@ type Settings struct {
 	Ledger    bool
 	Tables    string        // prefix of the ledger's tables
 	ForceTTL  bool          // the TTL overrides that in a lock library's configuration file
-	RedisRTT  time.Duration // added to each round trip of a built-in Redis lock, unless Redis is set
+	RedisRTT  time.Duration // added to each round trip of a built-in Redis lock
 	LedgerRTT time.Duration // added to each round trip, unless DB is set
 	Provider  string        // host:port of the payment provider; "" if the caller does not use Session.Pay
 	ClaimTTL  time.Duration // TTL of a claim, for guard=claim; 0 for the lock's TTL
@@ -49,8 +48,6 @@ type Settings struct {
 	Clients *Clients `json:"-"`
 	// DB is a pool to the ledger that several sessions share; nil opens one for each.
 	DB *ledger.DB `json:"-"`
-	// Redis is a pool to the replicated Redis that several sessions share; see OpenRedis.
-	Redis *redis.Client `json:"-"`
 	// SameProcessGroup keeps adapters in this process's group, so that they receive its
 	// signals.
 	SameProcessGroup bool

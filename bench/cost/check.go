@@ -49,6 +49,7 @@ func (p Plan) Check() error {
 		p.checkNodes(),
 		p.checkNetworks(),
 		p.checkShare(),
+		env.CheckOpenFiles(0), // the pools are checked when their sizes are known
 	)
 	if err != nil {
 		return err
@@ -129,8 +130,8 @@ func (p Plan) checkNetworks() error {
 			}
 		}
 	}
-	waits := slices.ContainsFunc(p.Paths, workloads.Path.WaitsForReplicas)
-	mayWait := waits || slices.ContainsFunc(p.Paths, workloads.Path.Unobserved)
+	mayWait := slices.ContainsFunc(p.Paths, workloads.Path.WaitsForReplicas) ||
+		slices.ContainsFunc(p.Paths, workloads.Path.Unobserved)
 	for i, n := range networks {
 		replica, ledger := n.RTT(results.ReplicaRTT), n.RTT(results.LedgerRTT)
 		if err := cmp.Or(
@@ -138,8 +139,6 @@ func (p Plan) checkNetworks() error {
 				"--replica-rtt, --ledger-rtt, --client-rtt: network %d repeats an earlier one", i+1),
 			experiment.ErrorIf(replica > 0 && ledger == 0 && !mayWait,
 				"--replica-rtt %v: no path of --paths waits for replicas, so none depends on it", replica),
-			experiment.ErrorIf(replica >= p.WaitTimeout && waits, "--replica-rtt %v: must be below --wait-timeout %v",
-				replica, p.WaitTimeout),
 			experiment.ErrorIf(ledger > 0 && !p.Ledger, "--ledger-rtt %v: there is no ledger", ledger),
 			experiment.ErrorIf(maxLedgerRoundTrips*ledger >= p.OpTimeout,
 				"--ledger-rtt %v: a job takes up to %d round trips, so raise --op-timeout %v",

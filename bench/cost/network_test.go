@@ -98,10 +98,7 @@ func TestPlanCheck_InvalidRTT(t *testing.T) {
 			p.ClientRTTs = []time.Duration{time.Millisecond, time.Millisecond}
 		},
 		"--client-rtt 1s: must be below --op-timeout": func(p *Plan) { p.ClientRTTs = []time.Duration{time.Second} },
-		"below --wait-timeout 100ms": func(p *Plan) {
-			p.ReplicaRTTs = []time.Duration{100 * time.Millisecond}
-		},
-		"below a proxy's overhead": func(p *Plan) { p.ReplicaRTTs = []time.Duration{time.Microsecond} },
+		"below a proxy's overhead":                    func(p *Plan) { p.ReplicaRTTs = []time.Duration{time.Microsecond} },
 		"--replica-rtt -2ns": func(p *Plan) { // the first error is deterministic
 			p.ReplicaRTTs, p.ClientRTTs = []time.Duration{-2}, []time.Duration{-2}
 		},

@@ -39,9 +39,15 @@ type poolLoad struct {
 func (l poolLoad) demands(c results.Conditions, paths []workloads.Path) map[env.Kind]workloads.Demand {
 	all := map[env.Kind]workloads.Demand{env.KindRedis: l.redisDemand(c, paths)}
 	for _, service := range workloads.Services() {
-		if service.Limit != nil && l.plan.Uses(service) { // each lock holder occupies a connection
+		users := 0
+		for _, path := range paths {
+			if slices.Contains(path.Services(), service) {
+				users++
+			}
+		}
+		if service.Limit != nil && users > 0 { // each lock holder occupies a connection
 			need := minSpare + l.plan.inFlight(c, l.plan.Hold*3/2)
-			all[env.Kind(service.Name)] = workloads.Demand{Need: need, Clients: l.plan.Share.Count}
+			all[env.Kind(service.Name)] = workloads.Demand{Need: need, Clients: users}
 		}
 	}
 	if c.Effect == results.EffectCharge {
@@ -51,16 +57,21 @@ func (l poolLoad) demands(c results.Conditions, paths []workloads.Path) map[env.
 }
 
 func (l poolLoad) redisDemand(c results.Conditions, paths []workloads.Path) workloads.Demand {
-	busy := 2*(l.stack.Budgets[env.KindRedis].RTT+c.RTT(results.ClientRTT)) + c.RTT(results.ReplicaRTT)
-	stall := allowedStall
-	if slices.ContainsFunc(paths, workloads.Path.WaitsForReplicas) {
-		busy = max(busy, l.replicaWait)
-		stall = max(stall, l.plan.WaitTimeout) // if a replica stalls, WAIT should time out before the pool runs dry
+	busy := 2 * (l.stack.Budgets[env.KindRedis].RTT + c.RTT(results.ClientRTT))
+	waiting := max(busy+c.RTT(results.ReplicaRTT), l.replicaWait)
+	connected := slices.Clone(paths)
+	for _, path := range l.plan.Paths { // a lock library stays connected between its schedules
+		if path.Client() != nil && !slices.ContainsFunc(connected, path.SharesClient) {
+			connected = append(connected, path)
+		}
 	}
 	return workloads.Demand{
-		Need:    minSpare + l.plan.inFlight(c, 2*busy),
-		Want:    spareConnections + l.plan.inFlight(c, 2*busy+stall),
-		Clients: l.plan.Share.Count, Paths: l.plan.Paths,
+		Paths:    connected,
+		Need:     minSpare + l.plan.inFlight(c, 2*busy),
+		Want:     spareConnections + l.plan.inFlight(c, 2*busy+allowedStall),
+		WaitNeed: minSpare + l.plan.inFlight(c, 2*waiting),
+		// If a replica stalls, WAIT should time out before the pool runs dry.
+		WaitWant: spareConnections + l.plan.inFlight(c, 2*waiting+max(allowedStall, l.plan.WaitTimeout)),
 	}
 }
 
@@ -77,5 +88,5 @@ func (l poolLoad) ledgerDemand(c results.Conditions) workloads.Demand {
 		busy += l.plan.Hold * 3 / 2
 	}
 	n := l.plan.inFlight(c, busy)
-	return workloads.Demand{Need: minSpare + n, Want: max(active, minSpare) + n, Clients: l.plan.Share.Count}
+	return workloads.Demand{Need: minSpare + n, Want: max(active, minSpare) + n}
 }

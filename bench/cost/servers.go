@@ -20,7 +20,6 @@ import (
 	"lockcost/workloads"
 	"lockcost/workloads/ledger"
 	"lockcost/workloads/lock"
-	"lockcost/workloads/lock/redis"
 	"lockcost/workloads/pool"
 	"lockcost/workloads/provider"
 )
@@ -45,21 +44,17 @@ func newNamespace(ctx context.Context, plan Plan, stack *env.Stack, sharedID str
 	})
 }
 
-// sessions are the open connections of a schedule. Its paths share one pool to Redis and one
-// to the ledger, so that more paths need no more connections, and none gets a faster server
-// thread than another.
+// sessions are the open connections of a schedule. Each path has its own pool to Redis. They share one to the
+// ledger, which has few connections to spare, so that none gets a faster server thread than another. A job holds no
+// connection to the ledger while it waits for Redis.
 type sessions struct {
 	paths  []*workloads.Session
-	redis  *redis.Client // nil if no path uses it
-	ledger *ledger.DB    // nil if no order is charged
+	ledger *ledger.DB // nil if no order is charged
 }
 
 func (s *sessions) close() {
 	for _, session := range s.paths {
 		session.Close()
-	}
-	if s.redis != nil {
-		s.redis.Close()
 	}
 	if s.ledger != nil {
 		s.ledger.Close()
@@ -87,6 +82,7 @@ func (s servers) settings(c results.Conditions) workloads.Settings {
 	settings := s.baseSettings()
 	settings.Workers = s.plan.workers(c.RatePerS)
 	settings.Ledger = c.Effect == results.EffectCharge
+	settings.LedgerRTT = c.RTT(results.LedgerRTT)
 	if !s.plan.clientProxy() {
 		settings.RedisRTT = c.RTT(results.ClientRTT)
 	}
@@ -135,14 +131,11 @@ func (s servers) open(ctx context.Context, c results.Conditions, paths ...worklo
 	}()
 	if settings.Ledger {
 		if open.ledger, err = workloads.OpenLedger(ctx, s.stack, settings,
-			ledger.WithRTT(c.RTT(results.LedgerRTT)), s.namespace.Tables.Watch()); err != nil {
+			ledger.WithRTT(settings.LedgerRTT), s.namespace.Tables.Watch()); err != nil {
 			return nil, err
 		}
 	}
-	if open.redis, err = workloads.OpenRedis(ctx, s.stack, settings, paths); err != nil {
-		return nil, err
-	}
-	settings.DB, settings.Redis = open.ledger, open.redis
+	settings.DB = open.ledger
 	for _, path := range paths {
 		session, err := path.Open(ctx, s.stack, settings)
 		if err != nil {
@@ -157,18 +150,37 @@ func (s servers) open(ctx context.Context, c results.Conditions, paths ...worklo
 // between two schedules, Sentinel needs about 6 s to replace it.
 const failoverTimeout = 15 * time.Second
 
+// stallTimeout is how long to wait for a server to let go of the connections of an earlier schedule.
+const stallTimeout = 2 * time.Minute
+
+// stalled reports whether one of the user's servers still has connections that lockcost has closed.
+func (s servers) stalled() bool {
+	for _, budget := range s.stack.Budgets {
+		if budget.Limiter.Lingering() > 0 {
+			return true
+		}
+	}
+	return false
+}
+
 // reopen is like open, but retries until failoverTimeout. If a server refuses some of the connections
-// (pool.ErrLimit), it retries only once, in case the server was failing at that moment.
+// (pool.ErrLimit), it retries only once, in case the server was failing at that moment. Attempts during a
+// stall do not count, until stallTimeout.
 func (s servers) reopen(ctx context.Context, c results.Conditions, paths ...workloads.Path) (*sessions, error) {
 	const pause = 500 * time.Millisecond
-	for deadline, refusals := time.Now().Add(failoverTimeout), 0; ; {
+	start := time.Now()
+	for deadline, refusals := start.Add(failoverTimeout), 0; ; {
 		open, err := s.open(ctx, c, paths...)
-		if errors.Is(err, pool.ErrLimit) {
+		if err == nil || errors.Is(err, env.ErrBudget) || poll.Sleep(ctx, pause) != nil {
+			return open, err
+		}
+		if s.stalled() && time.Since(start) < stallTimeout {
+			deadline = time.Now().Add(failoverTimeout)
+		} else if errors.Is(err, pool.ErrLimit) {
 			refusals++
 		}
-		if err == nil || refusals > 1 || errors.Is(err, env.ErrBudget) ||
-			time.Now().After(deadline) || poll.Sleep(ctx, pause) != nil {
-			return open, err
+		if refusals > 1 || time.Now().After(deadline) {
+			return nil, err
 		}
 	}
 }
@@ -223,8 +235,8 @@ func (s *servers) check(ctx context.Context, path workloads.Path) error {
 	case errors.Is(err, lock.ErrUnreplicated) && !s.stack.Redis.Supports(env.CmdInfo):
 		return lock.Unsupportedf("%s needs replicas, but fewer than %d acknowledged a lock within --wait-timeout %v",
 			path.Label(), s.plan.WaitReplicas, s.plan.WaitTimeout)
-	case errors.Is(err, lock.ErrUnreplicated):
-		return fmt.Errorf("path %s: %w; if the replicas are healthy, raise --wait-timeout", path.Label(), err)
+	case errors.Is(err, lock.ErrUnreplicated): // the replicas are online but too slow, which is a result
+		s.replicaWait = s.plan.WaitTimeout
 	case errors.Is(err, lock.ErrLost):
 		return fmt.Errorf("path %s: %w: it expired before one job was done; raise --ttl %v", path.Label(), err, s.plan.TTL)
 	case err != nil:

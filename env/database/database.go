@@ -51,8 +51,8 @@ type Connector interface {
 type Options struct {
 	// Timeout bounds each statement even if its context has no deadline. It is required.
 	Timeout time.Duration
-	// Dial, if not nil, replaces the default dialer.
-	Dial func(ctx context.Context, network, addr string) (net.Conn, error)
+	// Wrap, if not nil, replaces each new connection. It closes the connection if it fails.
+	Wrap func(net.Conn) (net.Conn, error)
 }
 
 const dialTimeout = 5 * time.Second

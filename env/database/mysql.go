@@ -64,8 +64,9 @@ func (m mysqlConnector) Open(o Options) (*sql.DB, error) {
 	c := m.config.Clone()
 	c.InterpolateParams = true
 	c.Logger = &mysql.NopLogger{}
-	c.DialFunc = o.Dial
-	c.Timeout = cmp.Or(c.Timeout, dialTimeout)
+	dialer := &net.Dialer{Timeout: cmp.Or(c.Timeout, dialTimeout)}
+	c.DialFunc = o.wrap(limiterOf(c.Addr).Dialer(c.Addr, dialer))
+	c.Timeout = max(dialer.Timeout, o.Timeout) // includes the wait for the limiter
 	c.ReadTimeout = cmp.Or(c.ReadTimeout, o.Timeout)
 	c.WriteTimeout = cmp.Or(c.WriteTimeout, o.Timeout)
 	if c.Params == nil {

@@ -48,9 +48,9 @@ func (p postgresConnector) Open(o Options) (*sql.DB, error) {
 	c.RuntimeParams["application_name"] = cmp.Or(c.RuntimeParams["application_name"], "lockcost")
 	c.ConnectTimeout = cmp.Or(c.ConnectTimeout, o.Timeout) // includes the login
 	c.Tracer = queryTimeout(o.Timeout)
-	if o.Dial != nil {
-		c.DialFunc = o.Dial
-	}
+	_, addr := pgconn.NetworkAddress(c.Host, c.Port)
+	LimitPostgres(c, limiterOf(addr))
+	c.DialFunc = o.wrap(c.DialFunc)
 	return stdlib.OpenDB(*c, stdlib.OptionShouldPing(isReadable)), nil
 }
 
@@ -94,13 +94,13 @@ func isReadable(_ context.Context, p stdlib.ShouldPingParams) (readable bool) {
 	return readable || err != nil
 }
 
-// queryTimeout gives a deadline to queries that have none, since pgx has no read timeout.
+// queryTimeout gives a deadline to queries that have none, since pgx has no read timeout. 0 gives none.
 type queryTimeout time.Duration
 
 type cancelKey struct{}
 
 func (d queryTimeout) TraceQueryStart(ctx context.Context, _ *pgx.Conn, _ pgx.TraceQueryStartData) context.Context {
-	if _, ok := ctx.Deadline(); ok {
+	if _, ok := ctx.Deadline(); ok || d == 0 {
 		return ctx
 	}
 	ctx, cancel := context.WithTimeout(ctx, time.Duration(d))

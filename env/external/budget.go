@@ -6,12 +6,17 @@ import (
 	"time"
 
 	"lockcost/env"
+	"lockcost/env/connlimit"
 	"lockcost/env/database"
 )
 
-// addBudgets reads the connection limit of each server.
+// addBudgets reads the connection limit of each server, and limits all later connections of the stack.
 func (p Backend) addBudgets(ctx context.Context, s *env.Stack) error {
 	s.Budgets = map[env.Kind]env.Budget{}
+	roles := map[string]int{} // one PostgreSQL can be both the ledger and a lock service
+	for _, n := range s.Nodes {
+		roles[n.Addr]++
+	}
 	for _, n := range s.Nodes {
 		var server string
 		var limit database.Limit
@@ -32,10 +37,31 @@ func (p Backend) addBudgets(ctx context.Context, s *env.Stack) error {
 			server, limit = n.Service.Title, n.Service.Limit(ctx, s.Services[n.Service.Name], n.Addr)
 		}
 		budget := env.NewBudget(server+" at "+n.Addr, limit, p.MaxConnections)
+		budget = budget.Split(p.Drivers, "drivers").Split(roles[n.Addr], "uses of this server")
 		budget.RTT = rtt
 		s.Budgets[n.Kind] = budget.Merge(s.Budgets[n.Kind])
 	}
+	enforceBudgets(s)
 	return nil
+}
+
+// enforceBudgets gives each budget a limiter, and passes it to the clients of that kind of server.
+func enforceBudgets(s *env.Stack) {
+	for kind, budget := range s.Budgets {
+		budget.Limiter = connlimit.New(budget.Connections)
+		s.Budgets[kind] = budget
+	}
+	s.Redis.Limiter = s.Budgets[env.KindRedis].Limiter
+	for name, access := range s.Services {
+		access.Limiter = s.Budgets[env.Kind(name)].Limiter
+		s.Services[name] = access
+	}
+	for _, n := range s.Nodes {
+		if n.Kind == env.KindLedger {
+			remove := database.SetLimiter(n.Addr, s.Budgets[n.Kind].Limiter)
+			s.Close = func() error { remove(); return nil }
+		}
+	}
 }
 
 // redisLimit reads maxclients from INFO, or before Redis 7.0 from CONFIG GET.

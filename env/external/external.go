@@ -52,8 +52,10 @@ type Backend struct {
 	NATMap []string
 	// KeyPrefix becomes env.Redis.KeyPrefix.
 	KeyPrefix string
-	// MaxConnections limits the pooled connections to each server; 0 for a third of the free ones.
+	// MaxConnections limits the connections to each server; 0 for a third of the free ones.
 	MaxConnections int
+	// Drivers is the number of processes that share these connections; 0 means 1.
+	Drivers int
 }
 
 var _ env.Backend = Backend{}

@@ -1,7 +1,6 @@
 package ledger
 
 import (
-	"context"
 	"net"
 	"sync/atomic"
 	"time"
@@ -9,35 +8,30 @@ import (
 	"lockcost/env/delay"
 )
 
-// dialer opens connections that count their requests and add an RTT to them.
-type dialer struct {
-	net.Dialer
+// link counts the requests of a pool's connections and adds an RTT to them.
+type link struct {
 	rtt      time.Duration
 	quit     string // see dialect.quit
 	requests atomic.Int64
 }
 
-func (d *dialer) dial(ctx context.Context, network, addr string) (net.Conn, error) {
-	direct, err := d.DialContext(ctx, network, addr)
+func (l *link) wrap(direct net.Conn) (net.Conn, error) {
+	delayed, err := delay.Writes(direct, l.rtt)
 	if err != nil {
 		return nil, err
 	}
-	delayed, err := delay.Writes(direct, d.rtt)
-	if err != nil {
-		return nil, err
-	}
-	return &conn{Socket: delayed.(delay.Socket), direct: direct, dialer: d}, nil
+	return &conn{Socket: delayed.(delay.Socket), direct: direct, link: l}, nil
 }
 
 type conn struct {
 	delay.Socket
 	direct net.Conn // the same connection without the RTT
-	dialer *dialer
+	link   *link
 }
 
 func (c *conn) Write(p []byte) (int, error) {
-	c.dialer.requests.Add(1)
-	if string(p) == c.dialer.quit { // skip the RTT, or closing a pool would take one RTT per connection
+	c.link.requests.Add(1)
+	if string(p) == c.link.quit { // skip the RTT, or closing a pool would take one RTT per connection
 		return c.direct.Write(p)
 	}
 	return c.Socket.Write(p)

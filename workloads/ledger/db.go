@@ -21,7 +21,7 @@ type DB struct {
 	schema
 	pool   *sql.DB
 	sem    *pool.Semaphore
-	dialer dialer
+	link   link
 	writer *writerWatch
 }
 
@@ -29,7 +29,7 @@ type DB struct {
 type Option func(*DB)
 
 // WithRTT adds rtt to every round trip to the ledger.
-func WithRTT(rtt time.Duration) Option { return func(d *DB) { d.dialer.rtt = rtt } }
+func WithRTT(rtt time.Duration) Option { return func(d *DB) { d.link.rtt = rtt } }
 
 // Open returns a pool of at most size connections, for the tables that CreateTables
 // created under prefix. It verifies the credentials and the tables.
@@ -41,11 +41,11 @@ func Open(ctx context.Context, dsn, prefix string, size int, options ...Option) 
 	if err != nil {
 		return nil, err
 	}
-	d := &DB{schema: s, sem: pool.NewSemaphore(size), dialer: dialer{quit: s.dialect.quit}, writer: new(writerWatch)}
+	d := &DB{schema: s, sem: pool.NewSemaphore(size), link: link{quit: s.dialect.quit}, writer: new(writerWatch)}
 	for _, option := range options {
 		option(d)
 	}
-	if d.pool, err = d.address.Open(database.Options{Timeout: ioTimeout, Dial: d.dialer.dial}); err != nil {
+	if d.pool, err = d.address.Open(database.Options{Timeout: ioTimeout, Wrap: d.link.wrap}); err != nil {
 		return nil, err
 	}
 	d.pool.SetMaxOpenConns(size)
@@ -100,7 +100,7 @@ func (d *DB) PoolWait() time.Duration { return d.sem.Waited() }
 func (d *DB) PoolSize() int { return d.sem.Size() }
 
 // RoundTrips returns how many requests were sent so far, including handshakes.
-func (d *DB) RoundTrips() int64 { return d.dialer.requests.Load() }
+func (d *DB) RoundTrips() int64 { return d.link.requests.Load() }
 
 // withSlot waits until a connection is free and runs f.
 func (d *DB) withSlot(ctx context.Context, f func() error) error {

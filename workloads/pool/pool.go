@@ -12,6 +12,7 @@ import (
 	"fmt"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -117,12 +118,15 @@ func Fill(ctx context.Context, server string, n int, open func(context.Context) 
 	switch {
 	case err == nil:
 		return nil
+	case errors.Is(err, syscall.EMFILE):
+		return fmt.Errorf("opening %d connections to %s: %w on this machine; raise ulimit -n", n, server, syscall.EMFILE)
 	case opened == 0 || ctx.Err() != nil:
 		return fmt.Errorf("opening %d connections to %s: %w", n, server, err)
 	}
+	const usable = 16 // a smaller budget is too small for the default paths
 	// The cause is not wrapped: callers would take it for a server that is down.
 	return fmt.Errorf("%s served only %d of %d connections (%s): %w; raise that limit, or try --max-connections %d",
-		server, opened, n, err.Error(), ErrLimit, max(opened/2, min(opened, 4)))
+		server, opened, n, err.Error(), ErrLimit, max(opened/2, min(opened, usable)))
 }
 
 // openMissing opens a connection for each element of releases that is nil, and stores its release function there. It

@@ -273,7 +273,7 @@ func TestCleanup_ClusterAndPostgres(t *testing.T) {
 	t.Parallel()
 	d := deploy(t, env.Spec{Topology: env.TopologyCluster, LedgerService: postgres.Servers})
 	d.testComplete(t, "combined,redisson:lock=fenced")
-	d.limits = []string{"--max-connections", "16"} // PostgreSQL starts a process for each, in every round
+	d.limits = []string{"--max-connections", "32"} // PostgreSQL starts a process for each, in every round
 	d.testInterrupt(t, "combined")
 	d.testKill(t, "combined")
 }

@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -80,10 +81,10 @@ func TestRun_StaysWithinMaxclients(t *testing.T) {
 		maxclients, least, most int
 		spec                    env.Spec
 	}{
-		{10000, 100, 200, env.Spec{Replicas: 1}},
-		{50, 10, 25, env.Spec{Replicas: 1}},
-		{60, 10, 35, env.Spec{Replicas: 1, Sentinels: 1}},
-		{60, 10, 35, env.Spec{Replicas: 1, Topology: env.TopologyCluster}},
+		{10000, 100, 400, env.Spec{Replicas: 1}},
+		{90, 15, 35, env.Spec{Replicas: 1}},
+		{90, 15, 40, env.Spec{Replicas: 1, Sentinels: 1}},
+		{90, 15, 40, env.Spec{Replicas: 1, Topology: env.TopologyCluster}},
 	} {
 		s := processtest.Start(t, c.spec)
 		shards := s.Redis.AllShards()
@@ -110,9 +111,20 @@ func TestRun_NamesTheLimitThatIsTooLow(t *testing.T) {
 	refused(t, exitFailed, "--max-connections is 2", "--redis", addr, "--max-connections", "2")
 	redisDo(t, addr, "config set maxclients 100")
 	// At this rate, the measured RTT adds no connection to the total.
-	refused(t, exitFailed, `needs 44 .*maxclients 100.*own pools of 40`,
+	refused(t, exitFailed, `needs 48 .*maxclients 100.*own pools of 40`,
 		"--redis", addr, "--rate", "20", "--paths", "setnx:pool=21,setnx:pool=19")
 	checkNoKeys(t, addr)
+}
+
+func TestRun_NamesTheLimitOnOpenFiles(t *testing.T) { // not parallel, because the limit applies to the process
+	addr := processtest.Redis(t)
+	var limit syscall.Rlimit
+	must(0, syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit))(t)
+	defer func() { must(0, syscall.Setrlimit(syscall.RLIMIT_NOFILE, &limit))(t) }()
+	for files, status := range map[uint64]int{100: exitUsage, 400: exitFailed} {
+		must(0, syscall.Setrlimit(syscall.RLIMIT_NOFILE, &syscall.Rlimit{Cur: files, Max: limit.Max}))(t)
+		refused(t, status, fmt.Sprint(files, " open files.*ulimit -n"), "--redis", addr, "--paths", "setnx:pool=500")
+	}
 }
 
 func TestRun_StaysWithinTheLedgersLimit(t *testing.T) {
@@ -134,7 +146,7 @@ func TestRun_StaysWithinTheLedgersLimit(t *testing.T) {
 		must(0, env.ExecLedger(t.Context(), s.Ledger, statements...))(t)
 		// At this rate, the measured RTT adds no connection to those that the load needs.
 		args := []string{"--redis", s.Redis.Primary, "--ledger", dsn.String(), "--paths", "setnx", "--rate", "10"}
-		if size := measured(t, args...).Paths[1].Runs[0].Driver.LedgerPoolSize; size < 5 || size > 10 {
+		if size := measured(t, args...).Paths[1].Runs[0].Driver.LedgerPoolSize; size < 4 || size > 6 {
 			t.Errorf("%s 30: a pool of %d, want a third of what is free", c.want, size)
 		}
 		refused(t, exitFailed, "has (a )?"+c.want+" 30.*--max-connections",
@@ -160,8 +172,8 @@ func TestRun_AdvisesOnALimitThatCannotBeRead(t *testing.T) {
 	s := processtest.Start(t, env.Spec{Ledger: true, Durability: env.Relaxed})
 	ledger := must(database.Parse(s.Ledger))(t)
 	for _, args := range [][]string{
-		{"--redis", tcpProxy(t, 14, s.Redis.Primary)},
-		{"--redis", processtest.Redis(t, "maxclients 14", `rename-command INFO ""`, `rename-command CONFIG ""`)},
+		{"--redis", tcpProxy(t, 15, s.Redis.Primary)},
+		{"--redis", processtest.Redis(t, "maxclients 15", `rename-command INFO ""`, `rename-command CONFIG ""`)},
 		{"--redis", s.Redis.Primary, "--ledger", ledger.WithAddr(tcpProxy(t, 20, ledger.Addr))},
 	} {
 		// The pools exceed these limits at any rate. But the connections that the load needs grow with the rate and the

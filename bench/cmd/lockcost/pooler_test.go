@@ -64,7 +64,7 @@ func TestLedger_ReadsFromLaggingReplica(t *testing.T) {
 		checkNoTables(t, p.primary)
 		checkNoKeys(t, redis)
 	}
-	startRun(t, "--redis", redis, "--ledger", startPgpool(t, p, "off"), "--paths=fencing", "--max-connections=7",
+	startRun(t, "--redis", redis, "--ledger", startPgpool(t, p, "off"), "--paths=fencing", "--max-connections=14",
 		"--rate=6", "--rounds=1")(exitOK, exitInconclusive)
 }
 
@@ -107,7 +107,7 @@ func TestRun_PgBouncer(t *testing.T) {
 			dsn := withAddr(t, server, addr)
 			// The connections that the load needs grow with the measured RTT, which is long on a busy machine.
 			args := []string{
-				"--redis", redis, "--ledger", dsn, "--postgres", "postgres://lockcost:any@" + addr, "--max-connections=12",
+				"--redis", redis, "--ledger", dsn, "--postgres", "postgres://lockcost:any@" + addr, "--max-connections=28",
 				"--rate=6",
 			}
 			paths := "--paths=fencing,postgres-advisory"

@@ -135,9 +135,12 @@ func (f *runFlags) start(c *cobra.Command, need env.Spec,
 	show func(experiment.Progress)) (stack *env.Stack, err error) {
 	backend := f.backend(show)
 	if f.env == envExternal {
-		if backend, err = f.external.backend(); err != nil {
+		servers, err := f.external.backend()
+		if err != nil {
 			return nil, err
 		}
+		servers.Drivers = f.plan.Share.Count
+		backend = servers
 		f.external.announce(c, f.quiet)
 	} else {
 		show(experiment.Progress{Step: "starting the servers"})

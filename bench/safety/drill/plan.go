@@ -113,5 +113,6 @@ func (p Plan) checkOpenFiles() error {
 	available := int(min(limit.Cur, load.MaxWorkers))
 	need := reserve + len(p.Paths)*(p.workers()+2*p.connections())
 	return experiment.ErrorIf(need > available,
-		"--rate %v --hold %v: needs %d open files in an outage, and the limit is %d", p.Rate, p.Hold, need, available)
+		"--rate %v --hold %v: needs %d open files in an outage, and the limit is %d (see ulimit -n)",
+		p.Rate, p.Hold, need, available)
 }

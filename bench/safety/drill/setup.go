@@ -125,12 +125,11 @@ func (d *drill) observeClients(ctx context.Context) (err error) {
 func (d *drill) connect(ctx context.Context) (err error) {
 	need := minConnections + int(d.plan.Rate*2*d.stack.Budgets[env.KindRedis].RTT.Seconds()) // 2 round trips per job
 	want := max(d.plan.connections(), 2*need)
-	asked := workloads.Settings{Workers: want, Demands: map[env.Kind]workloads.Demand{
-		env.KindRedis: {Need: need, Want: want, Clients: 2 * len(d.plan.Paths), Paths: d.plan.Paths},
-	}}
-	// The number of workers also limits the pools to the other lock services.
-	d.settings.Workers, err = workloads.Path{}.PoolSize(d.stack, asked, env.KindRedis)
-	if err != nil {
+	d.settings.Workers = want
+	d.settings.Demands = map[env.Kind]workloads.Demand{
+		env.KindRedis: {Need: need, Want: want, Clients: 2, Paths: d.plan.Paths},
+	}
+	if err := d.settings.CheckDemands(d.stack); err != nil {
 		return err
 	}
 	if d.payments, err = provider.Start(ctx, provider.Options{}); err != nil {

@@ -63,7 +63,7 @@ func Open(ctx context.Context, access env.Access, o lock.Options) (*Client, erro
 	if err != nil {
 		return nil, err
 	}
-	setCredentials(config.ConnConfig, access, addr)
+	setAccess(config.ConnConfig, access, addr)
 	size := min(max(o.Workers, 1), maxConnections)
 	config.MaxConns = int32(size)
 	config.AfterConnect = func(ctx context.Context, c *pgx.Conn) error {

@@ -73,8 +73,9 @@ func dsn(addr string) string {
 	return "postgres://" + addr + "/postgres?sslmode=disable&connect_timeout=5"
 }
 
-func setCredentials(c *pgx.ConnConfig, access env.Access, addr string) {
+func setAccess(c *pgx.ConnConfig, access env.Access, addr string) {
 	c.User, c.Password = access.Username, access.Password
+	database.LimitPostgres(c, access.Limiter)
 	if access.TLS != nil {
 		c.TLSConfig = access.TLS.Clone()
 		if c.TLSConfig.ServerName == "" {
@@ -90,7 +91,7 @@ func connect(ctx context.Context, access env.Access, addr string) (*pgx.Conn, er
 	if err != nil {
 		return nil, err
 	}
-	setCredentials(config, access, addr)
+	setAccess(config, access, addr)
 	return pgx.ConnectConfig(ctx, config)
 }
 

@@ -130,7 +130,7 @@ func clientOptions(config Config) *redis.UniversalOptions {
 	if len(config.Sentinels) > 0 {
 		options.Addrs, options.MasterName = config.Sentinels, config.MasterName
 	}
-	dial := dialDelayed(redis.NewDialer(options.Simple()), config.RTT, config.Sentinels)
+	dial := dialDelayed(config.Dialer(options.Simple()), config.RTT, config.Sentinels)
 	options.Dialer = deferDialErrors(dialMapped(dial, config.NATMap))
 	return options
 }

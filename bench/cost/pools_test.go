@@ -1,0 +1,196 @@
+package cost
+
+import (
+	"context"
+	"strconv"
+	"sync"
+	"testing"
+	"time"
+
+	"lockcost/bench/internal/experiment"
+	"lockcost/env"
+	"lockcost/env/envtest"
+	"lockcost/env/external"
+	"lockcost/env/process/processtest"
+	"lockcost/results"
+	"lockcost/workloads/lock"
+	"lockcost/workloads/lock/postgres"
+)
+
+func noError(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// checkedTestbed returns a testbed whose paths have passed their checks.
+func checkedTestbed(t *testing.T, plan Plan, stack *env.Stack) *Testbed {
+	t.Helper()
+	noError(t, plan.Check())
+	testbed, err := openTestbed(t.Context(), plan, stack)
+	noError(t, err)
+	t.Cleanup(func() { noError(t, testbed.Close(context.WithoutCancel(t.Context()))) })
+	for _, path := range plan.Paths {
+		noError(t, testbed.check(t.Context(), path))
+	}
+	return testbed
+}
+
+// measureAcrossStall measures two rounds on the user's servers. stall begins in the first, and may outlast it.
+func measureAcrossStall(t *testing.T, backend external.Backend, stall func()) {
+	t.Helper()
+	plan := faultPlan(mustFind(t, "setnx"))
+	plan.Ledger, plan.Rate, plan.OpTimeout = backend.Ledger != "", 50, 300*time.Millisecond
+	testbed := checkedTestbed(t, plan, envtest.StartWith(t, backend, env.Spec{}, processtest.SkipIfMissing))
+	var stalled sync.WaitGroup
+	defer stalled.Wait()
+	begin := sync.OnceFunc(func() { stalled.Go(stall) })
+	s := schedule(plan, results.Network{})
+	s.Duration = 4 * time.Second
+	first, err := testbed.Measure(t.Context(), s, func(experiment.Interval) { begin() })
+	noError(t, err)
+	s.Duration = time.Second
+	second, err := testbed.Measure(t.Context(), s, func(experiment.Interval) {})
+	noError(t, err)
+	if len(first[0].Errors) == 0 || first[0].AuditFailure != "" || second[0].Granted == 0 {
+		t.Errorf("errors %v and audit failure %q, then %d jobs done; want timeouts, an audit and a recovery",
+			first[0].Errors, first[0].AuditFailure, second[0].Granted)
+	}
+}
+
+// PostgreSQL stops waiting for a synchronous standby when the client cancels. This trigger stalls like a disk, which
+// no client can cancel.
+const stallingTrigger = `DO $do$ BEGIN
+	EXECUTE format($f$CREATE FUNCTION stall() RETURNS trigger LANGUAGE plpgsql AS $b$ BEGIN
+		WHILE clock_timestamp() < %L LOOP
+			BEGIN PERFORM pg_sleep(1); EXCEPTION WHEN query_canceled THEN END;
+		END LOOP;
+		RETURN NEW;
+	END $b$ $f$, now() + interval '8s');
+	EXECUTE format('CREATE TRIGGER stall BEFORE UPDATE ON %I FOR EACH ROW EXECUTE FUNCTION stall()',
+		(SELECT tablename FROM pg_tables WHERE tablename LIKE 'lockcost%orders'));
+END $do$`
+
+func TestMeasure_BudgetHoldsWhileTheLedgerStalls(t *testing.T) {
+	t.Parallel()
+	envtest.Long(t)
+	const (
+		budget   = 20
+		backends = "SELECT 'n', count(*) FROM pg_stat_activity WHERE backend_type = 'client backend'"
+		reload   = "SELECT pg_reload_conf()"
+	)
+	for name, c := range map[string]struct {
+		engine     *env.Service
+		count      string
+		begin, end []string
+	}{
+		"semi-synchronous": {nil, "SHOW GLOBAL STATUS LIKE 'Threads_connected'",
+			[]string{"SET GLOBAL rpl_semi_sync_master_enabled = 1"}, nil}, // gives up after 10 s
+		"synchronous standby": {postgres.Servers, backends,
+			[]string{"ALTER SYSTEM SET synchronous_standby_names = 'absent'", "ALTER SYSTEM SET synchronous_commit = on",
+				reload}, []string{"ALTER SYSTEM RESET ALL", reload}},
+		"not cancelable": {postgres.Servers, backends, []string{stallingTrigger}, nil},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := processtest.Start(t, env.Spec{
+				Ledger: true, LedgerService: c.engine, RelaxedLedger: true, LedgerReplica: c.engine == nil, // for a binlog
+			})
+			admin, err := env.OpenLedger(s.Ledger) // before there is a limit
+			noError(t, err)
+			defer admin.Close()
+			if c.engine == nil && env.ExecLedger(t.Context(), s.Ledger, "DO @@rpl_semi_sync_master_enabled") != nil {
+				t.Skip("this server has no semi-synchronous replication built in")
+			}
+			exec := func(statements []string) {
+				for _, statement := range statements {
+					if _, err := admin.ExecContext(t.Context(), statement); err != nil {
+						t.Error(err)
+					}
+				}
+			}
+			count := func() (n int) {
+				if err := admin.QueryRowContext(t.Context(), c.count).Scan(new(string), &n); err != nil {
+					t.Error(err)
+				}
+				return n
+			}
+			others, peak := count(), 0
+			measureAcrossStall(t, external.Backend{Redis: s.Redis.Primary, Ledger: s.Ledger, MaxConnections: budget}, func() {
+				exec(c.begin)
+				for start := time.Now(); time.Since(start) < 10*time.Second; time.Sleep(50 * time.Millisecond) {
+					peak = max(peak, count()-others)
+				}
+				exec(c.end)
+			})
+			if peak > budget || peak < budget/2 {
+				t.Errorf("the server counted %d connections, want %d to %d", peak, budget/2, budget)
+			}
+		})
+	}
+}
+
+// The kernel queues connections for a Redis that is stopped, and Redis accepts them all when it continues.
+func TestMeasure_BudgetHoldsWhileRedisStalls(t *testing.T) {
+	t.Parallel()
+	envtest.Long(t)
+	const budget = 20
+	s := processtest.Start(t, env.Spec{})
+	admin := s.Redis.Client(s.Redis.Primary)
+	defer admin.Close()
+	measureAcrossStall(t, external.Backend{Redis: s.Redis.Primary, MaxConnections: budget}, func() {
+		if err := admin.ConfigSet(t.Context(), "maxclients", strconv.Itoa(budget+1)).Err(); err != nil {
+			t.Error(err)
+		}
+		pauseNode(t, s, "primary", 5*time.Second)
+	})
+	if info, err := env.ReadInfo(t.Context(), admin); info["rejected_connections"] != "0" {
+		t.Errorf("Redis rejected %s connections beyond the budget (%v), want 0", info["rejected_connections"], err)
+	}
+}
+
+func TestOpen_HangingWaitTakesOnlyItsOwnConnections(t *testing.T) {
+	t.Parallel()
+	stack := processtest.Start(t, env.Spec{Replicas: 1})
+	plan := faultPlan(mustFind(t, "setnx-wait"))
+	plan.Paths = append(plan.Paths, mustFind(t, "setnx"), mustFind(t, "ping"))
+	plan.Rate, plan.WaitTimeout, plan.OpTimeout = 1, 20*time.Second, time.Minute
+	open, err := checkedTestbed(t, plan, stack).open(t.Context(), plan.Conditions(results.Network{}), plan.Paths...)
+	noError(t, err)
+	defer open.close()
+	var waiters sync.WaitGroup
+	defer waiters.Wait()
+	noError(t, stack.Faults.Pause("replica-1"))
+	defer func() { noError(t, stack.Faults.Resume("replica-1")) }()
+	hanging := open.paths[0]
+	for i := range 2 * hanging.PoolSize {
+		waiters.Go(func() { _, _ = hanging.Locker.TryLock(t.Context(), strconv.Itoa(i), plan.TTL) })
+	}
+	admin := stack.Redis.Client(stack.Redis.Primary)
+	defer admin.Close()
+	envtest.Eventually(t, "every connection waits", func() error {
+		info, _ := env.ReadInfo(t.Context(), admin)
+		n := info["blocked_clients"]
+		return experiment.ErrorIf(n != strconv.Itoa(hanging.PoolSize), "%s of %d", n, hanging.PoolSize)
+	})
+	for _, other := range open.paths[1:] {
+		noError(t, lock.Probe(t.Context(), other.Locker, "other"))
+		if wait, _ := other.PoolWaits(); wait > 0 {
+			t.Errorf("another path waited %v for a connection", wait)
+		}
+	}
+}
+
+func TestMeasure_ReplicaBeyondTheWaitTimeout(t *testing.T) {
+	t.Parallel()
+	plan := faultPlan(mustFind(t, "setnx-wait"))
+	plan.Rate, plan.Duration = 100, 500*time.Millisecond
+	plan.ReplicaRTTs = []time.Duration{5 * plan.WaitTimeout}
+	testbed := checkedTestbed(t, plan, processtest.Start(t, plan.Spec()))
+	runs, err := testbed.Measure(t.Context(), schedule(plan, plan.Networks()[0]), func(experiment.Interval) {})
+	noError(t, err)
+	if run := runs[0]; run.Errors[lock.Kind(lock.ErrUnreplicated)] <= run.Granted {
+		t.Errorf("%d locks were granted, with errors %v; want them unreplicated", run.Granted, run.Errors)
+	}
+}
