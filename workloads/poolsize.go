@@ -50,6 +50,9 @@ func (p Path) PoolSize(stack *env.Stack, s Settings, server env.Kind) (int, erro
 	if server == env.KindRedis && (p.fixedPool() > 0 || p.client != nil) {
 		return want, nil
 	}
+	if s.Demands == nil && want == 1 {
+		return 1, nil // a cleanup must work even on a server that is almost full
+	}
 	clients := max(s.Demands[server].Clients, 1)
 	fixed, needs, wants := s.countPools(server)
 	if fixed+wants == 0 {

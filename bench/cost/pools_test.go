@@ -2,6 +2,7 @@ package cost
 
 import (
 	"context"
+	"errors"
 	"strconv"
 	"sync"
 	"testing"
@@ -182,15 +183,16 @@ func TestOpen_HangingWaitTakesOnlyItsOwnConnections(t *testing.T) {
 	}
 }
 
-func TestMeasure_ReplicaBeyondTheWaitTimeout(t *testing.T) {
+func TestOpen_ReplicaBeyondTheWaitTimeout(t *testing.T) {
 	t.Parallel()
 	plan := faultPlan(mustFind(t, "setnx-wait"))
-	plan.Rate, plan.Duration = 100, 500*time.Millisecond
-	plan.ReplicaRTTs = []time.Duration{5 * plan.WaitTimeout}
+	plan.Rate = 10
+	plan.ReplicaRTTs = []time.Duration{8 * plan.WaitTimeout}
 	testbed := checkedTestbed(t, plan, processtest.Start(t, plan.Spec()))
-	runs, err := testbed.Measure(t.Context(), schedule(plan, plan.Networks()[0]), func(experiment.Interval) {})
+	open, err := testbed.open(t.Context(), plan.Conditions(plan.Networks()[0]), plan.Paths...)
 	noError(t, err)
-	if run := runs[0]; run.Errors[lock.Kind(lock.ErrUnreplicated)] <= run.Granted {
-		t.Errorf("%d locks were granted, with errors %v; want them unreplicated", run.Granted, run.Errors)
+	defer open.close()
+	if err := lock.Probe(t.Context(), open.paths[0].Locker, "key"); !errors.Is(err, lock.ErrUnreplicated) {
+		t.Errorf("got %v, want %v", err, lock.ErrUnreplicated)
 	}
 }

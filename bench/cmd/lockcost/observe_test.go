@@ -46,14 +46,17 @@ func TestRun_SaysThatTheJobOutlastsTheTTL(t *testing.T) {
 	}
 }
 
-func TestRun_SlowWaitNamesItsFlag(t *testing.T) {
+func TestRun_SlowReplicaIsMeasured(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
 	s := processtest.Start(t, env.Spec{Replicas: 1})
 	if err := s.Faults.Pause("replica-1"); err != nil {
 		t.Fatal(err)
 	}
-	refused(t, exitFailed, "0 of 1 within 100ms.*raise --wait-timeout", "--redis", s.Redis.Primary, "--paths=setnx-wait")
+	_, output, record := shortRun(t, "--redis", s.Redis.Primary, "--paths=setnx-wait", "--rate=100", "--duration=500ms")
+	if record == nil {
+		t.Errorf("got no results:\n%s", output)
+	}
 }
 
 func TestFailover_CustomClientWithAFixedTTL(t *testing.T) {

@@ -68,7 +68,8 @@ func (srv *server) checkReplicaAcks(ctx context.Context, key string, n int) erro
 	if err := errors.Join(conn.Set(ctx, key, 1, time.Second).Err(), conn.Del(ctx, key).Err()); err != nil {
 		return err
 	}
-	got, err := conn.Wait(ctx, n, probeTimeout/2).Result()
+	const ackTimeout = 2 * time.Second // must exceed any RTT that is added to the replicas
+	got, err := conn.Wait(ctx, n, ackTimeout).Result()
 	if err == nil && got < int64(n) {
 		err = fmt.Errorf("%d of %d replicas acknowledge writes", got, n)
 	}
