@@ -1,13 +1,16 @@
 package ledger
 
 import (
+	"database/sql"
 	"errors"
 	"fmt"
+	"net"
 	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
 
+	"lockcost/env/database"
 	"lockcost/env/proxy/proxytest"
 )
 
@@ -107,14 +110,26 @@ func (f *fixture) openKillable(t *testing.T) (d *DB, l *proxytest.Proxy, dead *a
 	t.Helper()
 	dead = new(atomic.Bool)
 	d, l = f.openProxied(t, 1, func(d *DB) {
-		d.dialer.Control = func(string, string, syscall.RawConn) error {
-			if dead.Load() {
-				return syscall.ECONNREFUSED
-			}
-			return nil
-		}
+		d.address.Connector = killable{d.address.Connector, dead}
 	})
 	return d, l, dead
+}
+
+type killable struct {
+	database.Connector
+	dead *atomic.Bool
+}
+
+func (k killable) Open(o database.Options) (*sql.DB, error) {
+	wrap := o.Wrap
+	o.Wrap = func(c net.Conn) (net.Conn, error) {
+		if k.dead.Load() {
+			_ = c.Close()
+			return nil, &net.OpError{Op: "dial", Err: syscall.ECONNREFUSED}
+		}
+		return wrap(c)
+	}
+	return k.Connector.Open(o)
 }
 
 func TestCharge_ServerDownAtCommit(t *testing.T) {
