@@ -1,4 +1,7 @@
-// Package envtest has helpers for tests that use stacks.
+// Package envtest has helpers for tests that use stacks, and the marks that leave a test out of a plain go test.
+//
+// The marks are [Long], [Idle] and [Weekly]. A test runs only if the variable LOCKCOST_TESTS lists all of its marks and
+// those of its parents, as in LOCKCOST_TESTS=long,idle, or if it is set to all. Tests without a mark always run.
 package envtest
 
 import (
@@ -53,24 +56,6 @@ func AwaitStart(t testing.TB, p env.Backend, spec env.Spec) (s *env.Stack) {
 		return err
 	})
 	return s
-}
-
-// Long excludes the test from make test, because it is slow or needs servers
-// that only make test-all installs.
-func Long(t testing.TB) {
-	t.Helper()
-	if testing.Short() {
-		t.Skip("long: make test-all runs it")
-	}
-}
-
-// Short reports whether a test must leave out its long cases. Unlike testing.Short, it records that as a skipped
-// subtest, from which CI learns that the test has to run again among the long ones.
-func Short(t *testing.T) bool {
-	if testing.Short() {
-		t.Run("long cases", func(t *testing.T) { Long(t) })
-	}
-	return testing.Short()
 }
 
 // Missing skips the test for lack of a prerequisite, or fails it if CI is set.

@@ -18,7 +18,7 @@ import (
 // timeout. If it is something that lockcost computes from the times of a real run, report it to Times only if that
 // run also shows that the machine stalled.
 //
-// The test must run alone, so it must not be parallel. See .ci/timing-tests. It is skipped under the race detector,
+// The test must not be parallel, and calls Idle unless its margin is seconds. It is skipped under the race detector,
 // which slows down one side of each comparison.
 func Retry(t *testing.T, test func(*testing.T, *Times)) {
 	t.Helper()

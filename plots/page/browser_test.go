@@ -11,6 +11,7 @@ import (
 
 	"github.com/chromedp/chromedp"
 
+	"lockcost/env/envtest"
 	"lockcost/results"
 	"lockcost/results/analysis"
 )
@@ -19,15 +20,10 @@ import (
 // it in CI.
 func openPage(t *testing.T, r *analysis.Review) context.Context {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("long: make test-all runs it")
-	}
+	envtest.Long(t)
 	program, err := exec.LookPath("chromium")
 	if err != nil {
-		if os.Getenv("CI") != "" {
-			t.Fatal(err)
-		}
-		t.Skip("Debian's chromium is not installed:", err)
+		envtest.Missing(t, "Chromium is missing: make test-deps")
 	}
 	dir := t.TempDir()
 	if err := Save(r, dir); err != nil {

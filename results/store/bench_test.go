@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/perf/benchfmt"
 
+	"lockcost/env/envtest"
 	"lockcost/results"
 	"lockcost/results/resultstest"
 )
@@ -78,9 +79,7 @@ func TestWriteBench_Benchfmt(t *testing.T) {
 }
 
 func TestWriteBench_Benchstat(t *testing.T) {
-	if testing.Short() {
-		t.Skip("long: builds benchstat")
-	}
+	envtest.Long(t) // it builds benchstat
 	// The guide's command compares two runs on different networks, one of which has a saturated round.
 	args := []string{"tool", "-modfile=../../.ci/tools/go.mod", "benchstat", "-ignore", "/replica-rtt"}
 	for i, verdict := range []results.Verdict{results.Valid, results.Saturated} {
