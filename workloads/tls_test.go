@@ -154,6 +154,7 @@ func TestTLS_LibrariesVerify(t *testing.T) {
 		spoil(&stack.Redis.TLSOptions)
 		for _, spec := range redisLibraries {
 			t.Run(spec+"/"+name, func(t *testing.T) {
+				envtest.Weekly(t, "/name")
 				t.Parallel()
 				path := mustFind(t, spec)
 				if _, err := path.Client().InstallDir(); err != nil {

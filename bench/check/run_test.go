@@ -34,18 +34,25 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-var buildServices = sync.OnceValues(func() ([]byte, error) {
+var built struct {
+	once   sync.Once
+	output []byte
+	err    error
+}
+
+func buildServices(t *testing.T) ([]byte, error) {
 	cmd := exec.Command("go", "build", "-buildvcs=false", "-o", binDir, "./testdata/shop", "./testdata/wallet")
-	if !testing.Short() {
+	if !envtest.Short(t) {
 		cmd.Env = append(os.Environ(), "CGO_ENABLED=0") // so that it runs in a container too
 	}
-	return cmd.CombinedOutput()
-})
+	built.once.Do(func() { built.output, built.err = cmd.CombinedOutput() })
+	return built.output, built.err
+}
 
 // shop returns the plan for the service in testdata/shop, with the given traits. Some traits change the plan instead.
 func shop(t *testing.T, traits string, only ...string) Plan {
 	t.Helper()
-	if output, err := buildServices(); err != nil {
+	if output, err := buildServices(t); err != nil {
 		t.Fatalf("%v: %s", err, output)
 	}
 	p := DefaultPlan()

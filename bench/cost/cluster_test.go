@@ -17,6 +17,7 @@ func TestRun_ExternalCluster(t *testing.T) {
 	envtest.Long(t)
 	for _, v := range []processtest.Version{processtest.Installed, processtest.NewestValkey()} {
 		t.Run(v.Name, func(t *testing.T) {
+			envtest.Weekly(t, "valkey-9")
 			stack := envtest.StartWith(t, process.Backend{RedisServer: v.Program(t)},
 				env.Spec{Topology: env.TopologyCluster, Replicas: 1}, processtest.SkipIfMissing)
 			record := runDefaultPaths(t, stack.Redis.Shards[1].Replicas[0], allPaths)

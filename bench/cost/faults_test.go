@@ -96,7 +96,10 @@ func reporter(t *testing.T, times *envtest.Times, runs ...results.Run) func(form
 
 // Redis stalls for 200 ms of 3 s. The 200 arrivals in that time wait 200, 199, …, 1 ms.
 // The P99 of 3000 samples is the 31st largest, 170 ms; the P90 is unaffected.
-func TestMeasure_ServerStall(t *testing.T) { envtest.Retry(t, testMeasureServerStall) }
+func TestMeasure_ServerStall(t *testing.T) {
+	envtest.Idle(t)
+	envtest.Retry(t, testMeasureServerStall)
+}
 
 func testMeasureServerStall(t *testing.T, times *envtest.Times) {
 	stack := processtest.Start(t, env.Spec{})
@@ -131,6 +134,7 @@ func testMeasureServerStall(t *testing.T, times *envtest.Times) {
 
 // The test re-executes itself, and the child gets SIGSTOP for 200 ms while it measures.
 func TestMeasure_DriverStall(t *testing.T) {
+	envtest.Idle(t)
 	envtest.SkipUnderRace(t) // a skip of the child would count as a missing server
 	if os.Getenv("LOCKCOST_TEST_FROZEN") != "" {
 		envtest.Retry(t, testMeasureDriverStall)
@@ -225,6 +229,7 @@ func TestMeasure_UnresponsiveRedis(t *testing.T) {
 
 func TestMeasure_ReplicaRestart(t *testing.T) {
 	envtest.Long(t)
+	envtest.Idle(t)
 	stack := processtest.Start(t, env.Spec{Replicas: 1})
 	plan := faultPlan(mustFind(t, "setnx-wait"))
 	plan.Duration, plan.WaitTimeout = 4*time.Second, 50*time.Millisecond

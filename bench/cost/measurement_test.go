@@ -39,6 +39,7 @@ func TestMeasure_SentinelFailover(t *testing.T) {
 
 func TestMeasure_BoundedMemory(t *testing.T) {
 	envtest.Long(t)
+	envtest.Idle(t)
 	stack := processtest.Start(t, env.Spec{})
 	plan := faultPlan(mustFind(t, "setnx"))
 	plan.Rate, plan.Duration = 2000, 6*time.Second

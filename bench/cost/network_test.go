@@ -26,6 +26,7 @@ func rttPlan(t *testing.T) Plan {
 // The client's RTT comes from a timer, unless any path of the plan needs the proxy.
 func TestMeasure_RTTs(t *testing.T) {
 	envtest.Long(t)
+	envtest.Idle(t)
 	envtest.Retry(t, testMeasureRTTs)
 }
 

@@ -49,7 +49,8 @@ func inRound(round int) func(results.Run) bool {
 }
 
 func TestRun_RepeatsDisturbedRound(t *testing.T) {
-	envtest.Long(t) // the other rounds need an idle machine
+	envtest.Long(t)
+	envtest.Idle(t) // for the other rounds
 	plan, stack := noisePlan(t)
 	dir := newRunDir(t)
 	_, err := Run(t.Context(), plan, stack, dir, nil, disturbIn(t, func(round int) bool { return round == 1 }))
@@ -75,6 +76,7 @@ func TestRun_RepeatsDisturbedRound(t *testing.T) {
 
 func TestRun_MachineStaysDisturbed(t *testing.T) {
 	envtest.Long(t)
+	envtest.Idle(t)
 	plan, stack := noisePlan(t)
 	envtest.Disturb(t, runtime.NumCPU())
 	announced := false
@@ -105,6 +107,7 @@ while now() < stop do end`
 
 func TestRun_KeepsStallOfRedis(t *testing.T) {
 	envtest.Long(t)
+	envtest.Idle(t)
 	const stall = 450 * time.Millisecond
 	for name, inject := range map[string]func(*testing.T, *redis.Client){
 		"idle": func(t *testing.T, c *redis.Client) { c.ClientPause(t.Context(), stall) },
@@ -137,6 +140,7 @@ func TestRun_KeepsStallOfRedis(t *testing.T) {
 // The child of BGSAVE keeps a CPU busy without a stall that would keep the round anyway.
 func TestMeasure_SnapshotIsNoNoise(t *testing.T) {
 	envtest.Long(t)
+	envtest.Idle(t)
 	envtest.Retry(t, func(t *testing.T, times *envtest.Times) {
 		plan, stack := noisePlan(t)
 		plan.Duration = 2500 * time.Millisecond
@@ -165,6 +169,7 @@ func TestMeasure_SnapshotIsNoNoise(t *testing.T) {
 
 // The user's Redis may be one of the other processes.
 func TestMeasure_OnlyTheDriverWithUsersServers(t *testing.T) {
+	envtest.Idle(t)
 	plan, stack := noisePlan(t)
 	users := &env.Stack{Backend: "external", Redis: stack.Redis}
 	run := measureWithFault(t, users, plan, beforeRun, func() { envtest.Disturb(t, 1) })

@@ -18,6 +18,7 @@ import (
 // A job of five round trips of 10 ms limits 12 workers to 240 jobs a second.
 func TestRun_JobAtLowerRate(t *testing.T) {
 	envtest.Long(t)
+	envtest.Idle(t)
 	plan := runPlan(t, "setnx")
 	plan.Rate = 300
 	plan.Rounds = 1
@@ -42,6 +43,7 @@ func TestRun_JobAtLowerRate(t *testing.T) {
 
 func TestRun_AcquireIsNotMeasuredBesideABusyLedger(t *testing.T) {
 	envtest.Long(t)
+	envtest.Idle(t)
 	plan := runPlan(t, "setnx")
 	plan.Rate, plan.JobRate, plan.Rounds, plan.Duration, plan.Ledger = 1000, 1000, 1, 100*time.Millisecond, true
 	stack := processtest.Start(t, plan.Spec())
@@ -83,6 +85,7 @@ func crowdOut(t *testing.T, stack *env.Stack, on *atomic.Bool) {
 // The ledger is slow until the rounds begin.
 func TestRun_QueueBeforeRoundsLowersTheRate(t *testing.T) {
 	envtest.Long(t)
+	envtest.Idle(t)
 	envtest.Retry(t, func(t *testing.T, times *envtest.Times) {
 		plan, stack := queuePlan(t)
 		var busy atomic.Bool
@@ -114,6 +117,7 @@ func queuePlan(t *testing.T) (Plan, *env.Stack) {
 // The ledger is slow only in the rounds at the planned rate.
 func TestRun_QueueInRoundsLowersTheRate(t *testing.T) {
 	envtest.Long(t)
+	envtest.Idle(t)
 	envtest.Retry(t, func(t *testing.T, times *envtest.Times) {
 		plan, stack := queuePlan(t)
 		var busy atomic.Bool

@@ -81,6 +81,7 @@ func checkWarning(t *testing.T, record *results.Record, pattern string) {
 
 func TestRun_ServerStall(t *testing.T) {
 	envtest.Long(t)
+	envtest.Idle(t)
 	envtest.Retry(t, testRunServerStall)
 }
 
@@ -116,6 +117,7 @@ func testRunServerStall(t *testing.T, times *envtest.Times) {
 // The ledger stops for longer than the timeout, in two of twelve rounds.
 func TestRun_LedgerStall(t *testing.T) {
 	envtest.Long(t)
+	envtest.Idle(t)
 	envtest.Retry(t, testRunLedgerStall)
 }
 
@@ -206,6 +208,7 @@ func TestRun_ResumeAfterServerDied(t *testing.T) {
 // A path costs as many RTTs as it was counted to have extra round trips.
 func TestRun_ExtraRoundTrips(t *testing.T) {
 	envtest.Long(t)
+	envtest.Idle(t)
 	envtest.Retry(t, testRunExtraRoundTrips)
 }
 

@@ -63,6 +63,7 @@ func measureStarved(ctx context.Context, stack *env.Stack) (results.Run, error) 
 
 func TestMeasure_StarvedDriver(t *testing.T) {
 	envtest.Long(t)
+	envtest.Idle(t)
 	cpus, _ := placement.Allowed()
 	if len(cpus) < 2 {
 		envtest.Missing(t, "this test needs two CPUs and CPU affinity")

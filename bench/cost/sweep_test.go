@@ -18,6 +18,7 @@ import (
 // This test is not in package sweep, because it must not run beside other tests.
 func TestSweep_RepeatsDisturbedRuns(t *testing.T) {
 	envtest.Long(t)
+	envtest.Idle(t)
 	t.Setenv(cost.RepeatEnv, "")
 	setnx, err := workloads.Find("setnx")
 	if err != nil {

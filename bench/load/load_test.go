@@ -102,7 +102,10 @@ func TestRun_ExactRate(t *testing.T) {
 	}
 }
 
-func TestRun_EvenArrivals(t *testing.T) { envtest.Retry(t, testRunEvenArrivals) }
+func TestRun_EvenArrivals(t *testing.T) {
+	envtest.Idle(t)
+	envtest.Retry(t, testRunEvenArrivals)
+}
 
 func testRunEvenArrivals(t *testing.T, times *envtest.Times) {
 	var mu sync.Mutex
@@ -153,7 +156,10 @@ func TestRun_EarlyTimer(t *testing.T) {
 // A 300 ms server stall at 1000/s delays arrivals by 300, 299, …, 1 ms, so in one second
 // P99 is 290 ms and P90 is 200 ms. With enough workers that is service time, and with one
 // it is queueing; the latency must include it either way.
-func TestRun_NoCoordinatedOmission(t *testing.T) { envtest.Retry(t, testRunNoCoordinatedOmission) }
+func TestRun_NoCoordinatedOmission(t *testing.T) {
+	envtest.Idle(t)
+	envtest.Retry(t, testRunNoCoordinatedOmission)
+}
 
 func testRunNoCoordinatedOmission(t *testing.T, times *envtest.Times) {
 	for _, workers := range []int{1, 2000} {
@@ -298,7 +304,10 @@ func TestRun_Warmup(t *testing.T) {
 	}
 }
 
-func TestRun_HoldOutsideStages(t *testing.T) { envtest.Retry(t, testRunHoldOutsideStages) }
+func TestRun_HoldOutsideStages(t *testing.T) {
+	envtest.Idle(t)
+	envtest.Retry(t, testRunHoldOutsideStages)
+}
 
 func testRunHoldOutsideStages(t *testing.T, times *envtest.Times) {
 	p := plan()

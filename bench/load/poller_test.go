@@ -55,6 +55,7 @@ func echo(t *testing.T, n int) []net.Conn {
 // A poller that never yielded would leave replies to sysmon, which polls every 10 ms.
 func TestPoller_ReducesLag(t *testing.T) {
 	envtest.Long(t)
+	envtest.Idle(t)
 	envtest.RequireDedicatedCPU(t)
 	envtest.Retry(t, testPollerReducesLag)
 }
@@ -98,6 +99,7 @@ func testPollerReducesLag(t *testing.T, times *envtest.Times) {
 }
 
 func TestPoller_CPUAccounting(t *testing.T) {
+	envtest.Idle(t)
 	envtest.RequireDedicatedCPU(t)
 	envtest.Retry(t, testPollerCPUAccounting)
 }
@@ -127,6 +129,7 @@ func testPollerCPUAccounting(t *testing.T, times *envtest.Times) {
 }
 
 func TestPoller_DetectsStall(t *testing.T) {
+	envtest.Idle(t)
 	envtest.RequireDedicatedCPU(t)
 	p := plan()
 	p.Rate = 100
@@ -143,6 +146,7 @@ func TestPoller_DetectsStall(t *testing.T) {
 }
 
 func TestSpins(t *testing.T) {
+	envtest.Idle(t)
 	envtest.RequireDedicatedCPU(t)
 	if low, high := Spins(plan()), Spins(Plan{Rate: 2 * maxPollRate}); !low || high {
 		t.Errorf("Spins = %v at 1000/s and %v above maxPollRate, want true and false", low, high)

@@ -17,6 +17,7 @@ import (
 // operations.
 func TestRun_DriverStall(t *testing.T) {
 	envtest.Long(t)
+	envtest.Idle(t)
 	if os.Getenv("LOCKCOST_TEST_STOPPED") != "" {
 		envtest.Retry(t, testRunDriverStall)
 		return

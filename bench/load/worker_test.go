@@ -34,7 +34,10 @@ func TestRun_BusyWorkers(t *testing.T) {
 }
 
 // Waiting for the only worker is queueing, not driver lag.
-func TestRun_QueueingIsNotLag(t *testing.T) { envtest.Retry(t, testRunQueueingIsNotLag) }
+func TestRun_QueueingIsNotLag(t *testing.T) {
+	envtest.Idle(t)
+	envtest.Retry(t, testRunQueueingIsNotLag)
+}
 
 func testRunQueueingIsNotLag(t *testing.T, times *envtest.Times) {
 	p := plan()
@@ -85,7 +88,10 @@ func TestRun_ExpiredSlots(t *testing.T) {
 	}
 }
 
-func TestRun_Timeout(t *testing.T) { envtest.Retry(t, testRunTimeout) }
+func TestRun_Timeout(t *testing.T) {
+	envtest.Idle(t)
+	envtest.Retry(t, testRunTimeout)
+}
 
 func testRunTimeout(t *testing.T, times *envtest.Times) {
 	p := plan()

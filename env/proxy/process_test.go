@@ -35,6 +35,7 @@ func startProcess(t *testing.T, targets ...string) *proxy.Process {
 // Calibrate and Watch measure with separate probes, and must agree.
 func TestCalibrate_MatchesWatch(t *testing.T) {
 	envtest.Long(t)
+	envtest.Idle(t)
 	envtest.Retry(t, testCalibrateMatchesWatch)
 }
 
@@ -87,6 +88,7 @@ func watch(t *testing.T, p *proxy.Process, enough func(env.RTT) bool) env.RTT {
 
 func TestCalibrate_Cached(t *testing.T) {
 	envtest.Long(t)
+	envtest.Idle(t)
 	server := startEcho(t)
 	p := startProcess(t, server.addr)
 	const rtt = 10 * time.Millisecond

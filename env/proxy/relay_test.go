@@ -45,7 +45,10 @@ func medianRTT(t *testing.T, c net.Conn) time.Duration {
 	})
 }
 
-func TestRelay_Delay(t *testing.T) { envtest.Retry(t, testRelayDelay) }
+func TestRelay_Delay(t *testing.T) {
+	envtest.Idle(t)
+	envtest.Retry(t, testRelayDelay)
+}
 
 func testRelayDelay(t *testing.T, times *envtest.Times) {
 	server := startEcho(t)
@@ -102,6 +105,7 @@ func TestRelay_DelayPreservesOrder(t *testing.T) {
 }
 
 func TestRelay_DelayPreservesThroughput(t *testing.T) {
+	envtest.Idle(t)
 	envtest.SkipUnderRace(t)
 	const oneWay, size, chunk = 50 * time.Millisecond, 4 << 20, 32 << 10
 	r := startRelay(t, startEcho(t).addr)

@@ -38,6 +38,7 @@ func TestMachine_OtherCPUTime(t *testing.T) {
 }
 
 func TestReadMachine_TellsOursFromOthers(t *testing.T) {
+	envtest.Idle(t)
 	cpus, err := placement.Allowed()
 	if err != nil {
 		t.Fatal(err)

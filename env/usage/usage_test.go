@@ -74,6 +74,7 @@ func TestMeter_Container(t *testing.T) {
 
 func TestMeter_PostgresLedger(t *testing.T) {
 	envtest.Long(t)
+	envtest.Idle(t)
 	s := processtest.Start(t, env.Spec{NoRedis: true, Ledger: true, LedgerService: postgres.Servers})
 	m := NewMeter(s)
 	defer m.Close()

@@ -185,7 +185,7 @@ func requireJava(t *testing.T) {
 	if errJava == nil && errJar == nil {
 		return
 	}
-	const missing = "needs java and Debian's libhdrhistogram-java"
+	const missing = "Java or its HdrHistogram is missing: make deps test-deps"
 	if os.Getenv("CI") != "" {
 		t.Fatal(missing)
 	}

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"sync"
 	"testing"
+
+	"lockcost/env/envtest"
 )
 
 // Two holders whose critical sections overlap both read the order as unpaid.
@@ -141,6 +143,7 @@ func TestGuards_UnknownOrder(t *testing.T) {
 
 func TestCharge_Concurrent(t *testing.T) {
 	forEachEngine(t, func(t *testing.T, f *fixture) {
+		envtest.Weekly(t, "postgres")
 		for _, name := range []string{"unique key", "conditional"} {
 			t.Run(name, func(t *testing.T) { testConcurrentCharges(t, f.server, name) })
 		}

@@ -29,10 +29,12 @@ func TestCheck_Examples(t *testing.T) {
 
 	const paymentFaults = "reply-lost,decline,other-card,3d-secure,provider-error,key-in-use,keys-expired"
 	t.Run("go fixed", func(t *testing.T) {
+		envtest.Weekly(t)
 		t.Parallel()
 		checkExample(t, filepath.Join(examplesDir, "go/payment.yaml"), "1", "")
 	})
 	t.Run("spring fixed", func(t *testing.T) {
+		envtest.Weekly(t)
 		t.Parallel()
 		report := checkExample(t, springExample(t), "1", paymentFaults+",race,planned-failover,crash-disconnected")
 		waits := func(s results.ServiceStep) bool { return strings.HasPrefix(s.Text, "WAIT 1") }
@@ -46,6 +48,7 @@ func TestCheck_Examples(t *testing.T) {
 		checkExample(t, springExample(t), "", strings.Join(want, ","), want...)
 	})
 	t.Run("python fixed", func(t *testing.T) {
+		envtest.Weekly(t)
 		t.Parallel()
 		checkExample(t, pythonExample(t), "1", paymentFaults+",race")
 	})

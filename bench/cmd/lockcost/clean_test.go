@@ -279,6 +279,7 @@ func TestCleanup_ClusterAndPostgres(t *testing.T) {
 }
 
 func TestCleanup_EveryPath(t *testing.T) {
+	envtest.Weekly(t)
 	t.Parallel()
 	needClients(t)
 	const persistent = "redisson:lock=fenced,fencing:token=etcd,fencing:token=zookeeper,fencing:token=ledger"

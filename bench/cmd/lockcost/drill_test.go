@@ -133,7 +133,8 @@ func grantDocumentedACL(t *testing.T, user string, addrs ...string) {
 }
 
 func TestDrill_CrashWithReplicationCut(t *testing.T) {
-	envtest.Long(t) // it runs alone, because its exact counts allow no charge to time out
+	envtest.Long(t)
+	envtest.Idle(t) // its exact counts allow no charge to time out
 	s := processtest.Start(t, env.Spec{
 		Replicas: 2, Sentinels: 1, Network: true, Ledger: true, DownAfter: 3 * time.Second,
 	})

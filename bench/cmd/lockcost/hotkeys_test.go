@@ -33,6 +33,7 @@ func runHot(t *testing.T, args string) (summary string, byPath map[string]*resul
 // At 100 jobs a second, a hold of 20 ms is twice what a key can serve, whatever protects it.
 func TestRun_OverloadedKey(t *testing.T) {
 	envtest.Long(t)
+	envtest.Idle(t)
 	summary, paths := runHot(t, "--paths setnx,row-lock,optimistic --keys 1 --hold 20ms --rate 100 --duration 5s "+
 		"--acquire-timeout 200ms")
 	if !strings.Contains(summary, "the key is the limit") || strings.Contains(summary, "cheapest") {
@@ -55,6 +56,7 @@ func TestRun_OverloadedKey(t *testing.T) {
 // Without waiting, a key is an M/G/1/1 system, which refuses ρ / (1+ρ) of its jobs (Erlang B).
 func TestRun_OneAttemptOnHotKey(t *testing.T) {
 	envtest.Long(t)
+	envtest.Idle(t)
 	envtest.SkipUnderRace(t)
 	_, paths := runHot(t, "--paths setnx,optimistic --keys 1 --hot-share 50% --hold 40ms --rate 100 --duration 3s "+
 		"--acquire-timeout 0")
@@ -71,12 +73,14 @@ func TestRun_OneAttemptOnHotKey(t *testing.T) {
 // A queue is close to ideal. redis-py sleeps for 100 ms between attempts, as poll=100ms does.
 func TestRun_QueueAgainstPolling(t *testing.T) {
 	envtest.Long(t)
+	envtest.Idle(t)
 	t.Run("own locks", func(t *testing.T) {
 		envtest.Retry(t, func(t *testing.T, times *envtest.Times) {
 			testQueueAgainstPolling(t, times, "row-lock", "setnx:poll=100ms")
 		})
 	})
 	t.Run("libraries", func(t *testing.T) {
+		envtest.Weekly(t)
 		needClients(t)
 		envtest.Retry(t, func(t *testing.T, times *envtest.Times) {
 			testQueueAgainstPolling(t, times, "redisson:lock=fair", "redis-py")

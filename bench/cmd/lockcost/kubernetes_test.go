@@ -111,6 +111,7 @@ func TestJob_LostDriver(t *testing.T) {
 		syscall.SIGTERM: "driver 2 of 3 was interrupted", syscall.SIGKILL: "driver 2 of 3 has stopped responding",
 	} {
 		t.Run(signal.String(), func(t *testing.T) {
+			envtest.Weekly(t, "terminated")
 			c := newCluster(t)
 			pods := []*pod{c.start(t, 0), c.start(t, 1), c.start(t, 2)}
 			envtest.Eventually(t, "the first run", func() error {

@@ -237,6 +237,7 @@ func checkSays(t *testing.T, text string, patterns ...string) {
 func TestRun_LedgerSwitchover(t *testing.T) {
 	t.Parallel()
 	forEachLedger(t, func(t *testing.T, p ledgerPair) {
+		envtest.Weekly(t, "postgres")
 		redis := processtest.Redis(t)
 		dsn, move := p.endpoint(t)
 		wait := startRun(t, "--redis", redis, "--ledger", dsn)
@@ -257,6 +258,7 @@ func TestRun_LedgerSwitchover(t *testing.T) {
 func TestRun_LedgerLosesCharges(t *testing.T) {
 	t.Parallel()
 	forEachLedger(t, func(t *testing.T, p ledgerPair) {
+		envtest.Weekly(t, "postgres")
 		dsn, move := p.endpoint(t)
 		wait := startRun(t, "--redis", processtest.Redis(t), "--ledger", dsn, "--rounds=10")
 		p.awaitCharges(t, 10)
@@ -273,6 +275,7 @@ func TestRun_LedgerLosesCharges(t *testing.T) {
 func TestDrill_LedgerLosesCharges(t *testing.T) {
 	t.Parallel()
 	forEachLedger(t, func(t *testing.T, p ledgerPair) {
+		envtest.Weekly(t, "postgres")
 		s := processtest.Start(t, env.Spec{Replicas: 1})
 		dsn, move := p.endpoint(t)
 		d := startDrill(t, "--redis", processtest.HAProxy(t, s.Redis.Addrs()...), "--ledger", dsn, "--rate=50")

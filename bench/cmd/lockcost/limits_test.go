@@ -188,6 +188,7 @@ func TestRun_AdvisesOnALimitThatCannotBeRead(t *testing.T) {
 // Jobs that find every connection in use wait for one, and their latency includes that.
 func TestRun_StallShowsWithASmallPool(t *testing.T) {
 	envtest.Long(t)
+	envtest.Idle(t)
 	const stall = 600 * time.Millisecond
 	addr := processtest.Redis(t)
 	c := env.Redis{}.Client(addr)

@@ -51,6 +51,7 @@ func TestSweep_Resume(t *testing.T) {
 	program := build(t)
 	for _, signal := range []os.Signal{os.Interrupt, os.Kill} {
 		t.Run(signal.String(), func(t *testing.T) {
+			envtest.Weekly(t, "killed")
 			t.Parallel()
 			dir, temp := filepath.Join(t.TempDir(), "sweep"), t.TempDir()
 			known := func() int {

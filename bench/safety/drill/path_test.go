@@ -14,6 +14,7 @@ import (
 // A synthetic drill of 15 minutes at 1000 locks per second, with a ledger, is recorded, checked and saved in 500 MB.
 func TestHistory_Memory(t *testing.T) {
 	envtest.Long(t)
+	envtest.Weekly(t)
 	envtest.SkipUnderRace(t)
 	const (
 		locks    = 15 * 60 * 1000

@@ -36,6 +36,7 @@ func TestCluster_Outcomes(t *testing.T) {
 	}
 	for _, v := range []processtest.Version{processtest.Installed, processtest.NewestValkey()} {
 		t.Run(v.Name, func(t *testing.T) {
+			envtest.Weekly(t, "valkey-9")
 			common := newShared(t, v.Program(t))
 			var g errgroup.Group
 			g.SetLimit(3)

@@ -24,6 +24,7 @@ func TestRedisson_GrantsWithoutReplica(t *testing.T) {
 		"crash-disconnected": "checkLockSyncedSlaves: true\n",
 	} {
 		t.Run(scenario, func(t *testing.T) {
+			envtest.Weekly(t, "crash-disconnected")
 			t.Parallel()
 			file := filepath.Join(t.TempDir(), "redisson.yaml")
 			if err := os.WriteFile(file, []byte(settings), 0o600); err != nil {

@@ -39,6 +39,7 @@ func TestEndpoint_Crash(t *testing.T) {
 	} {
 		c.plan.Topology, c.plan.TTL = env.TopologyEndpoint, c.load.Hold+2*time.Second // orphaned locks expire sooner
 		t.Run(c.path.Label(), func(t *testing.T) {
+			envtest.Weekly(t, "redisson")
 			t.Parallel()
 			o := mustRun(t, c, common)
 			if o.trial.Events[results.LostGrant] == 0 {
@@ -58,6 +59,7 @@ func TestEndpoint_Crash(t *testing.T) {
 // learn of the failover.
 func TestPartition_RedissonWithSentinels(t *testing.T) {
 	envtest.Long(t)
+	envtest.Weekly(t)
 	t.Parallel()
 	c := redissonCell(t, "partition", "sentinelServersConfig: {}\n")
 	c.plan.TTL = c.load.Hold + 2*time.Second

@@ -39,6 +39,7 @@ func TestHolder_NoLocks(t *testing.T) {
 // No lease can stop a write that is already in flight, and every guard can.
 func TestDelayedWrite_EveryPath(t *testing.T) {
 	envtest.Long(t)
+	envtest.Weekly(t)
 	var all []trialSpec
 	for _, label := range []string{
 		"setnx:guard=claim", "watchdog:notify=yes", "idempotent:key=marker", "fencing:token=ledger", "fencing:token=etcd",

@@ -117,6 +117,7 @@ var (
 func TestScenarios_Anomalies(t *testing.T) {
 	for _, service := range slices.Sorted(maps.Keys(expectations)) {
 		t.Run(service, func(t *testing.T) {
+			envtest.Weekly(t, "zookeeper")
 			cases := expectations[service]
 			switch {
 			case service == "setnx" && envtest.Short(t):

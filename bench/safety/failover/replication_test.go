@@ -18,6 +18,7 @@ func TestReplicaLoss_LocksUndone(t *testing.T) {
 	common := newShared(t, "")
 	for _, path := range []string{"setnx-wait", "setnx-wait:round-trips=2", "combined"} {
 		t.Run(path, func(t *testing.T) {
+			envtest.Weekly(t, "combined", "round-trips=2")
 			t.Parallel() // trials wait most of the time
 			c := newCell(t, steadyName, path)
 			c.scenario.Fault = []step{kill(firstReplica)}

@@ -81,6 +81,7 @@ func withAnnouncement(ns *int64) Scenario {
 // A review derives the length of a planned failover from the locks that the old primary grants.
 func TestService_TimesPlannedFailover(t *testing.T) {
 	envtest.Long(t)
+	envtest.Idle(t)
 	probe := results.Service{Path: "setnx", TTLNS: 30e9, Traffic: ProbeTraffic(results.Traffic{HoldNS: 40e6}, 120)}
 	var want int64
 	_, o := serviceTrial(t, newShared(t, ""), withAnnouncement(&want), probe)
@@ -94,6 +95,8 @@ func TestService_TimesPlannedFailover(t *testing.T) {
 // same trial, because no two failovers take equally long.
 func TestService_Formulas(t *testing.T) {
 	envtest.Long(t)
+	envtest.Weekly(t)
+	envtest.Idle(t)
 	const rate, ms = 120, int64(time.Millisecond)
 	service := func(ttl, hold int64, retries int, delay int64) results.Service {
 		return results.Service{Path: "setnx", TTLNS: ttl * ms, Traffic: results.Traffic{

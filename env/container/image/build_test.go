@@ -94,6 +94,7 @@ func TestBuild_Errors(t *testing.T) {
 		"no TMPDIR": {env: []string{"TMPDIR=/nonexistent"}, status: 1, wantErr: "is TMPDIR right?"},
 	} {
 		t.Run(name, func(t *testing.T) {
+			envtest.Weekly(t, "unknown_package")
 			tmp := t.TempDir()
 			got := run(t, command(tmp, c.env, append([]string{"--tag", testTag(t)}, c.args...)...))
 			if got.status != c.status || got.stdout != "" || !strings.Contains(got.stderr, c.wantErr) {
@@ -107,6 +108,7 @@ func TestBuild_Errors(t *testing.T) {
 // If it is terminated while it installs packages, it leaves no file, mount or
 // process.
 func TestBuild_SIGTERM(t *testing.T) {
+	envtest.Weekly(t)
 	requireBuilder(t)
 	tmp := t.TempDir()
 	c := command(tmp, nil, "--tag", testTag(t), "--packages", "redis-server")

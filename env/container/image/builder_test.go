@@ -48,7 +48,7 @@ func requireBuilder(t *testing.T) {
 		envtest.Missing(t, "building an image requires root")
 	}
 	if _, err := exec.LookPath("debootstrap"); err != nil {
-		envtest.Missing(t, "debootstrap not found")
+		envtest.Missing(t, "debootstrap is missing: make image")
 	}
 }
 

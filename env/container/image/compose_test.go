@@ -30,6 +30,7 @@ func TestCompose(t *testing.T) {
 		"network": {"LOCKCOST_NETWORK_MODE=service:network", "COMPOSE_PROFILES=network"},
 	} {
 		t.Run(name, func(t *testing.T) {
+			envtest.Weekly(t, "network")
 			p := newProject(t, settings)
 			p.compose(t, "up", "-d")
 			p.awaitSentinels(t)

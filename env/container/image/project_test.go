@@ -132,7 +132,7 @@ func composeProgram(t *testing.T) []string {
 			return program
 		}
 	}
-	envtest.Missing(t, "neither docker compose nor docker-compose is installed")
+	envtest.Missing(t, "Docker Compose is missing: sudo apt-get install docker-compose")
 	return nil
 }
 

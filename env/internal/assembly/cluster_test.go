@@ -25,6 +25,7 @@ func onClusters(t *testing.T, spec env.Spec, test func(*testing.T, *env.Stack)) 
 
 func TestCluster_ReplicaRTT(t *testing.T) {
 	envtest.Long(t)
+	envtest.Idle(t)
 	envtest.Retry(t, testClusterReplicaRTT)
 }
 

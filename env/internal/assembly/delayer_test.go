@@ -19,6 +19,7 @@ const testRTT = 20 * time.Millisecond
 
 func TestDelayer_RTTs(t *testing.T) {
 	envtest.Long(t)
+	envtest.Idle(t)
 	envtest.Retry(t, testDelayerRTTs)
 }
 
@@ -124,6 +125,7 @@ func setRTT(t *testing.T, s *env.Stack, replica, client time.Duration) {
 
 func TestDelayer_Watch(t *testing.T) {
 	envtest.Long(t)
+	envtest.Idle(t)
 	envtest.Retry(t, testDelayerWatch)
 }
 

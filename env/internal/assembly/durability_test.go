@@ -7,7 +7,12 @@ import (
 	"lockcost/env/envtest"
 )
 
-func TestBackend_Durability(t *testing.T) { forEachBackend(t, testDurability) }
+func TestBackend_Durability(t *testing.T) {
+	forEachBackend(t, func(t *testing.T, start starter) {
+		envtest.Weekly(t, "container")
+		testDurability(t, start)
+	})
+}
 
 func TestBackend_AppendFsync(t *testing.T) { forEachBackend(t, testAppendFsync) }
 

@@ -10,7 +10,12 @@ import (
 	"lockcost/env/envtest"
 )
 
-func TestBackend_LeaderFailure(t *testing.T) { forEachBackend(t, testLeaderFailure) }
+func TestBackend_LeaderFailure(t *testing.T) {
+	forEachBackend(t, func(t *testing.T, start starter) {
+		envtest.Weekly(t, "container")
+		testLeaderFailure(t, start)
+	})
+}
 
 func TestBackend_StandaloneServices(t *testing.T) {
 	envtest.Long(t)

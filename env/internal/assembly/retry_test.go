@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"lockcost/env"
+	"lockcost/env/envtest"
 	"lockcost/env/internal/assembly"
 	"lockcost/env/process"
 	"lockcost/env/process/processtest"
@@ -39,6 +40,7 @@ func TestBackend_RetriesPortInUse(t *testing.T) {
 		} {
 			for i := c.first; i <= c.last; i++ {
 				t.Run(fmt.Sprintf("%s, port %d", name, i), func(t *testing.T) {
+					envtest.Weekly(t, "container", "ZooKeeper")
 					calls := 0
 					assembly.ReplaceFreeAddr(t, func() (string, error) {
 						calls++

@@ -77,6 +77,7 @@ func testPeersCut(t *testing.T, s *env.Stack, service *env.Service) {
 // Each kind of server has its own RTT probe.
 func TestDelayer_Services(t *testing.T) {
 	envtest.Long(t)
+	envtest.Idle(t)
 	envtest.Retry(t, testDelayerServices)
 }
 

@@ -282,6 +282,7 @@ func TestCluster_Failover(t *testing.T) {
 // The two topologies alternate, so that noise affects both alike.
 func TestCluster_Overhead(t *testing.T) {
 	envtest.Long(t)
+	envtest.Idle(t)
 	envtest.Retry(t, testClusterOverhead)
 }
 

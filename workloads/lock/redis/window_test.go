@@ -15,6 +15,7 @@ import (
 // dies in that time loses it.
 func TestReplicationWindow(t *testing.T) {
 	envtest.Long(t)
+	envtest.Idle(t)
 	envtest.SkipUnderRace(t)
 	const rtt = 100 * time.Millisecond
 	stack := processtest.Start(t, env.Spec{Replicas: 1, Delays: true})

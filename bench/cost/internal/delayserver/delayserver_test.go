@@ -34,6 +34,7 @@ func TestMain(m *testing.M) {
 // Nine short rounds must resolve a latency difference of 100 µs.
 func TestLoad_Resolves100Microseconds(t *testing.T) {
 	envtest.Long(t)
+	envtest.Idle(t)
 	envtest.RequireDedicatedCPU(t)
 	envtest.Retry(t, testLoadResolves100Microseconds)
 }

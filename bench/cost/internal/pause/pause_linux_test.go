@@ -36,6 +36,7 @@ func start(t *testing.T) (d *Detector, cpus []int) {
 
 // A stopped thread is like one on a paused CPU: it neither runs nor waits in the run queue.
 func TestDetector_SeesPause(t *testing.T) {
+	envtest.Idle(t)
 	envtest.Retry(t, func(t *testing.T, times *envtest.Times) { // the signal can arrive between two sleeps
 		d, _ := start(t)
 		for _, signal := range []syscall.Signal{syscall.SIGSTOP, syscall.SIGCONT} {
@@ -51,6 +52,7 @@ func TestDetector_SeesPause(t *testing.T) {
 }
 
 func TestDetector_IgnoresBusyCPU(t *testing.T) {
+	envtest.Idle(t)
 	envtest.Retry(t, func(t *testing.T, times *envtest.Times) {
 		d, cpus := start(t)
 		// At the lowest priority the thread is late nearly all the time, as it is beside a real-time server.

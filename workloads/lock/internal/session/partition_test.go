@@ -8,12 +8,14 @@ import (
 	"time"
 
 	"lockcost/env"
+	"lockcost/env/envtest"
 	"lockcost/env/proxy/proxytest"
 	"lockcost/workloads/lock"
 )
 
 func TestLock_NetworkFaults(t *testing.T) {
 	forEachService(t, env.Spec{Network: true}, func(t *testing.T, s *fixture) {
+		envtest.Weekly(t, "zookeeper")
 		for name, test := range map[string]func(*testing.T, *fixture){
 			"expiry while holding": testExpiryWhileHolding,
 			"expiry while waiting": testExpiryWhileWaiting,
