@@ -150,8 +150,8 @@ driver-image: ## an image with the command, for bench/kubernetes (DRIVER_IMAGE=n
 
 ##@ Develop
 
-test: servers ## the short tests, on real servers (3 min)
-	@.ci/test short
+test: servers ## the everyday tests, on real servers (3 min)
+	go test ./...
 
 # Java reads our interval logs, Chromium renders the review, and the race detector needs gcc.
 test-deps: servers versions
@@ -180,7 +180,7 @@ clean: ## remove bin and the built examples; results and figures stay
 		$(STRIPE)/bin $(STRIPE)/node_modules
 
 PARTS := $(addprefix test-,command check faults libraries servers containers race timing)
-.PHONY: $(PARTS)
+.PHONY: $(PARTS) test-weekly
 
 ##@ The long tests, which all install what they need with apt
 
@@ -193,6 +193,7 @@ test-servers: deps test-deps test-image ## starting and finding servers, the res
 test-containers: test-image ## the container backend, the image and the compose file
 test-race: deps test-deps ## the locks, the ledger, check and the failovers under the race detector
 test-timing: deps test-deps clients ## the tests that compare times, which need an idle machine
+test-weekly: deps test-deps clients check-deps test-image ## of all these, only the tests that CI runs once a week
 
-$(PARTS): servers
+$(PARTS) test-weekly: servers
 	@.ci/test $(@:test-%=%) $(TEST_FLAGS)

@@ -53,6 +53,7 @@ func TestMain(m *testing.M) {
 		if err := placement.Enter(); err != nil {
 			fmt.Fprintln(os.Stderr, err)
 		}
+		awaitGoCommand()
 		load.DeferGC()
 	}
 	m.Run()

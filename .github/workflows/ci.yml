@@ -4,7 +4,7 @@ on:
   push:
     branches: [main]
   pull_request:
-  # These two also run the tests in .ci/weekly-tests.
+  # These two also run the tests that call envtest.Weekly.
   schedule:
     - cron: "17 3 * * 1"
   workflow_dispatch:

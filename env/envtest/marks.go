@@ -67,7 +67,8 @@ func requireCallInTest(t testing.TB) {
 	t.Helper()
 	test, _, _ := strings.Cut(t.Name(), "/")
 	pc, _, _, _ := runtime.Caller(2)
-	if caller := runtime.FuncForPC(pc).Name(); !strings.Contains(caller+".", "."+test+".") {
+	caller := runtime.FuncForPC(pc).Name() // such as pkg.TestName.func1 or pkg.TestName-range1
+	if !slices.Contains(strings.FieldsFunc(caller, func(r rune) bool { return r == '.' || r == '-' }), test) {
 		t.Fatalf("move this mark from %s into %s, where CI can find it", caller, test)
 	}
 }

@@ -5,9 +5,13 @@ import (
 	"strings"
 	"testing"
 
+	"lockcost/env"
 	"lockcost/env/envtest"
 	"lockcost/env/process/processtest"
 	"lockcost/results/store"
+	"lockcost/workloads/lock/etcd"
+	"lockcost/workloads/lock/postgres"
+	"lockcost/workloads/lock/zookeeper"
 )
 
 // Every path makes progress under contention, and unsupported ones are recorded as
@@ -16,6 +20,9 @@ func TestRun_AllPathsOnHotKeys(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
 	needServers(t)
+	for _, service := range []*env.Service{etcd.Servers, zookeeper.Servers, postgres.Servers} {
+		processtest.Program(t, service.Program)
+	}
 	dir := filepath.Join(t.TempDir(), "run")
 	table, _ := callDone(t, "run", "--paths", "all,fencing:token=zookeeper,etcd:guard=token", "--keys", "2",
 		"--acquire-timeout", "500ms", "--rate", "20", "--rounds", "1", "--duration", "1s", "--warmup", "0s",

@@ -17,9 +17,6 @@ import (
 func redissonCell(t *testing.T, scenario, text string) *cell {
 	t.Helper()
 	c := newCell(t, scenario, "redisson")
-	if _, err := c.path.Client().InstallDir(); err != nil {
-		envtest.Missing(t, err)
-	}
 	file := filepath.Join(t.TempDir(), "redisson.yaml")
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		t.Fatal(err)

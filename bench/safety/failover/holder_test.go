@@ -52,9 +52,6 @@ func TestDelayedWrite_EveryPath(t *testing.T) {
 			all = append(all, trialSpec{"delayed-write", path.Name})
 		}
 	}
-	for _, service := range workloads.Services() {
-		requireServer(t, service.Path)
-	}
 	for w, o := range runTrials(t, all...) {
 		t.Run(w.path, func(t *testing.T) {
 			path := findPath(t, w.path)

@@ -9,7 +9,6 @@ import (
 	"lockcost/bench/safety/history"
 	"lockcost/env"
 	"lockcost/env/envtest"
-	"lockcost/env/process/processtest"
 	"lockcost/results"
 )
 
@@ -123,7 +122,7 @@ func TestScenarios_Anomalies(t *testing.T) {
 			case service == "setnx" && envtest.Short(t):
 				cases = cases[:4]
 			default:
-				requireServer(t, service)
+				envtest.Long(t)
 			}
 			var all []trialSpec
 			for _, c := range cases {
@@ -140,15 +139,6 @@ func TestScenarios_Anomalies(t *testing.T) {
 				})
 			}
 		})
-	}
-}
-
-// requireServer skips a test where a lock service's servers cannot be started.
-func requireServer(t *testing.T, path string) {
-	t.Helper()
-	envtest.Long(t)
-	for service := range findPath(t, path).Needs(DefaultPlan().settings()).Services {
-		processtest.Program(t, service.Program)
 	}
 }
 

@@ -51,14 +51,17 @@ var trialSlots = semaphore.NewWeighted(parallelTrials)
 // runTrials runs each trial on real servers, and repeats inconclusive ones.
 func runTrials(t *testing.T, all ...trialSpec) map[trialSpec]*outcome {
 	t.Helper()
+	var cells []*cell
+	for _, w := range all { // before any trial starts, because this may skip the test
+		cells = append(cells, newCell(t, w.scenario, w.path))
+	}
 	common := newShared(t, "")
 	var mu sync.Mutex
 	outcomes := map[trialSpec]*outcome{}
 	var running errgroup.Group
-	for _, w := range all {
-		c := newCell(t, w.scenario, w.path)
+	for i, w := range all {
 		running.Go(func() error {
-			o, err := runCell(t, c, common)
+			o, err := runCell(t, cells[i], common)
 			mu.Lock()
 			defer mu.Unlock()
 			outcomes[w] = o
@@ -71,12 +74,21 @@ func runTrials(t *testing.T, all ...trialSpec) map[trialSpec]*outcome {
 	return outcomes
 }
 
+// newCell returns a cell for a trial. It skips the test if the path's servers or library are missing.
 func newCell(t *testing.T, scenario, path string) *cell {
 	t.Helper()
 	p := newPlan(t, nil)
 	p.DownAfter = time.Second
 	p.Hold = p.DownAfter + 2*failoverMargin // servers that share a machine with other tests are slow to fail over
 	c := cellOf(t, p, scenario, path)
+	if client := c.path.Client(); client != nil {
+		if _, err := client.InstallDir(); err != nil {
+			envtest.Missing(t, err)
+		}
+	}
+	for service := range c.path.Needs(p.settings()).Services {
+		processtest.Program(t, service.Program)
+	}
 	c.load.Rate = min(c.load.Rate, max(untimedRate, c.scenario.Needs.Rate))
 	if c.scenario.Timed { // its rate serves only precision, and can swamp a cold JVM
 		c.load.Rate = min(c.load.Rate, untimedRate)

@@ -14,6 +14,7 @@ import (
 	"lockcost/env/envtest"
 	"lockcost/env/placement"
 	"lockcost/env/process/processtest"
+	"lockcost/env/programs"
 	"lockcost/env/reexec"
 	"lockcost/plots/text"
 	"lockcost/results"
@@ -81,8 +82,11 @@ func BenchmarkPing(b *testing.B) {
 		}
 	})
 	b.Run("driver=redis-benchmark", func(b *testing.B) {
+		program := processtest.Program(b, programs.Program{
+			Names: []string{"redis-benchmark"}, Package: programs.RedisCLI.Package,
+		})
 		host, port, _ := net.SplitHostPort(addr)
-		out, err := exec.CommandContext(b.Context(), "redis-benchmark", "-h", host, "-p", port, "-q",
+		out, err := exec.CommandContext(b.Context(), program, "-h", host, "-p", port, "-q",
 			"-c", strconv.Itoa(connections), "-n", strconv.Itoa(b.N), "PING").CombinedOutput()
 		if err != nil {
 			b.Fatalf("redis-benchmark: %v: %s", err, out)
