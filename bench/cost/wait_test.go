@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"lockcost/env/envtest"
 	"lockcost/env/process/processtest"
 	"lockcost/results"
 )
@@ -11,6 +12,7 @@ import (
 // Without pipelining, WAIT has its own span, which takes the replica's RTT and is part of
 // the acquire.
 func TestMeasure_WaitSpan(t *testing.T) {
+	envtest.Idle(t) // stalls of the driver must leave half of the samples
 	plan := faultPlan(mustFind(t, "setnx-wait:round-trips=2"))
 	plan.Rate, plan.Duration = 200, time.Second
 	plan.ReplicaRTTs = []time.Duration{testRTT}

@@ -13,6 +13,7 @@ import (
 
 // Workers are started only as they are needed.
 func TestRun_BusyWorkers(t *testing.T) {
+	envtest.Idle(t) // the arrivals that a stall holds back start more workers
 	started := func(rate float64, latency time.Duration) int64 {
 		p := plan()
 		p.Rate, p.Duration = rate, 300*time.Millisecond

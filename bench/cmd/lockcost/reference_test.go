@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"lockcost/env/envtest"
 	"lockcost/results"
 )
 
@@ -60,6 +61,9 @@ func TestReference_Table(t *testing.T) {
 
 // Each record has a rule that measures into its directory, with flags that lockcost accepts.
 func TestReference_Rules(t *testing.T) {
+	if _, err := exec.LookPath("make"); err != nil {
+		envtest.Missing(t, "make is missing: sudo apt-get install make")
+	}
 	for name, file := range referenceRecords(t) {
 		recipe, err := exec.CommandContext(t.Context(), "make", "-n", "-C", referenceDir, name).CombinedOutput()
 		command := regexp.MustCompile(`(?m)^\./measure\.sh (\S+) (.*)`).

@@ -91,6 +91,7 @@ func wantNoKeys(t *testing.T, r env.Redis) {
 }
 
 func TestGroup_WaitsForLateDriver(t *testing.T) {
+	envtest.Idle(t) // the drivers must agree on the start within 100 ms
 	const delay = time.Second
 	all := options(t, 3)
 	groups := join(t, all)
