@@ -29,6 +29,11 @@ func TestPrioritize(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	if mode == PriorityOthersLowered && first.Nice > 0 && first.Nice == other.Nice {
+		if own, err := unix.SchedGetAttr(0, 0); err == nil && own.Nice == first.Nice {
+			t.Skip("this test runs under nice, and so has the lowered priority already")
+		}
+	}
 	realtime := first.Policy == unix.SCHED_FIFO && other.Policy == unix.SCHED_NORMAL
 	if realtime != (mode == PriorityRealtime) || !realtime && first.Nice >= other.Nice {
 		t.Errorf("mode %q: got %+v, want a higher priority than %+v", mode, first, other)

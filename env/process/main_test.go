@@ -58,7 +58,7 @@ func drive() error {
 	if err != nil {
 		return err
 	}
-	if err := s.Delayer.Set(ctx, 5*time.Millisecond, 5*time.Millisecond); err != nil {
+	if err := s.Delayer.Set(ctx, 20*time.Millisecond, 20*time.Millisecond); err != nil {
 		return err
 	}
 	return json.NewEncoder(os.Stdout).Encode(driverState{s.Nodes, s.Delayer.NATMap()})

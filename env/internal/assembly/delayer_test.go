@@ -87,9 +87,9 @@ func testClientRTT(t *testing.T, times *envtest.Times, s *env.Stack) {
 }
 
 func testProxyBypass(t *testing.T, s *env.Stack) {
-	setRTT(t, s, 5*time.Millisecond, 0)
+	setRTT(t, s, testRTT, 0)
 	bypassProxy(t, s, s.Delayer.Check)
-	setRTT(t, s, 5*time.Millisecond, 0) // brings the replica back
+	setRTT(t, s, testRTT, 0) // brings the replica back
 	envtest.Kill(t, s, "replica-1")
 	if err := s.Delayer.Check(t.Context()); err == nil || !strings.Contains(err.Error(), "replica-1") {
 		t.Errorf("a killed replica: %v", err)
@@ -99,7 +99,7 @@ func testProxyBypass(t *testing.T, s *env.Stack) {
 }
 
 func testDelayerClosed(t *testing.T, s *env.Stack) {
-	setRTT(t, s, 5*time.Millisecond, 5*time.Millisecond)
+	setRTT(t, s, testRTT, testRTT)
 	natMap := s.Delayer.NATMap()[s.Redis.Primary]
 	if err := s.Close(); err != nil {
 		t.Fatal(err)

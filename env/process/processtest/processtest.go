@@ -23,7 +23,7 @@ func Start(t testing.TB, spec env.Spec) *env.Stack {
 // StartWith is Start with another backend.
 func StartWith(t testing.TB, p process.Backend, spec env.Spec) *env.Stack {
 	t.Helper()
-	if len(spec.Services.Enabled()) > 0 {
+	if len(spec.Services.Enabled()) > 0 || spec.LedgerService != nil {
 		envtest.Long(t)
 	}
 	return envtest.StartWith(t, p, spec, SkipIfMissing)
