@@ -79,6 +79,7 @@ func measureNoted(t *testing.T, plan Plan, fault func(*env.Stack)) (results.Path
 
 func TestSummary_AgreesWithEveryOperation(t *testing.T) {
 	envtest.Long(t)
+	envtest.Idle(t)
 	plan := faultPlan(mustFind(t, "setnx-wait"))
 	plan.Warmup, plan.Duration, plan.ReplicaRTTs = 0, 5*time.Second, []time.Duration{1500 * time.Microsecond}
 	t.Run("replica pauses", func(t *testing.T) {
@@ -134,6 +135,7 @@ func checkAgreement(t *testing.T, path results.Path, calls []notedCall) {
 // Beside a busy loop, a real limit is still named, and a healthy path is still not blamed.
 func TestRun_OverloadOnABusyMachine(t *testing.T) {
 	envtest.Long(t)
+	envtest.Idle(t)
 	t.Setenv(RepeatEnv, "")
 	for _, c := range []struct {
 		path       string
