@@ -43,7 +43,9 @@ func (s *runPlotter) cost() (all []chart.Page) {
 		acquire, job := tailOf(t.Acquire, results.SpanAcquire), tailOf(t.Job, results.SpanJob)
 		body := s.rows(paths, paths.latency(acquire), paths.added(acquire), paths.jobMedian(t))
 		if i == 0 {
-			all = append(all, s.slide(s.finding(t), network, body))
+			page := s.slide(s.finding(t), network, body)
+			page.Caption = s.guardCosts(t)
+			all = append(all, page)
 		} else {
 			rest = append(rest, chart.Titled{Title: network, Body: body})
 		}
@@ -67,7 +69,7 @@ func (s *runPlotter) slide(title, network string, body chart.Body) chart.Page {
 	}
 	if network != "" && results.Tables(s.record.Paths)[0].Synced.Paths != nil {
 		servers = strings.Replace(servers, ", commits not synced", "", 1)
-		note += " Synced: each commit waits for the disk."
+		note += " With fsync, commits wait for the disk."
 	}
 	page.Slide, page.Caption, page.Notes = true, nil, []string{
 		text.JoinNonEmpty(" ", "Lines are 95 % confidence intervals.", cmp.Or(strings.Join(page.Notes, " "), note)),
@@ -131,8 +133,8 @@ func (r pathRows) added(all ...series) chart.Column {
 func (r pathRows) jobMedian(t results.Table) chart.Column {
 	all := []series{{t.Job, results.SpanJob, results.P50, ""}}
 	if t.Synced.Paths != nil {
-		all[0].tag = "unsynced"
-		all = append(all, series{t.Synced, results.SpanJob, results.P50, "synced"})
+		all[0].tag = "no fsync"
+		all = append(all, series{t.Synced, results.SpanJob, results.P50, "fsync"})
 	}
 	if column := r.added(all...); !column.Empty() {
 		return column
@@ -144,7 +146,7 @@ func (r pathRows) column(title string, draw func(series, *results.Path) chart.Ba
 	column := chart.Column{Title: title, Detail: "at " + all[0].rate(), Cells: make([][]chart.Bar, len(r))}
 	for _, v := range all {
 		if v.RatePerS != all[0].RatePerS {
-			column.Detail += fmt.Sprintf(", %s at %s/s", v.tag, units.Rate(v.RatePerS))
+			column.Detail += fmt.Sprintf(" (%s/s with %s)", units.Rate(v.RatePerS), v.tag)
 		}
 		for i, row := range r {
 			bar := chart.Bar{Text: "not measured"}

@@ -128,7 +128,7 @@ func TestCost_PanelsHaveTheirOwnRates(t *testing.T) {
 	for _, column := range (&runPlotter{record: record}).cost()[0].Body.(chart.Rows).Columns {
 		got = append(got, column.Detail)
 	}
-	want := []string{"at 1,000 acquires/s", "at 1,000 acquires/s", "at 300 jobs/s, synced at 70/s"}
+	want := []string{"at 1,000 acquires/s", "at 1,000 acquires/s", "at 300 jobs/s (70/s with fsync)"}
 	if !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}

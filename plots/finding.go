@@ -46,6 +46,23 @@ func (s *runPlotter) finding(t results.Table) string {
 	return where + ", " + cmp.Or(text.JoinNonEmpty("; ", overloads, s.costs(v), late), "the comparison is inconclusive")
 }
 
+// guardCosts returns a line about the paths that do their work in the ledger, or nil. The finding alone would make
+// them look free.
+func (s *runPlotter) guardCosts(t results.Table) []string {
+	v, how := series{t.Job, results.SpanJob, results.P50, ""}, "With the SQL"
+	if t.Synced.Paths != nil {
+		v.Comparison, how = t.Synced, "With the SQL and its fsync"
+	}
+	base := v.Baseline()
+	v.Paths = slices.DeleteFunc(v.Subjects(), func(p *results.Path) bool {
+		return p != base && (p.Kind != results.KindGuarded || !v.known(p))
+	})
+	if len(v.Paths) < 2 || base.Lockless() {
+		return nil
+	}
+	return []string{fmt.Sprintf("That is the lock alone. %s, %s.", how, s.costs(v))}
+}
+
 // overloads returns a clause about the paths that are overloaded or failing, or "".
 func (s *runPlotter) overloads(v series) string {
 	var clauses []string

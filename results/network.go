@@ -79,7 +79,7 @@ type MeasuredRTT struct {
 	Failed   int64 `json:"failed_probes"`
 }
 
-// rttTolerance is how far the median may be from the target without a warning.
+// rttTolerance is how far the median may be from the target without a warning, unless 1 % of it is more.
 const rttTolerance = 50 * time.Microsecond
 
 // Warning describes an RTT that missed its target. It returns "" otherwise, and for
@@ -90,7 +90,7 @@ func (m *MeasuredRTT) Warning(h Hop) string {
 	case m.DirectNS >= m.TargetNS:
 		return fmt.Sprintf("%s RTT not verified: a direct PING took %s, more than the target of %s",
 			h.Peer(), units.Duration(m.DirectNS), units.Duration(m.TargetNS))
-	case time.Duration(m.P50NS-m.TargetNS).Abs() > rttTolerance:
+	case time.Duration(m.P50NS-m.TargetNS).Abs() > max(rttTolerance, time.Duration(m.TargetNS/100)):
 		return fmt.Sprintf("%s RTT: median %s, target %s", h.Peer(), units.Duration(m.P50NS), units.Duration(m.TargetNS))
 	}
 	return ""

@@ -15,7 +15,7 @@ func (p Percentile) Quantile() float64 {
 	digits, ok := strings.CutPrefix(string(p), "p")
 	// Unlike a division by 100, the exponent adds no rounding error.
 	q, err := strconv.ParseFloat(strings.Replace(digits, "_", ".", 1)+"e-2", 64)
-	if !ok || err != nil || q <= 0 || q >= 1 {
+	if !ok || strings.Trim(digits, "0123456789_") != "" || err != nil || q <= 0 || q >= 1 {
 		return 0
 	}
 	return q

@@ -40,6 +40,9 @@ type Run struct {
 	AchievedPerS         float64           `json:"achieved_per_s"` // completions within the window
 	Spans                map[SpanName]Span `json:"spans"`
 	Driver               DriverStats       `json:"driver_stats"`
+	// UnloadedNS is how long it took to connect to the user's servers before the load, and to await the last replies
+	// and audit the ledger after it. It is 0 with hot keys.
+	UnloadedNS int64 `json:"unloaded_ns,omitempty"`
 	Noise
 	// Disturbance is set if the round was discarded, or if it counts although the machine was disturbed.
 	Disturbance Disturbance `json:"disturbance,omitempty"`

@@ -91,6 +91,7 @@ const (
 	DoubtNoise    Doubt = "noise"    // disturbances of the machine decide the outcome
 	DoubtDriver   Doubt = "driver"   // the driver's own stalls or limits decide it
 	DoubtBacklog  Doubt = "backlog"  // the path did not keep up, so a longer run may be slower
+	DoubtStall    Doubt = "stall"    // a server stalled before the rounds or between two of them
 	DoubtHeadroom Doubt = "headroom" // jobs queued because the servers share this machine
 	DoubtRate     Doubt = "rate"     // the SLO was met, but below the planned rate
 )

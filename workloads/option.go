@@ -40,7 +40,7 @@ func (o option) check(value string) (string, error) {
 const maxPool = 4096
 
 var poolOption = option{
-	name: "pool", syntax: "N", help: "size of a separate connection pool; by default, all paths share one",
+	name: "pool", syntax: "N", help: "size of the path's connection pool; by default, it follows from the load",
 	parse: func(value string) (string, error) {
 		n, err := strconv.Atoi(value)
 		if err != nil || n < 1 || n > maxPool {

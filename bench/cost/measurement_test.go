@@ -2,6 +2,8 @@ package cost
 
 import (
 	"runtime"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -64,4 +66,8 @@ func TestMeasure_BoundedMemory(t *testing.T) {
 	if grown := min(heap[4], heap[5]) - max(heap[1], heap[2]); grown > operations*each {
 		t.Errorf("the heap grew by %d bytes over %d operations: %v", grown, operations, heap)
 	}
+}
+
+func anyHasPrefix(texts []string, start string) bool {
+	return slices.ContainsFunc(texts, func(text string) bool { return strings.HasPrefix(text, start) })
 }

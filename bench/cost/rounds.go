@@ -86,8 +86,8 @@ func (r *runner) solo(ctx context.Context, entry results.Path) error {
 	r.solos = append(r.solos, entry)
 	if cause := entry.Solo.Disturbance; len(r.solos) == 1 && analysis.Busy(runs[0]) {
 		r.watch(experiment.Progress{Warning: "this machine is busy because of " + cause.Title() + ". Disturbed rounds are " +
-			"repeated, so the run can take twice as long. If the machine stays busy, the P99s describe it and not the " +
-			"locks, and costs are given only at P50."})
+			"repeated, and jobs may be measured again at a lower rate, so the run can take twice as long or more. If the " +
+			"machine stays busy, the P99s describe it and not the locks, and costs are given only at P50."})
 	}
 	return nil
 }

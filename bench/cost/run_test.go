@@ -111,7 +111,7 @@ func testRunServerStall(t *testing.T, times *envtest.Times) {
 	if got != logged {
 		t.Errorf("P99 = %d ns, want the %d of the merged log", got, logged)
 	}
-	checkWarning(t, record, `^A server stalled during the acquire, for up to \d+ ms`)
+	checkWarning(t, record, `^A server stalled during the acquire, for at least \d+ ms`)
 }
 
 // The ledger stops for longer than the timeout, in two of twelve rounds.
@@ -176,8 +176,8 @@ func TestRun_OutOfMemory(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	checkWarning(t, record, `^Errors: \d+ redis-oom \(setnx [\d.]+ %\)`)
-	if problems := text.Problems(record); !strings.Contains(problems, "of the operations failed") {
+	checkWarning(t, record, `^Errors: \d+ redis-oom\.`)
+	if problems := text.Problems(record); !strings.Contains(problems, "% of the operations failed") {
 		t.Errorf("problems = %q, want the errors, for exit status 3", problems)
 	}
 }

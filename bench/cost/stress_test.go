@@ -162,3 +162,26 @@ func TestRun_OverloadOnABusyMachine(t *testing.T) {
 		})
 	}
 }
+
+func TestRun_StallBetweenRounds(t *testing.T) {
+	t.Parallel()
+	envtest.Long(t)
+	servers := processtest.Start(t, env.Spec{})
+	plan := runPlan(t, "setnx")
+	plan.Duration = 100 * time.Millisecond
+	plan.SLOs = []results.SLO{{Span: results.SpanAcquire, Percentile: results.P50, LimitNS: 900e6}}
+	admin := envtest.Client(t, servers, servers.Redis.Primary)
+	stack := connect(t, servers.Redis.Primary)
+	record, err := Run(t.Context(), plan, stack, newRunDir(t), nil, func(p experiment.Progress) {
+		if p.Done == 1 && p.Interval == nil {
+			admin.ClientPause(t.Context(), 4*time.Second)
+		}
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	checkWarning(t, record, `^A server or this machine kept lockcost waiting for [\d.]+ s between two rounds`)
+	if got := record.SLOChecks[0]; got.Outcome == results.SLOMet {
+		t.Errorf("got %+v, want no pass", got)
+	}
+}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"lockcost/bench/cost/internal/monitor"
 	"lockcost/bench/internal/experiment"
@@ -233,6 +234,7 @@ func (t *Testbed) Measure(ctx context.Context, s Schedule, watch func(experiment
 		t.namespace.Heat(data, t.plan.Keys, t.plan.HotShare, t.plan.AcquireTimeout)
 	}
 
+	start := time.Now()
 	open, err := t.reopen(ctx, s.Conditions, s.Paths...)
 	if err != nil {
 		return nil, err
@@ -243,6 +245,7 @@ func (t *Testbed) Measure(ctx context.Context, s Schedule, watch func(experiment
 	}
 	before := t.askServers(ctx)
 	t.reports.Extend(before.Reports()...)
+	unloaded := time.Since(start)
 	if data.Plan.Start, err = t.plan.Share.awaitStart(ctx); err != nil {
 		return nil, err
 	}
@@ -262,6 +265,9 @@ func (t *Testbed) Measure(ctx context.Context, s Schedule, watch func(experiment
 	judged.RatePerS = s.RatePerS
 	judged.DurationNS = int64(s.Duration)
 	for i := range runs {
+		if !t.stack.Owned && !s.Hot && !runs[i].Interrupted { // the queue of a hot key takes any time to drain
+			runs[i].UnloadedNS = int64(unloaded + time.Since(runs[i].StartedAt) - plan.Duration)
+		}
 		analysis.SetVerdicts(&runs[i], toPath(s.Paths[i]), judged)
 	}
 	return runs, err

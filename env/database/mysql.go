@@ -2,14 +2,20 @@ package database
 
 import (
 	"cmp"
+	"context"
 	"database/sql"
 	"errors"
+	"fmt"
 	"maps"
 	"net"
 	"net/url"
 	"strings"
+	"time"
 
 	"github.com/go-sql-driver/mysql"
+
+	"lockcost/env/connlimit"
+	"lockcost/env/poll"
 )
 
 func parseMySQLURL(u *url.URL) (Address, error) {
@@ -65,7 +71,7 @@ func (m mysqlConnector) Open(o Options) (*sql.DB, error) {
 	c.InterpolateParams = true
 	c.Logger = &mysql.NopLogger{}
 	dialer := &net.Dialer{Timeout: cmp.Or(c.Timeout, dialTimeout)}
-	c.DialFunc = o.wrap(limiterOf(c.Addr).Dialer(c.Addr, dialer))
+	c.DialFunc = o.wrap(mysqlDialer(c.Addr, dialer))
 	c.Timeout = max(dialer.Timeout, o.Timeout) // includes the wait for the limiter
 	c.ReadTimeout = cmp.Or(c.ReadTimeout, o.Timeout)
 	c.WriteTimeout = cmp.Or(c.WriteTimeout, o.Timeout)
@@ -81,6 +87,24 @@ func (m mysqlConnector) Open(o Options) (*sql.DB, error) {
 		return nil, err
 	}
 	return sql.OpenDB(connector), nil
+}
+
+// maxLingering is the number of closed connections that a MySQL server may still have when another is opened. A stopped
+// server counts each login that was abandoned meanwhile, and bans the client's whole host after max_connect_errors of
+// them, which is 100 by default.
+const maxLingering = 32
+
+func mysqlDialer(server string, d *net.Dialer) connlimit.DialFunc {
+	limiter := limiterOf(server)
+	dial := limiter.Dialer(server, d)
+	return func(ctx context.Context, network, addr string) (net.Conn, error) {
+		for limiter.Lingering() >= maxLingering {
+			if poll.Sleep(ctx, 10*time.Millisecond) != nil {
+				return nil, fmt.Errorf("%s has not let go of the connections that timed out: %w", server, ctx.Err())
+			}
+		}
+		return dial(ctx, network, addr)
+	}
 }
 
 func (m mysqlConnector) Credentials() (user, password string) { return m.config.User, m.config.Passwd }

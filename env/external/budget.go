@@ -2,6 +2,7 @@ package external
 
 import (
 	"context"
+	"net"
 	"strconv"
 	"time"
 
@@ -13,9 +14,14 @@ import (
 // addBudgets reads the connection limit of each server, and limits all later connections of the stack.
 func (p Backend) addBudgets(ctx context.Context, s *env.Stack) error {
 	s.Budgets = map[env.Kind]env.Budget{}
-	roles := map[string]int{} // one PostgreSQL can be both the ledger and a lock service
+	roles := map[string]int{}       // one PostgreSQL can be both the ledger and a lock service
+	resolved := map[string]string{} // and it can have two names
 	for _, n := range s.Nodes {
-		roles[n.Addr]++
+		resolved[n.Addr] = n.Addr
+		if addr, err := net.ResolveTCPAddr("tcp", n.Addr); err == nil {
+			resolved[n.Addr] = addr.String()
+		}
+		roles[resolved[n.Addr]]++
 	}
 	for _, n := range s.Nodes {
 		var server string
@@ -37,7 +43,7 @@ func (p Backend) addBudgets(ctx context.Context, s *env.Stack) error {
 			server, limit = n.Service.Title, n.Service.Limit(ctx, s.Services[n.Service.Name], n.Addr)
 		}
 		budget := env.NewBudget(server+" at "+n.Addr, limit, p.MaxConnections)
-		budget = budget.Split(p.Drivers, "drivers").Split(roles[n.Addr], "uses of this server")
+		budget = budget.Split(p.Drivers, "drivers").Split(roles[resolved[n.Addr]], "uses of this server")
 		budget.RTT = rtt
 		s.Budgets[n.Kind] = budget.Merge(s.Budgets[n.Kind])
 	}

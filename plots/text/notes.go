@@ -106,7 +106,7 @@ func legend(r *results.Record) string {
 	return JoinNonEmpty(" ",
 		explain("ping takes no lock.", "ping"),
 		explain(`Ranges and "less than" are 95 % confidence intervals.`, "(", "less than"),
-		explain(fmt.Sprintf("It takes %d rounds to resolve a difference.", results.MinRounds), "unresolved"),
+		explain(fmt.Sprintf("It takes %d valid rounds to resolve a difference.", results.MinRounds), "unresolved"),
 		explain("≥ marks a lower bound, due to timeouts or a growing backlog.", "≥"),
 		explain("≤ marks a value that a stall of the load generator may have raised.", "≤"))
 }

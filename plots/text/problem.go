@@ -81,6 +81,8 @@ func explainOverload(p *analysis.Problem) string {
 			whose, units.Rate(run.RatePerS), units.Duration(int64(ns)), run.RatePerS*ns/1e9)
 		if run.ServerCPUs > 0 {
 			text += fmt.Sprintf(", and all servers share %d on this machine", run.ServerCPUs)
+		} else {
+			text += ", including the work for any other clients"
 		}
 		return text
 	}
@@ -123,11 +125,13 @@ func poolArithmetic(run results.Run) string {
 	return fmt.Sprintf("%s/s × %s leaves most operations waiting for its %s", rate, units.Duration(stats.MeanUseNS), pool)
 }
 
-// explainVerdict gives the first reason for the verdict of a run's span.
+// explainVerdict gives the main reason for the verdict of a run's span.
 func explainVerdict(run results.Run, span results.SpanName) string {
 	verdict, reasons := run.VerdictOf(span)
 	text := "a round was " + string(verdict)
-	if len(reasons) > 0 {
+	if verdict == results.Saturated && slices.Contains(reasons, results.ReasonTimeouts) {
+		text = explainReason(results.ReasonTimeouts, run, span)
+	} else if len(reasons) > 0 {
 		text = explainReason(reasons[0], run, span)
 	}
 	var drivers []string

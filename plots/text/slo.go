@@ -84,7 +84,8 @@ func whatDecides(c results.SLOCheck) string {
 		return fmt.Sprintf("It takes %s samples to decide; raise --duration.",
 			units.Int(results.MinSamples(c.SLO.Percentile)))
 	case results.DoubtRounds:
-		return fmt.Sprintf("It takes %d valid rounds to decide; raise --rounds.", results.MinRounds)
+		return fmt.Sprintf("Fewer than %d rounds were valid; more --rounds or an idle machine would decide.",
+			results.MinRounds)
 	case results.DoubtInterval:
 		return "The limit is within the confidence interval, which four times the --rounds would about halve."
 	case results.DoubtNoise:
@@ -93,6 +94,8 @@ func whatDecides(c results.SLOCheck) string {
 		return "The load generator itself can explain the slow operations; a run with more CPU time for it would decide."
 	case results.DoubtBacklog:
 		return "A queue had formed, and may grow; a longer --duration would decide."
+	case results.DoubtStall:
+		return "A server stalled outside the measured rounds; a longer --duration would show how often it does."
 	case results.DoubtHeadroom:
 		return "Jobs queued because the servers share this machine; a run on your own servers would decide."
 	case results.DoubtRate:

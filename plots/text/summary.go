@@ -115,6 +115,8 @@ func (g metricGroup) heading(plan results.Plan) string {
 	heading := fmt.Sprintf("%s at %s/s, %s", g.metric, units.Rate(g.RatePerS), Network(plan, g.Network))
 	if g.LedgerSync {
 		heading += ", commits synced"
+	} else if g.RatePerS < plan.RatePerS {
+		heading += fmt.Sprintf(" (jobs queued at %s/s)", units.Rate(plan.RatePerS))
 	}
 	return heading
 }

@@ -28,7 +28,8 @@ func Warnings(r *results.Record) []string {
 	}
 	return nonEmpty([]string{
 		errorNote(paths), abortedNote(r), failoverNote(r), lowerRate,
-		utilizationNote(r, paths), rttNote(paths), stalls, cmp.Or(Disturbed(r), Excluded(r)), discardedNote(r),
+		utilizationNote(r, paths), rttNote(paths), stalls, heldUpNote(r),
+		cmp.Or(Disturbed(r), Excluded(r)), discardedNote(r),
 		notRunNote(r.Plan), unavailableNote(r.Environment), releaseNote(r),
 		strings.Join(serverNotes(r.Environment), " "),
 	})
@@ -158,7 +159,7 @@ func stallNote(r *results.Record) string {
 			case s.OthersHidden:
 				subject, caveat = "Something", "It may have been a process that lockcost cannot see from here."
 			}
-			stalls = append(stalls, fmt.Sprintf("during the %s, for up to %s", span, units.Duration(s.LongestNS)))
+			stalls = append(stalls, fmt.Sprintf("during the %s, for at least %s", span, units.Duration(s.LongestNS)))
 		} else if o := s.Slowest; o.NS > max(2*reportedNS, o.MedianNS+int64(notablePause)) {
 			reportedNS = o.NS
 			outliers = append(outliers, fmt.Sprintf("%s of %s took %s (%s times its P50)",
@@ -181,6 +182,18 @@ func stallNote(r *results.Record) string {
 		sentences = append(sentences, "One "+strings.Join(outliers, ", and one ")+".")
 	}
 	return JoinNonEmpty(" ", append(sentences, example)...)
+}
+
+func heldUpNote(r *results.Record) string {
+	var longest time.Duration
+	for _, p := range r.Paths {
+		longest = max(longest, analysis.HeldUp(p))
+	}
+	if longest == 0 {
+		return ""
+	}
+	return "A server or this machine kept lockcost waiting for " + units.Duration(int64(longest)) +
+		" between two rounds, which is in no percentile."
 }
 
 // notableRatio is the share of samples that can decide a P99.

@@ -13,7 +13,9 @@ func overload(p results.Path, metric results.SpanName) *Problem {
 	problem := &Problem{Kind: Overloaded, Path: p, Metric: metric}
 	var found bool
 	if problem.Run, found = overloadedRun(p, metric, excused); found {
-		problem.Bottleneck = bottleneck(problem.Run, metric)
+		if problem.Bottleneck = bottleneck(problem.Run, metric); problem.Bottleneck == results.BottleneckLatency {
+			problem.Bottleneck = results.BottleneckErrors // of several kinds, none of which is frequent by itself
+		}
 	} else if problem.Run, found = overloadedRun(p, metric, nothingExcused); found {
 		problem.Bottleneck = results.BottleneckNoise
 	}

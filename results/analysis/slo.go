@@ -83,12 +83,19 @@ func doubt(p results.Path, c results.SLOCheck, overloaded *Problem) results.Doub
 		return results.DoubtNoise
 	case overloaded != nil && overloaded.Run.Verdict != results.Failing:
 		return results.DoubtBacklog
+	case stalledOutsideRounds(p, c):
+		return results.DoubtStall
 	case c.Interval == nil:
 		return results.DoubtRounds
 	case c.Interval.HighNS > c.SLO.LimitNS:
 		return results.DoubtInterval
 	}
 	return results.NoDoubt
+}
+
+// stalledOutsideRounds reports whether a server had a stall that is in no percentile, but could decide a check.
+func stalledOutsideRounds(p results.Path, c results.SLOCheck) bool {
+	return int64(HeldUp(p)) > c.SLO.LimitNS || p.Solo != nil && above(c, append(p.Usable(), *p.Solo), withoutNoise)
 }
 
 // above reports whether the percentile of a check is above its limit in one view of some runs.

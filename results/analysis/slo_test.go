@@ -62,6 +62,12 @@ func TestCheckSLOs(t *testing.T) {
 		}}, open, results.DoubtRounds},
 		{"met at a reduced rate", "p99=1s", []edit{lowerRate}, open, results.DoubtRate},
 		{"missed at a reduced rate", "job:p99=1us", []edit{lowerRate}, missed, ""},
+		{"a stall between two rounds", "p99=1s", []edit{rounds(2, func(r *results.Run) {
+			r.UnloadedNS = []int64{25e9, 1e7}[r.Round]
+		})}, open, results.DoubtStall},
+		{"a stall in the solo run", "p99=5ms", []edit{func(r *results.Record) {
+			r.Paths[0].Solo = new(noisyRun(0, 180e6, results.Noise{}))
+		}}, open, results.DoubtStall},
 		{"a backlog", "p99=1s", []edit{saturated(results.ReasonBacklog)}, open, results.DoubtBacklog},
 
 		{"noise explains slow operations", "p99=5ms", []edit{rounds(10, slow(50, 9e6)), noise(busyLoop)},

@@ -2,6 +2,8 @@ package analysis
 
 import (
 	"cmp"
+	"slices"
+	"time"
 
 	"lockcost/results"
 	"lockcost/results/hlog"
@@ -68,4 +70,24 @@ func FindStalls(paths []results.Path, span results.SpanName) (found Stalls) {
 		}
 	}
 	return found
+}
+
+// HeldUp returns for how long a server stalled between two rounds of a path, or 0 if none did for long. No load is
+// sent while lockcost waits to begin a round, so such a stall has no samples however long it lasts.
+func HeldUp(p results.Path) time.Duration {
+	const shortest = 500 * time.Millisecond
+	var times []time.Duration
+	for _, run := range p.AllRuns() {
+		if run.UnloadedNS > 0 {
+			times = append(times, time.Duration(run.UnloadedNS))
+		}
+	}
+	if len(times) == 0 {
+		return 0
+	}
+	usual := slices.Min(times)
+	if extra := slices.Max(times) - usual; extra > max(shortest, stallFactor*usual) {
+		return extra
+	}
+	return 0
 }

@@ -36,7 +36,7 @@ func TestRun_OverloadedKey(t *testing.T) {
 	envtest.Idle(t)
 	summary, paths := runHot(t, "--paths setnx,row-lock,optimistic --keys 1 --hold 20ms --rate 100 --duration 5s "+
 		"--acquire-timeout 200ms")
-	if !strings.Contains(summary, "the key is the limit") || strings.Contains(summary, "cheapest") {
+	if !strings.Contains(summary, "the key is the limit") || strings.Contains(summary, " adds ") {
 		t.Error("want the summary to blame the key, and to rank nothing")
 	}
 	for name, h := range paths {

@@ -221,7 +221,7 @@ func TestRun_RefusesALockThatExcludesNobody(t *testing.T) {
 	a, b := processtest.Redis(t), processtest.Redis(t)
 	both := tcpProxy(t, 400, a, b)
 	const want = "the lock excludes nobody: Redis at .* several primaries"
-	refused(t, exitViolation, want, "--redis", both, "--slo", "p99=1s")
+	refused(t, exitViolation, want, "--redis", both, "--slo", "p99=1s", "--rounds", "6")
 	refused(t, exitViolation, want, "--redis", processtest.Redis(t), "--paths", "redlock",
 		"--redlock", strings.Join([]string{both, processtest.Redis(t), processtest.Redis(t)}, ","))
 	first, second := startPostgres(t), startPostgres(t)

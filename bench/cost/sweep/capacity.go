@@ -58,6 +58,8 @@ func (p Plan) Check() error {
 			experiment.ErrorIf(slices.Contains(p.SLOs[:i], slo), "--slo: %s is listed twice", slo),
 			experiment.ErrorIf(slo.Span == results.SpanJob && !p.Ledger,
 				"--slo %s: requires a ledger", slo),
+			experiment.ErrorIf(float64(results.MinSamples(slo.Percentile)) > p.StartRate*maxDuration.Seconds(),
+				"--slo %s: a run of %v has too few samples for it: raise --start-rate", slo, maxDuration),
 			experiment.ErrorIf(slo.LimitNS >= int64(p.OpTimeout), "--slo %s: must be below --op-timeout %v", slo, p.OpTimeout),
 		)
 	}

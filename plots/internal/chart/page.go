@@ -66,6 +66,9 @@ func (p Page) header() block {
 	if p.Warning != "" {
 		b = b.add(bold(textStyle(8.5, Vermillion)), p.bodyWidth(), p.Warning)
 	}
+	if p.Slide {
+		return b.add(textStyle(11.5, textColor), p.bodyWidth(), p.Caption...)
+	}
 	return b.add(textStyle(8.5, mutedColor), p.bodyWidth(), p.Caption...)
 }
 
