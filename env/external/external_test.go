@@ -84,6 +84,7 @@ func TestStart_FullStack(t *testing.T) {
 	for _, primary := range []string{r.Primary, ""} {
 		p := external.Backend{Redis: primary, Sentinels: r.Sentinels, Ledger: stack.Ledger}
 		s := start(t, p, spec)
+		r.Limiter = s.Redis.Limiter // only the user's servers have one
 		if fmt.Sprint(s.Redis) != fmt.Sprint(r) || s.Ledger != stack.Ledger || !slices.EqualFunc(s.Nodes, stack.Nodes,
 			func(n, want env.Node) bool { want.PID = 0; return n == want }) {
 			t.Errorf("primary %q: got %+v, want %+v without PIDs", primary, s, stack)
