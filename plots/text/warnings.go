@@ -43,16 +43,6 @@ func errorNote(paths []*results.Path) string {
 	return fmt.Sprintf("Errors: %s. The percentiles include all that did not fail at once.", all.Kinds())
 }
 
-// names returns the distinct names of the paths.
-func names(paths []*results.Path) (all []string) {
-	for _, p := range paths {
-		if !slices.Contains(all, p.Name()) {
-			all = append(all, p.Name())
-		}
-	}
-	return all
-}
-
 func abortedNote(r *results.Record) string {
 	for _, p := range r.Paths {
 		for _, run := range p.Runs {
