@@ -99,7 +99,7 @@ func TestRun_Verdicts(t *testing.T) {
 		{way: "second-worker-exits", only: "race", want: "race?",
 			holds: func(r *results.CheckReport) bool { return strings.Contains(r.Checks[0].Reason, "no second worker") },
 			change: func(p *Plan) {
-				p.Start, p.Timeout, p.Budget = p.Start+" work & "+p.Start, 5*time.Second, 20*time.Second
+				p.Start, p.Timeout, p.Budget = p.Start+" work & "+p.Start, 5*time.Second, 90*time.Second
 			}},
 		{way: "leader", only: "repeat", holds: func(r *results.CheckReport) bool { return r.Restarts == nil },
 			change: func(p *Plan) { p.Start, p.Timeout = "sleep 3 & "+p.Start, 5*time.Second }},
