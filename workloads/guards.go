@@ -16,6 +16,7 @@ type Guard struct {
 	// HoldsTransaction is set if it keeps a transaction, and so a connection, open while the
 	// job pays.
 	HoldsTransaction bool
+	commitsFirst     bool // it has a commit of its own before the payment
 
 	open func(*ledger.DB, Settings) ledger.Guard
 }
@@ -43,16 +44,18 @@ func Guards() []Guard {
 		},
 		{
 			Name: "claim", Summary: "a pending claim is committed before the payment, and expires after the TTL",
-			SchemaChange: "two columns for the claim",
-			open:         func(db *ledger.DB, s Settings) ledger.Guard { return db.Claim(cmp.Or(s.ClaimTTL, s.TTL)) },
+			SchemaChange: "two columns for the claim", commitsFirst: true,
+			open: func(db *ledger.DB, s Settings) ledger.Guard { return db.Claim(cmp.Or(s.ClaimTTL, s.TTL)) },
 		},
 		{
 			Name: "token", Summary: "the ledger rejects a stale fencing token",
-			SchemaChange: "a fence column", NeedsToken: true, open: plain((*ledger.DB).Token),
+			SchemaChange: "a fence column", NeedsToken: true, commitsFirst: true,
+			open: plain((*ledger.DB).Token),
 		},
 		{
 			Name: "token+unique", Summary: "the ledger rejects stale tokens and duplicate charges",
-			SchemaChange: "a fence column and a unique key", NeedsToken: true, open: plain((*ledger.DB).Combined),
+			SchemaChange: "a fence column and a unique key", NeedsToken: true, commitsFirst: true,
+			open: plain((*ledger.DB).Combined),
 		},
 		{
 			Name: "version", Summary: "the ledger rejects a charge if the order's version has changed",

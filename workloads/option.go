@@ -37,14 +37,15 @@ func (o option) check(value string) (string, error) {
 	return value, nil
 }
 
-const maxPool = 4096
+// MaxPool is the largest size that a pool can be given.
+const MaxPool = 4096
 
 var poolOption = option{
 	name: "pool", syntax: "N", help: "size of the path's connection pool; by default, it follows from the load",
 	parse: func(value string) (string, error) {
 		n, err := strconv.Atoi(value)
-		if err != nil || n < 1 || n > maxPool {
-			return "", fmt.Errorf("must be a number from 1 to %d", maxPool)
+		if err != nil || n < 1 || n > MaxPool {
+			return "", fmt.Errorf("must be a number from 1 to %d", MaxPool)
 		}
 		return strconv.Itoa(n), nil
 	},

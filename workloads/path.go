@@ -4,6 +4,7 @@
 package workloads
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -190,3 +191,31 @@ type lockerDeps struct {
 // WaitsForReplicas reports whether an acquire waits for replicas or their disks, so that its cost
 // depends on the replica RTT.
 func (p Path) WaitsForReplicas() bool { return p.waitsForReplicas }
+
+// Commits returns how many transactions that write something the ledger commits for one job.
+func (p Path) Commits() int {
+	n := 1
+	if p.Guard().commitsFirst {
+		n++
+	}
+	if p.value("token") == "ledger" {
+		n++
+	}
+	return n
+}
+
+// SameLock reports whether two paths acquire and release in the same way, and differ only in what they do meanwhile.
+func (p Path) SameLock(other Path) bool {
+	lockOptions := func(p Path) map[string]string {
+		options := p.Options()
+		for _, name := range []string{"guard", "key", providerKeyOption.name} {
+			delete(options, name)
+		}
+		return options
+	}
+	return cmp.Or(p.lock, p.Name) == cmp.Or(other.lock, other.Name) && p.guard.NeedsToken == other.guard.NeedsToken &&
+		maps.Equal(lockOptions(p), lockOptions(other))
+}
+
+// MayWait reports whether the path waits for replicas, or is a lock library that may turn out to.
+func (p Path) MayWait() bool { return p.waitsForReplicas || p.Unobserved() }

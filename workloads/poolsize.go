@@ -47,7 +47,7 @@ type Demand struct {
 // error wraps env.ErrBudget. Lock libraries and paths with the option pool= have pools of a fixed size.
 func (p Path) PoolSize(stack *env.Stack, s Settings, server env.Kind) (int, error) {
 	need, want := p.poolRange(s, server)
-	if server == env.KindRedis && (p.fixedPool() > 0 || p.client != nil) {
+	if server == env.KindRedis && (p.FixedPool(s) > 0 || p.client != nil) {
 		return want, nil
 	}
 	if s.Demands == nil && want == 1 {
@@ -58,8 +58,17 @@ func (p Path) PoolSize(stack *env.Stack, s Settings, server env.Kind) (int, erro
 	if fixed+wants == 0 {
 		needs, wants = need, want
 	}
+	if len(stack.Redis.Sentinels) > 0 || stack.Redis.IsCluster() {
+		// Each instance has one more connection: for the slot map, or to subscribe to a Sentinel, which has the same
+		// budget as Redis.
+		for _, path := range s.Demands[server].Paths {
+			needs, wants = needs+path.instances(s)-1, wants+path.instances(s)-1
+		}
+	}
 	total, err := stack.Budgets[server].Size(clients, fixed+needs, fixed+wants)
 	switch {
+	case err != nil && fixed > 0 && s.Pool > 0:
+		return 0, fmt.Errorf("%w; or lower --instances or --pool: their pools have %d connections in all", err, fixed)
 	case err != nil && fixed > 0:
 		return 0, fmt.Errorf("%w; or run fewer --paths: lock libraries and paths with pool= have their own pools of %d "+
 			"connections in all", err, clients*fixed)
@@ -81,14 +90,18 @@ func (p Path) poolRange(s Settings, server env.Kind) (need, want int) {
 		most, want = maxLedgerPool, cmp.Or(want, DefaultLedgerPool)
 	case server != env.KindRedis:
 		most = s.Workers
-	case p.fixedPool() > 0:
-		return p.fixedPool(), p.fixedPool()
+	case p.FixedPool(s) > 0:
+		return p.FixedPool(s), p.FixedPool(s)
 	case p.client != nil:
 		return 1, 1 // only for preflight checks: the library has its own pool
 	case p.service == RedlockNodes:
 		most = maxRedlockPool
 	case p.waitsForReplicas:
 		need, want = cmp.Or(d.WaitNeed, need), cmp.Or(d.WaitWant, want)
+	}
+	if n := p.instances(s); n > 1 && server == env.KindRedis {
+		const spare = 3 // by chance, an instance gets more than its share
+		need, want = need/n+spare, want/n+spare
 	}
 	want = min(max(min(cmp.Or(want, most), most), need), s.Workers)
 	return min(max(need, 1), want), want
@@ -100,13 +113,13 @@ func (s Settings) countPools(server env.Kind) (fixed, needs, wants int) {
 	paths := s.Demands[server].Paths
 	for i, p := range paths {
 		switch {
-		case p.fixedPool() > 0:
-			fixed += p.fixedPool()
+		case p.FixedPool(s) > 0:
+			fixed += p.instances(s) * p.FixedPool(s)
 		case p.client != nil && p.service == Redis && !slices.ContainsFunc(paths[:i], p.SharesClient):
 			fixed += libraryPool
 		case p.service == RedlockNodes || slices.Contains(p.Services(), Redis):
 			need, want := p.poolRange(s, server)
-			needs, wants = needs+need, wants+want
+			needs, wants = needs+p.instances(s)*need, wants+p.instances(s)*want
 		}
 	}
 	return fixed, needs, wants
@@ -127,6 +140,7 @@ func (s Settings) CheckDemands(stack *env.Stack) error {
 func (s Settings) openFiles(stack *env.Stack) (n int) {
 	files := func(p Path, server env.Kind, rtt time.Duration) int {
 		size, _ := p.PoolSize(stack, s, server) // the caller reports the error
+		size *= p.instances(s)
 		if rtt > 0 {
 			return 2 * size // each connection has a timer
 		}
@@ -146,8 +160,19 @@ func (s Settings) openFiles(stack *env.Stack) (n int) {
 	return n
 }
 
-// fixedPool returns the value of the option pool=, or 0.
-func (p Path) fixedPool() int {
-	size, _ := strconv.Atoi(p.value("pool")) // checked when the option was parsed
-	return size
+// HasPool reports whether lockcost manages the pool through which the path takes its locks.
+func (p Path) HasPool() bool {
+	return slices.ContainsFunc(p.options, func(o option) bool { return o.name == poolOption.name })
+}
+
+// OwnsConnections reports whether the path has a lock whose client manages its connections by itself.
+func (p Path) OwnsConnections() bool { return !p.Control && p.service != nil && !p.HasPool() }
+
+// FixedPool returns the size that the user has given to the pool of each instance, or 0.
+func (p Path) FixedPool(s Settings) int {
+	if !p.HasPool() {
+		return 0
+	}
+	size, _ := strconv.Atoi(p.value(poolOption.name)) // checked when the option was parsed
+	return cmp.Or(size, s.Pool)
 }

@@ -20,7 +20,7 @@ import (
 type Session struct {
 	Locker lock.Locker
 	Guard  ledger.Guard // ledger.Absent without a ledger
-	// PoolSize and LedgerPoolSize are the numbers of connections. They are 0 if
+	// PoolSize and LedgerPoolSize are the numbers of connections of all instances. They are 0 if
 	// there are none, or if all operations share one.
 	PoolSize       int
 	LedgerPoolSize int
@@ -28,6 +28,7 @@ type Session struct {
 	ReleaseCommand string
 
 	connections
+	others        []*Session       // the instances after the first; see Settings.Instances
 	provider      *provider.Client // nil without Settings.Provider
 	providerKey   bool
 	lockless      string           // the guard of a path without a lock
@@ -48,7 +49,11 @@ func (p Path) Open(ctx context.Context, stack *env.Stack, s Settings) (*Session,
 	if s.Provider != "" {
 		session.provider = provider.NewClient(s.Provider)
 	}
-	if err := p.open(ctx, stack, s, session); err != nil {
+	err := p.open(ctx, stack, s, session)
+	if err == nil {
+		err = p.openInstances(ctx, stack, s, session)
+	}
+	if err != nil {
 		return nil, errors.Join(fmt.Errorf("path %s: %w", p.Label(), err), session.Close())
 	}
 	return session, nil
@@ -253,6 +258,10 @@ func (s *Session) PoolWaits() (lock, ledger time.Duration) {
 	for _, c := range s.pools() {
 		lock += c.PoolWait()
 	}
+	for _, other := range s.others {
+		wait, _ := other.PoolWaits()
+		lock += wait
+	}
 	if s.db != nil {
 		ledger = s.db.PoolWait()
 	}
@@ -268,9 +277,12 @@ type RoundTrips struct {
 
 // RoundTrips returns the round trips so far.
 func (s *Session) RoundTrips() (r RoundTrips) {
-	n := s.requests.Load()
-	for _, client := range s.redisClients() {
-		n += client.RoundTrips()
+	var n int64
+	for _, instance := range append([]*Session{s}, s.others...) {
+		n += instance.requests.Load()
+		for _, client := range instance.redisClients() {
+			n += client.RoundTrips()
+		}
 	}
 	switch {
 	case s.adapter != nil:
@@ -297,6 +309,9 @@ func (s *Session) SessionsLost() (n int64) {
 // Close releases everything that the session does not share with others.
 func (s *Session) Close() error {
 	var errs []error
+	for _, other := range s.others {
+		errs = append(errs, other.Close())
+	}
 	if s.adapter != nil && !s.sharedAdapter {
 		errs = append(errs, s.adapter.Close())
 	}
