@@ -41,7 +41,7 @@ plots: build ## latency of the four paths, with figures (2 min; LONG=1 repeats R
 	@$(BIN) plot $(RUN) --out $(PLOTS) --quiet > /dev/null
 	@echo "Figures saved to $(PLOTS). Details: $(BIN) plot $(RUN) --details"
 
-review: build ## one page for your service (3 min; REVIEW_FLAGS='--config service.yaml')
+review: build ## one page for your service (5 min; REVIEW_FLAGS='--config service.yaml')
 	$(BIN) review --out $(RUN) $(REVIEW_FLAGS) $(OR_INCONCLUSIVE)
 
 CHECK = $(BIN) check --config bench/check/examples/go/lockcost.yaml --quiet
@@ -66,11 +66,13 @@ failover: build ## anomalies of each path under faults (30 min)
 	$(BIN) plot $(RUN) --out $(PLOTS) > /dev/null
 	@echo "Figures saved to $(PLOTS)"
 
-CAPACITY_FLAGS ?= --slo p99=5ms --start-rate 1000 $(if $(QUICK),--duration 500ms)
+CAPACITY_FLAGS ?= --rate 1000,3000 --instances 6 --pool 10 --replica-rtt 1.5ms --slo p99=10ms
 
-capacity: build ## highest rate that meets an SLO (15 min)
-	$(BIN) sweep --env process --out $(RUN) $(CAPACITY_FLAGS) $(OR_INCONCLUSIVE)
-	$(BIN) plot $(RUN) --out $(PLOTS) > /dev/null
+# With a missed SLO, the exit status is 4. The figures are drawn first.
+capacity: build ## limits and needs of each path, with figures (3 min; CAPACITY_FLAGS='--config service.yaml')
+	$(BIN) sweep --env process --out $(RUN) $(CAPACITY_FLAGS) $(if $(QUICK),--duration 200ms); status=$$?; \
+		case $$status in 0|3|4) $(BIN) plot $(RUN) --out $(PLOTS) > /dev/null || exit;; esac; \
+		(exit $$status) $(OR_INCONCLUSIVE)
 	@echo "Figures saved to $(PLOTS)"
 
 bench: servers ## go test -bench, summarized by benchstat

@@ -57,10 +57,12 @@ func TestFigures_LabelsAndLayout(t *testing.T) {
 	run := func(change func(*results.Record)) draw {
 		return func(t *testing.T) []figure { return runFigures(edited(t, change)) }
 	}
-	sweep := func(change func(*results.Capacity)) draw {
+	sweep := func(change func(*results.Record)) draw {
 		record := resultstest.Sweep()
-		analysis.SummarizeSweep(record)
 		change(record)
+		if err := analysis.SummarizeRecord(record); err != nil {
+			t.Fatal(err)
+		}
 		return func(*testing.T) []figure { return sweepFigures(record) }
 	}
 	failover := func(dir string, change func(*results.Failover)) draw {
@@ -102,13 +104,12 @@ func TestFigures_LabelsAndLayout(t *testing.T) {
 			r.Plan.Effect = results.EffectNone
 			r.Paths = slices.DeleteFunc(r.Paths, func(p results.Path) bool { return p.Path != "setnx" })
 		}),
-		"sweep": sweep(func(*results.Capacity) {}),
-		"sweep-inconclusive": sweep(func(c *results.Capacity) {
+		"sweep": sweep(func(*results.Record) {}),
+		"sweep-inconclusive": sweep(func(c *results.Record) {
 			c.Interrupted = true
-			c.Limits[0].LowPerS, c.Limits[0].Bottleneck = nil, results.BottleneckDriver
-			c.Limits[1].Confirmed = false
+			c.Paths[0].Runs, c.Paths = c.Paths[0].Runs[:2], c.Paths[:1]
 		}),
-		"sweep-empty":             sweep(func(c *results.Capacity) { *c = results.Capacity{} }),
+		"sweep-empty":             sweep(func(c *results.Record) { c.Paths = nil }),
 		"failover-four-paths":     failover("quick", func(*results.Failover) {}),
 		"failover-other-services": failover("services", func(*results.Failover) {}),
 		"failover-empty":          failover("quick", func(f *results.Failover) { *f = results.Failover{} }),
@@ -156,7 +157,7 @@ func TestDraw_ErrorsNameFile(t *testing.T) {
 	if err := os.WriteFile(blocked, nil, 0o644); err != nil {
 		t.Fatal(err)
 	}
-	_, err := Draw(&results.Capacity{}, filepath.Join(blocked, "figures"))
+	_, err := Draw(&results.Failover{}, filepath.Join(blocked, "figures"))
 	if err == nil || !strings.Contains(err.Error(), blocked) {
 		t.Errorf("got %v, want an error naming %s", err, blocked)
 	}

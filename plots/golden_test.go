@@ -20,7 +20,7 @@ var (
 	quantity = regexp.MustCompile(`[-+−≤≥]?(` + duration + `|\d[\d.,]*)`)
 	quoted   = regexp.MustCompile(`(less than |[-−≤≥])?[\d.]+ ms( \(.*?\))?`)
 	// An axis tick, a value, an interval, a fitted line, or the time of an event.
-	measured = regexp.MustCompile(`^([-+−≤≥±×\d., ]|[nµm]?s|k?B|/s|to|less than|–|RTT|\(unconfirmed\))+$` +
+	measured = regexp.MustCompile(`^([-+−≤≥±×\d., ]|[nµm]?s|k?B|/s|to|less than|–|RTT)+$` +
 		`|^[a-z ]+ ` + duration + `$`)
 )
 

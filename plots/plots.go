@@ -16,7 +16,7 @@ import (
 
 // Figure is a figure that was saved.
 type Figure struct {
-	// Name is cost, percentiles or wait for a run, safety or timeline for failovers, and knee for a
+	// Name is cost, percentiles or wait for a run, safety or timeline for failovers, and rate or lag for a
 	// sweep. Further pages have a number at the end: percentiles-2.
 	Name  string   `json:"name"`
 	Title string   `json:"title"`
@@ -33,8 +33,6 @@ func Draw(record any, out string) (drawn []Figure, err error) {
 		figures = runFigures(r)
 	case *results.Failover:
 		figures = failoverFigures(r)
-	case *results.Capacity:
-		figures = sweepFigures(r)
 	case *results.Drill:
 		figures = drillFigures(r)
 	default:

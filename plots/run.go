@@ -17,6 +17,9 @@ type runPlotter struct {
 }
 
 func runFigures(r *results.Record) []figure {
+	if r.Plan.Sweep != nil {
+		return sweepFigures(r)
+	}
 	s := &runPlotter{r, results.Comparisons(r.Paths)}
 	if r.Plan.Keys > 0 {
 		return pages("wait", s.wait())

@@ -41,7 +41,7 @@ func Comparisons(paths []Path) []Comparison {
 	for i := range paths {
 		p := &paths[i]
 		at := slices.IndexFunc(all, func(c Comparison) bool { return c.Conditions == p.Conditions })
-		if at < 0 {
+		if at < 0 || p.Series != "" {
 			at = len(all)
 			all = append(all, Comparison{Conditions: p.Conditions})
 		}

@@ -12,7 +12,7 @@ type Failover struct {
 	StartedAt   time.Time    `json:"started_at"`
 	EndedAt     time.Time    `json:"ended_at"`
 	Interrupted bool         `json:"interrupted"`
-	Arguments   []string     `json:"arguments,omitempty"` // see Capacity.Arguments
+	Arguments   []string     `json:"arguments,omitempty"` // see Record.Arguments
 	Environment Environment  `json:"environment"`
 	Plan        FailoverPlan `json:"plan"`
 	Scenarios   []Scenario   `json:"scenarios"`

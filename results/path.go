@@ -12,6 +12,8 @@ type Path struct {
 	Path    string            `json:"path"`
 	Options map[string]string `json:"options"`
 	Conditions
+	// Series is set in a sweep. The path then has rounds of its own, and is compared with no other.
+	Series Series `json:"series,omitempty"`
 	// Control is set for the paths null and ping. They take no lock and only show how long the driver and the
 	// network take by themselves, so no Cost is computed for them.
 	Control bool `json:"control"`

@@ -23,19 +23,21 @@ import (
 // existing readers.
 const Schema = "lockcost/run/v8"
 
-// Record is the content of run.json: the record of one `lockcost run`. All times
+// Record is the content of run.json: the record of one `lockcost run` or `lockcost sweep`. All times
 // are in nanoseconds.
 type Record struct {
 	Schema      string      `json:"schema"`
 	StartedAt   time.Time   `json:"started_at"`
 	EndedAt     time.Time   `json:"ended_at"`
 	Interrupted bool        `json:"interrupted"`
-	Arguments   []string    `json:"arguments,omitempty"` // see Capacity.Arguments
+	Arguments   []string    `json:"arguments,omitempty"` // the command-line flags, for resuming, without secrets
 	Environment Environment `json:"environment"`
 	Driver      Driver      `json:"driver"`
 	Plan        Plan        `json:"plan"`
 	Anomalies   []Anomaly   `json:"anomalies,omitempty"`  // including those of solo runs and invalid runs
 	SLOChecks   []SLOCheck  `json:"slo_checks,omitempty"` // for each SLO and path, once the run is complete
+	Capacity    []Capacity  `json:"capacity,omitempty"`   // for each path of a sweep
+	CutShort    string      `json:"cut_short,omitempty"`  // why a sweep could not climb to a limit
 	Paths       []Path      `json:"paths"`
 }
 
@@ -96,7 +98,15 @@ type Plan struct {
 	RunID   string `json:"run_id,omitempty"`
 	// NotRun lists the skipped paths, each with the reason.
 	NotRun []string `json:"not_run,omitempty"`
+	// Instances is the number of clients that share the load, and Pool the number of connections of each. They are 0
+	// for a single client, and if lockcost chose the size.
+	Instances int    `json:"instances,omitempty"`
+	Pool      int    `json:"pool,omitempty"`
+	Sweep     *Sweep `json:"sweep,omitempty"` // nil for a run at one rate
 }
+
+// External reports whether the servers are the user's, and were not started by lockcost.
+func (p Plan) External() bool { return p.Env == "external" }
 
 // Environment describes the machine and the servers.
 type Environment struct {

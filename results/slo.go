@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"lockcost/results/units"
+	"github.com/dustin/go-humanize"
 )
 
 // SLO is a service level objective: a percentile of a span is at most LimitNS. Its text
@@ -56,7 +56,7 @@ func (s SLO) String() string {
 
 // Title returns the SLO as figures show it: acquire P99 ≤ 5 ms.
 func (s SLO) Title() string {
-	return fmt.Sprintf("%s %s ≤ %s", s.Span, s.Percentile.Title(), units.Duration(s.LimitNS))
+	return fmt.Sprintf("%s %s ≤ %s ms", s.Span, s.Percentile.Title(), humanize.Ftoa(float64(s.LimitNS)/1e6))
 }
 
 // MarshalText implements encoding.TextMarshaler.

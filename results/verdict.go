@@ -54,9 +54,14 @@ const (
 	BottleneckFailover  Bottleneck = "failover"
 	BottleneckErrors    Bottleneck = "errors"
 	BottleneckLatency   Bottleneck = "latency" // nothing is known to be saturated
+	BottleneckStalls    Bottleneck = "stalls"  // most operations were far within the limit
+	BottleneckMachine   Bottleneck = "machine" // the CPUs that all servers share when lockcost starts them
+	BottleneckBudget    Bottleneck = "budget"  // a pool whose size lockcost chose
 	BottleneckDriver    Bottleneck = "driver"  // its CPU or its workers
 	BottleneckNoise     Bottleneck = "noise"   // the machine was disturbed
 )
 
 // Local reports whether the bottleneck is lockcost or its machine, so that the servers' own limit is unknown.
-func (b Bottleneck) Local() bool { return b == BottleneckDriver || b == BottleneckNoise }
+func (b Bottleneck) Local() bool {
+	return b == BottleneckDriver || b == BottleneckNoise || b == BottleneckMachine || b == BottleneckBudget
+}

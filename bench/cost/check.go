@@ -49,6 +49,8 @@ func (p Plan) Check() error {
 		p.checkNodes(),
 		p.checkNetworks(),
 		p.checkShare(),
+		p.checkPools(),
+		p.checkSweep(),
 		env.CheckOpenFiles(0), // the pools are checked when their sizes are known
 	)
 	if err != nil {
@@ -92,6 +94,28 @@ func (p Plan) checkPathNeeds() error {
 	return nil
 }
 
+// checkPools checks the number of instances and the size of their pools.
+func (p Plan) checkPools() error {
+	const maxInstances = 1000
+	if p.Instances == 0 && p.Pool == 0 {
+		return nil
+	}
+	for _, path := range p.Paths {
+		if path.OwnsConnections() {
+			return fmt.Errorf("--instances, --pool: %s manages its own connections; measure it without them", path.Label())
+		}
+	}
+	return cmp.Or(
+		experiment.ErrorIf(p.Instances < 0 || p.Instances > maxInstances,
+			"--instances %d: must be from 1 to %d", p.Instances, maxInstances),
+		experiment.ErrorIf(p.Pool < 0 || p.Pool > workloads.MaxPool,
+			"--pool %d: must be from 1 to %d", p.Pool, workloads.MaxPool),
+		experiment.ErrorIf(p.Instances*p.Pool > 2*workloads.MaxPool, // Redis accepts 10,000 clients by default
+			"--instances %d --pool %d: at most %d connections in all", p.Instances, p.Pool, 2*workloads.MaxPool),
+		experiment.ErrorIf(p.Instances > 1 && p.Share.Count > 0, "--instances: not with --driver, where each driver is one"),
+	)
+}
+
 // checkNodes checks how many servers to start for each lock service.
 func (p Plan) checkNodes() error {
 	invalid := func(name string, minNodes, maxNodes int) bool {
@@ -130,14 +154,12 @@ func (p Plan) checkNetworks() error {
 			}
 		}
 	}
-	mayWait := slices.ContainsFunc(p.Paths, workloads.Path.WaitsForReplicas) ||
-		slices.ContainsFunc(p.Paths, workloads.Path.Unobserved)
 	for i, n := range networks {
 		replica, ledger := n.RTT(results.ReplicaRTT), n.RTT(results.LedgerRTT)
 		if err := cmp.Or(
 			experiment.ErrorIf(slices.Contains(networks[:i], n),
 				"--replica-rtt, --ledger-rtt, --client-rtt: network %d repeats an earlier one", i+1),
-			experiment.ErrorIf(replica > 0 && ledger == 0 && !mayWait,
+			experiment.ErrorIf(replica > 0 && ledger == 0 && !p.mayWait(),
 				"--replica-rtt %v: no path of --paths waits for replicas, so none depends on it", replica),
 			experiment.ErrorIf(ledger > 0 && !p.Ledger, "--ledger-rtt %v: there is no ledger", ledger),
 			experiment.ErrorIf(maxLedgerRoundTrips*ledger >= p.OpTimeout,

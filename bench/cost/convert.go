@@ -58,7 +58,7 @@ func (p Plan) record() results.Plan {
 		AcquireTimeoutNS: int64(p.AcquireTimeout),
 		WaitReplicas:     p.WaitReplicas, WaitTimeoutNS: int64(p.WaitTimeout),
 		Networks: p.Networks(), LedgerSync: p.LedgerSync,
-		CallsProvider: p.callsProvider(),
+		CallsProvider: p.callsProvider(), Instances: p.Instances, Pool: p.Pool,
 	}
 	if p.Ledger {
 		plan.Effect = results.EffectCharge

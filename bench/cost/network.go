@@ -49,10 +49,13 @@ func (p Plan) proxyRTTs(n results.Network) results.Network {
 	return byProxy
 }
 
-// proxied reports whether any network needs a proxy.
+// proxied reports whether any network needs a proxy, or a sweep needs one to delay the replica.
 func (p Plan) proxied() bool {
-	return slices.ContainsFunc(p.Networks(), func(n results.Network) bool { return p.proxyRTTs(n) != results.Network{} })
+	return p.sweeps() && p.mayWait() ||
+		slices.ContainsFunc(p.Networks(), func(n results.Network) bool { return p.proxyRTTs(n) != results.Network{} })
 }
+
+func (p Plan) mayWait() bool { return slices.ContainsFunc(p.Paths, workloads.Path.MayWait) }
 
 // setProxies makes the proxies add the RTTs of n, which must come from Plan.proxyRTTs.
 func setProxies(ctx context.Context, stack *env.Stack, n results.Network) error {

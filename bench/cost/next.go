@@ -123,6 +123,9 @@ func (p Plan) roundsNeeded(c results.Comparison, allowed int) int {
 // duration returns the measured time of each path in a round of the comparison. At a lowered rate it grows, up to a
 // limit, so that the round keeps its number of jobs.
 func (p Plan) duration(c results.Comparison) time.Duration {
+	if p.sweeps() {
+		return p.stepDuration(*c.Paths[0])
+	}
 	usual, longest := p.Duration, p.Duration
 	if p.JobDuration > 0 && !measuresAcquire(c) {
 		usual = p.JobDuration

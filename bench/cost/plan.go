@@ -12,7 +12,8 @@
 //   - Run (run.go) creates a record, or resumes one.
 //   - A runner (rounds.go) asks what is measured next, measures it and records it, until nothing is left.
 //   - The answer comes from planner.next (next.go), a pure function of the plan and of what has been measured. It
-//     chooses the rates (rates.go), and repeats the rounds in which the machine was disturbed.
+//     chooses the rates (rates.go), and repeats the rounds in which the machine was disturbed. For a sweep
+//     (sweep.go), it comes from the functions in ladder.go.
 //   - A Testbed (testbed.go) holds the prepared servers. Its Measure method runs one Schedule (measurement.go).
 //     It also calibrates the driver (pacing.go) and warms up servers and lock libraries (warmup.go).
 //   - The type servers (servers.go) connects paths to the servers. Its pools are sized in pools.go, and
@@ -51,6 +52,12 @@ type Plan struct {
 	Paths []workloads.Path // without ping, which is always measured as well
 	SLOs  []results.SLO    // each path is checked against these
 	Rate  float64
+	// Rates, if set by AsSweep, makes the run a sweep. Each path is then measured alone at these rates, and at higher
+	// ones up to MaxRate until it misses an SLO.
+	Rates   []float64
+	MaxRate float64
+	// Instances and Pool describe the service's connections to its lock: see workloads.Settings.
+	Instances, Pool int
 	// JobRate, if not 0, is the rate at which whole jobs are measured. If it is 0, they are measured at Rate,
 	// halved until the ledger can keep up. If the two rates differ, or if a busy ledger shares one CPU with
 	// Redis, the acquire is measured separately, at Rate and without the ledger.
@@ -129,6 +136,9 @@ const roundSamples = 500
 // longer duration.
 func (p Plan) DefaultDuration() time.Duration {
 	const maxDuration = roundSamples * time.Second / LowRate
+	if p.sweeps() { // stepDuration lengthens the rounds at low rates
+		return DefaultPlan().Duration
+	}
 	if p.Keys > 0 {
 		return p.hotDuration()
 	}
@@ -139,11 +149,11 @@ func (p Plan) DefaultDuration() time.Duration {
 }
 
 // DefaultRounds returns the default for p.Rounds, which gives each path about as much measured time as the
-// default plan does. Without hot keys it is at least nine, because a single stall then does not widen a
-// confidence interval.
+// default plan does. Except with hot keys and in a sweep it is at least nine, because a single stall then does not
+// widen a confidence interval.
 func (p Plan) DefaultRounds() int {
 	switch {
-	case p.Keys > 0 && len(p.SLOs) > 0:
+	case p.sweeps(), p.Keys > 0 && len(p.SLOs) > 0:
 		return results.MinRounds
 	case p.Keys > 0:
 		return 1
@@ -167,15 +177,16 @@ func (p Plan) Conditions(n results.Network) results.Conditions {
 type Schedule struct {
 	Paths []workloads.Path
 	results.Conditions
-	Duration time.Duration // measured time of each path
-	Round    int           // with the plan's seed, decides the arrivals and the order of slices
-	Hot      bool          // jobs go to the hot keys of the plan
-	LogDir   string        // "" for no interval logs
+	Duration    time.Duration // measured time of each path
+	ExtraWarmup time.Duration // in addition to the plan's
+	Round       int           // with the plan's seed, decides the arrivals and the order of slices
+	Hot         bool          // jobs go to the hot keys of the plan
+	LogDir      string        // "" for no interval logs
 }
 
 // load returns the load generator's plan for a schedule.
 func (p Plan) load(s Schedule) load.Plan {
-	warmup := p.Warmup
+	warmup := p.Warmup + s.ExtraWarmup
 	if s.Hot {
 		warmup = max(warmup, s.Duration/10) // give the queues for the hot keys time to form
 	}
@@ -222,6 +233,7 @@ func (p Plan) Spec() env.Spec {
 func (p Plan) settings() workloads.Settings {
 	return workloads.Settings{
 		LockSettings: p.LockSettings, Workers: p.workers(p.Rate), Ledger: p.Ledger, Nodes: p.Nodes,
+		Instances: p.Instances, Pool: p.Pool,
 	}
 }
 
@@ -236,10 +248,10 @@ func (p Plan) withControl() []workloads.Path {
 	return paths
 }
 
-// measured returns the paths of a round. With hot keys it leaves out ping, which says nothing about the time
-// spent waiting for a key.
+// measured returns the paths of a round. With hot keys and in a sweep it leaves out ping, which says nothing about
+// the time spent waiting for a key, or about a limit.
 func (p Plan) measured() []workloads.Path {
-	if p.Keys > 0 {
+	if p.Keys > 0 || p.sweeps() {
 		return p.Paths
 	}
 	return p.withControl()

@@ -50,6 +50,9 @@ type runner struct {
 
 // measure takes steps until the record is complete. When ctx ends it returns without an error.
 func (r *runner) measure(ctx context.Context) error {
+	if r.testbed.plan.sweeps() {
+		return r.sweep(ctx)
+	}
 	planner := r.testbed.planner()
 	for ctx.Err() == nil {
 		s := planner.next(r.record.Paths, r.solos)
@@ -106,7 +109,7 @@ func (r *runner) round(ctx context.Context, c results.Comparison, progress exper
 	number, groups := t.arrange(c)
 	for _, group := range groups {
 		s := Schedule{Conditions: c.Conditions, Duration: t.plan.duration(c), Round: number, LogDir: r.logDir}
-		s.Hot = t.plan.Keys > 0
+		s.Hot, s.ExtraWarmup = t.plan.Keys > 0, t.lagWarmup(*group[0])
 		for _, entry := range group {
 			s.Paths = append(s.Paths, t.Path(*entry))
 		}
@@ -114,7 +117,9 @@ func (r *runner) round(ctx context.Context, c results.Comparison, progress exper
 		for i, run := range runs {
 			group[i].Runs = append(group[i].Runs, withoutUnusedHistograms(*group[i], run))
 		}
-		if t.plan.Share.Count == 0 {
+		if t.plan.sweeps() { // the extra rounds of an undecided step count too
+			analysis.SelectRounds(c, max(t.plan.Rounds, c.Rounds()+c.Discarded()))
+		} else if t.plan.Share.Count == 0 {
 			analysis.SelectRounds(c, t.plan.Rounds)
 		}
 		if err = errors.Join(err, analysis.SummarizeComparison(c), r.save()); err != nil || ctx.Err() != nil {

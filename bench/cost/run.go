@@ -18,7 +18,7 @@ import (
 	"lockcost/results/store"
 )
 
-// Run measures the plan's paths and the control on each network, and saves the record in
+// Run measures the plan's paths and the control on each network, or at each rate of a sweep, and saves the record in
 // dir after every schedule.
 //
 // If previous is not nil, Run resumes that unfinished record. When ctx ends, Run saves
@@ -52,7 +52,7 @@ func Run(
 			Schema: results.Schema, StartedAt: time.Now().UTC(), Interrupted: true, // until Run has ended
 			Environment: t.Environment, Driver: t.Driver, Plan: t.Plan(),
 		}
-	} else if changed := ResumeConflict(previous.Plan, t.Plan(), previous.Environment, t.Environment); changed != "" {
+	} else if changed := resumeConflict(previous.Plan, t.Plan(), previous.Environment, t.Environment); changed != "" {
 		return previous, fmt.Errorf("cannot resume %s: %s", dir.Name(), changed)
 	}
 	t.Driver = record.Driver // a resumed record keeps its choice between spinning and sleeping
@@ -70,7 +70,7 @@ func Run(
 		return record, cmp.Or(err, ctx.Err())
 	}
 	record.Interrupted = err != nil || ctx.Err() != nil
-	if err = errors.Join(err, analysis.Summarize(record.Paths)); !record.Interrupted {
+	if err = errors.Join(err, analysis.SummarizeRecord(record)); !record.Interrupted && !plan.sweeps() {
 		record.SLOChecks = analysis.CheckSLOs(record, plan.SLOs)
 	}
 	return record, errors.Join(err, save())
@@ -79,13 +79,14 @@ func Run(
 // needsAllCPUs reports whether the driver should give up its pinning. That keeps it apart from servers on this machine,
 // and lets it spin at low rates. Several drivers on one machine would all choose the same CPUs.
 func (p Plan) needsAllCPUs(stack *env.Stack) bool {
+	p.Rate = max(p.Rate, p.MaxRate)
 	schedule := p.load(Schedule{Conditions: p.Conditions(results.Network{})})
 	return p.Share.Count > 0 || !stack.Owned && !stack.SharesDriverCPUs() && !load.Spins(schedule)
 }
 
-// ResumeConflict describes the change of plan or environment that prevents resuming a
+// resumeConflict describes the change of plan or environment that prevents resuming a
 // record, or returns "".
-func ResumeConflict(oldPlan, newPlan results.Plan, oldEnv, newEnv results.Environment) string {
+func resumeConflict(oldPlan, newPlan results.Plan, oldEnv, newEnv results.Environment) string {
 	was, now := oldPlan.Settings(), newPlan.Settings()
 	for _, key := range slices.Sorted(maps.Keys(was)) {
 		if was[key] != now[key] {

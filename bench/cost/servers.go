@@ -96,6 +96,13 @@ func (s servers) demands(c results.Conditions, paths []workloads.Path) map[env.K
 	return poolLoad{plan: s.plan, stack: s.stack, replicaWait: s.replicaWait}.demands(c, paths)
 }
 
+// checkDemands returns an error that wraps env.ErrBudget if a schedule would need too many connections.
+func (s servers) checkDemands(c results.Conditions, paths ...workloads.Path) error {
+	settings := s.settings(c)
+	settings.Demands = s.demands(c, paths)
+	return settings.CheckDemands(s.stack)
+}
+
 // configure sets the round-trip times of the proxies for network n. It also makes Redis sync every write if one
 // of the paths needs that, and otherwise restores the setting that Redis was started with.
 func (s servers) configure(ctx context.Context, n results.Network, paths ...workloads.Path) error {

@@ -1,46 +1,148 @@
-package cost_test
+package cost
 
 import (
+	"errors"
+	"math"
 	"runtime"
+	"strings"
 	"testing"
 	"time"
 
-	"lockcost/bench/cost"
-	"lockcost/bench/cost/sweep"
+	"github.com/redis/go-redis/v9"
+
 	"lockcost/bench/internal/experiment"
+	"lockcost/bench/load"
+	"lockcost/env"
 	"lockcost/env/envtest"
+	"lockcost/env/external"
 	"lockcost/env/process/processtest"
 	"lockcost/results"
-	"lockcost/results/store"
+	"lockcost/results/analysis"
 	"lockcost/workloads"
 )
 
-// This test is not in package sweep, because it must not run beside other tests.
-func TestSweep_RepeatsDisturbedRuns(t *testing.T) {
+// oneRateSweep returns the plan of a sweep that does not climb, with an SLO for the acquire's P50.
+func oneRateSweep(t *testing.T, rate float64, limit time.Duration, paths ...string) Plan {
+	t.Helper()
+	plan := DefaultPlan()
+	for _, path := range paths {
+		plan.Paths = append(plan.Paths, mustFind(t, path))
+	}
+	plan.SLOs = []results.SLO{{Span: results.SpanAcquire, Percentile: results.P50, LimitNS: int64(limit)}}
+	plan.Ledger, plan.RelaxedLedger, plan.Arrivals, plan.MaxRate = false, true, load.Poisson, rate
+	plan.Rounds, plan.Duration = results.MinRounds, 200*time.Millisecond
+	return plan.AsSweep([]float64{rate})
+}
+
+func runSweep(t *testing.T, plan Plan, stack *env.Stack) *results.Record {
+	t.Helper()
+	record, err := Run(t.Context(), plan, stack, newRunDir(t), nil, func(experiment.Progress) {})
+	noError(t, err)
+	return record
+}
+
+func TestSweep_RepeatsDisturbedRounds(t *testing.T) {
 	envtest.Long(t)
 	envtest.Idle(t)
-	t.Setenv(cost.RepeatEnv, "")
-	setnx, err := workloads.Find("setnx")
-	if err != nil {
-		t.Fatal(err)
-	}
-	plan := sweep.DefaultPlan()
-	plan.Paths, plan.Ledger, plan.Warmup = []workloads.Path{setnx}, false, 0
-	plan.SLOs = []results.SLO{{Span: results.SpanAcquire, Percentile: results.P50, LimitNS: 500e6}}
-	plan.MaxRate, plan.ConfirmDuration, plan.ConfirmRounds = plan.StartRate, 500*time.Millisecond, results.MinRounds
+	t.Setenv(RepeatEnv, "")
+	plan := oneRateSweep(t, 500, 500*time.Millisecond, "setnx")
 	stack := processtest.Start(t, plan.Spec())
-	dir, err := store.Sweeps.Create(t.TempDir())
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer dir.Close()
 	envtest.Disturb(t, runtime.NumCPU())
-	record, err := sweep.Sweep(t.Context(), plan, stack, dir, nil, func(experiment.Progress) {})
-	if err != nil {
-		t.Fatal(err)
+	record := runSweep(t, plan, stack)
+	step, rounds := record.Capacity[0].Lock.At(500), len(record.Paths[0].AllRuns())
+	if rounds <= plan.Rounds || !step.Disturbed || analysis.OutcomeOf(step) == results.SLOMissed {
+		t.Errorf("got %d rounds and %+v, want a repeat, and a disturbed step that has not missed the SLO", rounds, step)
 	}
-	if p := record.Points[0]; len(p.Probes) == 0 || len(p.Discarded) != len(p.Probes)+len(p.Runs) {
-		t.Errorf("got %d probes, %d long runs and %d discarded runs; want each measured twice",
-			len(p.Probes), len(p.Runs), len(p.Discarded))
+}
+
+func TestSweep_AdviceHolds(t *testing.T) {
+	envtest.Long(t)
+	envtest.Idle(t)
+	const rate, rtt = 300, 40 * time.Millisecond // keeps 4 connections of each instance busy
+	plan := oneRateSweep(t, rate, rtt*3/2, "setnx-wait", "setnx")
+	plan.Instances, plan.Pool, plan.ReplicaRTTs, plan.OpTimeout = 3, 3, []time.Duration{rtt}, 400*time.Millisecond
+	stack := processtest.Start(t, plan.Spec())
+	short := runSweep(t, plan, stack).Capacity[0]
+	if step := short.Lock.At(rate); step.Outcome != results.SLOMissed || step.Bottleneck != results.BottleneckPool {
+		t.Fatalf("with a pool of 3: got %+v, want a miss because of the pool", step)
+	}
+
+	plan.Pool = short.PoolNeeded
+	capacity := runSweep(t, plan, stack).Capacity
+	wait, plain := capacity[0], capacity[1]
+	if step := wait.Lock.At(rate); step.Outcome != results.SLOMet || plan.Pool > 12 {
+		t.Errorf("with the advised pool of %d: got %+v, want the SLO met with at most 12", plan.Pool, step)
+	}
+	if last := wait.Lag[len(wait.Lag)-1]; last.ReplicaRTTNS <= int64(plan.WaitTimeout) || last.FailedRatio < 0.9 {
+		t.Errorf("at the longest lag: got %+v, want hardly any lock beyond the timeout", last)
+	}
+	if len(plain.Lag) != 2 || plain.Lag[1].FailedRatio > 0 {
+		t.Errorf("got %+v for the plain lock, want all locks granted at the longest lag", plain.Lag)
+	}
+}
+
+// The commits on the user's ledger cannot be told from those of other clients, so a sweep takes them from the path.
+func TestSweep_CommitsAgreeWithLedger(t *testing.T) {
+	envtest.Long(t)
+	paths := []string{"fencing:token=ledger"}
+	for _, guard := range workloads.Guards() {
+		paths = append(paths, "setnx:guard="+guard.Name)
+	}
+	plan := oneRateSweep(t, LowRate, time.Second/2, paths...)
+	plan.Ledger, plan.Warmup = true, 0
+	for _, p := range runSweep(t, plan, processtest.Start(t, plan.Spec())).Paths {
+		if p.Series != results.SeriesWork {
+			continue
+		}
+		if got, want := mustFind(t, p.Name()).Commits(), *analysis.WorkOf(p).Commits; float64(got) != math.Round(want) {
+			t.Errorf("%s: Commits() = %d, but the ledger counted %.2f", p.Name(), got, want)
+		}
+	}
+}
+
+func TestSweep_UsersServers(t *testing.T) {
+	envtest.Long(t)
+	for name, spec := range map[string]env.Spec{
+		"sentinel": {Replicas: 1, Sentinels: 1, Ledger: true, RelaxedLedger: true},
+		"cluster":  {Replicas: 1, Topology: env.TopologyCluster},
+	} {
+		t.Run(name, func(t *testing.T) {
+			servers := processtest.Start(t, spec)
+			plan := oneRateSweep(t, LowRate, time.Second/2, "setnx-wait")
+			plan.Instances, plan.Pool, plan.Ledger = 6, 1, spec.Ledger
+			backend := external.Backend{Redis: servers.Redis.Primary, Ledger: servers.Ledger, MaxConnections: 16}
+			if spec.Sentinels > 0 {
+				backend.Redis, backend.Sentinels, backend.MasterName = "", servers.Redis.Sentinels, servers.Redis.MasterName
+			}
+			stack, err := backend.Start(t.Context(), plan.Spec())
+			noError(t, err)
+			defer func() { noError(t, stack.Close()) }()
+
+			c := runSweep(t, plan, stack).Capacity[0]
+			if c.RedisCPURatio == 0 || c.PoolNeeded == 0 || c.Lag != nil || (c.Job != nil) != spec.Ledger {
+				t.Errorf("got %+v, want Redis's CPU, a pool, no injected lag, and jobs if there is a ledger", c)
+			}
+			plan.Instances++
+			record, err := Run(t.Context(), plan, stack, newRunDir(t), nil, func(experiment.Progress) {})
+			if !errors.Is(err, env.ErrBudget) || record != nil {
+				t.Errorf("with one more instance: got %v, want it refused before any load", err)
+			}
+		})
+	}
+}
+
+func TestSweep_StopsAtFailover(t *testing.T) {
+	envtest.Long(t)
+	plan := oneRateSweep(t, LowRate, time.Second/2, "setnx")
+	plan.Rounds = 100
+	stack := processtest.Start(t, env.Spec{Replicas: 1, Sentinels: 1})
+	sentinel := redis.NewSentinelClient(&redis.Options{Addr: stack.Redis.Sentinels[0]})
+	defer func() { noError(t, sentinel.Close()) }()
+	begun := false
+	record, err := Run(t.Context(), plan, stack, newRunDir(t), nil, func(p experiment.Progress) {
+		begun = begun || p.Interval != nil && sentinel.Failover(t.Context(), stack.Redis.MasterName).Err() == nil
+	})
+	if err == nil || !strings.Contains(err.Error(), "resume the sweep") || !record.Interrupted {
+		t.Errorf("got %v, want a sweep that can be resumed after the failover", err)
 	}
 }

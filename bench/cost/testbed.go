@@ -1,6 +1,7 @@
 package cost
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -85,15 +86,8 @@ func (t *Testbed) prepare(ctx context.Context, watch func(step string)) (err err
 	if t.Paths, err = workloads.Observe(ctx, t.stack, t.baseSettings(), t.Paths); err != nil {
 		return err
 	}
-	// Check the connection limits for every network now, so that a later network does not fail after the first
-	// has been measured.
-	for _, network := range t.plan.Networks() {
-		c := t.plan.Conditions(network)
-		settings := t.settings(c)
-		settings.Demands = t.demands(c, t.Paths)
-		if err := settings.CheckDemands(t.stack); err != nil {
-			return err
-		}
+	if err := t.checkConnections(); err != nil {
+		return err
 	}
 	if err := checkProxyOverhead(ctx, t.stack, t.plan); err != nil {
 		return err
@@ -109,6 +103,26 @@ func (t *Testbed) prepare(ctx context.Context, watch func(step string)) (err err
 	}
 	notes, err := warmUp(ctx, t.servers, t.Paths, watch)
 	t.Environment.Notes = append(t.Environment.Notes, notes...)
+	return err
+}
+
+// checkConnections checks the connection limits for every network and for each of the user's rates, so that a later
+// one does not fail after the first has been measured.
+func (t *Testbed) checkConnections() (err error) {
+	for _, network := range t.plan.Networks() {
+		c := t.plan.Conditions(network)
+		if !t.plan.sweeps() {
+			err = cmp.Or(err, t.checkDemands(c, t.Paths...))
+			continue
+		}
+		c.RatePerS = slices.Max(t.plan.Rates)
+		if t.stack.Owned { // jobs run only at a low rate
+			c.Effect = results.EffectNone
+		}
+		for _, path := range t.Paths {
+			err = cmp.Or(err, t.checkDemands(c, path))
+		}
+	}
 	return err
 }
 
@@ -158,6 +172,7 @@ func (t *Testbed) Plan() results.Plan {
 	plan.Replicas = t.replicas
 	plan.Sentinels = len(t.stack.Redis.Sentinels)
 	plan.NotRun = t.skipped
+	plan.Sweep = t.sweepPlan()
 	return plan
 }
 

@@ -1,5 +1,5 @@
-// Package review answers the questions of a capacity review for one service: can it lose a lock, what harms its
-// customers most, what should change, and what does that cost?
+// Package review answers the questions of a capacity review for one service: which remedies can it afford, what
+// breaks first, can it lose a lock, what should change, and what harms its customers most?
 //
 // It measures nothing itself. Run has package failover run the fault trials and package cost measure the
 // latencies, each in a directory of its own, and collects their results in an analysis.Review.
@@ -19,6 +19,7 @@ import (
 	"lockcost/env"
 	"lockcost/env/placement"
 	"lockcost/results"
+	"lockcost/results/analysis"
 	"lockcost/results/units"
 	"lockcost/workloads"
 )
@@ -31,11 +32,17 @@ type Plan struct {
 	Rounds int              // how many rounds measure the cost of the remedies
 	Seed   uint64
 	Drill  *results.Drill // results of a drill to show in the review; may be nil
+
+	// These describe the sweep: see cost.Plan. The first rate is that of the Service.
+	Rates           []float64
+	SLOs            []results.SLO
+	Instances, Pool int
+	Sweep           *results.Record // a finished sweep to show instead; may be nil
 }
 
 // DefaultPlan returns the defaults of `lockcost review`. The caller adds the paths.
 func DefaultPlan() Plan {
-	return Plan{Trials: 12, Rounds: 7, Service: results.Service{
+	p := Plan{Trials: 12, Rounds: 7, SLOs: []results.SLO{cost.DefaultSLO}, Service: results.Service{
 		Replicas: 1, DownAfterNS: int64(5 * time.Second), TTLNS: int64(workloads.DefaultLockSettings().TTL),
 		ReplicaRTTNS: int64(time.Millisecond), LedgerRTTNS: int64(time.Millisecond),
 		ReplicationLagNS: int64(time.Second), HotShare: 1,
@@ -45,6 +52,8 @@ func DefaultPlan() Plan {
 			Retries: 3, RetryDelayNS: int64(3 * time.Second),
 		},
 	}}
+	p.Rates = []float64{p.RatePerS}
+	return p
 }
 
 // Designs returns the labels of up to three paths to test. The first is what the service uses today. The
@@ -79,14 +88,17 @@ func Designs(lock, guard string, providerKey bool, s results.Service) []string {
 // service's lock library, because the latency that a remedy adds does not depend on it. If keys is set, the two
 // paths that a review may recommend also send the provider an idempotency key, which only adds a header to the
 // request.
-func remedies(keys bool) (paths []workloads.Path) {
+func remedies(keys bool) []workloads.Path {
 	key := ""
 	if keys {
 		key = ":provider-key=yes"
 	}
-	for _, label := range []string{
-		"setnx", "setnx-wait", "fencing", "idempotent", "setnx:guard=claim", "conditional" + key, "optimistic" + key,
-	} {
+	return builtIn("setnx", "setnx-wait", "fencing", "idempotent", "setnx:guard=claim",
+		"conditional"+key, "optimistic"+key)
+}
+
+func builtIn(labels ...string) (paths []workloads.Path) {
+	for _, label := range labels {
 		path, err := workloads.Find(label)
 		if err != nil {
 			panic(err)
@@ -130,11 +142,13 @@ func (p Plan) Validate() error {
 		within("ledger-rtt", p.LedgerRTTNS, 0, maxRTT),
 		experiment.ErrorIf(p.SlowRatio > 0 && p.SlowHoldNS <= p.HoldNS,
 			"--slow-hold %v: must exceed --hold; for no slow payments, set --slow-payments 0%%", time.Duration(p.SlowHoldNS)),
+		experiment.ErrorIf(p.Sweep == nil && len(analysis.SLOsOf(results.SeriesLock, p.SLOs)) == 0,
+			"--slo: a review needs one for the acquire, such as p99=5ms, or a --sweep of your own servers"),
 		p.checkHotKeys(),
 	); err != nil {
 		return err
 	}
-	return cmp.Or(p.timing().Validate(), p.matrix(p.Paths).Validate(), p.cost().Check())
+	return cmp.Or(p.timing().Validate(), p.matrix(p.Paths).Validate(), p.cost().Check(), p.capacity().Check())
 }
 
 // checkHotKeys validates the flags for hot keys. It rejects a load under which jobs would arrive at a key
@@ -207,8 +221,22 @@ func (p Plan) cost() cost.Plan {
 	const rate = 500
 	c := p.run(remedies(false), rate)
 	c.AcquireTimeout, c.Rounds = 0, p.Rounds // nobody waits: every order has its own lock
-	c.Duration = c.DefaultDuration() * 5 / 4 // leaves enough samples for a P99 even if a driver stall excludes some
+	c.Duration = 600 * time.Millisecond
 	return c
+}
+
+// capacity returns the plan for the sweep. Its jobs make no payment, because none of these remedies uses a connection
+// meanwhile. A very low rate is raised, since it would take minutes to yield its samples.
+func (p Plan) capacity() cost.Plan {
+	c := p.run(builtIn("setnx", "setnx-wait", "fencing", "idempotent", "conditional"), p.RatePerS)
+	c.SLOs, c.Instances, c.Pool = analysis.SLOsOf(results.SeriesLock, p.SLOs), p.Instances, p.Pool
+	c.AcquireTimeout, c.Rounds, c.Arrivals = 0, results.MinRounds, load.Poisson
+	c.Duration /= 2 // a review has four more stages
+	var rates []float64
+	for _, rate := range p.Rates {
+		rates = append(rates, max(rate, cost.LowRate/2))
+	}
+	return c.AsSweep(rates)
 }
 
 // hotKeys returns the plan for measuring the wait for hot keys with the service's current path. Each key gets
@@ -245,12 +273,12 @@ func (p Plan) matrix(paths []workloads.Path) failover.Plan {
 
 func (p Plan) remedies() []workloads.Path { return remedies(!p.DatabaseOnly && !p.NoProviderKeys) }
 
-// screening returns the plan for testing the remedies against two short faults, which show whether each stops a
+// screening returns the plan for testing the remedies against a few short faults, which show whether each stops a
 // second payment.
 func (p Plan) screening() failover.Plan {
 	f := p.matrix(p.remedies())
 	f.Scenarios = slices.DeleteFunc(f.Scenarios, func(s failover.Scenario) bool {
-		return s.Class != results.ClassReplyLost && s.Class != results.ClassEviction
+		return !slices.Contains(analysis.ScreenedFaults, s.Class)
 	})
 	return f
 }

@@ -11,6 +11,7 @@ import (
 	"lockcost/bench/internal/experiment"
 	"lockcost/bench/safety/failover"
 	"lockcost/env"
+	"lockcost/env/placement"
 	"lockcost/results"
 	"lockcost/results/analysis"
 	"lockcost/results/store"
@@ -41,11 +42,13 @@ type stage struct {
 }
 
 var stages = []stage{
-	{"what each remedy stops", 5, 5, (*review).screen},
-	{"all faults, today and after the change", 40, 125, (*review).testSafety},
+	{"what each remedy stops", 25, 25, (*review).screen},
+	{"all faults, today and after the change", 30, 125, (*review).testSafety},
 	{"how long a failover takes", 35, 70, (*review).timeFailovers},
-	{"what each remedy costs", 80, 80, (*review).measureCost},
+	{"what each remedy costs", 50, 50, (*review).measureCost},
 }
+
+var capacityStage = stage{"how much load each remedy can take", 150, 150, (*review).measureCapacity}
 
 var hotKeyStage = stage{"waiting for the hot keys", 40, 60, (*review).measureHotKeys}
 
@@ -67,6 +70,12 @@ func Run(
 		r.record.StartedAt = previous.StartedAt
 	}
 	stages := stages
+	if plan.Sweep != nil {
+		r.record.SetSweep(*plan.Sweep, true)
+		placement.Unpin()
+	} else {
+		stages = append([]stage{capacityStage}, stages...)
+	}
 	if plan.Keys > 0 {
 		stages = append(slices.Clip(stages), hotKeyStage)
 	}
@@ -193,6 +202,16 @@ func (r *review) measureHotKeys(ctx context.Context) error {
 	r.record.HotKey = run.Paths[0].HotKey
 	r.record.Anomalies = append(r.record.Anomalies, run.Anomalies...)
 	return nil
+}
+
+// measureCapacity comes first, because it is the only stage that needs the driver to have CPUs of its own.
+func (r *review) measureCapacity(ctx context.Context) error {
+	defer placement.Unpin()
+	sweep, err := r.run(ctx, "sweep", r.plan.capacity())
+	if err == nil {
+		r.record.SetSweep(*sweep, false)
+	}
+	return err
 }
 
 func (r *review) measureCost(ctx context.Context) error {

@@ -12,6 +12,7 @@ import (
 	"lockcost/env/process"
 	"lockcost/env/process/processtest"
 	"lockcost/env/reexec"
+	"lockcost/results/resultstest"
 	"lockcost/results/store"
 	"lockcost/workloads"
 )
@@ -26,6 +27,7 @@ func TestMain(m *testing.M) {
 func TestRun_CanceledInSecondStage(t *testing.T) {
 	envtest.Long(t)
 	plan := DefaultPlan()
+	plan.Sweep = resultstest.Sweep()
 	for _, label := range Designs("setnx", "none", false, plan.Service) {
 		path, err := workloads.Find(label)
 		if err != nil {

@@ -15,7 +15,7 @@ import (
 // alarms returns the findings for the top of the page: harm that occurs without a fault, and
 // inconclusive results.
 func (r review) alarms() (all []string) {
-	if found := text.Anomalies(r.Anomalies); found != "" {
+	if found := text.Anomalies(r.AllAnomalies()); found != "" {
 		all = append(all, "Without any fault: "+found+".")
 	}
 	if n := analysis.Outlasting(r.Service, r.Today); n > 0 {
@@ -26,7 +26,7 @@ func (r review) alarms() (all []string) {
 			units.Percent(h.GaveUpRatio)))
 	}
 	if r.Service.Keys > 0 {
-		all = append(all, "This page counts only the harm to orders. A lost lock on an account also lets two different "+
+		all = append(all, "This review counts only the harm to orders. A lost lock on an account also lets two different "+
 			"orders change its balance at once, which only a lock on its row or a single UPDATE prevents.")
 	}
 	if r.Today.Safety.Cells[results.ClassCrash].NoReplica {
@@ -65,8 +65,8 @@ func (r review) assumed(value, flag string) string {
 	return value
 }
 
-// service returns two paragraphs: what the user has said about the service, and the limits of the review.
-func (r review) service() []string {
+// service returns what the user has said about the lock and its load, and the limits of the review.
+func (r review) service() string {
 	s := r.Service
 	lock, _, _ := strings.Cut(s.Path, ":")
 	lock = r.assumed(lock, "lock")
@@ -90,16 +90,22 @@ func (r review) service() []string {
 	if all := additions(r.Today, analysis.Design{}); all != nil {
 		has = text.List(all, "and")
 	}
+	return text.JoinNonEmpty(" ", fmt.Sprintf("We lock each order with %s %s, and have %s.", lock, lease, has),
+		strings.Join(text.Clients(r.Environment), " "), r.capacityConditions(),
+		"† marks a default that we have not confirmed. lockcost tested a model of our service on "+
+			r.StartedAt.Format(time.DateOnly)+", and not our code.")
+}
+
+// estimates returns two paragraphs: which causes do the most harm, and the traffic from which that is estimated.
+func (r review) estimates() []string {
 	wait := "gives up"
-	if s.AcquireTimeoutNS > 0 {
-		wait = "waits up to " + setting(s.AcquireTimeoutNS)
+	if ns := r.Service.AcquireTimeoutNS; ns > 0 {
+		wait = "waits up to " + setting(ns)
 	}
-	stated := fmt.Sprintf("We lock each order with %s %s, and have %s. %s A request %s if the lock is held.",
-		lock, lease, has, r.traffic(), r.assumed(wait, "acquire-timeout"))
 	return []string{
-		strings.Join(append([]string{stated}, text.Clients(r.Environment)...), " "),
-		"† marks a default that we have not confirmed. lockcost tested a model of our service on " +
-			r.StartedAt.Format(time.DateOnly) + "; lockcost check tests our code.",
+		text.JoinNonEmpty(" ", r.worst(), r.unknownRisks(), r.yearly()),
+		fmt.Sprintf("%s A request %s if the lock is held. The numbers for a day assume this rate around the clock.",
+			r.traffic(), r.assumed(wait, "acquire-timeout")),
 	}
 }
 
@@ -127,15 +133,15 @@ func (r review) traffic() string {
 		r.assumed(share(s.DuplicateRatio), "duplicates"), r.assumed(setting(s.DuplicateGapNS), "duplicate-gap"), retries)
 }
 
-// answer is one of the four questions of a review, with its answer.
+// answer is one of the questions of a review, with its answer.
 type answer struct{ Question, Text string }
 
+// answers returns the answers that come from the faults.
 func (r review) answers() []answer {
 	return []answer{
-		{"Can we lose a lock?", r.canLose()},
-		{"What does the most harm?", strings.TrimSpace(r.worst() + " " + r.yearly())},
+		{"Can we lose a lock?", text.JoinNonEmpty(" ", r.canLose(), r.openFaults())},
 		{"What do we change?", strings.TrimSpace(r.whatToChange() + " " + r.outlastLock())},
-		{"What does it cost?", r.whatItCosts()},
+		{"What does the change cost?", r.whatItCosts()},
 	}
 }
 
@@ -156,7 +162,7 @@ func (r review) canLose() string {
 		}
 		return expiry + " We can also lose it in " + nouns(lost, "or") + "."
 	}
-	faults := "Redis lost no lock in the faults that were tested."
+	faults := "Redis lost no lock in any conclusive trial."
 	if lost != nil {
 		faults = "Yes, in " + nouns(lost, "or") + "."
 	}
@@ -168,6 +174,15 @@ func (r review) canLose() string {
 	}
 	return fmt.Sprintf("%s A lock expires during any payment that takes longer than %s; we expect at most %s.",
 		faults, setting(r.Today.LeaseNS), r.longestHold())
+}
+
+// openFaults names the faults in which it is not known whether today's lock is lost, or returns "".
+func (r review) openFaults() string {
+	open := r.Today.Safety.Classes(func(c analysis.SafetyCell) bool { return c.Inconclusive && !c.LostLock })
+	if open == nil {
+		return ""
+	}
+	return "The trials of " + nouns(open, "and") + " were inconclusive."
 }
 
 // safest returns the design that has both the safeguards and the lock.
@@ -217,7 +232,7 @@ func (r review) notTested(d *analysis.Design) string {
 	}
 	reason := "an order was " + r.twice() + " in a trial that was inconclusive"
 	if classes := r.Untested(d); classes != nil {
-		reason = "there is no conclusive trial of " + nouns(classes, "or")
+		reason = "the trials of " + nouns(classes, "and") + " were inconclusive"
 	}
 	return subject + " not tested: " + reason + ". Repeat the review on an idle machine."
 }
@@ -261,16 +276,22 @@ func (r review) outlastLock() string {
 	if last <= lease && r.lockIsOptional() && best.Guard != "claim" {
 		advice += ", or drop the lock"
 	}
-	return fmt.Sprintf("%s. Our retries end after %s, %s", advice, setting(int64(last)), consequence)
+	return fmt.Sprintf("%s. Our retries end after %s, %s", advice, r.assumed(setting(int64(last)), "retries"),
+		consequence)
+}
+
+// storesIntent reports whether the change adds a payment intent, whose ID has to be stored.
+func (r review) storesIntent() bool {
+	return r.Changed != nil && r.Changed.ProviderKey && !r.Today.ProviderKey
 }
 
 // whatItCosts begins with the second call to the provider, which takes far longer than all that was measured.
 func (r review) whatItCosts() string {
-	if r.Changed == nil || !r.Changed.ProviderKey || r.Today.ProviderKey {
+	if !r.storesIntent() {
 		return r.costOfSafeguards("It")
 	}
-	return "Creating the payment intent is a second call to the provider, and storing its ID is a commit unless we do " +
-		"it with the order. " + r.costOfSafeguards("The rest")
+	return "We send the key when we create a payment intent. That is a second call to the provider, and storing its " +
+		"ID is a commit unless we do it with the order. " + r.costOfSafeguards("The rest")
 }
 
 // costOfSafeguards returns what was measured, as a sentence that begins with the subject.
@@ -297,9 +318,15 @@ func (r review) costOfSafeguards(subject string) string {
 	if !r.conclusive(remedy) {
 		return work + "; its latency is inconclusive."
 	}
+	added := func(at results.Percentile) string {
+		if cost := remedy.Cost[at]; cost.Resolved() && cost.DiffNS < 0 {
+			return "no time"
+		}
+		return r.difference(remedy, at)
+	}
 	if remedy.Disturbed {
-		return fmt.Sprintf("%s, and adds %s to an order at P50.", work, r.difference(remedy, results.P50))
+		return fmt.Sprintf("%s, and adds %s to an order at P50.", work, added(results.P50))
 	}
 	return fmt.Sprintf("%s, and adds %s to an order at P50 and %s at P99.",
-		work, r.difference(remedy, results.P50), r.difference(remedy, results.P99))
+		work, added(results.P50), added(results.P99))
 }

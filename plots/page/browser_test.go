@@ -48,9 +48,10 @@ func TestPage_Browser(t *testing.T) {
 		width           int64
 		what, condition string
 	}{
-		{1280, "the answers and the chart fit the first screen",
-			`document.querySelector(".bars").getBoundingClientRect().bottom <= innerHeight`},
+		{1280, "the first answers and their table fit the first screen",
+			`document.querySelector(".capacity").getBoundingClientRect().bottom <= innerHeight`},
 		{1280, "nothing is loaded", `performance.getEntriesByType("resource").length == 0`},
+		{1280, "the figure is drawn", `document.querySelector(".rate").naturalWidth > 0`},
 		{1280, "a bar is drawn", `document.querySelector(".bar.unrecorded").offsetWidth > 100`},
 		{400, "the page fits the width", `document.documentElement.scrollWidth <= document.documentElement.clientWidth`},
 		{400, "no table scrolls", `[...document.querySelectorAll("div.scroll")].every(d => d.scrollWidth <= d.clientWidth)`},

@@ -41,7 +41,7 @@ func (r review) causeName(cause analysis.Cause) string {
 // harm formats the numbers of orders that a cause harms.
 func (r review) harm(risk analysis.Risk) string {
 	if risk.Unknown {
-		return "unknown"
+		return "inconclusive"
 	}
 	return r.counts(risk.Twice.Sum(), risk.Unrecorded.Sum(), "")
 }
@@ -112,6 +112,10 @@ func sum(terms analysis.Terms, harm string) string {
 // reason explains how a cause harms orders, and what determines the time window in its formula.
 func (r review) reason(risk analysis.Risk) string {
 	t := r.Times
+	if risk.Cause == analysis.CausePlannedFailover && t.PlannedFailovers == 0 ||
+		risk.Cause == analysis.CauseCrash && t.Crashes == 0 {
+		return "The window depends on how long the failover takes, and the trials that time it were inconclusive."
+	}
 	switch risk.Cause {
 	case analysis.CauseKill:
 		return "Every payment in progress goes through, but is not recorded. Its lock remains until the TTL ends, and " +
@@ -120,9 +124,16 @@ func (r review) reason(risk analysis.Risk) string {
 		return "Every payment in progress goes through, but seems to have failed, and the next retry repeats it. " +
 			"A database that is unreachable when the payments end has the same effect."
 	case analysis.CausePlannedFailover:
+		if t.OldPrimaryNS == 0 {
+			return "In the trials, the old primary granted no lock after the promotion."
+		}
+		least := ""
+		if t.SplitNS > 0 {
+			least = fmt.Sprintf(", and is at least the %s that we measured for immediate duplicates", rounded(t.SplitNS))
+		}
 		return fmt.Sprintf("The old primary kept granting locks after the promotion, to %s worth of our traffic, so no "+
-			"window is longer than that. An order's window runs until the last request that arrives during its payment, "+
-			"and is at least the %s that we measured for immediate duplicates.", rounded(t.OldPrimaryNS), rounded(t.SplitNS))
+			"window is longer than that. An order's window runs until the last request that arrives during its payment%s.",
+			rounded(t.OldPrimaryNS), least)
 	case analysis.CauseCrash:
 		if t.CrashOutageOpen {
 			return "Locks that have not reached the replica are lost, unless the client waits for replication. In the " +
@@ -143,6 +154,9 @@ func (r review) reason(risk analysis.Risk) string {
 func (r review) outages() string {
 	t := r.Times
 	planned := "In a planned failover, no lock was granted for " + rounded(t.PlannedOutageNS) + "."
+	if t.PlannedOutageNS == 0 {
+		planned = "No outage was seen in a planned failover."
+	}
 	if t.CrashOutageOpen {
 		return "After a crash, no lock was granted until the trial ended. " + planned
 	}

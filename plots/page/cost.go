@@ -12,6 +12,9 @@ import (
 	"lockcost/results/units"
 )
 
+// providerKey ends the name of a path that sends the payment provider an idempotency key.
+const providerKey = ":provider-key=yes"
+
 // remedies maps the paths of analysis.Review.Remedies to their names on the page. The map's keys omit the option
 // provider-key.
 var remedies = map[string]string{
@@ -25,13 +28,12 @@ var remedies = map[string]string{
 
 func (r review) cost() text.Section {
 	s := r.Service
+	network := results.Network{ClientRTTNS: s.ClientRTTNS, ReplicaRTTNS: s.ReplicaRTTNS, LedgerRTTNS: s.LedgerRTTNS}
 	section := text.Section{
 		Title: "What each remedy costs",
-		Lead: []string{fmt.Sprintf("The table shows what each remedy adds to a plain SET NX lock, with round-trip "+
-			"times of %s to Redis, %s to its replica and %s to the database. Commands, commits and connections are for "+
-			"our %s orders a second.",
-			r.assumed(setting(s.ClientRTTNS), "client-rtt"), r.assumed(setting(s.ReplicaRTTNS), "replica-rtt"),
-			r.assumed(setting(s.LedgerRTTNS), "ledger-rtt"), units.Rate(s.RatePerS))},
+		Lead: []string{fmt.Sprintf("The table shows what each remedy adds to a plain SET NX lock, %s. "+
+			"Commands, commits and connections are for our %s orders a second.", injected(network, r.assumed),
+			units.Rate(s.RatePerS))},
 		Rows: [][]string{{
 			"remedy", "still " + r.twice() + "?", "at P50", "at P99",
 			"Redis commands a second", "commits a second", "busy connections",
@@ -49,7 +51,7 @@ func (r review) cost() text.Section {
 			"The measuring machine stayed disturbed, so the P99 would be the machine's and not the remedy's.")
 	}
 	for _, remedy := range r.Remedies[1:] {
-		path, keyed := strings.CutSuffix(remedy.Path, ":provider-key=yes")
+		path, keyed := strings.CutSuffix(remedy.Path, providerKey)
 		name := remedies[path]
 		if keyed && path == "conditional" {
 			name += " and an idempotency key"
@@ -66,14 +68,13 @@ func (r review) cost() text.Section {
 	return section
 }
 
-// verdict says whether a remedy stops the harm in the two faults that it was tested with.
+// verdict says whether a remedy stops the harm in the faults that it was tested with.
 func (r review) verdict(remedy analysis.Remedy) string {
-	cells := remedy.Safety.Cells
 	switch classes := remedy.Safety.With(r.Service.Harms()[0]); {
 	case classes != nil:
 		return "yes, after " + nouns(classes, "or")
 	case remedy.Safety.Trials == 0,
-		cells[results.ClassEviction].Inconclusive, cells[results.ClassReplyLost].Inconclusive:
+		remedy.Safety.Classes(func(c analysis.SafetyCell) bool { return c.Inconclusive }) != nil:
 		return "inconclusive"
 	}
 	return "no"

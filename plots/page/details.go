@@ -1,7 +1,6 @@
 package page
 
 import (
-	_ "embed"
 	"fmt"
 	"slices"
 	"strings"
@@ -12,16 +11,11 @@ import (
 	"lockcost/results/units"
 )
 
-// payCode is an excerpt of bench/check/examples/go/pay.go.
-//
-//go:embed pay.go.txt
-var payCode string
-
 // claimCode is the SQL with which a service pays at most once.
 const claimCode = `UPDATE orders SET claimed = TRUE WHERE id = ? AND NOT claimed  -- commit this first
 -- Call the provider only if the UPDATE has changed a row. Reset the claim only after a decline.`
 
-// change shows the code to add.
+// change describes what to add.
 func (r review) change() text.Section {
 	s := text.Section{Title: "The change"}
 	switch {
@@ -33,14 +27,21 @@ func (r review) change() text.Section {
 		return s
 	}
 	s.Notes = []string{"The UPDATE relies on a single writable database, and on an order never going back to unpaid."}
+	const record = "In one transaction, mark the order as paid with UPDATE … WHERE NOT paid, and insert the charge only " +
+		"if that has changed a row. Commit before the lock is released, even if the caller has hung up."
 	if r.Service.DatabaseOnly {
-		s.Lead = []string{"This is from lockcost's example service. Commit the transaction before the lock is released."}
-		s.Code = strings.TrimSpace(payCode[strings.Index(payCode, "// record "):])
+		s.Lead = []string{record}
 		return s
 	}
-	s.Lead = []string{"This is the code of lockcost's example service, which passes every test of lockcost check, " +
-		"including declined cards, errors of the provider and expired keys."}
-	s.Code = strings.TrimSpace(payCode)
+	s.Lead = []string{
+		"Take these four steps under the lock. lockcost's example service, in bench/check/examples/go, takes them and " +
+			"passes every test of lockcost check.",
+		"1. Unless the order has a payment intent, create one, with the order's ID as the idempotency key. If the " +
+			"provider answers with an error, create one without a key.",
+		"2. Store the intent's ID with the order, unless another request has stored one first, and read it back.",
+		"3. Confirm the stored intent. It can be confirmed again after a decline, but it succeeds only once.",
+		"4. " + record,
+	}
 	s.Notes = append(s.Notes,
 		"The idempotency key is the order's ID, which must never be issued twice. After a failover, a database can "+
 			"repeat an AUTO_INCREMENT value, so use a UUID.",

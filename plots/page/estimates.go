@@ -35,13 +35,27 @@ func (r review) worst() string {
 	switch len(events) {
 	case 0:
 		if slices.ContainsFunc(r.Today.Risks, func(risk analysis.Risk) bool { return risk.Unknown }) {
-			return "That is unknown, because some trials were inconclusive."
+			return "That is unknown."
 		}
 		return "By our estimate, none of the events below harms an order with our traffic."
 	case 1:
 		subject = "The worst single event is "
 	}
 	return subject + text.List(events, "and") + ". This assumes that " + text.List(inputs, "and") + "."
+}
+
+// unknownRisks names the causes whose harm could not be estimated, or returns "".
+func (r review) unknownRisks() string {
+	var unknown []string
+	for _, risk := range r.Today.Risks {
+		if risk.Unknown {
+			unknown = append(unknown, causes[risk.Cause].plural)
+		}
+	}
+	if unknown == nil {
+		return ""
+	}
+	return "The trials were inconclusive for " + text.List(unknown, "and") + ", which may do more harm."
 }
 
 // decisiveInputs returns, as clauses, the inputs without which an event would do less than half of its harm. If there

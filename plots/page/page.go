@@ -5,6 +5,8 @@ package page
 import (
 	"bytes"
 	_ "embed"
+	"encoding/base64"
+	"errors"
 	"fmt"
 	"html/template"
 	"io"
@@ -13,7 +15,9 @@ import (
 	"slices"
 	"strings"
 
+	"lockcost/plots"
 	"lockcost/plots/text"
+	"lockcost/results"
 	"lockcost/results/analysis"
 	"lockcost/results/disk"
 )
@@ -22,10 +26,13 @@ import (
 const (
 	HTMLFile     = "review.html"
 	MarkdownFile = "review.md"
+	FigureFile   = "review.svg" // MarkdownFile links to it, and HTMLFile has a copy
 )
 
 const (
 	title         = "Review of our Redis lock"
+	harmTitle     = "What does the most harm?"
+	figureTitle   = "The latency against the rate, with the SLO"
 	appendixTitle = "Appendix"
 )
 
@@ -38,10 +45,10 @@ type section struct {
 	Style string
 }
 
-// appendix returns the sections that follow the first page.
+// appendix returns the sections that follow the estimates of harm.
 func (r review) appendix() []section {
 	all := []section{
-		{Section: r.formulas(), Style: "formulas"},
+		{Section: r.sweep().Formulas()}, {Section: r.formulas(), Style: "formulas"},
 		{Section: r.change()}, {Section: r.remainder()}, {Section: r.cost(), Style: "remedies"},
 		{Section: r.matrix(), Style: "matrix"},
 		{Section: r.incident(), Style: "timeline"}, {Section: r.hotKeys()},
@@ -54,30 +61,44 @@ func (r review) appendix() []section {
 	return slices.DeleteFunc(append(all, section{Section: r.method()}), func(s section) bool { return s.Empty() })
 }
 
-// firstPage returns the sections that describe the service, answer the four questions, and give the charts as a
-// table. They can be handed over alone, so they must not refer to the appendix.
-func (r review) firstPage() []text.Section {
-	all := []text.Section{{Title: title, Lead: slices.Concat(r.alarms(), r.service())}}
-	for _, a := range r.answers() {
-		all = append(all, text.Section{Title: a.Question, Lead: []string{a.Text}})
+// firstPage returns the sections that describe the service and answer the questions, with the capacity after its
+// answers. They can be handed over alone, so they must not refer to what follows.
+func (r review) firstPage(capacity []text.Section) []text.Section {
+	sections := func(answers []answer) (all []text.Section) {
+		for _, a := range answers {
+			all = append(all, text.Section{Title: a.Question, Lead: []string{a.Text}})
+		}
+		return all
 	}
-	return append(all, r.chartTable())
+	head := text.Section{Title: title, Lead: append(r.alarms(), r.service())}
+	return slices.Concat([]text.Section{head}, sections(r.capacityAnswers()), capacity, sections(r.answers()))
 }
 
-// WriteText writes the first page of a review for a terminal.
+// secondPage returns the estimates of harm, with the charts as a table.
+func (r review) secondPage() []text.Section {
+	return []text.Section{{Title: harmTitle, Lead: r.estimates()}, r.chartTable()}
+}
+
+// WriteText writes the answers of a review for a terminal.
 func WriteText(w io.Writer, record *analysis.Review) error {
 	if record.Interrupted {
 		_, err := fmt.Fprintln(w, "The review is unfinished. What it has measured is in its subdirectories.")
 		return err
 	}
-	return text.Write(w, review{record}.firstPage())
+	r := review{record}
+	capacity := append(r.sweep().Sections(), text.Section{Lead: []string{r.sweep().Legend()}})
+	return text.Write(w, append(r.firstPage(capacity), r.secondPage()[0]))
 }
 
-// Save writes the page of a finished review into dir, as HTMLFile and MarkdownFile.
+// Save writes the page of a finished review into dir, as HTMLFile, MarkdownFile and FigureFile.
 func Save(record *analysis.Review, dir string) error {
 	r := review{record}
+	figure, err := plots.RateSVG(r.sweep())
+	if err != nil {
+		return fmt.Errorf("drawing %s: %w", FigureFile, err)
+	}
 	var html, markdown bytes.Buffer
-	if err := r.writeHTML(&html); err != nil {
+	if err := r.writeHTML(&html, figure); err != nil {
 		return fmt.Errorf("writing %s: %w", HTMLFile, err)
 	}
 	if err := r.writeMarkdown(&markdown); err != nil {
@@ -86,14 +107,16 @@ func Save(record *analysis.Review, dir string) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return disk.WrapError("create directory", dir, err)
 	}
-	if err := disk.WriteFile(filepath.Join(dir, HTMLFile), html.Bytes()); err != nil {
-		return err
-	}
-	return disk.WriteFile(filepath.Join(dir, MarkdownFile), markdown.Bytes())
+	return errors.Join(disk.WriteFile(filepath.Join(dir, HTMLFile), html.Bytes()),
+		disk.WriteFile(filepath.Join(dir, MarkdownFile), markdown.Bytes()),
+		disk.WriteFile(filepath.Join(dir, FigureFile), figure))
 }
 
 func (r review) writeMarkdown(w io.Writer) error {
-	if err := text.Markdown(w, r.firstPage()); err != nil {
+	capacity := append(r.capacity(), text.Section{
+		Lead: []string{r.capacityNote()}, Image: text.Image{File: FigureFile, Description: figureTitle},
+	})
+	if err := text.Markdown(w, append(r.firstPage(capacity), r.secondPage()...)); err != nil {
 		return err
 	}
 	if _, err := fmt.Fprintln(w); err != nil {
@@ -113,13 +136,16 @@ var (
 	pageStyle string
 )
 
-func (r review) writeHTML(w io.Writer) error {
+func (r review) writeHTML(w io.Writer, figure []byte) error {
 	page, err := template.New("page").Funcs(template.FuncMap{"marked": marked, "shade": shade}).Parse(pageTemplate)
 	if err != nil {
 		return err
 	}
 	return page.Execute(w, map[string]any{
 		"Title": title, "Style": template.CSS(pageStyle), "Alarms": r.alarms(), "Service": r.service(),
+		"CapacityAnswers": r.capacityAnswers(), "Capacity": r.capacity(), "CapacityNote": r.capacityNote(),
+		"Figure":      template.URL("data:image/svg+xml;base64," + base64.StdEncoding.EncodeToString(figure)),
+		"FigureTitle": figureTitle, "HarmTitle": harmTitle, "Estimates": r.estimates(),
 		"Answers": r.answers(), "Charts": r.charts(), "AppendixTitle": appendixTitle, "Appendix": r.appendix(),
 	})
 }
@@ -137,14 +163,14 @@ func marked(cell string) template.HTML {
 	return template.HTML(plain)
 }
 
-// shade returns the class in page.css for a cell of the matrix or the timeline.
+// shade returns the class in page.css for a cell of the capacity, the matrix or the timeline.
 func shade(cell string) string {
 	switch {
-	case strings.HasPrefix(cell, "**"):
+	case strings.HasPrefix(cell, "**"), strings.HasSuffix(cell, string(results.SLOMissed)), cell == text.Overloaded:
 		return "bad"
 	case cell == "":
 		return "empty"
-	case cell == noHarm:
+	case cell == noHarm, strings.HasSuffix(cell, " "+string(results.SLOMet)):
 		return "good"
 	}
 	return "other"

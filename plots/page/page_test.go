@@ -48,18 +48,12 @@ func TestSave_Reference(t *testing.T) {
 		t.Errorf("the page uses the term %q, which it does not explain", term)
 	}
 	guide := read(t, "../../bench/review", "README.md")
-	quoted := strings.Join(strings.Fields(strings.ReplaceAll(guide, "\n>", "")), " ")
-	for _, a := range (review{reference(t)}).answers() {
+	quoted := strings.Join(strings.Fields(strings.NewReplacer("\n>", "", `\*`, "*").Replace(guide)), " ")
+	r := review{reference(t)}
+	for _, a := range append(r.capacityAnswers(), r.answers()...) {
 		if !strings.Contains(quoted, a.Text) {
 			t.Errorf("bench/review/README.md lacks the reference's answer: %s", a.Text)
 		}
-	}
-}
-
-// The advice is the code that lockcost check passes.
-func TestPayCode(t *testing.T) {
-	if !strings.Contains(read(t, "../../bench/check/examples/go", "pay.go"), payCode) {
-		t.Error("pay.go.txt is no longer an excerpt of the example")
 	}
 }
 
@@ -80,7 +74,7 @@ func changed(t *testing.T, change func(*analysis.Review)) *analysis.Review {
 	return r
 }
 
-func TestSave_FirstPage(t *testing.T) {
+func TestSave_Answers(t *testing.T) {
 	inconclusive := func(r *analysis.Review) {
 		r.Changed.Safety.Cells[results.ClassIsolation] = analysis.SafetyCell{Inconclusive: true}
 	}
@@ -110,8 +104,19 @@ func TestSave_FirstPage(t *testing.T) {
 		"no payment outlasts the lock": {func(r *analysis.Review) { r.Today.Renews = false }, []string{
 			"expires during any payment that takes longer than 30 s; we expect at most 10 s†.",
 		}},
+		"what the remedies prevent": {func(*analysis.Review) {}, []string{
+			"| WAIT | a second charge in a crash with replication lag, but not in an eviction",
+			"| Fencing token | a second record, but not a second charge |",
+		}},
+		"inconclusive remedy": {func(r *analysis.Review) {
+			r.Remedies[1].Safety.Cells[results.ClassCrash] = analysis.SafetyCell{Inconclusive: true}
+		}, []string{"| WAIT | inconclusive for a crash", "Part of this review is inconclusive"}},
+		"inconclusive today": {func(r *analysis.Review) {
+			r.Today.Safety.Cells[results.ClassEviction], r.Times.PlannedFailovers = analysis.SafetyCell{Inconclusive: true}, 0
+		}, []string{"The trials of an eviction were inconclusive.", "inconclusive for planned failovers"}},
 		"no conclusive trial": {inconclusive, []string{
-			"The change would add a conditional UPDATE", "not tested: there is no conclusive trial of a network partition.",
+			"The change would add a conditional UPDATE",
+			"not tested: the trials of a network partition were inconclusive.",
 		}},
 		"harm in an inconclusive trial": {func(r *analysis.Review) {
 			r.Changed.Safety.Unattributed = []results.Event{results.ChargedTwice}
@@ -123,7 +128,7 @@ func TestSave_FirstPage(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			first, appendix, _ := strings.Cut(markdownOf(t, changed(t, c.change)), "\n# Appendix\n")
-			if !strings.HasPrefix(appendix, "\n## Where the estimates come from") {
+			if !strings.HasPrefix(appendix, "\n## How the needs are computed") {
 				t.Errorf("got the appendix %q, want it to begin with the formulas", appendix)
 			}
 			for _, want := range c.want {
@@ -172,12 +177,20 @@ func TestSave_OtherOutcomes(t *testing.T) {
 			r.Anomalies = []results.Anomaly{{Kind: results.DuplicateCharge, Count: 1, Paths: []string{"setnx"}}}
 		},
 		"## A failover drill on our own Redis":             func(r *analysis.Review) { r.Drill = &results.Drill{} },
-		"| Redis has a planned failover | unknown |":       func(r *analysis.Review) { r.Times.PlannedFailovers = 0 },
+		"| Redis has a planned failover | inconclusive |":  func(r *analysis.Review) { r.Times.PlannedFailovers = 0 },
 		"inconclusive: the measuring machine was too busy": func(r *analysis.Review) { r.Remedies[0].Problem = "saturated" },
 		"its latency is inconclusive":                      func(r *analysis.Review) { r.Remedies[0].Problem = "saturated" },
 	} {
 		if got := markdownOf(t, changed(t, change)); !strings.Contains(got, want) {
 			t.Errorf("got\n%s\nwant it to contain %q", got, want)
+		}
+	}
+}
+
+func TestSave_UnmeasuredTimeIsNotZero(t *testing.T) {
+	for _, times := range []analysis.FailoverTimes{{}, {Crashes: 1, CrashOutageNS: 5e9, PlannedFailovers: 1}} {
+		if got := markdownOf(t, changed(t, func(r *analysis.Review) { r.Times = times })); strings.Contains(got, " 0 ms") {
+			t.Errorf("with %+v, the page has a time of 0 ms:\n%s", times, got)
 		}
 	}
 }

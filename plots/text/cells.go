@@ -102,9 +102,9 @@ func Network(plan results.Plan, n results.Network) string {
 	}
 	injected := "injected RTT of " + strings.Join(parts, ", ")
 	switch {
-	case plan.Env == "external" && parts == nil:
+	case plan.External() && parts == nil:
 		return "your network"
-	case plan.Env == "external":
+	case plan.External():
 		return "your network + " + injected
 	case parts == nil:
 		return "loopback"

@@ -54,18 +54,6 @@ func discardedNote(r *results.Record) string {
 	}
 }
 
-// repeatedRuns is like Repeated, for the runs of a sweep.
-func repeatedRuns(c *results.Capacity) string {
-	var discarded []results.Run
-	for _, p := range c.Points {
-		discarded = append(discarded, p.Discarded...)
-	}
-	if discarded == nil {
-		return ""
-	}
-	return fmt.Sprintf("%s discarded and repeated because of %s.", were(len(discarded), "run"), causes(discarded))
-}
-
 // were returns "1 round was" or "2 rounds were".
 func were(n int, noun string) string {
 	if n == 1 {

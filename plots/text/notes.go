@@ -26,7 +26,7 @@ func ledgerHint(r *results.Record) string {
 	switch {
 	case r.Plan.Effect != results.EffectCharge:
 		return "There was no ledger, so only the locks were measured."
-	case r.Plan.LedgerSync || r.Plan.Env == "external" || ledgerCommits(r.Paths) != "not synced":
+	case r.Plan.LedgerSync || r.Plan.External() || ledgerCommits(r.Paths) != "not synced":
 		return ""
 	}
 	return "Use --ledger-sync to include fsync."
@@ -50,7 +50,7 @@ func extraWork(r *results.Record) string {
 		return ""
 	}
 	sentence := "In each job, " + List(clauses, "and") + "."
-	if r.Plan.Env == "external" && c.Effect == results.EffectCharge {
+	if r.Plan.External() && c.Effect == results.EffectCharge {
 		sentence += " Commits are not counted on your ledger."
 	}
 	return sentence

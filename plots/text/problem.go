@@ -27,8 +27,8 @@ func problemNotes(r *results.Record) (notes []string) {
 		})
 		note := fmt.Sprintf("The %s of %s%s is %s: %s.", first.Metric, first.Path.Name(),
 			networkPhrase(r, first.Path.Network), ProblemWord(first), Explain(first))
-		if first.Bottleneck == results.BottleneckPool && first.Path.Options["pool"] == "" {
-			note += " lockcost chose that size; set another with the path's option pool=."
+		if first.Bottleneck == results.BottleneckPool && first.Path.Options["pool"] == "" && r.Plan.Pool == 0 {
+			note += " lockcost chose that size; set another with --pool."
 		}
 		if others != nil {
 			note += " The same goes for " + List(others, "and") + "."

@@ -18,7 +18,11 @@ type Section struct {
 	Code  string     // a block after them; only in documents
 	Rows  [][]string // the first row names the columns
 	Notes []string   // a list below the table
+	Image Image      // after the Lead; only in Markdown
 }
+
+// Image is a link to a figure. The zero Image is none.
+type Image struct{ File, Description string }
 
 // Empty reports whether the section has nothing but a title.
 func (s Section) Empty() bool { return len(s.Lead)+len(s.Code)+len(s.Notes) == 0 && len(s.Rows) < 2 }
@@ -83,6 +87,9 @@ func Markdown(w io.Writer, sections []Section) error {
 		}
 		for _, text := range s.Lead {
 			fmt.Fprintf(&out, "\n%s\n", markdown(text))
+		}
+		if s.Image.File != "" {
+			fmt.Fprintf(&out, "\n![%s](%s)\n", s.Image.Description, s.Image.File)
 		}
 		if s.Code != "" {
 			fmt.Fprintf(&out, "\n```\n%s\n```\n", s.Code)
@@ -177,7 +184,7 @@ func Wrap(first, rest, text string) []string {
 func words(text string) []string {
 	var words []string
 	for _, word := range strings.Fields(text) {
-		switch strings.TrimRight(word, ".,;:)") {
+		switch strings.TrimRight(word, ".,;:)*") {
 		case "ns", "µs", "ms", "s", "%":
 			if n := len(words); n > 0 {
 				words[n-1] += " " + word

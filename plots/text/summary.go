@@ -33,8 +33,8 @@ func WriteSummary(w io.Writer, r *results.Record) error {
 	return err
 }
 
-// Headline names what all comparisons of a record share: servers, rounds and CPUs.
-func Headline(r *results.Record) string {
+// servers names the Redis and the ledger of a record.
+func servers(r *results.Record) string {
 	var parts []string
 	seen := map[results.Role]bool{}
 	for _, s := range r.Environment.Servers {
@@ -53,6 +53,12 @@ func Headline(r *results.Record) string {
 		}
 		seen[role] = true
 	}
+	return strings.Join(parts, " · ")
+}
+
+// Headline names what all comparisons of a record share: servers, rounds and CPUs.
+func Headline(r *results.Record) string {
+	parts := []string{servers(r)}
 	rounds := r.Plan.Rounds
 	for _, c := range results.Comparisons(r.Paths) {
 		if !c.Superseded() {
@@ -66,7 +72,7 @@ func Headline(r *results.Record) string {
 	if r.Plan.CallsProvider {
 		parts = append(parts, "every job calls the payment provider")
 	}
-	parts = append(parts, r.Environment.TLS, planned+contention(r.Plan), r.Plan.Distribution())
+	parts = append(parts, r.Environment.TLS, planned+contention(r.Plan), pools(r.Plan), r.Plan.Distribution())
 	if r.Environment.CPUs > 0 {
 		parts = append(parts, units.Count(r.Environment.CPUs, "CPU"))
 	}

@@ -32,12 +32,14 @@ func TestWrite_ReferenceWidth(t *testing.T) {
 	run := func() *results.Record { return resultstest.Reference[results.Record](t, "charge/run.json") }
 	failovers := resultstest.Reference[results.Failover](t, "failover/matrix/failover.json")
 	sweep := resultstest.Sweep()
-	analysis.SummarizeSweep(sweep)
+	if err := analysis.SummarizeRecord(sweep); err != nil {
+		t.Fatal(err)
+	}
 	for name, write := range map[string]func(io.Writer) error{
 		"summary":   func(w io.Writer) error { return WriteSummary(w, run()) },
 		"run":       func(w io.Writer) error { return WriteDetails(w, degrade(t, run())) },
 		"scenarios": func(w io.Writer) error { return WriteFailover(w, failovers, true) },
-		"sweep":     func(w io.Writer) error { return WriteSweep(w, sweep) },
+		"sweep":     func(w io.Writer) error { return WriteSweep(w, sweep, true) },
 		"nothing":   func(w io.Writer) error { return WriteDetails(w, &results.Record{}) },
 	} {
 		var out strings.Builder
@@ -68,9 +70,11 @@ func TestWriteDetails_Golden(t *testing.T) {
 
 func TestWriteSweep_Golden(t *testing.T) {
 	sweep := resultstest.Sweep()
-	analysis.SummarizeSweep(sweep)
+	if err := analysis.SummarizeRecord(sweep); err != nil {
+		t.Fatal(err)
+	}
 	var out strings.Builder
-	if err := WriteSweep(&out, sweep); err != nil {
+	if err := WriteSweep(&out, sweep, true); err != nil {
 		t.Fatal(err)
 	}
 	resultstest.Golden(t, "sweep.txt", out.String())

@@ -23,7 +23,7 @@ func Warnings(r *results.Record) []string {
 	if r.Plan.Keys == 0 { // a long wait for a hot key is not a stall
 		stalls = stallNote(r)
 	}
-	if r.Plan.Env == "external" { // otherwise the lower rate says nothing about the user's servers
+	if r.Plan.External() { // otherwise the lower rate says nothing about the user's servers
 		lowerRate = lowerRateNote(r)
 	}
 	return nonEmpty([]string{

@@ -212,15 +212,3 @@ func TestSelectRounds_InterruptedRounds(t *testing.T) {
 			missing, len(p.Runs), len(p.Discarded), c.Discarded())
 	}
 }
-
-func TestSweep_NoiseIsNoLimit(t *testing.T) {
-	c := resultstest.Sweep()
-	for i := range c.Points[1].Runs {
-		c.Points[1].Runs[i] = noisyRun(i, 8e6, busyLoop)
-		c.Points[1].Runs[i].Disturbance = results.OtherProcesses
-	}
-	SummarizeSweep(c)
-	if c.Limits[0].Bottleneck != results.BottleneckNoise {
-		t.Errorf("got the bottleneck %q, want the machine's noise", c.Limits[0].Bottleneck)
-	}
-}

@@ -118,6 +118,14 @@ func busyCPU(run results.Run) (_ results.Bottleneck, found bool) {
 	return results.BottleneckLockCPU, allBusy || cpus(primary) >= saturatedCPU // Redis runs commands on one thread
 }
 
+// sharedCPUsBusy reports whether the servers together saturated the CPUs that they share, although the primary had less
+// than one CPU to itself.
+func sharedCPUsBusy(run results.Run) bool {
+	_, primary, _ := CPUTimes(run)
+	_, busy := busyCPU(run)
+	return busy && run.ServerCPUs > 0 && primary*run.AchievedPerS/1e9 < saturatedCPU
+}
+
 // CPUTimes returns the CPU time of one operation in nanoseconds: on all servers of the lock, on its busiest primary,
 // and on the ledger. They are 0 if the path took turns with others.
 func CPUTimes(run results.Run) (lock, primary, ledger float64) {

@@ -9,7 +9,7 @@ import (
 )
 
 // ReviewSchema is the schema of review.json.
-const ReviewSchema = "lockcost/review/v3"
+const ReviewSchema = "lockcost/review/v4"
 
 // Review is the content of review.json: all that the page of a review shows. It is computed
 // from the runs and trials in the directories beside it.
@@ -37,10 +37,32 @@ type Review struct {
 	Remedies     []Remedy `json:"remedies"`
 	CostRatePerS float64  `json:"cost_rate_per_s"` // rate at which Remedies were measured
 
+	// Sweep is the record of the remedies' capacity, without its Paths. SweepGiven is set if it was measured apart from
+	// the review, with settings of its own.
+	Sweep      *results.Record `json:"sweep"`
+	SweepGiven bool            `json:"sweep_given,omitempty"`
+
 	HotKey    *results.HotKey   `json:"hot_key,omitempty"` // today, if the service has hot keys
 	Incident  *Incident         `json:"incident,omitempty"`
 	Anomalies []results.Anomaly `json:"anomalies,omitempty"` // in the runs without faults
 	Drill     *results.Drill    `json:"drill,omitempty"`
+}
+
+// ScreenedFaults are the faults with which each of Review.Remedies is tested.
+var ScreenedFaults = []results.FaultClass{results.ClassCrash, results.ClassEviction, results.ClassReplyLost}
+
+// SetSweep makes a summarized sweep that of the review.
+func (r *Review) SetSweep(sweep results.Record, given bool) {
+	sweep.Paths = nil
+	r.Sweep, r.SweepGiven = &sweep, given
+}
+
+// AllAnomalies returns the anomalies of all runs without faults, including the sweep.
+func (r *Review) AllAnomalies() []results.Anomaly {
+	if r.Sweep == nil {
+		return r.Anomalies
+	}
+	return slices.Concat(r.Anomalies, r.Sweep.Anomalies)
 }
 
 // Designs returns today's design, and then those that it is compared with.
@@ -77,6 +99,9 @@ func (r *Review) Problems() (all []string) {
 	for _, d := range r.Designs() {
 		untested = append(untested, r.Untested(d)...)
 	}
+	for _, remedy := range r.Remedies {
+		untested = append(untested, remedy.Safety.Classes(func(c SafetyCell) bool { return c.Inconclusive })...)
+	}
 	for _, class := range results.FaultClasses {
 		if slices.Contains(untested, class) {
 			all = append(all, fmt.Sprintf("the fault %q has no conclusive trial", class.Title()))
@@ -94,6 +119,15 @@ func (r *Review) Problems() (all []string) {
 	}
 	if slices.ContainsFunc(r.Remedies, func(remedy Remedy) bool { return remedy.Problem != "" }) {
 		all = append(all, "the measuring machine was too busy for the latencies")
+	}
+	if r.Sweep != nil && slices.ContainsFunc(r.Sweep.Capacity, func(c results.Capacity) bool {
+		outcome, _ := Verdict(c, r.Sweep.Plan.Sweep.RatesPerS)
+		return outcome == results.SLOInconclusive
+	}) {
+		all = append(all, "the SLO could not be decided for every remedy")
+	}
+	if r.Sweep != nil && r.Sweep.Plan.Sweep.Peak() < r.Service.RatePerS {
+		all = append(all, "the capacity was planned for less than our rate")
 	}
 	return all
 }

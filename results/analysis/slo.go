@@ -58,9 +58,13 @@ func CheckSLO(p results.Path, slo results.SLO) results.SLOCheck {
 }
 
 func missed(p results.Path, c results.SLOCheck, overloaded *Problem) bool {
-	ownLimit := c.Span == results.SpanJob && Queued(p) ||
-		overloaded != nil && overloaded.Bottleneck == results.BottleneckDriver
+	ownLimit := lacksHeadroom(p, c) || overloaded != nil && overloaded.Bottleneck == results.BottleneckDriver
 	return poolTooSmall(p) || !ownLimit && c.ValueNS > c.SLO.LimitNS && above(c, p.Usable(), withoutNoise)
+}
+
+// lacksHeadroom reports whether operations queued only because all servers share the CPUs of this machine.
+func lacksHeadroom(p results.Path, c results.SLOCheck) bool {
+	return c.Span == results.SpanJob && Queued(p) || c.ValueNS > c.SLO.LimitNS && mostRounds(p, sharedCPUsBusy)
 }
 
 // doubt returns what keeps an SLO that was not missed from being met.
@@ -70,7 +74,7 @@ func doubt(p results.Path, c results.SLOCheck, overloaded *Problem) results.Doub
 		local = results.DoubtNoise
 	}
 	switch {
-	case c.Span == results.SpanJob && Queued(p):
+	case lacksHeadroom(p, c):
 		return results.DoubtHeadroom
 	case c.ValueNS > c.SLO.LimitNS, overloaded != nil && overloaded.Bottleneck.Local(),
 		CountOutcomes(&p).Excluded > 0 && (c.ValueNS == 0 || above(c, counted(p), withExcluded)):

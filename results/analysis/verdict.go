@@ -179,6 +179,11 @@ func (c *classifier) checkPools() {
 			name = results.SpanJob
 		}
 	}
+	const stable = 0.85 // the utilization below which the queue of the user's own pool is just part of the latency
+	if reason == results.ReasonPoolWait && c.plan.Pool > 0 &&
+		c.plan.DriverRate()*float64(stats.MeanUseNS)/1e9 < stable*float64(size) {
+		return
+	}
 	wait, okWait := c.run.Spans[results.SpanPoolWait].At(at)
 	latency, okLatency := c.run.Spans[name].At(at)
 	if !okWait || !okLatency || float64(wait) <= maxPoolWaitRatio*float64(latency) {

@@ -13,6 +13,9 @@ charge: ## the cost of the four default paths, as with make plots LONG=1 (20 min
 	$(MEASURE) charge run --env process --client-rtt 1ms,0 --replica-rtt 1ms,0 --ledger-rtt 1ms,0 --ledger-sync \
 		--rounds 24 --duration 1800ms,job=1s
 
+capacity: ## the limits and needs of the four default paths, as with make capacity (3 min)
+	$(MEASURE) capacity sweep --env process --rate 1000,3000 --instances 6 --pool 10 --replica-rtt 1.5ms --slo p99=10ms
+
 remedies: ## the cost of claims and idempotency keys (3 min)
 	$(MEASURE) remedies run --env process --client-rtt 1ms --replica-rtt 1ms --ledger-rtt 1ms --ledger-sync \
 		--rate 500 --rounds 8 \
@@ -23,7 +26,7 @@ hot-key: need-deps need-clients ## the wait for six locks on one key (6 min)
 		--durability relaxed --duration 15s \
 		--paths row-lock,setnx:poll=100ms,redisson,redisson:lock=fair,etcd,zookeeper
 
-review: need-clients ## the review of a service with Redisson (5 min)
+review: need-clients ## the review of a service with Redisson (7 min)
 	$(MEASURE) review review --config service.yaml
 
 quick: ## the four default paths in every fault, with the outages (3 min)

@@ -38,7 +38,8 @@ measure() {
 	echo "lockcost $*"
 	(cd "results/reference/$dir" && exec "$lockcost" "$@" --out "$top/$run") || status=$?
 	# A run succeeds even if the machine stayed disturbed, but its P99 is then no reference for a lock.
-	if [ $status = 0 ] && grep -qs DISTURBED "$run/bench.txt"; then status=3; fi
+	# A sweep strains the machine on purpose, and its own status says whether that has mattered.
+	if [ $status = 0 ] && [ "$1" = run ] && grep -qs DISTURBED "$run/bench.txt"; then status=3; fi
 	case $status in
 	0) publish "$dir" "$run" ;;
 	3) fail "The run is inconclusive, so results/reference/$dir is unchanged. To publish it anyway, run:" \
@@ -55,7 +56,7 @@ publish() {
 	[ -n "$record" ] || fail "$run has no record."
 	"$lockcost" plot "$run" --quiet >/dev/null
 
-	for file in "$record" "$run"/@(summary.csv|review.md|review.html); do
+	for file in "$record" "$run"/@(summary.csv|review.md|review.svg|review.html); do
 		# An argument may be a file in the user's home directory, whose name should not be published.
 		sed "s|=$HOME/|=~/|" "$file" >"results/reference/$dir/${file##*/}"
 	done

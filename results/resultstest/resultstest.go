@@ -84,31 +84,47 @@ func Path(name string, micros ...int64) results.Path {
 	return p
 }
 
-// Sweep returns an unsummarized sweep in which the lock alone misses a P99 of 5 ms between
-// 10,000 and 13,000 a second, and the job between 1,300 and 2,000.
-func Sweep() *results.Capacity {
-	c := &results.Capacity{
-		Schema:      results.CapacitySchema,
-		Environment: results.Environment{Topology: "one primary"},
-		Plan:        results.Plan{Paths: []string{"setnx", "fencing"}, Arrivals: "constant", Networks: []results.Network{{}}},
-		Search: results.Search{
-			SLOs:    []results.SLO{{Span: results.SpanAcquire, Percentile: results.P99, LimitNS: 5e6}},
-			MaxPerS: 64000, DurationNS: 10e9, Rounds: results.MinRounds,
+// Sweep returns an unsummarized sweep of six instances with two connections each, and an SLO of 5 ms at P99. The plain
+// lock reaches the limit of the machine above 8,000 a second, and setnx-wait that of its pools above 4,000.
+func Sweep() *results.Record {
+	network := results.Network{ReplicaRTTNS: 1.5e6}
+	r := &results.Record{Schema: results.Schema, Environment: results.Environment{CPUs: 2}, Plan: results.Plan{
+		Effect: results.EffectCharge, Rounds: results.MinRounds, Networks: []results.Network{network},
+		Instances: 6, Pool: 2, WaitTimeoutNS: 100e6, OpTimeoutNS: 1e9,
+		Sweep: &results.Sweep{
+			RatesPerS: []float64{1000, 3000}, MaxRatePerS: 64_000,
+			SLOs: []results.SLO{{Span: results.SpanAcquire, Percentile: results.P99, LimitNS: 5e6}},
+			Paths: []results.SweptPath{
+				{Name: "setnx", LockOf: "setnx", Redis: results.RolePrimary, Commits: 1},
+				{Name: "setnx-wait", LockOf: "setnx-wait", Redis: results.RolePrimary, Commits: 1, WaitsForReplicas: true},
+				{Name: "idempotent", LockOf: "setnx", Redis: results.RolePrimary, Commits: 1},
+			},
 		},
-	}
-	for _, name := range c.Plan.Paths {
-		for _, step := range []struct {
-			effect results.Effect
-			rate   float64
-			micros int64
-		}{
-			{results.EffectNone, 10_000, 3000}, {results.EffectNone, 13_000, 8000},
-			{results.EffectCharge, 1300, 3000}, {results.EffectCharge, 2000, 8000},
-		} {
-			p := Path(name, slices.Repeat([]int64{step.micros}, results.MinRounds)...)
-			p.RatePerS, p.Effect = step.rate, step.effect
-			c.Points = append(c.Points, results.Point{Path: p})
+	}}
+	add := func(name string, series results.Series, rate float64, micros, poolMicros int64) {
+		p := Path(name, slices.Repeat([]int64{micros + poolMicros}, results.MinRounds)...)
+		p.Series, p.RatePerS, p.Network = series, rate, network
+		for i := range p.Runs {
+			run := &p.Runs[i]
+			run.RatePerS, run.AchievedPerS, run.ServerCPUs = rate, rate, 1
+			run.CPUNS = map[string]float64{"primary": 60e3, "replica-1": 35e3}
+			run.Driver = results.DriverStats{PoolSize: 12, MeanUseNS: 1000 * micros}
+			run.Spans[results.SpanPoolWait], run.Spans[results.SpanEffect] = SpanOf(1000*poolMicros), SpanOf(1000*micros)
 		}
+		r.Paths = append(r.Paths, p)
 	}
-	return c
+	for i, rate := range []float64{1000, 3000, 8000, 10_000} {
+		add("setnx", results.SeriesLock, rate, []int64{200, 300, 900, 8000}[i], 0)
+	}
+	for i, rate := range []float64{1000, 3000, 4000, 5000} {
+		add("setnx-wait", results.SeriesLock, rate, 2000, []int64{0, 1000, 2500, 9000}[i])
+	}
+	for _, path := range r.Plan.Sweep.Paths {
+		add(path.Name, results.SeriesWork, 200, 4000, 0)
+	}
+	for _, micros := range []int64{2000, 2500, 150_000} {
+		network.ReplicaRTTNS = 1000 * micros
+		add("setnx-wait", results.SeriesLag, 3000, micros+500, micros)
+	}
+	return r
 }

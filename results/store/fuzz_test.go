@@ -19,8 +19,7 @@ var zeroField = regexp.MustCompile(`"\w+":(0|null|false|""),`)
 // fuzzRecord checks that any record that loads can also be printed.
 func fuzzRecord[R any](f *testing.F, kind Kind[R], seed *R, writers ...func(io.Writer, *R) error) {
 	f.Add(zeroField.ReplaceAllString(mustMarshal(f, seed), ""))
-	f.Add(`{"schema":"` + kind.schema + `","search":{"slos":["p99=1s"]},` +
-		`"paths":[{"runs":[{}]}],"points":[{}],"scenarios":[{"runs":[{}]}]}`)
+	f.Add(`{"schema":"` + kind.schema + `","paths":[{"runs":[{}]}],"scenarios":[{"runs":[{}]}]}`)
 	writers = slices.AppendSeq(writers, maps.Values(kind.views))
 	dir := f.TempDir()
 	f.Fuzz(func(t *testing.T, content string) {
@@ -45,14 +44,15 @@ func FuzzLoad_Run(f *testing.F) {
 }
 
 func FuzzLoad_Sweep(f *testing.F) {
-	p := resultstest.Path("setnx", 100)
-	slo := results.SLO{Span: results.SpanAcquire, Percentile: results.P99, LimitNS: 5e6}
-	fuzzRecord(f, Sweeps, &results.Capacity{
-		Schema: results.CapacitySchema,
-		Plan:   results.Plan{Networks: []results.Network{{}}},
-		Search: results.Search{SLOs: []results.SLO{slo}},
-		Points: []results.Point{{Path: p}},
-	}, text.WriteSweep)
+	seed := resultstest.Sweep()
+	seed.Paths = seed.Paths[4:5]
+	seed.Paths[0].Runs = seed.Paths[0].Runs[:1]
+	fuzzRecord(f, Runs, seed, func(w io.Writer, r *results.Record) error {
+		if r.Plan.Sweep == nil {
+			return nil
+		}
+		return text.WriteSweep(w, r, true)
+	})
 }
 
 func FuzzLoad_Failover(f *testing.F) {

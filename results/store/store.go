@@ -33,13 +33,8 @@ var (
 	Runs = Kind[results.Record]{
 		file: "run.json", schema: results.Schema, noun: "a run",
 		views:       map[string]func(io.Writer, *results.Record) error{"bench.txt": writeBench, "summary.csv": WriteCSV},
-		finalize:    func(_ string, r *results.Record) error { return analysis.Summarize(r.Paths) },
+		finalize:    func(_ string, r *results.Record) error { return analysis.SummarizeRecord(r) },
 		resumeState: func(r *results.Record) (*[]string, bool) { return &r.Arguments, r.Interrupted },
-	}
-	Sweeps = Kind[results.Capacity]{
-		file: "capacity.json", schema: results.CapacitySchema, noun: "a sweep",
-		finalize:    func(_ string, c *results.Capacity) error { analysis.SummarizeSweep(c); return nil },
-		resumeState: func(c *results.Capacity) (*[]string, bool) { return &c.Arguments, c.Interrupted },
 	}
 	Failovers = Kind[results.Failover]{
 		file: "failover.json", schema: results.FailoverSchema, noun: "failover trials", subdir: results.HistoryDir,
@@ -51,6 +46,9 @@ var (
 		finalize: func(dir string, r *analysis.Review) error {
 			if r.Today.Path == "" {
 				return fmt.Errorf("the review in %s does not say what the service is", dir)
+			}
+			if !r.Interrupted && (r.Sweep == nil || r.Sweep.Plan.Sweep == nil) {
+				return fmt.Errorf("the review in %s lacks its sweep", dir)
 			}
 			return nil
 		},
@@ -65,7 +63,7 @@ var (
 // markers lists file patterns that show that a directory already holds a record, each with the name of that kind
 // of record.
 var markers = []struct{ pattern, noun string }{
-	{Runs.file, Runs.noun}, {Sweeps.file, Sweeps.noun}, {Failovers.file, Failovers.noun},
+	{Runs.file, Runs.noun}, {Failovers.file, Failovers.noun},
 	{Reviews.file, Reviews.noun}, {Drills.file, Drills.noun},
 	{"*" + results.LogExtension, Runs.noun}, {results.HistoryDir + "/*", Failovers.noun},
 }

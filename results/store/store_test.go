@@ -22,8 +22,10 @@ func TestStore_RoundTrip(t *testing.T) {
 	})
 	t.Run("sweep", func(t *testing.T) {
 		sweep := resultstest.Sweep()
-		analysis.SummarizeSweep(sweep)
-		testRoundTrip(t, Sweeps, sweep)
+		if err := analysis.SummarizeRecord(sweep); err != nil {
+			t.Fatal(err)
+		}
+		testRoundTrip(t, Runs, sweep)
 	})
 	t.Run("failovers", func(t *testing.T) {
 		testRoundTrip(t, Failovers, resultstest.Reference[results.Failover](t, "failover/matrix/failover.json"))
@@ -60,7 +62,7 @@ func testRoundTrip[R any](t *testing.T, kind Kind[R], want *R) {
 		t.Errorf("loaded record (-want +got):\n%s", diff)
 	}
 	for name, create := range map[string]func(string) error{
-		"run": createFunc(Runs), "sweep": createFunc(Sweeps), "failovers": createFunc(Failovers),
+		"run": createFunc(Runs), "failovers": createFunc(Failovers),
 	} {
 		checkError(t, "Create "+name, create(dir),
 			fmt.Sprintf("%s already holds %s (%s): choose another directory", dir, kind.noun, kind.file))
@@ -149,8 +151,8 @@ func TestLoad_Errors(t *testing.T) {
 		_, err := Runs.Load(dir)
 		checkError(t, "Load "+content, err, path+" "+want)
 	}
-	_, err := Sweeps.Load(dir)
-	checkError(t, "Load a run as a sweep", err, dir+" does not hold a sweep: it has no capacity.json")
+	_, err := Drills.Load(dir)
+	checkError(t, "Load a run as a drill", err, dir+" does not hold a drill: it has no drill.json")
 	if _, err := Runs.Load(filepath.Join(dir, "none")); err == nil || !strings.Contains(err.Error(), "does not exist") {
 		t.Errorf("got %v, want a not-exist error", err)
 	}
@@ -158,22 +160,22 @@ func TestLoad_Errors(t *testing.T) {
 
 func TestResume(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "sweep")
-	f, err := Sweeps.Create(dir)
+	f, err := Runs.Create(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, _, err := Sweeps.Resume(dir, false); err == nil || !strings.Contains(err.Error(), "another lockcost") {
+	if _, _, err := Runs.Resume(dir, false); err == nil || !strings.Contains(err.Error(), "another lockcost") {
 		t.Errorf("got %v, want a lock error", err)
 	}
 	for _, interrupted := range []bool{true, false} {
 		if err := f.Close(); err != nil {
 			t.Fatal(err)
 		}
-		var saved *results.Capacity
-		if f, saved, err = Sweeps.Resume(dir, false); err != nil || (saved == nil) != interrupted {
+		var saved *results.Record
+		if f, saved, err = Runs.Resume(dir, false); err != nil || (saved == nil) != interrupted {
 			t.Fatalf("got %+v, %v; want no error, and a record only if one was saved", saved, err)
 		}
-		sweep := &results.Capacity{Schema: results.CapacitySchema}
+		sweep := &results.Record{Schema: results.Schema}
 		sweep.Interrupted = interrupted
 		if err := f.Save(sweep); err != nil {
 			t.Fatal(err)
@@ -182,7 +184,7 @@ func TestResume(t *testing.T) {
 	if err := f.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if _, _, err := Sweeps.Resume(dir, false); err == nil || !strings.Contains(err.Error(), "finished") {
+	if _, _, err := Runs.Resume(dir, false); err == nil || !strings.Contains(err.Error(), "finished") {
 		t.Errorf("got %v, want an already-finished error", err)
 	}
 }

@@ -12,6 +12,11 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 	"go.yaml.in/yaml/v3"
+
+	"lockcost/env"
+	"lockcost/plots/text"
+	"lockcost/results"
+	"lockcost/workloads"
 )
 
 // A setting is a flag value from an environment variable or the configuration file.
@@ -27,16 +32,20 @@ func loadSettings(c *cobra.Command) error {
 	if err := applySettings(c, readVariables(c.Flags())); err != nil || !c.Flags().Changed("config") {
 		return err
 	}
-	settings, err := readConfig(c, c.Flag("config").Value.String())
+	path := c.Flag("config").Value.String()
+	settings, ignored, err := readConfig(c, path)
 	if err != nil {
 		return err
+	}
+	if ignored != nil && c.Name() != "check" { // none of its keys could be mistaken for a setting of the load
+		fmt.Fprintf(c.ErrOrStderr(), "%s: this %s does not use %s.\n", path, c.Name(), text.List(ignored, "or"))
 	}
 	return applySettings(c, settings)
 }
 
 // applySettings sets each flag that no source of higher precedence has set.
 func applySettings(c *cobra.Command, settings []setting) error {
-	startsServers := c.Flags().Changed("env") && c.Flag("env").Value.String() != envExternal
+	ownServers := startsServers(c)
 	choseEngine := c.Flags().Changed("ledger-engine")
 	// If a source of higher precedence has already set --redis or --sentinel, and these settings name a Redis
 	// too, they describe another deployment. Skip all of their redisAddressFlags in that case.
@@ -45,7 +54,7 @@ func applySettings(c *cobra.Command, settings []setting) error {
 	})
 	for _, s := range settings {
 		if s.flag.Changed ||
-			startsServers && annotation(s.flag, keyVariable) != "" ||
+			ownServers && annotation(s.flag, keyVariable) != "" ||
 			s.flag.Name == "ledger" && choseEngine ||
 			otherRedis && slices.Contains(redisAddressFlags, s.flag.Name) {
 			continue
@@ -75,21 +84,22 @@ func readVariables(flags *pflag.FlagSet) (settings []setting) {
 	return settings
 }
 
-// readConfig reads a YAML mapping from flag names to scalars or lists of scalars.
-func readConfig(c *cobra.Command, path string) ([]setting, error) {
+// readConfig reads a YAML mapping from flag names to scalars or lists of scalars. It also returns the keys that are
+// meant for another command, or for other servers.
+func readConfig(c *cobra.Command, path string) (used []setting, ignored []string, _ error) {
 	data, err := os.ReadFile(path)
 	if err != nil {
-		return nil, fmt.Errorf("--config: %w", err)
+		return nil, nil, fmt.Errorf("--config: %w", err)
 	}
 	var document yaml.Node
 	decoder := yaml.NewDecoder(bytes.NewReader(data))
 	switch err := decoder.Decode(&document); {
 	case errors.Is(err, io.EOF):
-		return nil, nil
+		return nil, nil, nil
 	case err != nil:
-		return nil, fmt.Errorf("%s: %w", path, err)
+		return nil, nil, fmt.Errorf("%s: %w", path, err)
 	case document.Content[0].Kind != yaml.MappingNode || !errors.Is(decoder.Decode(new(yaml.Node)), io.EOF):
-		return nil, fmt.Errorf(`%s: want one YAML mapping of flags, such as "rate: 500"`, path)
+		return nil, nil, fmt.Errorf(`%s: want one YAML mapping of flags, such as "rate: 500"`, path)
 	}
 	var settings []setting
 	for pair := range slices.Chunk(document.Content[0].Content, 2) {
@@ -98,28 +108,71 @@ func readConfig(c *cobra.Command, path string) ([]setting, error) {
 		flag := c.Flags().Lookup(key)
 		values, ok := scalars(pair[1])
 		switch {
-		case flag == nil && partnerHasFlag(c, key):
+		case flag == nil && sharesKey(c, key):
+			ignored = append(ignored, key)
 			continue
 		case flag == nil || key == "config" || strings.HasPrefix(key, "help"):
-			return nil, fmt.Errorf("%s: unknown key %q for lockcost %s", position, redact(key), c.Name())
+			return nil, nil, fmt.Errorf("%s: unknown key %q for lockcost %s", position, redact(key), c.Name())
 		case slices.ContainsFunc(settings, func(s setting) bool { return s.flag == flag }):
-			return nil, fmt.Errorf("%s: duplicate key %q", position, key)
+			return nil, nil, fmt.Errorf("%s: duplicate key %q", position, key)
 		case !ok:
-			return nil, fmt.Errorf("%s: %s needs a value or a list of values", position, key)
+			return nil, nil, fmt.Errorf("%s: %s needs a value or a list of values", position, key)
 		}
 		settings = append(settings, setting{flag, values, key + " in " + position})
 	}
-	return settings, nil
+	for _, s := range settings {
+		if (c.Name() == "run" || c.Name() == "sweep") && !appliesToRun(c, s, settings, ignored) {
+			ignored = append(ignored, s.flag.Name)
+		} else {
+			used = append(used, s)
+		}
+	}
+	return used, ignored, nil
 }
 
-// partners maps each of the two commands that describe a user's service to the other. One file can serve both, so each
-// ignores the keys that only its partner knows.
-var partners = map[string]string{"review": "check", "check": "review"}
+// serviceCommands are the commands to which one file can describe a service. Each ignores the keys that only the others
+// know.
+var serviceCommands = []string{"run", "sweep", "review", "check"}
 
-func partnerHasFlag(c *cobra.Command, name string) bool {
-	return slices.ContainsFunc(c.Root().Commands(), func(other *cobra.Command) bool {
-		return other.Name() == partners[c.Name()] && other.Flags().Lookup(name) != nil
-	})
+func sharesKey(c *cobra.Command, name string) bool {
+	return slices.Contains(serviceCommands, c.Name()) &&
+		slices.ContainsFunc(c.Root().Commands(), func(o *cobra.Command) bool {
+			return slices.Contains(serviceCommands, o.Name()) && o.Flags().Lookup(name) != nil
+		})
+}
+
+// appliesToRun reports whether a run or a sweep can use a setting of a file that may also serve other commands.
+func appliesToRun(c *cobra.Command, s setting, file []setting, foreignKeys []string) bool {
+	given := func(name string) bool {
+		return c.Flags().Changed(name) || slices.ContainsFunc(file, func(o setting) bool { return o.flag.Name == name })
+	}
+	// The command line may ask for less than the file describes.
+	var paths []workloads.Path
+	if c.Flags().Changed("paths") {
+		paths, _, _ = new(clientFlags).paths(c.Flag("paths").Value.String()) // an error is reported later
+	}
+	switch name := s.flag.Name; {
+	case name == "instances", name == "pool":
+		return !slices.ContainsFunc(paths, workloads.Path.OwnsConnections)
+	case name == "ledger-rtt" && c.Flag("ledger-engine").Value.String() == noLedger,
+		name == "replica-rtt" && paths != nil && !slices.ContainsFunc(paths, workloads.Path.MayWait):
+		return false
+	case name == "start-timeout": // check has one for the service
+		return given("driver")
+	case name == "client-config": // it may belong to the lock of a review
+		return given("paths") || !slices.Contains(foreignKeys, "lock")
+	case name == "topology" && s.values[0] == string(env.TopologyEndpoint): // this matters only in a failover
+		return false
+	case name == "env", name == "ledger-engine" && s.values[0] == noLedger:
+		return true
+	}
+	simulated := annotation(s.flag, keyGroup) == groupStarted || slices.Contains(results.Hops, results.Hop(s.flag.Name))
+	return !simulated || startsServers(c) || !given("redis") && !given("sentinel")
+}
+
+// startsServers reports whether --env overrides any addresses of the user's servers.
+func startsServers(c *cobra.Command) bool {
+	return c.Flags().Changed("env") && c.Flag("env").Value.String() != envExternal
 }
 
 // scalars returns the text of a YAML scalar, or of each scalar in a non-empty list.

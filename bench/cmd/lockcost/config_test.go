@@ -7,14 +7,18 @@ import (
 	"testing"
 )
 
-func TestConfig_SharedByReviewAndCheck(t *testing.T) {
+func TestConfig_DescribesOneServiceToFourCommands(t *testing.T) {
 	const service = "lock: redisson\nrequest: ./pay\nledger-engine: postgres\n"
 	for _, c := range []struct{ command, file, want string }{
 		{"review", service, "lock=redisson ledger-engine=postgres"},
 		{"check", service, "request=./pay ledger-engine=postgres"},
 		{"review", service + "reqest: x", `:4: unknown key "reqest" for lockcost review`},
-		{"check", service + "rounds: 3", `:4: unknown key "rounds" for lockcost check`},
-		{"run", service, `:1: unknown key "lock" for lockcost run`},
+		{"check", service + "pool: 3", "request=./pay ledger-engine=postgres"},
+		{"sweep", service + "pools: 3", `:4: unknown key "pools" for lockcost sweep`},
+		{"run", service + "pool: 3\nstart-timeout: 1m\nclient-config: r.yaml", "ledger-engine=postgres pool=3"},
+		{"sweep", "replica-rtt: 1ms\ntopology: endpoint", "replica-rtt=1ms"},
+		{"sweep", service + "replica-rtt: 1ms\nledger-rtt: 1ms\nredis: h:1", "redis=h:1"},
+		{"drill", service, `:1: unknown key "lock" for lockcost drill`},
 	} {
 		file := filepath.Join(t.TempDir(), "lockcost.yaml")
 		must(0, os.WriteFile(file, []byte(c.file), 0o600))(t)
@@ -22,7 +26,7 @@ func TestConfig_SharedByReviewAndCheck(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		settings, err := readConfig(command, file)
+		settings, _, err := readConfig(command, file)
 		var got []string
 		for _, s := range settings {
 			got = append(got, s.flag.Name+"="+s.values[0])

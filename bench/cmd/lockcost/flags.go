@@ -155,6 +155,47 @@ func rateFlag(set *pflag.FlagSet, rate *float64) {
 	set.Float64Var(rate, "rate", *rate, "jobs per second")
 }
 
+// rateList is a flag for one or more rates, such as 1000,3000.
+type rateList []float64
+
+func (r *rateList) Type() string { return "list" }
+
+func (r *rateList) String() string {
+	var all []string
+	for _, rate := range *r {
+		all = append(all, strconv.FormatFloat(rate, 'f', -1, 64))
+	}
+	return strings.Join(all, ",")
+}
+
+func (r *rateList) Set(s string) error {
+	*r = nil
+	for _, text := range splitList(s) {
+		rate, err := strconv.ParseFloat(text, 64)
+		thousands := len(*r) > 0 && len(text) == 3 && (text[0] == '0' || rate >= 20*(*r)[0]) // as in 1,500
+		if err != nil || thousands || len(*r) > 0 && !(rate > 0) {
+			return errors.New("want numbers without a thousands separator, such as 1000 or 1000,3000")
+		}
+		*r = append(*r, rate)
+	}
+	return nil
+}
+
+func poolFlags(set *pflag.FlagSet, instances, pool *int) {
+	set.IntVar(instances, "instances", 0, "number of instances of your service, which share the load (default 1)")
+	set.IntVar(pool, "pool", 0, "number of connections to Redis in each instance (default: enough for the load)")
+}
+
+// checkPoolFlags rejects an explicit 0, which a plan would take for the default.
+func checkPoolFlags(c *cobra.Command) error {
+	for _, name := range []string{"instances", "pool"} {
+		if flag := c.Flag(name); flag.Changed && flag.Value.String() == "0" {
+			return fmt.Errorf("--%s 0: must be at least 1", name)
+		}
+	}
+	return nil
+}
+
 func acquireTimeoutFlag(set *pflag.FlagSet, timeout *time.Duration) {
 	set.DurationVar(timeout, "acquire-timeout", *timeout, "how long to wait for a held lock")
 }

@@ -33,7 +33,9 @@ func group(c *cobra.Command, heading string, define func(*pflag.FlagSet)) {
 // --help-all shows the rest. A command that is not listed always shows all of its flags.
 var briefFlags = map[string][]string{
 	"review": {
-		"lock", "client-config", "guard", "effect", "rate", "hold", "slow-payments", "slow-hold", "duplicates",
+		"lock", "client-config", "guard", "effect", "rate", "slo", "instances", "pool", "sweep",
+		"client-rtt", "replica-rtt", "ledger-rtt",
+		"hold", "slow-payments", "slow-hold", "duplicates",
 		"retries", "retry-delay", "ttl", "ledger-engine", "topology", "kills-per-year", "planned-failovers-per-year",
 	},
 	"check": {
@@ -42,9 +44,12 @@ var briefFlags = map[string][]string{
 	},
 	"run": {
 		"paths", "client-config", "rate", "hold", "client-rtt", "replica-rtt", "ledger-rtt", "redis", "ledger", "slo", "out",
-		"rounds",
+		"rounds", "instances", "pool",
 	},
-	"sweep":    {"paths", "client-config", "slo", "start-rate", "max-rate", "hold", "redis", "ledger", "out"},
+	"sweep": {
+		"rate", "slo", "instances", "pool", "client-rtt", "replica-rtt", "ledger-rtt", "paths", "max-rate", "redis",
+		"sentinel", "ledger", "out",
+	},
 	"failover": {"paths", "client-config", "scenario", "quick", "trials", "rate", "replicas", "topology", "out"},
 	"drill":    {"redis", "sentinel", "trigger", "paths", "client-config", "rate", "ledger", "timeout", "out"},
 	"env":      {"replicas", "nodes", "topology", "ledger-engine"},

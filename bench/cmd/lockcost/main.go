@@ -35,7 +35,7 @@ const signalDebounce = 500 * time.Millisecond
 
 // tunedCommands are the commands that run with CPU pinning and GC tuning. The others measure nothing, except for drill.
 // It is left out because it must use little memory, and because its trigger would inherit the pinning.
-var tunedCommands = []string{"run", "sweep", "failover", "env"}
+var tunedCommands = []string{"run", "sweep", "review", "failover", "env"}
 
 // tuned reports whether a command line runs one of tunedCommands. Flags may precede it.
 func tuned(args []string) bool {

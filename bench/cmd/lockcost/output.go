@@ -54,6 +54,9 @@ func detailsFlag(c *cobra.Command, details *bool) {
 }
 
 func writeRun(w io.Writer, record *results.Record, details bool) error {
+	if record.Plan.Sweep != nil {
+		return text.WriteSweep(w, record, details)
+	}
 	if err := text.WriteSummary(w, record); err != nil || !details {
 		return err
 	}

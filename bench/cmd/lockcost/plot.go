@@ -17,8 +17,8 @@ import (
 
 type plotFlags struct {
 	output
-	details bool
-	drill   string
+	details      bool
+	drill, sweep string
 }
 
 func newPlot() *cobra.Command {
@@ -37,7 +37,7 @@ on a run that is still in progress.`,
 	f.output.flags(c)
 	detailsFlag(c, &f.details)
 	c.Flags().StringVar(&f.out, "out", "", "`directory` for the figures (default DIR)")
-	drillFlag(c.Flags(), &f.drill)
+	evidenceFlags(c.Flags(), &f.drill, &f.sweep)
 	return c
 }
 
@@ -49,16 +49,14 @@ func (f *plotFlags) run(c *cobra.Command, args []string) error {
 	switch {
 	case store.Reviews.ExistsIn(dir):
 		return f.writePage(c, dir)
-	case f.drill != "":
-		return usage(fmt.Errorf("--drill: %s does not hold a review", dir))
+	case f.drill != "" || f.sweep != "":
+		return usage(fmt.Errorf("--%s: %s does not hold a review", firstSet(c, "drill", "sweep"), dir))
 	case store.Failovers.ExistsIn(dir):
 		return plot(c, f, dir, store.Failovers, func(w io.Writer, r *results.Failover) error {
 			return text.WriteFailover(w, r, f.details)
 		})
 	case store.Drills.ExistsIn(dir):
 		return plot(c, f, dir, store.Drills, text.WriteDrill)
-	case store.Sweeps.ExistsIn(dir):
-		return plot(c, f, dir, store.Sweeps, text.WriteSweep)
 	}
 	return plot(c, f, dir, store.Runs, func(w io.Writer, r *results.Record) error {
 		return writeRun(w, r, f.details)
@@ -79,6 +77,11 @@ func (f *plotFlags) writePage(c *cobra.Command, dir string) error {
 		return usage(err)
 	}
 	record.Drill = cmp.Or(drill, record.Drill)
+	if sweep, err := loadSweep(f.sweep); err != nil {
+		return usage(err)
+	} else if sweep != nil {
+		record.SetSweep(*sweep, true)
+	}
 	out := cmp.Or(f.out, dir)
 	if err := page.Save(record, out); err != nil {
 		return err

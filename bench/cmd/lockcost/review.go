@@ -34,7 +34,8 @@ type reviewFlags struct {
 	plan                review.Plan
 	lock, guard, effect string
 	providerKey         string
-	drillDir            string
+	sloArgs             []string
+	drillDir, sweepDir  string
 }
 
 func newReview(defaults review.Plan) *cobra.Command {
@@ -42,11 +43,12 @@ func newReview(defaults review.Plan) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "review",
 		Short: "Answer a capacity review for your service, on one page",
-		Long: `Review answers four questions for the service that its flags describe: can it lose a lock, what
-harms its customers most, what should change, and what does that cost? It starts its own servers,
-takes 3 minutes (5 with a lock library), and writes review.html, .md and .json. It tests a model of
-the service. To test the service itself, use lockcost check.`,
-		Example: `  lockcost review --lock redisson --client-config redisson.yaml --rate 1000 --hold 40ms
+		Long: `Review writes a page about the service that its flags describe: which remedies can it afford, what
+breaks first, can it lose a lock, and what should change? It starts its own servers, takes about
+5 minutes (7 with a lock library), and writes review.html, .md and .json. It tests a model of the
+service. To test the service itself, use lockcost check.`,
+		Example: `  lockcost review --rate 1000,3000 --instances 6 --pool 10 --replica-rtt 1.5ms --slo p99=10ms
+  lockcost review --lock redisson --client-config redisson.yaml --rate 1000 --hold 40ms
   lockcost review --config service.yaml       # the same flags as YAML, such as "duplicates: 2%"`,
 		Args: noArguments,
 		RunE: f.run,
@@ -66,8 +68,9 @@ func (f *reviewFlags) flags(c *cobra.Command) {
 		set.StringVar(&f.guard, "guard", "none", "`guard` against a second charge in its database")
 		set.StringVar(&f.effect, "effect", "payment", "`kind` of job: payment, or database if it calls no provider")
 		oneOf(set, "effect", "payment", "database")
-		rateFlag(set, &p.RatePerS)
-		qualify(set, "rate", ", without duplicates and retries")
+		set.Var((*rateList)(&p.Rates), "rate", "`list` of orders per second: today's, and then any that you plan for")
+		set.StringSliceVar(&f.sloArgs, "slo", []string{p.SLOs[0].String()}, "`SLO` of the time to acquire the lock")
+		poolFlags(set, &p.Instances, &p.Pool)
 		leaseFlags(set, (*time.Duration)(&p.HoldNS), (*time.Duration)(&p.TTLNS))
 		set.Var((*percentage)(&p.SlowRatio), "slow-payments", "share of payments that take --slow-hold")
 		duration(set, &p.SlowHoldNS, "slow-hold", "time that a slow payment takes")
@@ -103,7 +106,7 @@ func (f *reviewFlags) flags(c *cobra.Command) {
 	group(c, groupLoad, func(set *pflag.FlagSet) {
 		hotKeyFlags(set, &p.Keys, &p.HotShare)
 		set.IntVar(&p.Trials, "trials", p.Trials, "number of planned failovers to time")
-		drillFlag(set, &f.drillDir)
+		evidenceFlags(set, &f.drillDir, &f.sweepDir)
 	})
 	group(c, groupStarted, func(set *pflag.FlagSet) {
 		f.envFlag(set)
@@ -112,10 +115,30 @@ func (f *reviewFlags) flags(c *cobra.Command) {
 		f.programFlags(set)
 	})
 	annotate(c.Flag("drill"), keyAdjust, "true")
+	annotate(c.Flag("sweep"), keyAdjust, "true")
 }
 
-func drillFlag(set *pflag.FlagSet, dir *string) {
-	set.StringVar(dir, "drill", "", "`directory` of a lockcost drill to show on the page of the review")
+// evidenceFlags defines the flags that add results from the user's own servers to a review.
+func evidenceFlags(set *pflag.FlagSet, drill, sweep *string) {
+	set.StringVar(drill, "drill", "", "`directory` of a lockcost drill to show on the page of the review")
+	set.StringVar(sweep, "sweep", "", "`directory` of a lockcost sweep to show in place of the review's own")
+}
+
+// loadSweep returns the finished sweep of --sweep, or nil if dir is "".
+func loadSweep(dir string) (*results.Record, error) {
+	if dir == "" {
+		return nil, nil
+	}
+	switch sweep, err := store.Runs.Load(dir); {
+	case err != nil:
+		return nil, fmt.Errorf("--sweep: %w", err)
+	case sweep.Plan.Sweep == nil:
+		return nil, fmt.Errorf("--sweep: %s holds a run at one rate, and not a sweep", dir)
+	case sweep.Interrupted:
+		return nil, fmt.Errorf("--sweep: %s is unfinished; resume it with: lockcost sweep --out %[1]s", dir)
+	default:
+		return sweep, nil
+	}
 }
 
 // loadDrill returns the drill of --drill without its timelines, or nil if dir is "".
@@ -166,8 +189,15 @@ func (f *reviewFlags) check(c *cobra.Command) (err error) {
 	if p.Paths[0].Client() != nil && !c.Flags().Changed("acquire-timeout") {
 		p.AcquireTimeoutNS = int64(libraryWait)
 	}
+	if p.SLOs, err = parseSLOs(f.sloArgs); err != nil {
+		return err
+	}
+	if p.Sweep, err = loadSweep(f.sweepDir); err != nil {
+		return err
+	}
+	p.RatePerS = p.Rates[0]
 	p.Drill, err = loadDrill(f.drillDir)
-	return cmp.Or(err, f.serverFlags.check(), p.Validate())
+	return cmp.Or(err, checkPoolFlags(c), f.serverFlags.check(), p.Validate())
 }
 
 // paths parses --lock and --guard, and returns the paths of review.Designs.
@@ -212,7 +242,7 @@ func (f *reviewFlags) run(c *cobra.Command, _ []string) error {
 	return m.end(record, err, summarizer[analysis.Review]{
 		count:     func(r *analysis.Review) int { return len(r.Designs()) },
 		write:     page.WriteText,
-		anomalies: func(r *analysis.Review) string { return text.Anomalies(r.Anomalies) },
+		anomalies: func(r *analysis.Review) string { return text.Anomalies(r.AllAnomalies()) },
 		problems:  func(r *analysis.Review) string { return strings.Join(r.Problems(), "; ") },
 	})
 }

@@ -38,10 +38,10 @@ func TestReview_InterruptedAndResumed(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "review")
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	log := cancelOn{"3/4", cancel}
+	log := cancelOn{"4/5", cancel}
 	if status := run(ctx, []string{
 		"review", "--out", dir, "--ledger-engine", "postgres", "--rate", "400", "--trials", "1", "--down-after", "1s",
-		"--ttl", "10s", "--slow-hold", "12s",
+		"--ttl", "10s", "--slow-hold", "12s", "--slo", "p50=500ms", "--pool", "1", "--client-rtt", "200us",
 	}, log, log); status != exitInterrupted {
 		t.Fatalf("got status %d, want 130", status)
 	}
@@ -73,7 +73,7 @@ func TestReview_InterruptedAndResumed(t *testing.T) {
 	}
 	for _, want := range []string{
 		"estimated 35,000 payments a day outlast the lock's TTL of 10 s", "400 orders a second, and each spends 40 ms†",
-		"Add a conditional UPDATE", "could not be tested",
+		"Add a conditional UPDATE", "could not be tested", "with 1 connection to Redis", "meets the",
 	} {
 		if !strings.Contains(strings.Join(strings.Fields(stdout), " "), want) {
 			t.Errorf("the summary lacks %q:\n%s", want, stdout)

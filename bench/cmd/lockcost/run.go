@@ -20,12 +20,14 @@ import (
 	"lockcost/workloads/lock"
 )
 
-// runFlags are the flags of `lockcost run`. `lockcost sweep` shares most of them.
+// runFlags are the flags of `lockcost run` and `lockcost sweep`.
 type runFlags struct {
 	output
 	serverFlags
 	clients          clientFlags
 	plan             *cost.Plan
+	sweep            bool
+	rates            rateList
 	paths            string
 	explicitTopology bool // the number of replicas or of Sentinels is set
 	external         externalFlags
@@ -34,10 +36,15 @@ type runFlags struct {
 	details          bool
 }
 
-func newRun() *cobra.Command {
+func newRunFlags() *runFlags {
 	plan := cost.DefaultPlan()
 	plan.RelaxedLedger = true
-	f := &runFlags{plan: &plan}
+	return &runFlags{plan: &plan, rates: rateList{plan.Rate}}
+}
+
+func newRun() *cobra.Command {
+	f := newRunFlags()
+	plan := f.plan
 	c := &cobra.Command{
 		Use:   "run",
 		Short: "Measure the latency of each path at a fixed rate",
@@ -45,7 +52,7 @@ func newRun() *cobra.Command {
 servers unless you give it yours. The load is open-loop, and the paths take turns in random order.
 A path is a lock and a check in the database; see "lockcost list paths" and "lockcost list guards".
 A round in which other work disturbed this machine is repeated, unless LOCKCOST_REPEAT is off.`,
-		Example: `  lockcost run                                            # four paths at 1000/s: about a minute
+		Example: `  lockcost run                                            # four paths at 1000/s: 1 to 2 minutes
   lockcost run --client-rtt 1ms --replica-rtt 1ms --ledger-rtt 1ms --ledger-sync
   lockcost run --paths redisson,redisson:guard=conditional  # what would this change cost us?
   lockcost run --keys 1 --paths setnx:poll=100ms,etcd,row-lock   # waiting for a hot key
@@ -56,7 +63,7 @@ A round in which other work disturbed this machine is repeated, unless LOCKCOST_
 	}
 	f.output.flags(c)
 	group(c, groupCommon, func(set *pflag.FlagSet) {
-		rateFlag(set, &plan.Rate)
+		set.Var(&f.rates, "rate", "`number` of jobs per second")
 		qualify(set, "rate", fmt.Sprintf("; the default is %d with lock libraries or --client", clientsRate))
 		set.IntVar(&plan.Rounds, "rounds", plan.Rounds, "number of rounds; a confidence interval needs at least 6")
 	})
@@ -77,8 +84,6 @@ A round in which other work disturbed this machine is repeated, unless LOCKCOST_
 		set.BoolVar(&plan.LedgerSync, "ledger-sync", false,
 			"also measure with a ledger that fsyncs every commit, using the first RTTs and a rate that the disk can sustain")
 	})
-	qualify(c.Flags(), "durability", ", except that the ledger does not fsync")
-	detailsFlag(c, &f.details)
 	return c
 }
 
@@ -87,7 +92,9 @@ func (f *runFlags) flags(c *cobra.Command) {
 	group(c, groupCommon, func(set *pflag.FlagSet) {
 		pathsFlag(set, &f.paths)
 		qualify(set, "paths", "; the first is the baseline")
-		set.StringSliceVar(&f.sloArgs, "slo", nil, "exit with status 4 if a path misses this `SLO`: p99=5ms, job:p99=20ms")
+		set.StringSliceVar(&f.sloArgs, "slo", f.sloArgs,
+			"exit with status 4 if a path misses this `SLO`: p99=5ms, job:p99=20ms")
+		poolFlags(set, &p.Instances, &p.Pool)
 		f.outFlag(set)
 	})
 	f.external.flags(c)
@@ -104,7 +111,8 @@ func (f *runFlags) flags(c *cobra.Command) {
 		f.clients.flags(set)
 	})
 	group(c, groupLoad, func(set *pflag.FlagSet) {
-		set.StringVar((*string)(&p.Arrivals), "arrivals", string(p.Arrivals), "arrival `process`: constant or poisson")
+		set.StringVar((*string)(&p.Arrivals), "arrivals", string(p.Arrivals),
+			"arrival `process`: constant, or poisson, which --instances and --pool imply")
 		oneOf(set, "arrivals", "constant", "poisson")
 		set.DurationVar(&p.OpTimeout, "op-timeout", p.OpTimeout, "timeout of a job, in addition to --hold and "+
 			"--acquire-timeout")
@@ -115,7 +123,9 @@ func (f *runFlags) flags(c *cobra.Command) {
 		f.envFlag(set, envExternal)
 		qualify(set, "env", " (implied by --redis)")
 		f.stackFlags(set, &p.Durability, func(s *lock.Service) int { return s.Nodes })
+		qualify(set, "durability", ", except that the ledger does not fsync")
 	})
+	detailsFlag(c, &f.details)
 }
 
 // check validates the flags and completes the plan.
@@ -129,9 +139,8 @@ func (f *runFlags) check(c *cobra.Command) (err error) {
 	if p.Paths, p.SkipUnsupported, err = f.clients.paths(f.paths); err != nil {
 		return err
 	}
-	if !c.Flags().Changed("rate") &&
-		slices.ContainsFunc(p.Paths, func(path workloads.Path) bool { return path.Client() != nil }) {
-		p.Rate = min(p.Rate, clientsRate)
+	if err := f.checkLoad(c); err != nil {
+		return err
 	}
 	if !c.Flags().Changed("warmup") {
 		p.Warmup = max(p.Warmup, p.Hold) // until the number of held locks is steady
@@ -155,6 +164,25 @@ func (f *runFlags) check(c *cobra.Command) (err error) {
 		p.Seed = seedOrRandom(p.Seed)
 	}
 	return p.Check()
+}
+
+// checkLoad completes the rates and the arrivals of the plan.
+func (f *runFlags) checkLoad(c *cobra.Command) error {
+	p := f.plan
+	if !c.Flags().Changed("rate") &&
+		slices.ContainsFunc(p.Paths, func(path workloads.Path) bool { return path.Client() != nil }) {
+		f.rates = rateList{clientsRate}
+	}
+	if !c.Flags().Changed("arrivals") && (p.Instances > 0 || p.Pool > 0) {
+		p.Arrivals = load.Poisson // evenly spaced jobs would get by with too small a pool
+	}
+	switch p.Rate = f.rates[0]; {
+	case f.sweep:
+		*p = p.AsSweep(f.rates)
+	case len(f.rates) > 1:
+		fmt.Fprintf(c.ErrOrStderr(), "Measuring only the first rate of %s. lockcost sweep measures all of them.\n", &f.rates)
+	}
+	return checkPoolFlags(c)
 }
 
 // hotDefaults sets the flags that were not given to what a run with hot keys needs.
@@ -185,12 +213,18 @@ func (f *runFlags) run(c *cobra.Command, _ []string) error {
 	if f.driver != "" {
 		return f.runDriver(c)
 	}
+	if err := f.checkResume(); err != nil {
+		return usage(err)
+	}
 	m, err := begin(c, &f.output, store.Runs, func(c *cobra.Command) error {
 		if err := f.check(c); err != nil {
 			return err
 		}
 		if f.driver != "" { // it was restored from the record
 			return errors.New("a run with several drivers cannot be resumed: start a new one")
+		}
+		if f.sweep {
+			return f.checkSweep()
 		}
 		return checkSLOs(f.plan)
 	})
@@ -209,9 +243,12 @@ func (f *runFlags) run(c *cobra.Command, _ []string) error {
 		anomalies: func(r *results.Record) string { return text.Anomalies(r.Anomalies) },
 		gate:      enforceSLOs,
 		problems: func(r *results.Record) string {
+			if f.sweep { // it overloads the paths on purpose
+				return ""
+			}
 			// If the rate had to be lowered on the user's servers, that reveals a limit of their ledger and is
 			// reported. On servers that lockcost started, it only reflects this machine.
-			if r.Plan.Env == envExternal {
+			if r.Plan.External() {
 				return cmp.Or(text.Problems(r), text.LowerRate(r))
 			}
 			return text.Problems(r)

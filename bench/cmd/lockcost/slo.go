@@ -52,5 +52,8 @@ func checkSLOs(p *cost.Plan) error {
 // any path.
 func enforceSLOs(record *results.Record) error {
 	verdicts := func(outcome results.SLOOutcome) string { return strings.Join(text.SLOVerdicts(record, outcome), " ") }
+	if record.Plan.Sweep != nil {
+		verdicts = func(outcome results.SLOOutcome) string { return text.Sweep{Record: record}.Verdicts(outcome) }
+	}
 	return cmp.Or(violation(verdicts(results.SLOMissed), nil), inconclusive(verdicts(results.SLOInconclusive)))
 }

@@ -2,86 +2,83 @@ package main
 
 import (
 	"errors"
-	"strings"
+	"fmt"
+	"slices"
+	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"lockcost/bench/cost/sweep"
-	"lockcost/plots/text"
+	"lockcost/bench/cost"
+	"lockcost/bench/load"
 	"lockcost/results"
+	"lockcost/results/analysis"
 	"lockcost/results/store"
+	"lockcost/workloads"
 )
 
-// sweepFlags are the flags of `lockcost sweep`: those of run, and some more.
-type sweepFlags struct {
-	runFlags
-	sweep sweep.Plan
-}
-
 func newSweep() *cobra.Command {
-	f := &sweepFlags{sweep: sweep.DefaultPlan()}
-	f.plan = &f.sweep.Plan
+	f := newRunFlags()
+	p := f.plan
+	f.sweep, f.sloArgs, p.Arrivals = true, []string{cost.DefaultSLO.String()}, load.Poisson
 	c := &cobra.Command{
 		Use:   "sweep",
-		Short: "Find the highest rate that meets an SLO",
-		Long: `Sweep finds the highest rate at which each path meets each --slo, for the lock alone and for the
-whole job. Short probes find a rate that meets the SLO and a higher one that does not, and longer
-runs confirm both. Sweep reports this range and the bottleneck.
-
-An SLO is any percentile and its limit, such as p99=5ms or p95=800us. It applies to the time to
-acquire the lock. With the prefix "job:", as in job:p99=20ms, it applies to the whole job.`,
-		Example: `  lockcost sweep                                  # four paths at p99=5ms: about 10 minutes
-  lockcost sweep --slo p99=5ms --slo job:p99=20ms
-  lockcost sweep --redis 10.0.0.5:6379            # your own Redis
-  lockcost sweep --out results/20260131T120000Z   # resume an interrupted sweep`,
+		Short: "Find the highest rate that meets an SLO, and what to provision",
+		Long: `Sweep measures each path at your rates, and then at higher ones until it misses the SLO. It reports
+what limits the path, and the CPU, connections and commits that it needs at your highest rate. On
+servers that it starts, it also delays the replica until WAIT fails. On yours, it also finds the
+limit of the whole job. It overloads them for seconds at a time, unless --max-rate stops it.`,
+		Example: `  lockcost sweep --rate 1000,3000 --instances 6 --pool 10 --replica-rtt 1.5ms --slo p99=10ms
+  lockcost sweep --config service.yaml --redis 10.0.0.5:6379   # your own Redis
+  lockcost sweep --out results/20260131T120000Z                # resume an interrupted sweep`,
 		Args: noArguments,
 		RunE: f.run,
 	}
 	f.output.flags(c)
+	group(c, groupCommon, func(set *pflag.FlagSet) {
+		set.Var(&f.rates, "rate", "`list` of your rates in jobs per second, such as today's and next year's")
+		set.Float64Var(&p.MaxRate, "max-rate", 0, fmt.Sprintf("highest rate to try (default %d)", cost.DefaultMaxRate))
+		set.IntVar(&p.Rounds, "rounds", results.MinRounds,
+			"number of rounds at each rate; up to three times as many while the verdict is open")
+	})
 	f.flags(c)
+	group(c, groupLoad, func(set *pflag.FlagSet) {
+		set.Var(roundDuration{&p.Duration, new(time.Duration)}, "duration",
+			"time for which a path is measured in a round; longer if the SLO needs more samples")
+	})
+	c.Flag("slo").Usage = "`SLO` of the acquire, or of the job as in job:p99=20ms; " +
+		"a miss at one of your rates gives status 4"
+	for _, hop := range results.Hops {
+		c.Flag(string(hop)).Usage = "`RTT` to inject between " + hopEnds[hop]
+		annotate(c.Flag(string(hop)), keyGroup, groupCommon)
+	}
 	return c
 }
 
-func (f *sweepFlags) flags(c *cobra.Command) {
-	f.runFlags.flags(c)
-	p := &f.sweep
-	group(c, groupCommon, func(set *pflag.FlagSet) {
-		set.Float64Var(&p.StartRate, "start-rate", p.StartRate, "first rate to try, per second")
-		set.Float64Var(&p.MaxRate, "max-rate", p.MaxRate, "highest rate to try")
-		set.DurationVar(&p.ConfirmDuration, "duration", p.ConfirmDuration,
-			"duration of a confirming run; a probe takes a third as long")
-		set.IntVar(&p.ConfirmRounds, "rounds", p.ConfirmRounds, "number of confirming runs at each end of the range")
-	})
-	c.Flag("slo").Usage = "latency `SLO` to meet; repeatable (default p99=5ms)"
+// checkSweep rejects a sweep that could check none of its SLOs.
+func (f *runFlags) checkSweep() error {
+	p := f.plan
+	hasLock := slices.ContainsFunc(p.Paths, func(path workloads.Path) bool { return !path.NeedsLedger() })
+	switch {
+	case len(p.SLOs) == 0:
+		return errors.New("--slo: a sweep needs one, such as p99=5ms")
+	case f.env == envExternal || hasLock && len(analysis.SLOsOf(results.SeriesLock, p.SLOs)) > 0:
+		return nil
+	}
+	return errors.New("the limit of a whole job would be that of this machine: name a lock and an SLO of its acquire, " +
+		"such as --slo p99=5ms, or your own servers with --redis and --ledger")
 }
 
-// check validates the flags and completes the plan.
-func (f *sweepFlags) check(c *cobra.Command) error {
-	if len(f.sloArgs) == 0 {
-		f.sloArgs = []string{"p99=5ms"}
+// checkResume returns an error if --out holds an unfinished record of the other of run and sweep.
+func (f *runFlags) checkResume() error {
+	if f.out == "" {
+		return nil
 	}
-	if err := f.runFlags.check(c); err != nil {
-		return err
+	switch previous, _ := store.Runs.Load(f.out); { // begin reports a record that cannot be read
+	case previous == nil || !previous.Interrupted || f.sweep == (previous.Plan.Sweep != nil):
+		return nil
+	case f.sweep:
+		return fmt.Errorf("%s holds an unfinished run: resume it with lockcost run", f.out)
 	}
-	return f.sweep.Check()
-}
-
-func (f *sweepFlags) run(c *cobra.Command, _ []string) error {
-	m, err := begin(c, &f.output, store.Sweeps, f.check)
-	if err != nil {
-		return err
-	}
-	var record *results.Capacity
-	stack, err := f.start(c, f.sweep.Spec(), m.show)
-	if err == nil {
-		record, err = sweep.Sweep(c.Context(), f.sweep, stack, m.dir, m.previous, m.show)
-		err = errors.Join(err, stack.Close())
-	}
-	return m.end(record, err, summarizer[results.Capacity]{
-		count:     (*results.Capacity).Count,
-		write:     text.WriteSweep,
-		anomalies: func(r *results.Capacity) string { return text.Anomalies(r.Anomalies) },
-		problems:  func(r *results.Capacity) string { return strings.Join(text.SweepProblems(r), "; ") },
-	})
+	return fmt.Errorf("%s holds an unfinished sweep: resume it with lockcost sweep", f.out)
 }

@@ -6,21 +6,19 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 
 	"lockcost/env/envtest"
-	"lockcost/results"
 	"lockcost/results/store"
 )
 
 // smallSweep returns the arguments of a minimal sweep.
 func smallSweep(dir string, more ...string) []string {
-	return append([]string{"sweep", "--out", dir, "--ledger-engine", "none", "--start-rate", "200", "--max-rate", "400",
-		"--duration", "500ms", "--warmup", "100ms", "--slo", "p50=500ms"}, more...)
+	return append([]string{"sweep", "--out", dir, "--ledger-engine", "none", "--rate", "200", "--max-rate", "400",
+		"--duration", "200ms", "--warmup", "100ms", "--slo", "p50=500ms"}, more...)
 }
 
 func TestSweep_SavedResults(t *testing.T) {
@@ -29,19 +27,22 @@ func TestSweep_SavedResults(t *testing.T) {
 	needServers(t)
 	dir := filepath.Join(t.TempDir(), "sweep")
 	table, _ := callDone(t, smallSweep(dir, "--paths", "setnx,setnx-wait", "--quiet")...)
-	record := must(store.Sweeps.Load(dir))(t)
-	if record.Interrupted || len(record.Limits) != 2 || record.Search.SLOs[0].String() != "p50=500ms" {
-		t.Errorf("got %d limits, interrupted %v, SLOs %v; want 2, false, p50=500ms first",
-			len(record.Limits), record.Interrupted, record.Search.SLOs)
+	record := must(store.Runs.Load(dir))(t)
+	if record.Interrupted || len(record.Capacity) != 2 || len(record.SLOChecks) != 2 {
+		t.Errorf("got %d paths, %d verdicts and interrupted %v; want 2, 2 and false",
+			len(record.Capacity), len(record.SLOChecks), record.Interrupted)
 	}
-	for _, a := range record.Limits {
-		if !a.Confirmed {
-			t.Errorf("%s: %+v; want a confirmed limit", a.Label(), a)
+	for _, c := range record.Capacity {
+		if c.Lock.At(400).RatePerS == 0 {
+			t.Errorf("%s: got %+v, want a ladder up to --max-rate or to a limit", c.Name, c.Lock)
 		}
 	}
-	checkPlot(t, dir, table, "knee")
+	checkPlot(t, dir, table, "rate", "lag")
 	wantUsageError(t, "is already finished", smallSweep(dir)...)
-	wantUsageError(t, "already holds a sweep", "run", "--out", dir)
+
+	page := t.TempDir()
+	call(t, "plot", referenceDir+"review", "--sweep", dir, "--out", page)
+	checkSays(t, string(must(os.ReadFile(filepath.Join(page, "review.md")))(t)), "P50 at 200/s")
 }
 
 // A sweep resumes from its directory alone, after SIGINT and after SIGKILL.
@@ -55,22 +56,18 @@ func TestSweep_Resume(t *testing.T) {
 			t.Parallel()
 			dir, temp := filepath.Join(t.TempDir(), "sweep"), t.TempDir()
 			known := func() int {
-				record, err := store.Sweeps.Load(dir)
+				record, err := store.Runs.Load(dir)
 				if err != nil {
 					return 0
 				}
-				n := 0
-				for _, p := range record.Points {
-					n += len(p.Runs)
-				}
-				return n
+				return record.Count()
 			}
 			command := append([]string{program}, smallSweep(dir, "--paths", "setnx", "--rounds", "6")...)
 			c, stderr := startUntil(t, temp, func() bool { return known() >= 3 }, command...)
 			wantUsageError(t, "is locked by another lockcost", smallSweep(dir)...)
 			_ = c.Process.Signal(signal)
 			_ = c.Wait()
-			before := must(store.Sweeps.Load(dir))(t)
+			before := must(store.Runs.Load(dir))(t)
 			if signal == os.Interrupt {
 				if status := c.ProcessState.ExitCode(); status != exitInterrupted ||
 					!strings.Contains(stderr.String(), "resume with") {
@@ -82,18 +79,14 @@ func TestSweep_Resume(t *testing.T) {
 				t.Error("Interrupted = false, want true")
 			}
 			wantUsageError(t, "--rounds was 6, now 5", smallSweep(dir, "--paths", "setnx", "--rounds", "5")...)
+			wantUsageError(t, "holds an unfinished sweep", "run", "--out", dir)
 			callDone(t, "sweep", "--out", dir, "--quiet")
-			after := must(store.Sweeps.Load(dir))(t)
-			if after.Interrupted || !after.Limits[0].Confirmed {
-				t.Errorf("after resuming: got interrupted %v, %+v; want false and a confirmed limit",
-					after.Interrupted, after.Limits[0])
+			after := must(store.Runs.Load(dir))(t)
+			if ladder := after.Capacity[0].Lock; after.Interrupted || ladder.At(400).RatePerS == 0 {
+				t.Errorf("after resuming: got interrupted %v, %+v; want false and a whole ladder", after.Interrupted, ladder)
 			}
-			for _, p := range before.Points {
-				kept := func(q results.Point) bool {
-					return q.Conditions == p.Conditions && len(q.Runs) >= len(p.Runs) &&
-						q.Probes[0].StartedAt.Equal(p.Probes[0].StartedAt)
-				}
-				if !slices.ContainsFunc(after.Points, kept) {
+			for i, p := range before.Paths {
+				if len(p.Runs) > 0 && !after.Paths[i].AllRuns()[0].StartedAt.Equal(p.AllRuns()[0].StartedAt) {
 					t.Errorf("%s at %v/s was lost", p.Label(), p.RatePerS)
 				}
 			}

@@ -34,15 +34,8 @@ func callDone(t *testing.T, args ...string) (stdout, stderr string) {
 	}
 	if status == exitInconclusive {
 		switch dir := args[slices.Index(args, "--out")+1]; args[0] {
-		case "run":
+		case "run", "sweep":
 			checkGranted(t, must(store.Runs.Load(dir))(t).Paths)
-		case "sweep":
-			var paths []results.Path
-			for _, point := range must(store.Sweeps.Load(dir))(t).Points {
-				point.Runs = append(point.Runs, point.Probes...)
-				paths = append(paths, point.Path)
-			}
-			checkGranted(t, paths)
 		default:
 			t.Fatalf("lockcost %q is inconclusive: %s", args, stderr)
 		}
@@ -57,7 +50,8 @@ func checkGranted(t *testing.T, paths []results.Path) {
 		t.Error("no path was measured")
 	}
 	for _, p := range paths {
-		if !slices.ContainsFunc(p.AllRuns(), func(r results.Run) bool { return r.Granted > 0 }) {
+		granted := func(r results.Run) bool { return r.Granted > 0 }
+		if p.Series != results.SeriesLag && !slices.ContainsFunc(p.AllRuns(), granted) {
 			t.Errorf("%s has completed no job", p.Label())
 		}
 	}

@@ -62,7 +62,10 @@ func (p Page) fit(style text.Style, size vg.Length, paragraphs ...string) block 
 }
 
 func (p Page) header() block {
-	b := p.fit(bold(textStyle(13.5, textColor)), 18, p.Title)
+	var b block
+	if p.Title != "" {
+		b = p.fit(bold(textStyle(13.5, textColor)), 18, p.Title)
+	}
 	if p.Warning != "" {
 		b = b.add(bold(textStyle(8.5, Vermillion)), p.bodyWidth(), p.Warning)
 	}

@@ -65,6 +65,9 @@ func (p Panel) gap() vg.Length {
 
 func (p Panel) headerHeight() vg.Length {
 	if slices.ContainsFunc(p.Marks, func(m Mark) bool { return m.Name != "" }) {
+		if p.Title == "" {
+			return panelMarks
+		}
 		return panelHead + panelMarks
 	}
 	return panelHead
@@ -191,7 +194,9 @@ func (p Panel) drawLabels(c draw.Canvas, area vg.Rectangle, x, y func(float64) v
 	key := area.Max.X + 14
 	for i, at := range spread(want, p.gap(), area.Min.Y+p.gap()/2-2, area.Max.Y-4) {
 		line := named[i]
-		c.StrokeLine2(Stroke(0.5, Gray), x(line.end().X)+4, want[i], key-2, at)
+		if !line.Dots { // beside a few dots, a leader would look like more data
+			c.StrokeLine2(Stroke(0.5, Gray), x(line.end().X)+4, want[i], key-2, at)
+		}
 		c.StrokeLine2(line.Stroke, key, at, key+20, at)
 		if line.Dots {
 			line.drawDot(c, vg.Point{X: key + 10, Y: at}, false)

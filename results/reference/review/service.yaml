@@ -1,7 +1,10 @@
 # In this directory: lockcost review --config service.yaml
 lock: redisson
 client-config: redisson.yaml
-rate: 1000
+rate: [1000, 3000]
+slo: p99=10ms
+instances: 6
+pool: 10
 hold: 40ms
 duplicates: 2%
 duplicate-gap: 20ms

@@ -1,0 +1,198 @@
+package cost
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"lockcost/bench/internal/experiment"
+	"lockcost/bench/load"
+	"lockcost/results"
+	"lockcost/results/analysis"
+	"lockcost/results/units"
+	"lockcost/workloads"
+)
+
+// DefaultMaxRate is the default of Plan.MaxRate, per second.
+const DefaultMaxRate = 64_000
+
+// DefaultSLO is the SLO of a sweep or a review unless the user names another.
+var DefaultSLO = results.SLO{Span: results.SpanAcquire, Percentile: results.P99, LimitNS: int64(5 * time.Millisecond)}
+
+// AsSweep returns the plan as a sweep that begins with the given rates, of which there must be at least one.
+func (p Plan) AsSweep(rates []float64) Plan {
+	p.Rates = slices.Compact(slices.Sorted(slices.Values(rates)))
+	p.Rate, p.MaxRate = p.Rates[0], cmp.Or(p.MaxRate, max(DefaultMaxRate, slices.Max(rates)))
+	return p
+}
+
+func (p Plan) sweeps() bool { return p.Rates != nil }
+
+// checkSweep checks the flags of a sweep.
+func (p Plan) checkSweep() error {
+	if !p.sweeps() {
+		return nil
+	}
+	const longestStep = 2 * time.Minute
+	peak := slices.Max(p.Rates)
+	err := cmp.Or(
+		experiment.ErrorIf(!(p.Rate > 0 && peak <= load.MaxRate),
+			"--rate: each must be above 0 and at most %d", load.MaxRate),
+		experiment.ErrorIf(!(p.MaxRate >= peak && p.MaxRate <= load.MaxRate),
+			"--max-rate %v: must be from --rate %v to %d per second", p.MaxRate, peak, load.MaxRate),
+		experiment.ErrorIf(p.Rounds < results.MinRounds,
+			"--rounds %d: an SLO needs at least %d for a confidence interval", p.Rounds, results.MinRounds),
+		experiment.ErrorIf(slices.ContainsFunc(p.Paths, func(path workloads.Path) bool { return path.Control }),
+			"--paths: the controls null and ping take no lock, so they have no capacity limit"),
+		experiment.ErrorIf(len(p.Networks()) > 1,
+			"--replica-rtt, --ledger-rtt, --client-rtt: a sweep takes one value of each"),
+	)
+	for i, slo := range p.SLOs {
+		lowest := float64(samplesFor(slo)) / longestStep.Seconds()
+		err = cmp.Or(err,
+			experiment.ErrorIf(slices.Contains(p.SLOs[:i], slo), "--slo: %s is listed twice", slo),
+			experiment.ErrorIf(slo.Span == results.SpanJob && !p.Ledger, "--slo %s: requires a ledger", slo),
+			experiment.ErrorIf(p.Rate < lowest, "--slo %s: --rate %v would take over %v to yield its samples; use at least %d",
+				slo, p.Rate, longestStep, int(lowest)+1),
+			experiment.ErrorIf(slo.LimitNS >= int64(p.OpTimeout+p.AcquireTimeout+p.Hold),
+				"--slo %s: must be below --op-timeout %v", slo, p.OpTimeout),
+		)
+	}
+	return err
+}
+
+// samplesFor returns how many samples a step collects for an SLO. With only the minimum, the confidence interval would
+// end at the slowest of them.
+func samplesFor(slo results.SLO) int64 { return 2 * results.MinSamples(slo.Percentile) }
+
+// stepDuration returns the measured time in a round of a sweep's entry. It is longer than p.Duration if the SLOs need
+// more samples.
+func (p Plan) stepDuration(entry results.Path) time.Duration {
+	rounds, duration := p.Rounds, p.Duration
+	if p.lagsBeyondSLO(entry) {
+		rounds = 1
+	}
+	for _, slo := range p.SLOs {
+		if seconds := float64(samplesFor(slo)) / entry.RatePerS / float64(rounds); entry.Series != results.SeriesWork {
+			duration = max(duration, time.Duration(seconds*float64(time.Second)).Round(time.Millisecond))
+		}
+	}
+	return duration
+}
+
+// lagWarmup returns the extra warm-up for an entry with a lagging replica, or 0 for any other. If the lag exhausts the
+// pools, their queue grows until its operations time out. Before that, nearly every lock would still be granted.
+func (t *Testbed) lagWarmup(entry results.Path) time.Duration {
+	path, p := t.Path(entry), t.plan
+	if entry.Series != results.SeriesLag || !path.WaitsForReplicas() {
+		return 0
+	}
+	wait := min(entry.RTT(results.ReplicaRTT), p.WaitTimeout) + 2*entry.RTT(results.ClientRTT)
+	pools := float64(path.FixedPool(p.settings()) * max(p.Instances, 1))
+	if pools == 0 || entry.RatePerS*wait.Seconds() < pools {
+		return 2 * wait
+	}
+	const maxTimeouts = 4
+	growth := entry.RatePerS*wait.Seconds()/pools - 1 // of the wait for a connection, in seconds per second
+	return time.Duration(float64(p.OpTimeout+p.AcquireTimeout) * min(1+1/growth, maxTimeouts))
+}
+
+// sweepPlan returns the part of the stored plan that describes a sweep, or nil for a run.
+func (t *Testbed) sweepPlan() *results.Sweep {
+	if !t.plan.sweeps() {
+		return nil
+	}
+	sweep := &results.Sweep{RatesPerS: t.plan.Rates, MaxRatePerS: t.plan.MaxRate, SLOs: t.plan.SLOs}
+	for _, path := range t.Paths {
+		swept := results.SweptPath{
+			Name: path.Label(), WaitsForReplicas: path.WaitsForReplicas(),
+			HoldsTransaction: path.Guard().HoldsTransaction, Commits: path.Commits(),
+		}
+		switch path.Service() {
+		case workloads.Redis:
+			swept.Redis = results.RolePrimary
+		case workloads.RedlockNodes:
+			swept.Redis = results.RoleRedlock
+		}
+		if !path.NeedsLedger() {
+			swept.LockOf = t.Paths[slices.IndexFunc(t.Paths, path.SameLock)].Label()
+		}
+		sweep.Paths = append(sweep.Paths, swept)
+	}
+	return sweep
+}
+
+// entryFor returns a new entry for a step of a sweep.
+func (t *Testbed) entryFor(s sweepStep) results.Path {
+	entries := t.Entries(s.conditions())
+	entry := entries[slices.IndexFunc(entries, func(e results.Path) bool { return e.Name() == s.name })]
+	entry.Series = s.series
+	return entry
+}
+
+// sweep measures steps until every ladder is complete. The steps that were added together take turns in their rounds,
+// so that a slow minute of the machine affects all paths alike. When ctx ends it returns without an error.
+func (r *runner) sweep(ctx context.Context) error {
+	plan := r.testbed.plan
+	pending, activity := results.Comparisons(r.record.Paths), ""
+	for {
+		pending = slices.DeleteFunc(pending, func(c results.Comparison) bool { return !plan.needsRound(c) })
+		if len(pending) == 0 {
+			done := len(r.record.Paths)
+			for _, step := range plan.nextSteps(r.record, r.fits) {
+				r.record.Paths = append(r.record.Paths, r.testbed.entryFor(step))
+			}
+			if pending = results.Comparisons(r.record.Paths[done:]); len(pending) == 0 {
+				return nil
+			}
+			activity = ""
+		}
+		activity = cmp.Or(activity, describeSteps(pending))
+		for _, c := range pending {
+			if err := r.round(ctx, c, experiment.Progress{Step: activity}); ctx.Err() != nil {
+				return nil
+			} else if err = cmp.Or(err, failedOver(c)); err != nil {
+				abort(c, err)
+				return err
+			}
+			if runs := c.Paths[0].Runs; r.record.Count() == 1 && len(runs) == 1 && analysis.Busy(runs[0]) {
+				r.watch(experiment.Progress{Warning: "this machine is busy because of " + runs[0].Disturbance.Title() +
+					". The sweep will take longer, and may find only lower bounds for the limits."})
+			}
+		}
+	}
+}
+
+// failedOver returns an error if Redis has failed over in the latest round of a step. The steps that follow would
+// otherwise take its recovery for a limit.
+func failedOver(c results.Comparison) error {
+	if runs := c.Paths[0].AllRuns(); len(runs) > 0 && len(runs[len(runs)-1].Failovers) > 0 {
+		return fmt.Errorf("%s; resume the sweep with --out once Redis has recovered", runs[len(runs)-1].Failovers[0])
+	}
+	return nil
+}
+
+// fits reports whether the connections that a step needs are available. If they are not, it notes that in the record.
+func (r *runner) fits(s sweepStep) bool {
+	t := r.testbed
+	err := t.checkDemands(s.conditions(), t.Path(t.entryFor(s)))
+	if err != nil {
+		r.record.CutShort = fmt.Sprintf("%s was not measured at %s/s: %v", s.name, units.Rate(s.rate), err)
+	}
+	return err == nil
+}
+
+// describeSteps returns a line of progress, such as "lock alone: setnx at 1,000/s, fencing at 1,000/s".
+func describeSteps(steps []results.Comparison) string {
+	line := steps[0].Effect.Title() + ":"
+	for _, c := range steps {
+		line += fmt.Sprintf(" %s at %s/s", c.Paths[0].Name(), units.Rate(c.RatePerS))
+		if c.Paths[0].Series == results.SeriesLag {
+			line += " with a lag of " + units.Lease(c.ReplicaRTTNS)
+		}
+		line += ","
+	}
+	return line[:len(line)-1]
+}

@@ -1,0 +1,161 @@
+package plots
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"lockcost/plots/internal/chart"
+	"lockcost/plots/text"
+	"lockcost/results"
+	"lockcost/results/analysis"
+	"lockcost/results/units"
+)
+
+// sweepPlotter draws the figures of a summarized sweep.
+type sweepPlotter struct {
+	text.Sweep
+	styles map[string]style
+}
+
+func newSweepPlotter(s text.Sweep) sweepPlotter {
+	var paths []results.Path
+	for _, c := range s.Capacity {
+		paths = append(paths, results.Path{Path: c.Name})
+	}
+	return sweepPlotter{s, stylesOf(paths)}
+}
+
+const hollowNote = "A hollow dot missed the SLO or was inconclusive. Rates beyond the test setup's limit are left out."
+
+func sweepFigures(r *results.Record) []figure {
+	s := newSweepPlotter(text.Sweep{Record: r})
+	page := func(title, note string, panels []chart.Panel) chart.Page {
+		return chart.Page{
+			Title: strings.TrimSuffix(title, "."), Caption: s.Conditions(), Notes: []string{note},
+			Warning: text.JoinNonEmpty(". ", text.Anomalies(r.Anomalies), interrupted(r.Interrupted)),
+			Body:    chart.Panels{Panels: panels},
+		}
+	}
+	var panels []chart.Panel
+	for _, series := range s.Series() {
+		panels = append(panels, s.ratePanel(series))
+	}
+	finding, _, _ := strings.Cut(s.Affordable(), ". ")
+	figures := pages("rate", page(text.JoinNonEmpty(". ", "The latency of the paths against the rate", finding),
+		hollowNote, panels))
+	delayed := func(c results.Capacity) bool { return c.WaitsForReplicas && c.Lag != nil }
+	if i := slices.IndexFunc(r.Capacity, delayed); i >= 0 {
+		note := fmt.Sprintf("The lag is the RTT between the primary and its replica. The latency includes the acquires that "+
+			"failed. A caller gives up after %s. A hollow dot did not meet the SLO, and * marks a computed value.",
+			units.Lease(r.Plan.OpTimeoutNS+r.Plan.AcquireTimeoutNS))
+		figures = append(figures, pages("lag", page(s.LagLimits(r.Capacity[i]), note, s.lagPanels(r.Capacity[i])))...)
+	}
+	return figures
+}
+
+// RateSVG returns a sweep's figure of the lock's latency against the rate, for a page that states its conditions.
+func RateSVG(sweep text.Sweep) ([]byte, error) {
+	var body chart.Panels
+	if series := sweep.Series(); series != nil {
+		body.Panels = []chart.Panel{newSweepPlotter(sweep).ratePanel(series[0])}
+		body.Panels[0].MinHeight = 120
+	}
+	return chart.Page{Body: body, Notes: []string{hollowNote}}.SVG()
+}
+
+// line returns the latencies of a ladder. It leaves out the steps that only show the limit of the test machine.
+func (s sweepPlotter) line(c results.Capacity, series results.Series, x func(results.Step) float64) chart.Line {
+	line := chart.Line{Name: s.Name(c.Name), Stroke: s.styles[c.Name].stroke(1.5), Dots: true}
+	for _, other := range s.Capacity {
+		if series != results.SeriesJob && other.LockOf == c.Name && other.Name != c.Name {
+			line.Name += ", " + s.Name(other.Name)
+		}
+	}
+	for _, step := range c.Ladder(series) {
+		if series != results.SeriesLag && step.Bottleneck.Local() {
+			break
+		}
+		point := chart.Point{X: x(step), Y: float64(step.LatencyNS), Hollow: analysis.OutcomeOf(step) != results.SLOMet}
+		if step.LatencyNS == 0 {
+			point.Y = math.NaN()
+		}
+		line.Points = append(line.Points, point)
+	}
+	return line
+}
+
+// latencyPanel returns a panel with lines of latencies and the SLO, which covers at least the given values of X.
+func latencyPanel(slo results.SLO, lines []chart.Line, xs []float64, axis func(...float64) chart.Axis) chart.Panel {
+	for _, line := range lines {
+		for _, p := range line.Points {
+			xs = append(xs, p.X)
+		}
+	}
+	const overhang = 1.25 // a logarithmic axis has at least this margin
+	limit := float64(slo.LimitNS)
+	lines = append(lines, chart.Line{
+		Name: "SLO: " + chart.Duration(limit), Stroke: chart.Stroke(1.1, chart.Black),
+		Points: []chart.Point{{X: slices.Min(xs) / overhang, Y: limit}, {X: slices.Max(xs) * overhang, Y: limit}},
+	})
+	return chart.Panel{
+		Lines: lines, X: axis(xs...), MinHeight: 170,
+		Y: chart.Log(string(slo.Span)+" "+slo.Percentile.Title(), chart.Duration, chart.YValues(lines...)...),
+	}
+}
+
+func (s sweepPlotter) ratePanel(series results.Series) chart.Panel {
+	var lines []chart.Line
+	for _, c := range s.Capacity {
+		if series == results.SeriesJob || c.LockOf == c.Name {
+			line := s.line(c, series, func(step results.Step) float64 { return step.RatePerS })
+			line.Detail = fmt.Sprintf("limit %s (%s)", text.Limit(c.Ladder(series)), text.LimitedBy(c.Ladder(series)))
+			lines = append(lines, line)
+		}
+	}
+	rates := s.Plan.Sweep.RatesPerS
+	panel := latencyPanel(s.SLO(series), lines, slices.Clone(rates), func(xs ...float64) chart.Axis {
+		return chart.Log("acquisitions per second", units.Rate, xs...)
+	})
+	panel.Title = s.Title(series)
+	for _, rate := range rates {
+		panel.Marks = append(panel.Marks, chart.Mark{At: rate, Name: "given rate", Detail: units.Rate(rate) + "/s"})
+	}
+	return panel
+}
+
+// lagPanels returns the latency and the share of the locks granted, with the marks for one path that waits.
+func (s sweepPlotter) lagPanels(waiting results.Capacity) []chart.Panel {
+	const loopbackNS = 100e3 // a logarithmic axis has no place for an added RTT of 0
+	lag := func(step results.Step) float64 { return max(float64(step.ReplicaRTTNS), loopbackNS) }
+	var latencies, shares []chart.Line
+	for _, c := range s.Capacity {
+		if c.LockOf != c.Name || c.Lag == nil {
+			continue
+		}
+		line := s.line(c, results.SeriesLag, lag)
+		line.Detail = "at " + units.Rate(c.Lag[0].RatePerS) + "/s"
+		latencies = append(latencies, line)
+		line.Points = slices.Clone(line.Points)
+		for i, step := range c.Lag {
+			line.Points[i].Y = 100 * (1 - step.FailedRatio)
+		}
+		shares = append(shares, line)
+	}
+	timeout := float64(s.Plan.WaitTimeoutNS)
+	above := latencyPanel(s.SLO(results.SeriesLock), latencies, []float64{timeout}, func(xs ...float64) chart.Axis {
+		return chart.Log("lag of the replica", chart.Duration, xs...)
+	})
+	if ns := waiting.PoolsRunOutNS; float64(ns) > lag(waiting.Lag[0]) && waiting.Lag[0].RatePerS == s.Plan.Sweep.Peak() {
+		above.Marks = []chart.Mark{{At: float64(ns), Name: "pools run out", Detail: units.Millis(ns, 2) + " ms*"}}
+	}
+	above.Marks = append(above.Marks, chart.Mark{At: timeout, Name: "WAIT times out", Detail: chart.Duration(timeout)})
+	percent := func(share float64) string { return fmt.Sprintf("%.0f %%", share) }
+	below := chart.Panel{Lines: shares, X: above.X, Y: chart.Linear("locks granted", percent, 100), MinHeight: 80}
+	for _, mark := range above.Marks {
+		below.Marks = append(below.Marks, chart.Mark{At: mark.At})
+	}
+	above.X.Title = ""
+	return []chart.Panel{above, below}
+}

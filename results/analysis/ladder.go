@@ -1,0 +1,183 @@
+package analysis
+
+import (
+	"cmp"
+	"slices"
+
+	"lockcost/results"
+	"lockcost/results/hlog"
+)
+
+// LadderOf checks the entries of one path and series of a sweep against the SLOs, in the order of their rate and lag.
+func LadderOf(r *results.Record, name string, series results.Series) (ladder results.Ladder) {
+	entries := entriesOf(r, name, series)
+	for _, p := range entries {
+		step := StepOf(p, r.Plan.Sweep.SLOs)
+		if series != results.SeriesLag {
+			step.Bottleneck = attribute(step, p, entries[0], r.Plan)
+		}
+		if n := len(ladder); n > 0 && ladder[n-1].Bottleneck == results.BottleneckNoise {
+			ladder[n-1].Bottleneck = "" // the ladder has got past it
+		}
+		ladder = append(ladder, step)
+	}
+	return ladder
+}
+
+// entriesOf returns the entries of one path and series that have been measured, in the order of their rate and lag.
+func entriesOf(r *results.Record, name string, series results.Series) (entries []results.Path) {
+	for _, p := range r.Paths {
+		if p.Series == series && p.Name() == name && len(p.Runs) > 0 {
+			entries = append(entries, p)
+		}
+	}
+	slices.SortFunc(entries, func(a, b results.Path) int {
+		return cmp.Or(cmp.Compare(a.RatePerS, b.RatePerS), cmp.Compare(a.ReplicaRTTNS, b.ReplicaRTTNS))
+	})
+	return entries
+}
+
+// SLOsOf returns the SLOs that apply to a series. For whole jobs, those of the job come first.
+func SLOsOf(series results.Series, slos []results.SLO) []results.SLO {
+	of := func(span results.SpanName) []results.SLO {
+		return slices.DeleteFunc(slices.Clone(slos), func(slo results.SLO) bool { return slo.Span != span })
+	}
+	if series == results.SeriesJob {
+		return append(of(results.SpanJob), of(results.SpanAcquire)...)
+	}
+	return of(results.SpanAcquire)
+}
+
+// worse reports whether an outcome is worse than another. Any is worse than none.
+func worse(a, b results.SLOOutcome) bool {
+	order := []results.SLOOutcome{results.SLOMet, results.SLOInconclusive, results.SLOMissed}
+	return slices.Index(order, a) > slices.Index(order, b)
+}
+
+// StepOf checks an entry of a sweep with CheckSLO, and names the bottleneck if its load was too high.
+func StepOf(p results.Path, slos []results.SLO) results.Step {
+	s := results.Step{ReplicaRTTNS: p.ReplicaRTTNS, Disturbed: p.Disturbed()}
+	for i, slo := range SLOsOf(p.Series, slos) {
+		check := CheckSLO(p, slo)
+		if worse(check.Outcome, s.Outcome) {
+			s.SLOCheck = check
+		}
+		if i == 0 && check.ValueNS > 0 {
+			s.LatencyNS = sloTail(p.Usable(), check.Span, asObserved).percentile(slo.Percentile)
+		}
+	}
+	// The acquire can be fast at a rate that the rest of the job does not sustain.
+	s.Overloaded = mostRounds(p, func(run results.Run) bool { return backlogged(run) && !excused(run, results.SpanJob) })
+	switch lasting := TooSlow(p, s.SLOCheck); {
+	case s.Outcome != results.SLOMissed && !lasting, s.Outcome == results.SLOMet && !s.Overloaded:
+	case s.Doubt == results.DoubtNoise:
+		s.Bottleneck = results.BottleneckNoise
+	case s.Doubt == results.DoubtDriver:
+		s.Bottleneck = results.BottleneckDriver
+	case s.Doubt == results.DoubtHeadroom:
+		s.Bottleneck = results.BottleneckMachine
+	default:
+		s.Bottleneck = commonBottleneck(filter(p.Runs, func(run results.Run) bool { return slow(run, s.SLOCheck) }))
+		mostlyFast := 2*Typical(p.Runs, s.Span, results.P50) < s.SLO.LimitNS && s.FailedRatio == 0
+		if mostlyFast && (!lasting || s.Bottleneck == results.BottleneckLatency) {
+			s.Bottleneck = results.BottleneckStalls
+		}
+	}
+	return s
+}
+
+func asObserved(run results.Run, span results.SpanName) []hlog.Bucket {
+	observed, _, _ := hlog.Buckets(run, span)
+	return observed
+}
+
+// TooSlow reports whether most rounds of a path were above the limit of a check, or did not sustain the rate. Unlike a
+// pooled percentile, that cannot be the work of a single stall.
+func TooSlow(p results.Path, c results.SLOCheck) bool {
+	return mostRounds(p, func(run results.Run) bool { return slow(run, c) })
+}
+
+func slow(run results.Run, c results.SLOCheck) bool {
+	return run.Verdict == results.Invalid || backlogged(run) || above(c, []results.Run{run}, asMeasured)
+}
+
+// backlogged reports whether the jobs of a run ended more slowly than they arrived.
+func backlogged(run results.Run) bool {
+	return slices.ContainsFunc(run.Reasons, func(r results.Reason) bool {
+		return r == results.ReasonBacklog || r == results.ReasonTimeouts || r == results.ReasonPoolTooSmall
+	})
+}
+
+// mostRounds reports whether at least two thirds of a path's rounds match.
+func mostRounds(p results.Path, match func(results.Run) bool) bool {
+	return len(p.Runs) > 0 && 3*len(filter(p.Runs, match)) >= 2*len(p.Runs)
+}
+
+// commonBottleneck returns the bottleneck that most of the runs have.
+func commonBottleneck(runs []results.Run) results.Bottleneck {
+	common, count := results.BottleneckLatency, map[results.Bottleneck]int{}
+	for _, run := range runs {
+		b := bottleneck(run, results.SpanJob)
+		if b != results.BottleneckPool && sharedCPUsBusy(run) {
+			b = results.BottleneckMachine
+		}
+		if count[b]++; count[b] > count[common] {
+			common = b
+		}
+	}
+	return common
+}
+
+// attribute refines the bottleneck of an entry by comparing it with the lowest step of its ladder. A slow server fills
+// any pool, so a pool is to blame only if it would be short even at the speed of that step.
+func attribute(s results.Step, p, lowest results.Path, plan results.Plan) results.Bottleneck {
+	const crowded = 0.7 // the utilization from which a large pool begins to have a queue
+	b, stats := s.Bottleneck, p.Runs[0].Driver
+	if b == results.BottleneckLedger && p.RatePerS*ledgerUse(lowest, plan) > crowded*float64(stats.LedgerPoolSize) {
+		return results.BottleneckBudget
+	}
+	unproven := []results.Bottleneck{
+		results.BottleneckPool, results.BottleneckLock, results.BottleneckLatency, results.BottleneckStalls,
+	}
+	instances, busy := max(plan.Instances, 1), p.RatePerS*lockUse(lowest)
+	exhausted := b.Local() && s.Overloaded && p.RatePerS > lowest.RatePerS && !lowest.Disturbed() &&
+		stats.PoolSize > 0 && busy > float64(stats.PoolSize)
+	if !slices.Contains(unproven, b) && !exhausted {
+		return b
+	}
+	short := stats.PoolSize/instances < PoolFor(busy/float64(instances), mayWait(plan))
+	switch pool := poolTooSmall(p) || exhausted || short && waitedForPool(p, s); {
+	case pool && plan.Pool == 0 && p.Options["pool"] == "":
+		return results.BottleneckBudget
+	case pool:
+		return results.BottleneckPool
+	case !plan.External() && (p.RatePerS > lowest.RatePerS || b == results.BottleneckStalls):
+		return results.BottleneckMachine // nothing of the service has run out, and its servers share their CPUs here
+	case b == results.BottleneckPool:
+		return results.BottleneckLock
+	}
+	return b
+}
+
+// waitedForPool reports whether the wait for a connection accounts for at least half of the time by which a step has
+// exceeded its SLO. That wait is in the tail long before it shows in a mean.
+func waitedForPool(p results.Path, s results.Step) bool {
+	tail := func(span results.SpanName) float64 {
+		return medianOf(p, func(run results.Run) float64 {
+			if ns, ok := run.Spans[span].At(s.SLO.Percentile); ok {
+				return float64(ns)
+			}
+			return float64(run.Spans[span].MaxNS)
+		})
+	}
+	return 2*tail(results.SpanPoolWait) > max(tail(s.Span)-float64(s.SLO.LimitNS), 0)
+}
+
+// medianOf returns the median of a value over the rounds of a path, which must have some.
+func medianOf(p results.Path, value func(results.Run) float64) float64 {
+	var values []float64
+	for _, run := range p.Runs {
+		values = append(values, value(run))
+	}
+	return Median(values)
+}
