@@ -174,20 +174,32 @@ func (p Plan) needsRound(c results.Comparison) bool {
 	case measured < clearRounds || entry.Series == results.SeriesWork:
 		return measured < clearRounds
 	}
-	step := analysis.StepOf(entry, p.SLOs)
-	disturbed := slices.DeleteFunc(entry.AllRuns(), func(r results.Run) bool { return r.Disturbance == "" })
-	mayCalmDown := entry.Disturbed() && measured < 2*p.Rounds && len(disturbed) <= p.Rounds
-	switch {
-	case step.Bottleneck == results.BottleneckNoise:
-		return mayCalmDown
+	step, counted := analysis.StepOf(entry, p.SLOs), max(c.Rounds(), measured-p.Rounds)
+	mayCalmDown := entry.Disturbed() && measured < 2*p.Rounds && measured-calmRounds(entry) <= p.Rounds
+	switch runs := entry.AllRuns(); {
+	case p.leftOpenByNoise(entry):
+		return mayCalmDown || analysis.Disturbance(runs[len(runs)-1]) == ""
 	case step.Bottleneck != "" && analysis.TooSlow(entry, step.SLOCheck):
 		return measured < p.Rounds && !step.Overloaded
 	case step.Outcome == results.SLOMet:
 		return measured < p.Rounds || mayCalmDown
 	case entry.Series != results.SeriesLag && slices.Contains(p.Rates, entry.RatePerS):
-		return measured < 3*p.Rounds
+		return counted < 3*p.Rounds
 	}
-	return measured < 2*p.Rounds
+	return counted < 2*p.Rounds
+}
+
+// leftOpenByNoise reports whether calm rounds would decide a step. A disturbance can outlast a whole step, so the sweep
+// goes on, and comes back to such a step now and then.
+func (p Plan) leftOpenByNoise(entry results.Path) bool {
+	const patience = 4 // times the planned rounds
+	return entry.Disturbed() && len(entry.AllRuns()) < patience*p.Rounds && entry.Series != results.SeriesWork &&
+		!p.lagsBeyondSLO(entry) && analysis.StepOf(entry, p.SLOs).Doubt == results.DoubtNoise
+}
+
+// calmRounds counts the rounds of an entry in which the machine was not disturbed.
+func calmRounds(entry results.Path) int {
+	return len(slices.DeleteFunc(entry.AllRuns(), func(r results.Run) bool { return analysis.Disturbance(r) != "" }))
 }
 
 // lagsBeyondSLO reports whether an entry's lock waits for a replica whose lag alone exceeds an SLO or the timeout. The

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"lockcost/results"
+	"lockcost/results/analysis"
 	"lockcost/results/resultstest"
 )
 
@@ -51,6 +52,28 @@ func TestNextLag(t *testing.T) {
 	want := []float64{2e6, 4e6, 8e6, 16e6, 32e6, 63e6, 80e6, 125e6, 13e6, 10e6}
 	if got := climb(base, next, 9e6, results.BottleneckLatency); !slices.Equal(got, want) {
 		t.Errorf("tried %v, want %v", got, want)
+	}
+}
+
+func TestNeedsRound_AfterNoise(t *testing.T) {
+	plan := DefaultPlan()
+	plan.Rounds, plan.SLOs = results.MinRounds, []results.SLO{DefaultSLO}
+	entry := results.Path{Series: results.SeriesLock}
+	c := results.Comparison{Paths: []*results.Path{&entry}}
+	measure := func(tailNS int64, steal float64) {
+		for more := true; more; more = plan.needsRound(c) {
+			run := resultstest.Run(len(entry.AllRuns()), slices.Repeat([]int64{1e6, 1e6, tailNS}, 200)...)
+			run.Noise = results.Noise{WindowNS: 5e8, CPUs: 2, StealRatio: steal}
+			entry.Runs = append(entry.Runs, run)
+			analysis.SelectRounds(c, max(plan.Rounds, calmRounds(entry)))
+		}
+	}
+	if measure(9e6, 0.05); len(entry.AllRuns()) != 7 || !plan.leftOpenByNoise(entry) {
+		t.Fatalf("got %d disturbed rounds, want the step to be left open after 7", len(entry.AllRuns()))
+	}
+	measure(1e6, 0)
+	if step := analysis.StepOf(entry, plan.SLOs); step.Outcome != results.SLOMet || step.Disturbed {
+		t.Errorf("once the machine was calm: got %+v, want the SLO met", step)
 	}
 }
 

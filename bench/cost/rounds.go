@@ -118,7 +118,7 @@ func (r *runner) round(ctx context.Context, c results.Comparison, progress exper
 			group[i].Runs = append(group[i].Runs, withoutUnusedHistograms(*group[i], run))
 		}
 		if t.plan.sweeps() { // the extra rounds of an undecided step count too
-			analysis.SelectRounds(c, max(t.plan.Rounds, c.Rounds()+c.Discarded()))
+			analysis.SelectRounds(c, max(t.plan.Rounds, calmRounds(*c.Paths[0])))
 		} else if t.plan.Share.Count == 0 {
 			analysis.SelectRounds(c, t.plan.Rounds)
 		}

@@ -147,7 +147,12 @@ func (r *runner) sweep(ctx context.Context) error {
 			if pending = results.Comparisons(r.record.Paths[done:]); len(pending) == 0 {
 				return nil
 			}
-			activity = ""
+			activity = describeSteps(pending)
+			for _, c := range results.Comparisons(r.record.Paths[:done]) {
+				if plan.leftOpenByNoise(*c.Paths[0]) {
+					pending = append(pending, c)
+				}
+			}
 		}
 		activity = cmp.Or(activity, describeSteps(pending))
 		for _, c := range pending {
