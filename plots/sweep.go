@@ -33,7 +33,8 @@ func sweepFigures(r *results.Record) []figure {
 	s := newSweepPlotter(text.Sweep{Record: r})
 	page := func(title, note string, panels []chart.Panel) chart.Page {
 		return chart.Page{
-			Title: strings.TrimSuffix(title, "."), Caption: s.Conditions(), Notes: []string{note},
+			Title: strings.TrimSuffix(title, "."), Caption: s.Conditions(),
+			Notes:   []string{text.JoinNonEmpty(" ", note, s.Disturbed())},
 			Warning: text.JoinNonEmpty(". ", text.Anomalies(r.Anomalies), interrupted(r.Interrupted)),
 			Body:    chart.Panels{Panels: panels},
 		}

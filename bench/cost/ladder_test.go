@@ -90,6 +90,7 @@ func TestNeedsRound(t *testing.T) {
 		"overloaded": {func(n int) results.Run {
 			run := resultstest.Run(n, slices.Repeat([]int64{80e6}, 500)...)
 			run.Verdict, run.Reasons = results.Saturated, []results.Reason{results.ReasonBacklog}
+			run.Driver.InFlightAtEnd = 80
 			return run
 		}, 3},
 		"one stall": {func(n int) results.Run {

@@ -43,8 +43,8 @@ type stage struct {
 
 var stages = []stage{
 	{"what each remedy stops", 25, 25, (*review).screen},
-	{"all faults, today and after the change", 30, 125, (*review).testSafety},
-	{"how long a failover takes", 35, 70, (*review).timeFailovers},
+	{"all faults, today and after the change", 30, 200, (*review).testSafety},
+	{"how long a failover takes", 35, 130, (*review).timeFailovers},
 	{"what each remedy costs", 50, 50, (*review).measureCost},
 }
 

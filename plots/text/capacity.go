@@ -224,8 +224,15 @@ func (s Sweep) Caveats() (notes []string) {
 	if s.CutShort != "" {
 		notes = append(notes, s.CutShort+".")
 	}
-	if slices.ContainsFunc(s.Capacity, func(c results.Capacity) bool { return c.Lock.At(s.Plan.Sweep.Peak()).Disturbed }) {
-		notes = append(notes, "Other work disturbed the test machine, so the latencies and the pools may be too high.")
+	return nonEmpty(slices.Concat(notes, []string{s.Disturbed()}, serverNotes(s.Environment), Clients(s.Environment)))
+}
+
+// Disturbed warns if a result at one of the user's rates includes disturbed rounds, or returns "".
+func (s Sweep) Disturbed() string {
+	for _, rate := range s.Plan.Sweep.RatesPerS {
+		if slices.ContainsFunc(s.Capacity, func(c results.Capacity) bool { return c.Lock.At(rate).Disturbed }) {
+			return "Other work disturbed the test machine, so the latencies may be too high."
+		}
 	}
-	return slices.Concat(notes, serverNotes(s.Environment), Clients(s.Environment))
+	return ""
 }

@@ -3,6 +3,7 @@ package analysis
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"lockcost/results"
 	"lockcost/results/hlog"
@@ -101,10 +102,13 @@ func slow(run results.Run, c results.SLOCheck) bool {
 	return run.Verdict == results.Invalid || backlogged(run) || above(c, []results.Run{run}, asMeasured)
 }
 
-// backlogged reports whether the jobs of a run ended more slowly than they arrived.
+// backlogged reports whether the jobs of a run ended more slowly than they arrived. In a short round, a brief pause
+// just before its end is enough for ReasonBacklog, so the queue must have grown by more than such a pause explains.
 func backlogged(run results.Run) bool {
+	const briefPause = 10 * time.Millisecond
+	grew := float64(run.Driver.InFlightAtEnd-run.Driver.InFlightAtStart) > run.RatePerS*briefPause.Seconds()
 	return slices.ContainsFunc(run.Reasons, func(r results.Reason) bool {
-		return r == results.ReasonBacklog || r == results.ReasonTimeouts || r == results.ReasonPoolTooSmall
+		return r == results.ReasonBacklog && grew || r == results.ReasonTimeouts || r == results.ReasonPoolTooSmall
 	})
 }
 

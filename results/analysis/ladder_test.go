@@ -148,3 +148,17 @@ func TestStepOf_MetOnlyAfterExclusions(t *testing.T) {
 		t.Errorf("got %+v, want a step that the driver has left inconclusive", got)
 	}
 }
+
+func TestStepOf_BriefPauseIsNoOverload(t *testing.T) {
+	for inFlight, want := range map[int64]bool{3: false, 50: true} {
+		p := resultstest.Path("setnx", 1700, 1700, 1700)
+		for i := range p.Runs {
+			run := &p.Runs[i]
+			run.Verdict, run.Reasons = results.Saturated, []results.Reason{results.ReasonBacklog}
+			run.Driver.InFlightAtEnd = inFlight
+		}
+		if got := StepOf(p, []results.SLO{p99of5ms}); got.Overloaded != want || (got.Bottleneck != "") != want {
+			t.Errorf("with %d ms of arrivals left: got %+v, want overloaded = %v", inFlight, got, want)
+		}
+	}
+}

@@ -26,7 +26,7 @@ hot-key: need-deps need-clients ## the wait for six locks on one key (6 min)
 		--durability relaxed --duration 15s \
 		--paths row-lock,setnx:poll=100ms,redisson,redisson:lock=fair,etcd,zookeeper
 
-review: need-clients ## the review of a service with Redisson (7 min)
+review: need-clients ## the review of a service with Redisson (10 min)
 	$(MEASURE) review review --config service.yaml
 
 quick: ## the four default paths in every fault, with the outages (3 min)
