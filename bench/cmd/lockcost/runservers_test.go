@@ -14,15 +14,14 @@ import (
 // planOf returns the plan for the flags of run, without starting anything.
 func planOf(t *testing.T, args ...string) (cost.Plan, error) {
 	t.Helper()
-	plan := cost.DefaultPlan()
-	f, c := &runFlags{plan: &plan}, &cobra.Command{}
+	f, c := newRunFlags(), &cobra.Command{}
 	f.output.flags(c)
 	f.flags(c)
 	if err := c.ParseFlags(args); err != nil {
 		t.Fatal(err)
 	}
 	err := f.check(c)
-	return plan, err
+	return *f.plan, err
 }
 
 // Without fsync, waitaof is skipped by "all" and rejected if it is named.
