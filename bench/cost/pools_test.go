@@ -48,14 +48,16 @@ func measureAcrossStall(t *testing.T, backend external.Backend, stall func()) {
 	defer stalled.Wait()
 	begin := sync.OnceFunc(func() { stalled.Go(stall) })
 	s := schedule(plan, results.Network{})
-	s.Duration = 4 * time.Second
+	s.Duration = 6 * time.Second
 	first, err := testbed.Measure(t.Context(), s, func(experiment.Interval) { begin() })
 	noError(t, err)
 	s.Duration = time.Second
 	second, err := testbed.Measure(t.Context(), s, func(experiment.Interval) {})
 	noError(t, err)
-	// A busy machine can exclude every operation of a round.
-	timedOut := len(first[0].Errors) > 0 || first[0].Driver.Excluded > 0
+	// A busy machine can exclude every operation of a round. A COMMIT that has timed out is no error if it turns out
+	// to have taken effect.
+	timedOut := len(first[0].Errors) > 0 || first[0].Driver.Excluded > 0 ||
+		first[0].Spans[results.SpanJobIntended].MaxNS >= int64(plan.OpTimeout)
 	if !timedOut || first[0].AuditFailure != "" || second[0].Granted+second[0].Driver.Excluded == 0 {
 		t.Errorf("errors %v and audit failure %q, then %d jobs done; want timeouts, an audit and a recovery",
 			first[0].Errors, first[0].AuditFailure, second[0].Granted)
