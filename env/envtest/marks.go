@@ -15,6 +15,7 @@ const marksVariable = "LOCKCOST_TESTS"
 func Long(t testing.TB) {
 	t.Helper()
 	skipUnless(t, "long")
+	reportSteal(t)
 }
 
 // Short reports whether a test must leave out its long cases.
@@ -29,6 +30,7 @@ func Idle(t testing.TB) {
 	t.Helper()
 	requireCallInTest(t)
 	skipUnless(t, "idle")
+	reportSteal(t)
 }
 
 // Weekly marks a test that CI runs once a week. Use it only if a test that runs for each commit covers the same code,
