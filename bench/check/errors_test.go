@@ -42,10 +42,8 @@ func TestRun_ServiceErrors(t *testing.T) {
 		"timestamp":  {func(p *Plan) { p.State += "; echo; echo id=$ID" }, "different states", `id=\d+\n  id=\d+`},
 		"same state": {func(p *Plan) { p.Start, p.State = p.Start+"no-provider", "echo 7" }, "the same before", "7"},
 		"no state":   {func(p *Plan) { p.Start, p.State = p.Start+"no-provider", "" }, "--state must give", ""},
-		"worker crashes": {func(p *Plan) {
-			// On a busy machine, it takes seconds to list the processes once.
-			p.Start, p.Timeout = "timeout 8 sleep 9 & "+p.Start+"never-pays", 20*time.Second
-		}, "has changed nothing", `its worker\?\n .*sleep 9`},
+		"worker crashes": {func(p *Plan) { p.Start = "timeout 2 sleep 9 & " + p.Start + "never-pays" },
+			"has changed nothing", `its worker\?\n .*sleep 9`},
 		"protocol": {func(p *Plan) {
 			p.Start = "LOCKCOST_LEDGER=postgres://u@$LOCKCOST_LEDGER_HOST:$LOCKCOST_LEDGER_PORT ./shop"
 		}, "not speak the protocol of MySQL", ""},

@@ -25,11 +25,12 @@ func (s *startup) watch(p *process) {
 	var seen parts
 	for interval := minInterval; !s.over.Load() && p.running(); interval = min(2*interval, maxInterval) {
 		time.Sleep(interval)
+		now := p.parts() // first, or a process that exits meanwhile would be forgotten
 		s.mu.Lock()
 		s.exited = slices.Compact(append(s.exited, seen.exited()...))
 		s.exited = s.exited[max(0, len(s.exited)-limit):]
 		s.mu.Unlock()
-		seen = p.parts()
+		seen = now
 	}
 }
 
