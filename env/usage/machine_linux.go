@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/prometheus/procfs"
+	"golang.org/x/sys/unix"
 
 	"lockcost/env/placement"
 )
@@ -90,6 +91,9 @@ func (m *Machine) addOther(stat procfs.ProcStat, cpus []int) {
 	}
 	total := len(allowed)
 	shared := len(slices.DeleteFunc(allowed, func(cpu int) bool { return !slices.Contains(cpus, cpu) }))
+	if stat.Policy == unix.SCHED_IDLE { // it gives way at once, and may be there to keep a virtual CPU from halting
+		shared = 0
+	}
 	m.others[processID{stat.PID, stat.Starttime}] = processTime{
 		own: own, reaped: time.Duration(stat.CUTime+stat.CSTime) * clockTick, share: float64(shared) / float64(total),
 	}

@@ -2,9 +2,13 @@ package usage
 
 import (
 	"errors"
+	"os"
 	"os/exec"
 	"testing"
 	"time"
+
+	"github.com/prometheus/procfs"
+	"golang.org/x/sys/unix"
 
 	"lockcost/env"
 	"lockcost/env/envtest"
@@ -95,6 +99,17 @@ func TestMachine_Strained(t *testing.T) {
 		}
 		if got := ReadMachine(nil, pids).Strained(pids[0], before); got != want {
 			t.Errorf("after a value of %d bytes: got %v, want %v", size, got, want)
+		}
+	}
+}
+
+func TestMachine_IdlePriorityIsNoNoise(t *testing.T) {
+	cpus, _ := placement.Allowed()
+	for policy, want := range map[uint]bool{unix.SCHED_NORMAL: true, unix.SCHED_IDLE: false} {
+		m := Machine{others: map[processID]processTime{}}
+		m.addOther(procfs.ProcStat{PID: os.Getpid(), Policy: policy, CUTime: 1}, cpus)
+		if got := m.OtherCPUTime(Machine{}) > 0; got != want {
+			t.Errorf("policy %d: counted = %v, want %v", policy, got, want)
 		}
 	}
 }
