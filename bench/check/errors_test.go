@@ -12,11 +12,11 @@ import (
 	"testing"
 	"time"
 
+	"lockcost/bench/check/report"
 	"lockcost/bench/internal/experiment"
 	"lockcost/env/envtest"
 	servers "lockcost/env/process"
 	"lockcost/env/process/processtest"
-	"lockcost/results"
 )
 
 func TestRun_ServiceErrors(t *testing.T) {
@@ -86,14 +86,14 @@ func TestRun_Cancel(t *testing.T) {
 	p.Setup += "; setsid env -i sh -c 'sleep 300 >/dev/null 2>&1 & echo $!' >>" + pids // a daemon
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	report, err := run(ctx, t, p, func(p experiment.Progress) {
+	result, err := run(ctx, t, p, func(p experiment.Progress) {
 		if p.Step == "slow-step" {
 			time.AfterFunc(200*time.Millisecond, cancel)
 		}
 	})
-	if !errors.Is(err, context.Canceled) || report == nil ||
-		report.Checks[0].Verdict != results.CheckOK || report.Checks[1].NotReached != 1 {
-		t.Errorf("got %+v and %v, want one finished check and the cancellation", report, err)
+	if !errors.Is(err, context.Canceled) || result == nil ||
+		result.Checks[0].Verdict != report.OK || result.Checks[1].NotReached != 1 {
+		t.Errorf("got %+v and %v, want one finished check and the cancellation", result, err)
 	}
 	data, _ := os.ReadFile(pids)
 	if n := len(strings.Fields(string(data))); n != 5 {

@@ -8,10 +8,12 @@
 //   - proxy splits the traffic of an instance into steps, which trace defines.
 //   - provider simulates Stripe, and httpsproxy brings the calls to its real address there.
 //   - replicaset runs the failovers, and sees what each Redis command changes.
-//   - schedule has the faults, and plays them.
+//   - trial sends requests, records their steps, and holds them on demand.
+//   - learn finds out how the service behaves without a fault.
+//   - plan chooses the schedules of each fault, and play makes one of them happen.
 //   - verdict judges a recorded run, and explains it.
 //
-// This package decides which schedules to play, and makes the report.
+// This package runs the search within its budget, and fills in the record that package report defines.
 package check
 
 import (
@@ -21,7 +23,8 @@ import (
 	"strings"
 	"time"
 
-	"lockcost/bench/check/internal/schedule"
+	"lockcost/bench/check/internal/plan"
+	"lockcost/bench/check/internal/play"
 	"lockcost/bench/check/internal/service"
 	"lockcost/bench/check/internal/verdict"
 	"lockcost/bench/internal/experiment"
@@ -67,7 +70,7 @@ func (p Plan) Validate() error {
 			"--accept: not-idempotent ends the search, so it cannot be accepted; set --repeatable, or leave the repeated "+
 				"effect out of --state"),
 		experiment.ErrorIf(p.Budget < 0, "--budget %v: must not be negative", p.Budget),
-		experiment.ErrorIf(slices.ContainsFunc(p.Accept, func(name string) bool { return cause(name) == schedule.Expect }),
+		experiment.ErrorIf(slices.ContainsFunc(p.Accept, func(name string) bool { return cause(name) == plan.FaultExpect }),
 			"--accept: a failure of --expect ends the search, so it cannot be accepted; leave out --expect instead"),
 		experiment.ErrorIf(p.Expect != "" && p.State == "", "--expect needs --state"),
 	)
@@ -75,7 +78,7 @@ func (p Plan) Validate() error {
 
 // Faults returns the names of all faults, in the order of the search.
 func Faults() (names []string) {
-	for _, f := range schedule.Faults() {
+	for _, f := range play.Faults() {
 		if !slices.Contains(names, f.Name) {
 			names = append(names, f.Name)
 		}
@@ -86,7 +89,7 @@ func Faults() (names []string) {
 func checkNames(flag string, names []string) error {
 	for _, name := range names {
 		cause, harm, hasHarm := strings.Cut(name, "/")
-		isFinding := slices.Contains(verdict.CauseNames(), cause) && (verdict.IsHarm(harm) || !hasHarm)
+		isFinding := verdict.IsCause(cause) && (verdict.IsHarm(harm) || !hasHarm)
 		if !isFinding && !slices.Contains(Faults(), name) {
 			return fmt.Errorf("%s: unknown name %q: give a finding as the output names it, such as "+
 				"holder-killed/charged-twice, or one of the faults %s", flag, name, strings.Join(Faults(), ", "))

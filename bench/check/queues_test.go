@@ -32,8 +32,8 @@ func TestRun_Celery(t *testing.T) {
 	p := queued(t, "celery", "/usr/lib/python3/dist-packages/celery", "holder-killed")
 	p.Start = `cd "$APP"; /usr/bin/python3 -B -m celery -A app worker --concurrency 2 & /usr/bin/python3 -B app.py`
 	p.Request, p.Recovery = "./wallet ask /$ID", 10*time.Second
-	if report := expect(t, p); !report.Asynchronous {
-		t.Errorf("the worker was not noticed: %q", report.Inferred)
+	if result := expect(t, p); !result.Asynchronous {
+		t.Errorf("the worker was not noticed: %q", result.Inferred)
 	}
 }
 

@@ -4,21 +4,21 @@ import (
 	"slices"
 	"strings"
 
-	"lockcost/bench/check/internal/schedule"
+	"lockcost/bench/check/internal/plan"
 	"lockcost/bench/check/internal/trace"
 	"lockcost/bench/check/internal/verdict"
-	"lockcost/results"
+	"lockcost/bench/check/report"
 )
 
 // report sums up the search. complete is false if an error has ended it.
-func (s *search) report(complete bool) *results.CheckReport {
+func (s *search) report(complete bool) *report.Report {
 	profile := &s.runner.Profile
-	r := &results.CheckReport{
-		Asynchronous: profile.Asynchronous, StateCompared: s.plan.State != "", RefusedHosts: s.runner.RefusedHosts(),
-		Checks: []results.Check{}, Findings: s.findings(), Changes: s.changes(),
+	r := &report.Report{
+		Asynchronous: profile.Asynchronous, StateCompared: s.plan.State != "", RefusedHosts: s.runner.Service.RefusedHosts(),
+		Checks: []report.Check{}, Findings: s.findings(), Changes: s.changes(),
 	}
 	for _, step := range profile.Steps[0] {
-		r.Steps = append(r.Steps, results.ServiceStep{
+		r.Steps = append(r.Steps, report.Step{
 			Server: string(step.Event.Step.Server), Text: step.Event.Step.Text, Omitted: step.Omitted,
 		})
 	}
@@ -27,7 +27,7 @@ func (s *search) report(complete bool) *results.CheckReport {
 	r.UncountedCalls = profile.UncountedCalls()
 	if profile.Locks != nil {
 		lock := profile.Locks[max(0, slices.IndexFunc(profile.Locks, func(l verdict.Lock) bool { return l.Released }))]
-		r.Lock = &results.ServiceLock{Key: lock.Pattern, DB: lock.DB, LeaseNS: int64(verdict.RoundLease(lock.Lease))}
+		r.Lock = &report.Lock{Key: lock.Pattern, DB: lock.DB, LeaseNS: int64(verdict.RoundLease(lock.Lease))}
 	}
 	for _, c := range s.checks {
 		if c.Schedules > 0 || c.Reason != "" {
@@ -36,8 +36,8 @@ func (s *search) report(complete bool) *results.CheckReport {
 		}
 	}
 	for _, name := range s.plan.Accept {
-		needed := slices.ContainsFunc(r.Findings, func(f results.Finding) bool { return f.Name == name }) ||
-			slices.ContainsFunc(r.Checks, func(c results.Check) bool { return c.Name == name && c.Accepted })
+		needed := slices.ContainsFunc(r.Findings, func(f report.Finding) bool { return f.Name == name }) ||
+			slices.ContainsFunc(r.Checks, func(c report.Check) bool { return c.Name == name && c.Accepted })
 		if complete && len(s.plan.Only) == 0 && !s.over() && !needed {
 			r.UnusedAccepts = append(r.UnusedAccepts, name)
 		}
@@ -46,12 +46,12 @@ func (s *search) report(complete bool) *results.CheckReport {
 }
 
 // serialRun returns the outcome of a new thing, and those of the two requests that follow.
-func (s *search) serialRun() []results.SerialOutcome {
-	outcomes := []results.SerialOutcome{{State: s.runner.Profile.Initial}}
-	for _, run := range s.runner.Pair {
+func (s *search) serialRun() []report.SerialOutcome {
+	outcomes := []report.SerialOutcome{{State: s.runner.Profile.Initial}}
+	for _, run := range s.serial.Pair {
 		sent, money := run.Log.Of(trace.Sent).Last(), run.Log.Money()
 		answer := run.Log.By(sent.Request).Of(trace.Answered).Last()
-		outcomes = append(outcomes, results.SerialOutcome{
+		outcomes = append(outcomes, report.SerialOutcome{
 			Request: strings.TrimPrefix(s.plan.Commands()[sent.Command].Flag, "--"), Done: answer.Done, Output: answer.Text,
 			State: run.State, Paid: money.Paid, Held: money.Held,
 		})
@@ -60,21 +60,21 @@ func (s *search) serialRun() []results.SerialOutcome {
 }
 
 // sumUp adds the results of its schedules to a check.
-func (s *search) sumUp(c results.Check, findings []results.Finding) results.Check {
+func (s *search) sumUp(c report.Check, findings []report.Finding) report.Check {
 	for _, r := range s.results {
 		if r.Fault != c.Name {
 			continue
 		}
 		switch r.Result {
-		case results.CheckFailed:
+		case report.Failed:
 			c.Failed++
-		case results.CheckInconclusive:
+		case report.Inconclusive:
 			if c.Inconclusive++; c.Reason == "" {
 				c.Reason, c.Timeline = r.Reason, s.runner.Profile.Timeline(r.Run)
 			}
 		}
 		for _, name := range findingNames(r) {
-			reported := slices.ContainsFunc(findings, func(f results.Finding) bool { return f.Name == name })
+			reported := slices.ContainsFunc(findings, func(f report.Finding) bool { return f.Name == name })
 			if reported && !slices.Contains(c.Findings, name) {
 				c.Findings = append(c.Findings, name)
 			}
@@ -84,21 +84,21 @@ func (s *search) sumUp(c results.Check, findings []results.Finding) results.Chec
 	c.Accepted = doubts && slices.Contains(s.plan.Accept, c.Name)
 	switch {
 	case c.Failed > 0:
-		c.Verdict = results.CheckFailed
+		c.Verdict = report.Failed
 	case doubts:
-		c.Verdict = results.CheckInconclusive
+		c.Verdict = report.Inconclusive
 	case c.Schedules == 0:
-		c.Verdict = results.CheckNotTested
+		c.Verdict = report.NotTested
 	case c.Findings != nil:
-		c.Verdict = results.CheckWarning
+		c.Verdict = report.Warning
 	default:
-		c.Verdict = results.CheckOK
+		c.Verdict = report.OK
 	}
 	return c
 }
 
 // findingNames returns the name of a result's harm, or those of the bugs that it has shown without harm.
-func findingNames(r schedule.Result) (names []string) {
+func findingNames(r plan.Result) (names []string) {
 	if r.Harm != "" {
 		return []string{r.Causes[0].Name + "/" + r.Harm}
 	}
@@ -109,11 +109,11 @@ func findingNames(r schedule.Result) (names []string) {
 }
 
 // findings groups the results by their names, with the failures first. A bug that a failure mentions gets no warning.
-func (s *search) findings() []results.Finding {
-	failures, warnings := []results.Finding{}, []results.Finding{}
+func (s *search) findings() []report.Finding {
+	failures, warnings := []report.Finding{}, []report.Finding{}
 	for _, r := range s.results {
 		for i, name := range findingNames(r) {
-			f := results.Finding{
+			f := report.Finding{
 				Name: name, Verdict: r.Result, Reason: r.Reason, Causes: r.Causes, Fault: r.Fault, Schedules: 1,
 				Timeline: s.runner.Profile.Timeline(r.Run), Accepted: slices.Contains(s.plan.Accept, name),
 			}
@@ -126,31 +126,33 @@ func (s *search) findings() []results.Finding {
 		}
 	}
 	for i, f := range failures { // a bug with a finding of its own only distracts from another cause
-		failures[i].Causes = slices.DeleteFunc(slices.Clone(f.Causes), func(c results.Cause) bool {
-			return c.Kind == results.CauseBug && c != f.Causes[0] &&
-				slices.ContainsFunc(failures, func(other results.Finding) bool { return cause(other.Name) == c.Name })
+		failures[i].Causes = slices.DeleteFunc(slices.Clone(f.Causes), func(c report.Cause) bool {
+			return c.Kind == report.CauseBug && c != f.Causes[0] &&
+				slices.ContainsFunc(failures, func(other report.Finding) bool { return cause(other.Name) == c.Name })
 		})
 	}
-	return append(failures, slices.DeleteFunc(warnings, func(w results.Finding) bool {
-		return slices.ContainsFunc(failures, func(f results.Finding) bool { return slices.Contains(f.Causes, w.Causes[0]) })
+	return append(failures, slices.DeleteFunc(warnings, func(w report.Finding) bool {
+		return slices.ContainsFunc(failures, func(f report.Finding) bool { return slices.Contains(f.Causes, w.Causes[0]) })
 	})...)
 }
 
-// changes groups the failures by their remedies.
-func (s *search) changes() []results.Change {
-	failures := slices.DeleteFunc(slices.Clone(s.results), func(r schedule.Result) bool { return r.Harm == "" })
-	accepted := func(r schedule.Result) bool { return slices.Contains(s.plan.Accept, findingNames(r)[0]) }
-	rank := func(r schedule.Result) int {
-		return slices.Index([]bool{!accepted(r) && schedule.NeedsNoFault(r.Fault), !accepted(r), true}, true)
-	}
-	slices.SortStableFunc(failures, func(a, b schedule.Result) int { return rank(a) - rank(b) })
+const unlessSwept = " If a sweeper finishes such work, shorten its delay and set --recovery above that."
 
-	changes, simplest := []results.Change{}, map[string]schedule.Result{}
+// changes groups the failures by their remedies.
+func (s *search) changes() []report.Change {
+	failures := slices.DeleteFunc(slices.Clone(s.results), func(r plan.Result) bool { return r.Harm == "" })
+	accepted := func(r plan.Result) bool { return slices.Contains(s.plan.Accept, findingNames(r)[0]) }
+	rank := func(r plan.Result) int {
+		return slices.Index([]bool{!accepted(r) && plan.NeedsNoFault(r.Fault), !accepted(r), true}, true)
+	}
+	slices.SortStableFunc(failures, func(a, b plan.Result) int { return rank(a) - rank(b) })
+
+	changes, simplest := []report.Change{}, map[string]plan.Result{}
 	for _, r := range failures {
-		i := slices.IndexFunc(changes, func(c results.Change) bool { return c.Name == r.Remedy.Name })
+		i := slices.IndexFunc(changes, func(c report.Change) bool { return c.Name == r.Remedy.Name })
 		if i < 0 {
 			i, simplest[r.Remedy.Name] = len(changes), r
-			changes = append(changes, results.Change{Name: r.Remedy.Name, Advice: r.Remedy.Advice, Accepted: accepted(r)})
+			changes = append(changes, report.Change{Name: r.Remedy.Name, Advice: r.Remedy.Advice, Accepted: accepted(r)})
 		}
 		c, first := &changes[i], simplest[r.Remedy.Name]
 		if r.Fault == first.Fault && accepted(r) == accepted(first) {
@@ -158,14 +160,17 @@ func (s *search) changes() []results.Change {
 				c.Harm, c.Timeline = r.Reason, timeline
 			}
 		}
+		if r.LeftUndone && !strings.HasSuffix(c.Advice, unlessSwept) {
+			c.Advice += unlessSwept
+		}
 		addOnce(&c.Findings, findingNames(r)[0])
-		if schedule.NeedsNoFault(r.Fault) {
+		if plan.NeedsNoFault(r.Fault) {
 			addOnce(&c.WithoutFault, r.Fault)
 		} else {
 			addOnce(&c.Faults, r.Fault)
 		}
 		for _, cause := range r.Causes {
-			if mistake, _, _ := strings.Cut(cause.Text, ". "); cause.Kind == results.CauseBug && cause.Name != c.Name {
+			if mistake, _, _ := strings.Cut(cause.Text, ". "); cause.Kind == report.CauseBug && cause.Name != c.Name {
 				addOnce(&c.Mistakes, mistake+".")
 			}
 		}
@@ -181,8 +186,8 @@ func addOnce(list *[]string, item string) {
 
 // merge adds a finding with one schedule to the others. Among schedules with the same fault, the shortest stands for
 // all. That of an earlier fault is simpler, even if it is longer.
-func merge(findings []results.Finding, f results.Finding) []results.Finding {
-	i := slices.IndexFunc(findings, func(other results.Finding) bool { return other.Name == f.Name })
+func merge(findings []report.Finding, f report.Finding) []report.Finding {
+	i := slices.IndexFunc(findings, func(other report.Finding) bool { return other.Name == f.Name })
 	if i < 0 {
 		return append(findings, f)
 	}
@@ -192,7 +197,7 @@ func merge(findings []results.Finding, f results.Finding) []results.Finding {
 	}
 	f.Schedules += known.Schedules
 	for _, c := range known.Causes {
-		if !slices.ContainsFunc(f.Causes, func(other results.Cause) bool { return other.Name == c.Name }) {
+		if !slices.ContainsFunc(f.Causes, func(other report.Cause) bool { return other.Name == c.Name }) {
 			f.Causes = append(slices.Clip(f.Causes), c)
 		}
 	}

@@ -9,12 +9,15 @@ import (
 	"strings"
 	"time"
 
-	"lockcost/bench/check/internal/schedule"
+	"lockcost/bench/check/internal/learn"
+	"lockcost/bench/check/internal/plan"
+	"lockcost/bench/check/internal/play"
 	"lockcost/bench/check/internal/service"
+	"lockcost/bench/check/internal/trial"
 	"lockcost/bench/check/internal/verdict"
+	"lockcost/bench/check/report"
 	"lockcost/bench/internal/experiment"
 	"lockcost/env"
-	"lockcost/results"
 )
 
 // Run starts the servers and the service, runs the search of a valid plan, and stops everything again. After
@@ -22,7 +25,7 @@ import (
 // one of the user's commands is an *OutputError.
 func Run(
 	ctx context.Context, plan Plan, servers env.Backend, progress func(experiment.Progress),
-) (_ *results.CheckReport, err error) {
+) (_ *report.Report, err error) {
 	progress(experiment.Progress{Step: "starting the servers"})
 	stack, err := servers.Start(ctx, plan.Spec())
 	if err != nil {
@@ -43,9 +46,9 @@ func Run(
 	if plan.Setup != "" {
 		progress(experiment.Progress{Step: "running the setup command"})
 	}
-	s := &search{plan: plan, runner: schedule.NewRunner(svc), progress: progress}
+	s := &search{plan: plan, runner: trial.NewRunner(svc), progress: progress}
 	if err = svc.SetUp(ctx); err == nil {
-		err = s.runner.Learn(ctx, func(stage string) { progress(experiment.Progress{Step: stage}) })
+		s.serial, err = learn.Service(ctx, s.runner, func(stage string) { progress(experiment.Progress{Step: stage}) })
 	}
 	var schema verdict.Schema
 	if err == nil { // only now, because the service may create its tables when it starts
@@ -57,7 +60,7 @@ func Run(
 	s.runner.Profile.SetSchema(schema)
 	s.directCalls = svc.DirectCalls()
 	if err = s.run(ctx); err == nil {
-		err = s.runner.Recheck(ctx, s.results)
+		err = play.Recheck(ctx, s.runner, s.results)
 	}
 	return s.report(err == nil), preferCause(ctx, svc.NameExits(err))
 }
@@ -73,20 +76,21 @@ func preferCause(ctx context.Context, err error) error {
 // search plays the schedules of one fault after another, and collects the results.
 type search struct {
 	plan     Plan
-	runner   *schedule.Runner
+	runner   *trial.Runner
 	progress func(experiment.Progress)
 
+	serial      learn.SerialRuns
 	directCalls []string // after the serial runs
 
 	deadline time.Time
-	results  []schedule.Result
-	checks   []*results.Check
+	results  []plan.Result
+	checks   []*report.Check
 }
 
 // task is a schedule that waits for its turn.
 type task struct {
-	fault    schedule.Fault
-	schedule schedule.Schedule
+	fault    play.Fault
+	schedule plan.Schedule
 }
 
 // run plays the likely schedules of each fault, and then the unlikely ones. Those that it does not get to stay counted
@@ -126,22 +130,29 @@ func (s *search) budget() time.Duration {
 	return cmp.Or(s.plan.Budget, 10*time.Minute+60*s.plan.Recovery+400*s.runner.Profile.Settle)
 }
 
-// judgeSerialRun compares the serial run of two requests with what the user expects of it.
+// judgeSerialRun compares the serial run of two requests with what the user expects of it, and shows the serial runs
+// that are a doubtful standard for the schedules.
 func (s *search) judgeSerialRun() {
+	for _, run := range s.serial.Suspect {
+		s.check(play.Faults()[0]).Schedules++
+		s.results = append(s.results, plan.Result{Fault: plan.FaultRepeat, Run: run, Verdict: verdict.Inconclusive(
+			"a request that is repeated after the other one takes effect again, and the state becomes " +
+				verdict.Show(run.State) + ". A late retry would do the same. If that is right, put repeat in --accept")})
+	}
 	if expected := strings.TrimSpace(s.plan.Expect); expected != "" {
-		run := s.runner.Pair[1]
-		s.check(schedule.Fault{Name: schedule.Expect, Summary: "two requests run one after the other"}).Schedules++
-		s.results = append(s.results, schedule.Result{
-			Fault: schedule.Expect, Run: run, Verdict: verdict.JudgeSerial(run, expected),
+		run := s.serial.Pair[1]
+		s.check(play.Fault{Name: plan.FaultExpect, Summary: "two requests run one after the other"}).Schedules++
+		s.results = append(s.results, plan.Result{
+			Fault: plan.FaultExpect, Run: run, Verdict: verdict.JudgeSerial(run, expected),
 		})
 	}
 }
 
 // faults returns the faults that the plan selects. A finding can come from any fault, so a replay takes them all, and
 // begins with the likeliest.
-func (s *search) faults() []schedule.Fault {
-	var first, others []schedule.Fault
-	for _, f := range schedule.Faults() {
+func (s *search) faults() []play.Fault {
+	var first, others []play.Fault
+	for _, f := range play.Faults() {
 		if len(s.plan.Only) == 0 || slices.ContainsFunc(s.plan.Only, func(name string) bool { return f.Shows(cause(name)) }) {
 			first = append(first, f)
 		} else if s.replays() != nil {
@@ -170,8 +181,8 @@ func (s *search) replays() (names []string) {
 // over reports whether further schedules would add nothing. If the outcome is wrong even without concurrency, they
 // would all fail for that reason, or be compared with that outcome.
 func (s *search) over() bool {
-	if slices.ContainsFunc(s.results, func(r schedule.Result) bool {
-		return r.Harm != "" && (r.Fault == schedule.Repeat || r.Fault == schedule.Expect)
+	if slices.ContainsFunc(s.results, func(r plan.Result) bool {
+		return r.Harm != "" && (r.Fault == plan.FaultRepeat || r.Fault == plan.FaultExpect)
 	}) {
 		return true
 	}
@@ -189,47 +200,47 @@ func (s *search) replayed() bool {
 	})
 }
 
-func (s *search) known() schedule.Known {
-	return schedule.Known{Description: s.plan.Service, Profile: &s.runner.Profile, Results: s.results}
+func (s *search) known() plan.Known {
+	return plan.Known{Description: s.plan.Service, Profile: &s.runner.Profile, Results: s.results}
 }
 
 // estimate returns how many schedules the faults have, as far as that is known.
-func (s *search) estimate(faults []schedule.Fault) (n int) {
+func (s *search) estimate(faults []play.Fault) (n int) {
 	for _, f := range faults {
-		if plan := f.Plan(s.known()); plan.Obstacle == "" {
-			n += len(plan.Schedules)
+		if p := f.Plan(s.known()); p.Obstacle == "" {
+			n += len(p.Schedules)
 		}
 	}
 	return n
 }
 
 // tasks plans the schedules of a fault, and adds them to its check.
-func (s *search) tasks(f schedule.Fault) (tasks []task) {
-	plan := f.Plan(s.known())
-	if plan.Schedules == nil && plan.Obstacle == "" {
+func (s *search) tasks(f play.Fault) (tasks []task) {
+	p := f.Plan(s.known())
+	if p.Schedules == nil && p.Obstacle == "" {
 		if f.Summary == "" || !slices.Contains(s.plan.Only, f.Name) {
 			return nil
 		}
-		plan.Obstacle = "it applies to no step of the request"
+		p.Obstacle = "it applies to no step of the request"
 	}
 	c := s.check(f)
-	c.Schedules += len(plan.Schedules)
-	if plan.Obstacle != "" {
-		c.Inconclusive, c.Reason = len(plan.Schedules), plan.Obstacle
+	c.Schedules += len(p.Schedules)
+	if p.Obstacle != "" {
+		c.Inconclusive, c.Reason = len(p.Schedules), p.Obstacle
 		return nil
 	}
-	c.NotReached += len(plan.Schedules)
-	for _, planned := range plan.Schedules {
+	c.NotReached += len(p.Schedules)
+	for _, planned := range p.Schedules {
 		tasks = append(tasks, task{f, planned})
 	}
 	return tasks
 }
 
-func (s *search) check(f schedule.Fault) *results.Check {
-	if i := slices.IndexFunc(s.checks, func(c *results.Check) bool { return c.Name == f.Name }); i >= 0 {
+func (s *search) check(f play.Fault) *report.Check {
+	if i := slices.IndexFunc(s.checks, func(c *report.Check) bool { return c.Name == f.Name }); i >= 0 {
 		return s.checks[i]
 	}
-	s.checks = append(s.checks, &results.Check{Name: f.Name, Summary: f.Summary})
+	s.checks = append(s.checks, &report.Check{Name: f.Name, Summary: f.Summary})
 	return s.checks[len(s.checks)-1]
 }
 
@@ -237,7 +248,7 @@ func (s *search) check(f schedule.Fault) *results.Check {
 func (s *search) play(ctx context.Context, tasks []task, later int) error {
 	for i, t := range tasks {
 		c := s.check(t.fault)
-		if s.over() || s.known().Superseded(t.fault, t.schedule) {
+		if s.over() || s.known().Superseded(t.fault.Name, t.schedule) {
 			c.Schedules, c.NotReached = c.Schedules-1, c.NotReached-1
 			continue
 		}
@@ -251,7 +262,7 @@ func (s *search) play(ctx context.Context, tasks []task, later int) error {
 			p.Remaining = min(each*time.Duration(left), time.Until(s.deadline))
 		}
 		s.progress(p)
-		result, err := s.runner.Play(ctx, t.fault, t.schedule)
+		result, err := play.Schedule(ctx, s.runner, t.fault, t.schedule)
 		if err != nil {
 			return fmt.Errorf("%s: %w", t.fault.Name, err)
 		}

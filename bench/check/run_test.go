@@ -13,13 +13,12 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"lockcost/bench/check/report"
 	"lockcost/bench/internal/experiment"
 	"lockcost/env"
 	"lockcost/env/envtest"
 	servers "lockcost/env/process"
 	"lockcost/env/process/processtest"
-	"lockcost/plots/text"
-	"lockcost/results"
 	"lockcost/workloads/lock/postgres"
 )
 
@@ -102,14 +101,14 @@ func (l ledger) Start(ctx context.Context, spec env.Spec) (*env.Stack, error) {
 	return servers.Backend{}.Start(ctx, spec)
 }
 
-func run(ctx context.Context, t *testing.T, p Plan, progress func(experiment.Progress)) (*results.CheckReport, error) {
+func run(ctx context.Context, t *testing.T, p Plan, progress func(experiment.Progress)) (*report.Report, error) {
 	t.Helper()
 	if err := p.Validate(); err != nil {
 		t.Fatal(err)
 	}
-	report, err := Run(ctx, p, ledger{p.Start + p.Setup}, progress)
+	result, err := Run(ctx, p, ledger{p.Start + p.Setup}, progress)
 	processtest.SkipIfMissing(t, err)
-	return report, err
+	return result, err
 }
 
 func silent(experiment.Progress) {}
@@ -118,45 +117,45 @@ var checksum = regexp.MustCompile(`-[0-9a-f]{4}$`)
 
 // expect runs a plan, and compares its findings with their causes. A check that has a doubt counts as a finding, with
 // a question mark after its name. So an empty want means that every schedule was ok.
-func expect(t *testing.T, p Plan, want ...string) *results.CheckReport {
+func expect(t *testing.T, p Plan, want ...string) *report.Report {
 	t.Helper()
-	report, err := run(t.Context(), t, p, silent)
+	result, err := run(t.Context(), t, p, silent)
 	if err != nil {
 		t.Fatalf("%v: %#v", err, err)
 	}
 	var got []string
-	for _, f := range report.Findings {
+	for _, f := range result.Findings {
 		line := checksum.ReplaceAllString(f.Name, "")
 		for _, cause := range f.Causes[1:] {
 			line += " " + cause.Name
 		}
 		got = append(got, line)
 	}
-	for _, name := range report.Doubts() {
+	for _, name := range result.Doubts() {
 		got = append(got, name+"?")
 	}
 	schedules := 0
-	for _, c := range report.Checks {
+	for _, c := range result.Checks {
 		schedules += c.Schedules
 	}
 	if diff := cmp.Diff(want, got); diff != "" || schedules == 0 {
 		var output strings.Builder
-		_ = text.WriteCheck(&output, report, true)
+		_ = report.WriteText(&output, result, true)
 		t.Errorf("-want +got:\n%s\n%s", diff, &output)
 	}
-	return report
+	return result
 }
 
 // A lock alone is not enough, and the causes say that it is not the lock's fault.
 func TestRun_CorrectLock(t *testing.T) {
 	t.Parallel()
-	report := expect(t, shop(t, "caches", "race", "lock-lost", "planned-failover", "crash-disconnected"),
+	result := expect(t, shop(t, "caches", "race", "lock-lost", "planned-failover", "crash-disconnected"),
 		"lock-lost/charged-twice no-key", "lost-in-failover/charged-twice no-key")
-	want := &results.ServiceLock{Key: "lock:*", DB: 2, LeaseNS: int64(20 * time.Second)}
-	if diff := cmp.Diff(want, report.Lock); diff != "" {
+	want := &report.Lock{Key: "lock:*", DB: 2, LeaseNS: int64(20 * time.Second)}
+	if diff := cmp.Diff(want, result.Lock); diff != "" {
 		t.Errorf("lock (-want +got):\n%s", diff)
 	}
-	if n := report.Findings[1].Schedules; n != 2 {
+	if n := result.Findings[1].Schedules; n != 2 {
 		t.Errorf("%d failovers have lost the lock, want both", n)
 	}
 }
@@ -188,6 +187,7 @@ func TestRun_Bugs(t *testing.T) {
 		// Leases.
 		{"lists conditional", "lock-lost", "lock-lost/charged-twice no-key"},
 		{"key", "lock-lost", "lock-lost/done-twice no-conditional-write"},
+		{"no-provider query-timeout", "lock-lost", "lock-lost/done-twice no-conditional-write"},
 		{"plain-delete", "lock-lost", "lock-lost/charged-twice no-key release-without-owner-check"},
 		{"short-lease", "slow-step", "lease-ended/charged-twice no-key"},
 		{"short-lease extends", "slow-step", "lease-ended/charged-twice no-key"},
@@ -273,9 +273,9 @@ func TestRun_Bugs(t *testing.T) {
 func TestRun_LongRequest(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
-	report := expect(t, shop(t, "get-then-set loads-relations", "race"), "lock-not-atomic/charged-twice no-key")
+	result := expect(t, shop(t, "get-then-set loads-relations", "race"), "lock-not-atomic/charged-twice no-key")
 	// Without the reduction, the race between GET and SET alone would add a schedule for nearly every step.
-	if steps, races := len(report.Steps), report.Checks[0].Schedules; races > 2*steps-5 {
+	if steps, races := len(result.Steps), result.Checks[0].Schedules; races > 2*steps-5 {
 		t.Errorf("got %d races for %d steps, want none for most of the reads in the second round", races, steps)
 	}
 }
@@ -288,7 +288,7 @@ func TestRun_CorrectServices(t *testing.T) {
 		"no-lock conditional intent authorizes refuses-paid",
 		"no-lock conditional intent browser only-webhook",
 		"no-lock no-provider row-lock",
-		"no-lock no-provider advisory-lock postgres",
+		"no-lock no-provider advisory-lock conditional postgres",
 		"no-lock no-provider unique",
 		"no-lock no-provider no-paid-check repeatable",
 	} {
@@ -321,7 +321,7 @@ func TestRun_AnotherRedis(t *testing.T) {
 	p := shop(t, "", "race", "planned-failover", "crash-disconnected")
 	p.Start = "LOCKCOST_REDIS=" + processtest.Start(t, env.Spec{}).Redis.Primary + " " + p.Start
 	for _, c := range expect(t, p, "race?").Checks[1:] {
-		if c.Verdict != results.CheckNotTested || !strings.Contains(c.Reason, "nothing to lockcost's Redis") {
+		if c.Verdict != report.NotTested || !strings.Contains(c.Reason, "nothing to lockcost's Redis") {
 			t.Errorf("got %+v, want it not tested", c)
 		}
 	}
@@ -332,11 +332,11 @@ func TestRun_Budget(t *testing.T) {
 	t.Parallel()
 	p := shop(t, "")
 	p.Budget = time.Millisecond
-	report, err := run(t.Context(), t, p, silent)
+	result, err := run(t.Context(), t, p, silent)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if race := report.Checks[1]; race.Verdict != results.CheckInconclusive || race.NotReached != len(report.Steps) {
-		t.Errorf("got %+v, want a schedule for each of the %d steps, and none reached", race, len(report.Steps))
+	if race := result.Checks[1]; race.Verdict != report.Inconclusive || race.NotReached != len(result.Steps) {
+		t.Errorf("got %+v, want a schedule for each of the %d steps, and none reached", race, len(result.Steps))
 	}
 }

@@ -151,7 +151,7 @@ func pathTable(rows [][]string, groups []rowGroup) []string {
 		rows = append(rows, g.rows...)
 	}
 	// The longest names get lines of their own until the table fits.
-	for length := width; length > 0 && !fitsTerminal(rows); length-- {
+	for length := Width; length > 0 && !fitsTerminal(rows); length-- {
 		for i, row := range rows {
 			if len(row[0]) >= length {
 				above[i] = append(above[i], "  "+row[0])

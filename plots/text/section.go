@@ -1,4 +1,4 @@
-// Package text formats records as terminal summaries, detailed tables, Markdown and JUnit XML.
+// Package text formats records as terminal summaries, detailed tables and Markdown.
 package text
 
 import (
@@ -153,12 +153,12 @@ func Columns(rows [][]string) []string {
 	return lines
 }
 
-// width is the maximum line length, in columns.
-const width = 100
+// Width is the maximum line length, in columns.
+const Width = 100
 
-// fitsTerminal reports whether no line of a table is wider than width.
+// fitsTerminal reports whether no line of a table is wider than Width.
 func fitsTerminal(rows [][]string) bool {
-	return !slices.ContainsFunc(Columns(rows), func(line string) bool { return utf8.RuneCountInString(line) > width })
+	return !slices.ContainsFunc(Columns(rows), func(line string) bool { return utf8.RuneCountInString(line) > Width })
 }
 
 // Wrap breaks text at spaces, but not between a number and its unit. The first line
@@ -168,7 +168,7 @@ func Wrap(first, rest, text string) []string {
 	line := first
 	for i, word := range words(text) {
 		switch {
-		case i > 0 && utf8.RuneCountInString(line+" "+word) > width:
+		case i > 0 && utf8.RuneCountInString(line+" "+word) > Width:
 			lines = append(lines, line)
 			line = rest + word
 		case i > 0:

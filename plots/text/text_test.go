@@ -47,8 +47,8 @@ func TestWrite_ReferenceWidth(t *testing.T) {
 			t.Fatal(err)
 		}
 		for line := range strings.Lines(out.String()) {
-			if n := utf8.RuneCountInString(strings.TrimSuffix(line, "\n")); n > width || strings.HasSuffix(line, " \n") {
-				t.Errorf("%s: got %d columns, want at most %d and no trailing space: %q", name, n, width, line)
+			if n := utf8.RuneCountInString(strings.TrimSuffix(line, "\n")); n > Width || strings.HasSuffix(line, " \n") {
+				t.Errorf("%s: got %d columns, want at most %d and no trailing space: %q", name, n, Width, line)
 			}
 		}
 	}

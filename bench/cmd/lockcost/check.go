@@ -13,9 +13,8 @@ import (
 	"github.com/spf13/pflag"
 
 	"lockcost/bench/check"
+	"lockcost/bench/check/report"
 	"lockcost/env"
-	"lockcost/plots/text"
-	"lockcost/results"
 	"lockcost/results/units"
 )
 
@@ -112,37 +111,37 @@ func (f *checkFlags) run(c *cobra.Command, _ []string) (err error) {
 	}
 	f.processes.Tools = f.plan.Tools()
 	progress := newProgress(c.ErrOrStderr(), f.quiet)
-	report, runErr := check.Run(c.Context(), f.plan, f.backend(progress.show), progress.show)
+	result, runErr := check.Run(c.Context(), f.plan, f.backend(progress.show), progress.show)
 	progress.close()
-	begun := report != nil
+	begun := result != nil
 	if !begun {
-		report = &results.CheckReport{}
+		result = &report.Report{}
 	}
 	if f.format == "markdown" {
-		err = text.WriteCheckMarkdown(c.OutOrStdout(), report, runErr)
+		err = report.WriteMarkdown(c.OutOrStdout(), result, runErr)
 	} else if begun {
-		err = f.print(c, report, func(w io.Writer) error { return text.WriteCheck(w, report, f.details) })
+		err = f.print(c, result, func(w io.Writer) error { return report.WriteText(w, result, f.details) })
 	}
 	if junit != nil {
-		err = errors.Join(err, text.WriteJUnit(junit, report, runErr), junit.Close())
+		err = errors.Join(err, report.WriteJUnit(junit, result, runErr), junit.Close())
 	}
 	if failed, ok := errors.AsType[*check.OutputError](runErr); ok && failed.Usage {
 		return usage(runErr)
 	} else if ok && failed.Output != "" {
 		fmt.Fprintln(c.ErrOrStderr(), failed.Output)
 	}
-	return checkOutcome(report, errors.Join(runErr, err))
+	return checkOutcome(result, errors.Join(runErr, err))
 }
 
 // checkOutcome returns the error that decides the exit status. A failure takes precedence over any other error.
-func checkOutcome(report *results.CheckReport, err error) error {
-	if names := report.Failures(); names != nil {
+func checkOutcome(result *report.Report, err error) error {
+	if names := result.Failures(); names != nil {
 		return violation("failed with "+units.Count(len(names), "finding"), err)
 	}
-	if names := report.Doubts(); names != nil && err == nil {
+	if names := result.Doubts(); names != nil && err == nil {
 		return inconclusive("inconclusive: " + strings.Join(names, ", "))
 	}
-	if err == nil && !slices.ContainsFunc(report.Checks, func(c results.Check) bool { return c.Schedules > 0 }) {
+	if err == nil && !slices.ContainsFunc(result.Checks, func(c report.Check) bool { return c.Schedules > 0 }) {
 		return inconclusive("inconclusive: no fault in --only applies to this service")
 	}
 	return err

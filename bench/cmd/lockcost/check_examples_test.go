@@ -10,11 +10,10 @@ import (
 	"strings"
 	"testing"
 
+	"lockcost/bench/check/report"
 	"lockcost/env/envtest"
 	"lockcost/env/process/processtest"
 	"lockcost/env/programs"
-	"lockcost/plots/text"
-	"lockcost/results"
 )
 
 const examplesDir = "../../check/examples"
@@ -36,10 +35,10 @@ func TestCheck_Examples(t *testing.T) {
 	t.Run("spring fixed", func(t *testing.T) {
 		envtest.Weekly(t)
 		t.Parallel()
-		report := checkExample(t, springExample(t), "1", paymentFaults+",race,planned-failover,crash-disconnected")
-		waits := func(s results.ServiceStep) bool { return strings.HasPrefix(s.Text, "WAIT 1") }
-		if !slices.ContainsFunc(report.Steps, waits) {
-			t.Errorf("Redisson sends no WAIT through the proxies: %+v", report.Steps)
+		result := checkExample(t, springExample(t), "1", paymentFaults+",race,planned-failover,crash-disconnected")
+		waits := func(s report.Step) bool { return strings.HasPrefix(s.Text, "WAIT 1") }
+		if !slices.ContainsFunc(result.Steps, waits) {
+			t.Errorf("Redisson sends no WAIT through the proxies: %+v", result.Steps)
 		}
 	})
 	t.Run("spring buggy", func(t *testing.T) {
@@ -82,7 +81,7 @@ func builtExample(t *testing.T, name, product string) string {
 
 // checkExample tries the faults in only, or all if it is empty, and compares the names of the findings. It starts a
 // process, because parallel tests cannot set FIXED in their own environment.
-func checkExample(t *testing.T, config, fixed, only string, want ...string) (report results.CheckReport) {
+func checkExample(t *testing.T, config, fixed, only string, want ...string) (result report.Report) {
 	t.Helper()
 	cmd := exec.Command("lockcost", "check", "--config", config, "--format", "json", "--quiet", "--budget", "30m")
 	if only != "" {
@@ -91,11 +90,11 @@ func checkExample(t *testing.T, config, fixed, only string, want ...string) (rep
 	var output bytes.Buffer
 	cmd.Env, cmd.Stderr = append(os.Environ(), "FIXED="+fixed), &output
 	stdout, runErr := cmd.Output()
-	if err := json.Unmarshal(stdout, &report); err != nil {
+	if err := json.Unmarshal(stdout, &result); err != nil {
 		t.Fatalf("got no report (%v): %v\n%s", err, runErr, &output)
 	}
 	var got []string
-	for _, f := range report.Findings {
+	for _, f := range result.Findings {
 		got = append(got, f.Name)
 	}
 	wantStatus := exitViolation
@@ -103,10 +102,10 @@ func checkExample(t *testing.T, config, fixed, only string, want ...string) (rep
 		wantStatus = exitOK
 	}
 	// If the lock were not found, the fixed versions would pass too.
-	status, foundLock := cmd.ProcessState.ExitCode(), report.Lock != nil && report.Lock.LeaseNS == 5e9
+	status, foundLock := cmd.ProcessState.ExitCode(), result.Lock != nil && result.Lock.LeaseNS == 5e9
 	if status != wantStatus || !slices.Equal(got, want) || !foundLock {
-		_ = text.WriteCheck(&output, &report, true)
+		_ = report.WriteText(&output, &result, true)
 		t.Errorf("got status %d, want %d, a lease of 5 s, and the findings %q:\n%s", status, wantStatus, want, &output)
 	}
-	return report
+	return result
 }

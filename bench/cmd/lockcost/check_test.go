@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"lockcost/results"
+	"lockcost/bench/check/report"
 )
 
 // The commands run next to --config, and the variables that name the user's own servers have no effect.
@@ -53,44 +53,44 @@ only: reply-lost/charged-twice
 	}
 	must(os.Stat("logs/B.log"))(t)
 
-	var report results.CheckReport
+	var result report.Report
 	stdout = check(exitOK, "<skipped ", "--accept", "reply-lost/charged-twice", "--format", "json")
-	err := json.Unmarshal([]byte(stdout), &report)
-	if err != nil || len(report.Findings) != 1 || !report.Findings[0].Accepted {
-		t.Errorf("got %+v and %v, want one accepted finding", report, err)
+	err := json.Unmarshal([]byte(stdout), &result)
+	if err != nil || len(result.Findings) != 1 || !result.Findings[0].Accepted {
+		t.Errorf("got %+v and %v, want one accepted finding", result, err)
 	}
 
 	check(exitFailed, "--create must print only the ID", "--create", `echo '{"id":7}'`, "--timeout", "1s")
 }
 
 func TestCheckOutcome(t *testing.T) {
-	failure, unclear := results.Finding{Verdict: results.CheckFailed}, results.Check{Inconclusive: 1}
+	failure, unclear := report.Finding{Verdict: report.Failed}, report.Check{Inconclusive: 1}
 	aborted := errors.New("aborted")
 	for _, test := range []struct {
-		check   results.Check
-		finding results.Finding
+		check   report.Check
+		finding report.Finding
 		err     error
 		want    int
 	}{
-		{results.Check{Schedules: 1}, results.Finding{Verdict: results.CheckWarning}, nil, exitOK},
-		{results.Check{Verdict: results.CheckNotTested}, results.Finding{}, nil, exitInconclusive},
-		{results.Check{Schedules: 1, Inconclusive: 1, Accepted: true}, results.Finding{}, nil, exitOK},
-		{unclear, results.Finding{}, nil, exitInconclusive},
-		{results.Check{NotReached: 1}, results.Finding{}, nil, exitInconclusive},
-		{unclear, results.Finding{Verdict: results.CheckFailed, Accepted: true}, nil, exitInconclusive},
-		{unclear, results.Finding{}, aborted, exitFailed},
+		{report.Check{Schedules: 1}, report.Finding{Verdict: report.Warning}, nil, exitOK},
+		{report.Check{Verdict: report.NotTested}, report.Finding{}, nil, exitInconclusive},
+		{report.Check{Schedules: 1, Inconclusive: 1, Accepted: true}, report.Finding{}, nil, exitOK},
+		{unclear, report.Finding{}, nil, exitInconclusive},
+		{report.Check{NotReached: 1}, report.Finding{}, nil, exitInconclusive},
+		{unclear, report.Finding{Verdict: report.Failed, Accepted: true}, nil, exitInconclusive},
+		{unclear, report.Finding{}, aborted, exitFailed},
 		{unclear, failure, aborted, exitViolation},
 	} {
-		report := &results.CheckReport{Checks: []results.Check{test.check}, Findings: []results.Finding{test.finding}}
+		result := &report.Report{Checks: []report.Check{test.check}, Findings: []report.Finding{test.finding}}
 		got := exitOK
-		err := checkOutcome(report, test.err)
+		err := checkOutcome(result, test.err)
 		if status, ok := errors.AsType[*statusError](err); ok {
 			got = status.status
 		} else if err != nil {
 			got = exitFailed
 		}
 		if got != test.want {
-			t.Errorf("%+v and %v: got status %d", report, test.err, got)
+			t.Errorf("%+v and %v: got status %d", result, test.err, got)
 		}
 	}
 }

@@ -22,6 +22,8 @@ type Call struct {
 	Money   Money // what the call has moved
 	Changed bool  // it has created or changed something
 	Stubbed bool  // a stub has answered it, so that no Fault applies
+	// EarlierThing reports that the call has moved the money of an earlier thing; see Gateway.LateCalls.
+	EarlierThing bool
 	// ServerError reports that the reply had status 500, whatever the outcome was.
 	ServerError bool
 	// Problem says why the reply is not that of a real provider, such as "the stub at … does not answer". It is "" if

@@ -180,6 +180,21 @@ func unmodeled(r *Request, detail string) *Reply {
 	return reply
 }
 
+// BeginThing announces that the next objects are created for a new thing, whose number is from 1. The events so far
+// will never be sent.
+func (g *Gateway) BeginThing(number int) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.stripe.thing, g.stripe.events = number, nil
+}
+
+// LateCalls returns the calls that have moved the money of a thing after the next thing was begun.
+func (g *Gateway) LateCalls(thing int) []Call {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return slices.Clone(g.stripe.late[thing])
+}
+
 // FinishCalls ends the calls that had the fault Unfinished, so that their keys repeat their replies.
 func (g *Gateway) FinishCalls() {
 	g.mu.Lock()

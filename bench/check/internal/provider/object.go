@@ -17,7 +17,7 @@ func (s *stripe) add(k *kind, id string) object {
 	id = cmp.Or(id, newID(k.prefix))
 	o := object{"id": id, "object": k.name, "created": time.Now().Unix(), "metadata": object{}}
 	o.set(k.fields.withNulls(k.nulls))
-	s.objects[id], s.created = o, append(s.created, o)
+	s.objects[id], s.things[id], s.created = o, s.subject, append(s.created, o)
 	return o
 }
 
@@ -27,6 +27,9 @@ func (s *stripe) find(k *kind, id string) object {
 	case o == nil && k.seeded && id != "":
 		return s.add(k, id)
 	case o["object"] == k.name:
+		if k == kindIntent || k == kindCharge {
+			s.subject = cmp.Or(s.things[id], s.thing)
+		}
 		return o
 	}
 	return nil

@@ -14,15 +14,24 @@ type stripe struct {
 	objects map[string]object // by ID
 	created []object          // the same objects, in order of creation
 	indexed int               // how many of those a search can find
-	events  []*event          // since the last Gateway.DropEvents
+	events  []*event          // since the last Gateway.BeginThing
 	version string            // of the API; Stripe's libraries refuse a webhook with another
 	moved   Money             // by the current call
 	// intentOptions holds, by the ID of each Checkout Session, the fields for its payment intent.
 	intentOptions map[string]object
+
+	// Money belongs to the thing for which its object was created. What exists before the first thing is shared.
+	thing   int            // the latest
+	subject int            // the thing that the current call is about
+	things  map[string]int // by the ID of each object
+	late    map[int][]Call // by thing, the calls that have moved its money after the next thing was created
 }
 
 func newStripe() stripe {
-	return stripe{objects: map[string]object{}, version: defaultVersion, intentOptions: map[string]object{}}
+	return stripe{
+		objects: map[string]object{}, version: defaultVersion, intentOptions: map[string]object{},
+		things: map[string]int{}, late: map[int][]Call{},
+	}
 }
 
 // handler answers a call to one endpoint.
@@ -98,9 +107,13 @@ func route(r *Request) handler {
 }
 
 func (s *stripe) serve(handle handler, r *Request) *Reply {
-	s.version, s.moved = cmp.Or(r.Header.Get("Stripe-Version"), s.version), Money{}
+	s.version, s.moved, s.subject = cmp.Or(r.Header.Get("Stripe-Version"), s.version), Money{}, s.thing
 	reply := handle(s, r)
 	reply.Money, reply.Changed = s.moved, r.Writes() && reply.status == http.StatusOK
+	if s.subject != s.thing && s.moved != (Money{}) {
+		s.late[s.subject] = append(s.late[s.subject], reply.Call)
+		reply.Call = Call{EarlierThing: true}
+	}
 	return reply
 }
 

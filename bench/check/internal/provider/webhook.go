@@ -51,13 +51,6 @@ const (
 	Backward          // all, the newest first
 )
 
-// DropEvents forgets all events so far, so that they are never sent.
-func (g *Gateway) DropEvents() {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	g.stripe.events = nil
-}
-
 // Events returns the types of the events that a delivery would send now.
 func (g *Gateway) Events(d Delivery) (types []string) {
 	for _, e := range g.selectEvents(d) {

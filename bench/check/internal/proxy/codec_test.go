@@ -28,6 +28,14 @@ func TestStatements_Kinds(t *testing.T) {
 		"WITH b AS (DELETE FROM a) SELECT 1":       trace.Write,
 		"BEGIN; INSERT INTO a VALUES (1)":          trace.Write,
 		"BEGIN; INSERT INTO a VALUES (1); COMMIT;": trace.Commit,
+
+		"BEGIN ISOLATION LEVEL SERIALIZABLE":                 0,
+		"SET statement_timeout = 5":                          0,
+		"SET @x = GET_LOCK('a', 5)":                          trace.Query,
+		"DO GET_LOCK('a', 5)":                                trace.Query,
+		"SET STATEMENT sort_buffer_size=5 FOR DELETE FROM a": trace.Write,
+		"BEGIN NOT ATOMIC DELETE FROM a; END":                trace.Write,
+		"/*!50000 DELETE FROM a */":                          trace.Write,
 	} {
 		var got trace.Kind
 		if step := (&statements{dialect: sqllexer.DBMSPostgres}).step(sql); step != nil {
@@ -144,5 +152,21 @@ func TestRedisStep_Scripts(t *testing.T) {
 		operation("EVALSHA", hash, "bob")
 	if enqueue != operation("EVALSHA", hash, "enqueue") || enqueue == alice || alice != bob {
 		t.Errorf("got %q, %q and %q, want only the last two to be equal", enqueue, alice, bob)
+	}
+}
+
+func TestParameters(t *testing.T) {
+	// A BIGINT, a NULL and a string. The second execution does not repeat their types.
+	const header, types = "\x17\x01\x00\x00\x00\x00\x01\x00\x00\x00\x02", "\x08\x00\x06\x00\xfe\x00"
+	const values = "\x01\x01\x00\x00\x00\x00\x00\x00\x02ab"
+	statement := mysqlStatement{count: 3}
+	for i, got := range [][]string{
+		statement.parameters([]byte(header + "\x01" + types + values)),
+		statement.parameters([]byte(header + "\x00" + values)),
+		postgresParameters(pgproto3.Bind{ParameterFormatCodes: []int16{1, 0}, Parameters: [][]byte{{1, 1}, {'a', 'b'}}})[1:],
+	} {
+		if strings.Join(got, " ") != "257 ab" {
+			t.Errorf("%d: got %q, want 257 and ab", i, got)
+		}
 	}
 }

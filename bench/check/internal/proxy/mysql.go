@@ -57,12 +57,12 @@ type mysqlCodec struct {
 	continued          bool   // the reply has had an OK packet, and the result of another statement follows
 	uploading          bool   // the client is sending a file for LOAD DATA LOCAL
 	preparing          string // the statement whose ID is awaited
-	prepared           map[uint32]string
+	prepared           map[uint32]*mysqlStatement
 	inTransaction      bool
 }
 
 func newMySQLCodec() codec {
-	return &mysqlCodec{statements: statements{dialect: sqllexer.DBMSMySQL}, prepared: map[uint32]string{}}
+	return &mysqlCodec{statements: statements{dialect: sqllexer.DBMSMySQL}, prepared: map[uint32]*mysqlStatement{}}
 }
 
 func (c *mysqlCodec) readRequest(r *bufio.Reader) ([]byte, error) { return c.readReply(r) }
@@ -98,7 +98,9 @@ func (c *mysqlCodec) request(packet []byte) (request, error) {
 	case command == comStmtPrepare:
 		c.preparing = string(body)
 	case (command == comStmtExecute || command == comStmtBulkExecute) && len(body) >= 4:
-		r.step = c.step(c.prepared[binary.LittleEndian.Uint32(body)])
+		if statement := c.prepared[binary.LittleEndian.Uint32(body)]; statement != nil {
+			r.step = c.step(statement.sql, statement.parameters(payload)...)
+		}
 	}
 	r.awaited, c.awaited = true, true
 	return r, nil
@@ -134,8 +136,9 @@ func (c *mysqlCodec) reply(packet []byte) ([]byte, *trace.Reply) {
 	case payload[0] == fileRequest:
 		c.uploading = true
 	case payload[0] != okPacket: // a result set
-	case c.preparing != "" && len(body) >= 4:
-		c.prepared[binary.LittleEndian.Uint32(body)], c.prepared[lastPrepared] = c.preparing, c.preparing
+	case c.preparing != "" && len(body) >= 8: // the ID, and the numbers of columns and of parameters
+		statement := &mysqlStatement{sql: c.preparing, count: int(binary.LittleEndian.Uint16(body[6:]))}
+		c.prepared[binary.LittleEndian.Uint32(body)], c.prepared[lastPrepared] = statement, statement
 	case len(body) > 0:
 		reply.Empty = body[0] == 0 && !c.continued
 		if status := skipInteger(skipInteger(body)); len(status) > 0 { // after the affected rows and the last ID

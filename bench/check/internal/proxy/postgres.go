@@ -29,6 +29,7 @@ type postgresCodec struct {
 
 	batch    []byte   // the messages since the last Sync or Flush
 	executed []string // the statements that they execute
+	bound    []string // the parameters of those
 
 	awaited       *trace.Reply // collects the reply; nil if none is awaited
 	flushed       bool         // the request has ended with Flush, so no ReadyForQuery follows
@@ -90,9 +91,9 @@ func (c *postgresCodec) request(message []byte) (request, error) {
 	c.flushed = kind == 'H'
 	if r.awaited = strings.IndexByte("QSc", kind) >= 0 || c.flushed && c.executed != nil && !c.skipping; r.awaited {
 		c.last, c.simple = strings.Join(c.executed, "; "), kind == 'Q'
-		r.step, c.awaited, c.changed = c.step(c.last), new(trace.Reply), false
+		r.step, c.awaited, c.changed = c.step(c.last, c.bound...), new(trace.Reply), false
 	}
-	c.batch, c.executed = nil, nil
+	c.batch, c.executed, c.bound = nil, nil, nil
 	return r, nil
 }
 
@@ -120,6 +121,7 @@ func (c *postgresCodec) note(kind byte, body []byte) (err error) {
 		var m pgproto3.Bind
 		err = m.Decode(body)
 		c.portals[m.DestinationPortal] = c.prepared[m.PreparedStatement]
+		c.bound = append(c.bound, postgresParameters(m)...)
 	case 'E':
 		var m pgproto3.Execute
 		err = m.Decode(body)

@@ -84,14 +84,14 @@ type Proxy struct {
 
 	mu       sync.Mutex
 	upstream string
-	clients  map[net.Conn]bool
+	clients  map[int64]net.Conn // by trace.Step.Connection
 }
 
 func (p *Proxy) start() (_ *Proxy, err error) {
 	if p.listener, err = net.Listen("tcp4", "127.0.0.1:0"); err != nil {
 		return nil, err
 	}
-	p.clients = map[net.Conn]bool{}
+	p.clients = map[int64]net.Conn{}
 	go func() {
 		for {
 			client, err := p.listener.Accept()
@@ -119,9 +119,17 @@ func (p *Proxy) Redirect(upstream string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.upstream = upstream
-	for client := range p.clients {
+	for _, client := range p.clients {
 		_ = client.Close()
 	}
+}
+
+// Disconnect closes the connection of a step, and reports whether that was open at this proxy.
+func (p *Proxy) Disconnect(step trace.Step) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	client := p.clients[step.Connection]
+	return client != nil && client.Close() == nil
 }
 
 // Close stops the proxy and closes its connections.
@@ -132,8 +140,8 @@ func (p *Proxy) Close() {
 
 func (p *Proxy) serve(client net.Conn) {
 	p.mu.Lock()
-	p.clients[client] = true
 	s := &session{proxy: p, codec: p.newCodec(), client: client, upstream: p.upstream, id: sessions.Add(1)}
+	p.clients[s.id] = client
 	p.mu.Unlock()
 	if p.interceptor.Accept(p.server) {
 		p.check(s.run())
@@ -141,7 +149,7 @@ func (p *Proxy) serve(client net.Conn) {
 	_ = client.Close()
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	delete(p.clients, client)
+	delete(p.clients, s.id)
 }
 
 // check reports a protocol error. All other errors only mean that a connection has ended.

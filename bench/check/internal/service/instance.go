@@ -129,6 +129,11 @@ func (in *Instance) killProcesses() {
 // Connected reports whether the instance has connected to a server since it was started.
 func (in *Instance) Connected() bool { return in.connected.Load() }
 
+// Disconnect closes the connection on which the instance has sent a step, and reports whether that was open.
+func (in *Instance) Disconnect(step trace.Step) bool {
+	return slices.ContainsFunc(in.network.proxies, func(p *proxy.Proxy) bool { return p.Disconnect(step) })
+}
+
 // Disconnected reports whether the instance has no connection to Redis or the database.
 func (in *Instance) Disconnected() bool {
 	return !slices.ContainsFunc(in.network.proxies, func(p *proxy.Proxy) bool { return p.Connections() > 0 })

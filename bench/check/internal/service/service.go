@@ -204,7 +204,7 @@ var (
 // number in $ID. That is the ID if the command uses it, or prints nothing.
 func (s *Service) CreateThing(ctx context.Context, in *Instance) (id string, err error) {
 	s.things++
-	s.Gateway.DropEvents()
+	s.Gateway.BeginThing(s.things)
 	number := strconv.Itoa(s.things)
 	id, err = s.run(ctx, in, "--create", failingPipelines(s.Create), number)
 	switch {
@@ -216,6 +216,9 @@ func (s *Service) CreateThing(ctx context.Context, in *Instance) (id string, err
 	}
 	return id, nil
 }
+
+// Thing returns the number of the latest thing, from 1.
+func (s *Service) Thing() int { return s.things }
 
 // ReadState returns what the user's state command prints, or "" if there is none.
 func (s *Service) ReadState(ctx context.Context, in *Instance, id string) (string, error) {

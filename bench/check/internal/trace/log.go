@@ -7,35 +7,6 @@ import (
 	"lockcost/bench/check/internal/provider"
 )
 
-// EventKind is the kind of an Event.
-type EventKind int
-
-// The kinds of events.
-const (
-	Sent        EventKind = iota + 1 // a request was sent to Instance
-	FollowedUp                       // Instance was sent webhooks, or runs the reconciling command
-	Answered                         // the command of either has ended
-	Executed                         // a step has reached its server
-	Blocked                          // a step was kept from its server
-	Expired                          // the lease of Key has run out in real time
-	Lost                             // lockcost has deleted Key while its holder was running
-	FailedOver                       // Key is missing on the new primary
-	LeaseEnded                       // lockcost has deleted Key, instead of waiting for it to expire
-	LeftOver                         // the lock Key exists, although no request is running
-	KeptAlive                        // and its lease is still being renewed
-	LockedOut                        // a request waits for Key, which will never expire
-	Killed                           // Instance was killed
-	HungUp                           // the command of the first request was killed
-	Held                             // a step of Request, or its reply, is held from here
-	Resumed                          // to here
-	Slow                             // the step is held for longer than the lease
-	Promoted                         // the clients have been sent to the new primary
-	Restarted                        // Instance was started again
-	Burst                            // several requests run at once from here, and none is held
-	KeysExpired                      // the provider has forgotten its idempotency keys
-	Noted                            // anything else that a reader must know, in Text
-)
-
 // FollowUp is the number of a command that follows the user's requests, whose numbers are 0 and 1. A follow-up is a
 // delivery of webhooks, or the user's reconciling command.
 const FollowUp = 2
@@ -54,17 +25,26 @@ type Event struct {
 	Shared  bool // for Sent: Instance is still busy with another request
 	Done    bool // for Answered: the command's exit status was 0
 
-	Step       Step
-	Notifiable bool   // the provider had webhooks to send when the step was sent
-	Shape      string // see Step.Shape
-	Reply      Reply
-	ReplyLost  bool
-	Background bool // the service makes such steps without a request too, or it is the renewal of a lease
-	Polled     bool // the service sends this step without a request too, but then it changes nothing
+	Step        Step
+	Notifiable  bool   // the provider had webhooks to send when the step was sent
+	Shape       string // see Step.Shape
+	Reply       Reply
+	ReplyLost   bool
+	DuringState bool // the user's state command was running when the step was sent
+	Owner       Owner
 
 	Key  Key
 	Text string
 }
+
+// Background reports whether the event says nothing about the progress of a request.
+func (e Event) Background() bool { return e.Owner == Background || e.Owner == LastPoll }
+
+// Polled reports whether the event is a step with which a poller has found work.
+func (e Event) Polled() bool { return e.Owner == Poller || e.Owner == LastPoll }
+
+// Busy reports whether the event shows that the service is not idle.
+func (e Event) Busy() bool { return !e.Background() && e.Owner != Undecided }
 
 // Durable reports whether the event is a step that leaves something behind even if its sender dies at once.
 func (e Event) Durable() bool {
@@ -86,9 +66,7 @@ func (e Event) MayPersist() bool {
 func (e Event) Changed() bool { return e.MayPersist() || e.Wrote() }
 
 // Removes reports whether the event says that Key is gone.
-func (e Event) Removes() bool {
-	return e.Kind == Expired || e.Kind == Lost || e.Kind == FailedOver || e.Kind == LeaseEnded
-}
+func (e Event) Removes() bool { return e.Kind.Traits().RemovesKey }
 
 // Wrote reports whether the event is a statement that has changed a row, or a call that has changed something at
 // the provider.
@@ -131,12 +109,17 @@ func (l Log) Of(kinds ...EventKind) Log {
 
 // Steps selects the steps that have reached their server, without those in the background.
 func (l Log) Steps() Log {
-	return l.Where(func(e Event) bool { return e.Kind == Executed && !e.Background })
+	return l.Where(func(e Event) bool { return e.Kind == Executed && !e.Background() })
 }
 
 // To selects the steps that were sent to a server.
 func (l Log) To(server Server) Log {
 	return l.Where(func(e Event) bool { return e.Step.Server == server })
+}
+
+// At selects the events of an instance.
+func (l Log) At(instance string) Log {
+	return l.Where(func(e Event) bool { return e.Instance == instance })
 }
 
 // By selects the events of a request.
@@ -169,8 +152,15 @@ func (l Log) Last() Event {
 
 // Interrupted reports whether a fault has kept a request from its ordinary course.
 func (l Log) Interrupted() bool {
-	return l.Of(Blocked, Killed, HungUp, Promoted, Restarted).Any() ||
-		l.Where(func(e Event) bool { return e.ReplyLost || e.Reply.Call.ServerError }).Any()
+	return l.Where(func(e Event) bool {
+		return e.Kind.Traits().Interrupts || e.ReplyLost || e.Reply.Call.ServerError
+	}).Any()
+}
+
+// Serving reports whether a request is running at an instance when the log ends.
+func (l Log) Serving(instance string) bool {
+	at := l.Of(Sent, FollowedUp, Answered).At(instance)
+	return len(at) > 2*len(at.Of(Answered))
 }
 
 // Problem returns why a call of a request to the provider has had no realistic reply, or "" if all have had one.
@@ -236,6 +226,7 @@ func (l Log) Keys() (existing []LiveKey) {
 // Run is everything that is known about one run of a schedule.
 type Run struct {
 	ID    string // what the user's create command has printed
+	Thing int    // the number of the thing at the provider
 	Log   Log
 	State string // what the user's state command has printed at the end
 	// Doubt is the reason why the run proves nothing, such as a step that was not reached. It is "" if there is none.

@@ -60,7 +60,7 @@ func resultUnknown(log trace.Log, sent trace.Event) bool {
 	during := log.After(sent.Index).Before(answer.Index)
 	answeredWhileHeld := own.Of(trace.Held).Any() && !during.By(sent.Request).Of(trace.Resumed).Any()
 	return answer.Kind == 0 || answeredWhileHeld ||
-		during.Of(trace.Killed, trace.HungUp, trace.Slow, trace.Promoted).Any() ||
+		during.Where(func(e trace.Event) bool { return e.Kind.Traits().HidesResult }).Any() ||
 		own.With(provider.InProgress, provider.Challenged).Any() ||
 		own.Where(func(e trace.Event) bool { return e.ReplyLost || e.Reply.Call.ServerError }).Any()
 }
@@ -95,10 +95,11 @@ func (p *Profile) Refusals(run trace.Run) (refused trace.Log) {
 	return refused
 }
 
-// wronglyRefused reports whether a caller is still refused, although no serial run with this outcome refuses it.
+// wronglyRefused reports whether a caller is still refused, although no serial run with this outcome refuses it. No
+// serial run has as many attempts as a burst, so the service may rightly limit those.
 func (p *Profile) wronglyRefused(run trace.Run) bool {
 	matches := p.matches(run)
-	return slices.ContainsFunc(p.Refusals(run), func(sent trace.Event) bool {
+	return !run.Log.Of(trace.Burst).Any() && slices.ContainsFunc(p.Refusals(run), func(sent trace.Event) bool {
 		c := sent.Command
 		return !slices.ContainsFunc(matches, func(s Serial) bool {
 			return s.Done[c] < s.Sent[c] || !p.Repeatable && s.Sent[c] > 0 && p.refusesRepetition(c)

@@ -5,27 +5,27 @@ import (
 	"time"
 
 	"lockcost/bench/check/internal/trace"
-	"lockcost/results"
+	"lockcost/bench/check/report"
 	"lockcost/results/units"
 )
 
-// names lists the name of every cause that was declared with bug, guard or limit below.
-var names []string
+// declared holds, by name, every cause that was declared with bug, guard or limit below.
+var declared = map[string]report.Cause{}
 
-// CauseNames returns the names of all causes.
-func CauseNames() []string { return names }
+// IsCause reports whether name is that of a cause.
+func IsCause(name string) bool { return declared[name].Name != "" }
 
-func cause(kind results.CauseKind, name, text string) results.Cause {
-	names = append(names, name)
-	return results.Cause{Name: name, Kind: kind, Text: text}
+func cause(kind report.CauseKind, name, text string) report.Cause {
+	declared[name] = report.Cause{Name: name, Kind: kind, Text: text}
+	return declared[name]
 }
 
-func bug(name, text string) results.Cause   { return cause(results.CauseBug, name, text) }
-func guard(name, text string) results.Cause { return cause(results.CauseGuard, name, text) }
-func limit(name, text string) results.Cause { return cause(results.CauseLimit, name, text) }
+func bug(name, text string) report.Cause   { return cause(report.CauseBug, name, text) }
+func guard(name, text string) report.Cause { return cause(report.CauseGuard, name, text) }
+func limit(name, text string) report.Cause { return cause(report.CauseLimit, name, text) }
 
 // with fills in the verbs in the text of a cause.
-func with(c results.Cause, args ...any) results.Cause {
+func with(c report.Cause, args ...any) report.Cause {
 	c.Text = fmt.Sprintf(c.Text, args...)
 	return c
 }
@@ -42,6 +42,9 @@ var (
 		"Requests that run at once get past each other, perhaps in memory, at a server that lockcost does not see, or "+
 			"within one statement, as with INSERT … WHERE NOT EXISTS. Let a unique key or a conditional UPDATE refuse the "+
 			"second write.")
+	answeredTwice = bug("answered-twice",
+		"The same request is told \"done\" twice, although a later repetition is refused. The state is right, so this "+
+			"matters only if the answer itself grants something, as with a token for one use.")
 	claimReset = bug("claim-reset",
 		"A request that was refused changes the data that has kept it out, so the next one gets in while the first is still "+
 			"running. Clean up after an error only if this request has made the claim.")
@@ -105,13 +108,13 @@ var (
 		"The lock stays for %s after its holder has died. Check its unit: EX takes seconds, and PX milliseconds.")
 )
 
-func lockKeysDiffer(a, b trace.Key) results.Cause {
+func lockKeysDiffer(a, b trace.Key) report.Cause {
 	return with(differentLocks, trace.Printable(a.Name), trace.Printable(b.Name))
 }
 
-func leaseTooShort(lease time.Duration) results.Cause { return with(shortLease, showLease(lease)) }
-func leaseTooLong(lease time.Duration) results.Cause  { return with(longLease, showLease(lease)) }
-func leaseEnded(lease time.Duration) results.Cause    { return with(endedLease, showLease(lease)) }
+func leaseTooShort(lease time.Duration) report.Cause { return with(shortLease, showLease(lease)) }
+func leaseTooLong(lease time.Duration) report.Cause  { return with(longLease, showLease(lease)) }
+func leaseEnded(lease time.Duration) report.Cause    { return with(endedLease, showLease(lease)) }
 
 func showLease(lease time.Duration) string { return units.Lease(int64(RoundLease(lease))) }
 
@@ -128,19 +131,20 @@ func RoundLease(ttl time.Duration) time.Duration {
 const storeIntent = "Create a payment intent without confirming it, store its ID with the order, and confirm or " +
 	"retrieve only that intent. Or let a webhook or a reconciling job record the payment; see --webhook and --reconcile."
 
-// Causes that can occur with a correct lock too.
+// Causes that can occur with a correct lock too. Those without a variable are named by trace.Traits.
 var (
-	lockLost = limit("lock-lost",
-		"The lock is gone while its holder still runs, as after a long pause or an eviction. No lock can prevent that.")
+	_ = limit("lock-lost",
+		"The lock is gone while its holder still runs, as after a long pause, an eviction or a broken connection. "+
+			"No lock can prevent that.")
 	endedLease = limit("lease-ended",
 		"The lease of %s ends before the holder is done. Renewing it makes that rarer.")
-	slowStep = limit("slow-step",
+	_ = limit("slow-step",
 		"A step takes so long that the holder's claim expires, or that the holder or the second request stops waiting.")
 	markerLost = limit("marker-lost",
 		"A key in Redis is the only record that the work has been done, so it is done again if that key is evicted, flushed "+
 			"or lost in a failover. Record it with the work instead, under a unique key in the same transaction.")
-	holderKilled = limit("holder-killed", "The holder dies between two steps. No lock can prevent that.")
-	replyLost    = limit("reply-lost",
+	_         = limit("holder-killed", "The holder dies between two steps. No lock can prevent that.")
+	replyLost = limit("reply-lost",
 		"A step takes effect, but the service cannot know that. No lock can prevent that.")
 	unreachable = limit("unreachable", "A server fails between two steps. No lock can prevent that.")
 	stepFails   = limit("step-fails", "One step fails with an error, as after a deadlock. No lock can prevent that.")
@@ -149,7 +153,7 @@ var (
 	hangUp = limit("hang-up",
 		"The service abandons the work when its caller hangs up, and that caller may never retry. Once the first step "+
 			"has taken effect, go on without the request's context or cancellation.")
-	lostInFailover = limit("lost-in-failover",
+	_ = limit("lost-in-failover",
 		"A key is lost in the failover, because Redis replicates asynchronously. WAIT makes that rarer.")
 	providerError = limit("provider-error",
 		"The provider answers with status 500, which does not say whether money has moved. It repeats that reply for the "+
@@ -190,8 +194,7 @@ var (
 		"Each request creates a payment intent of its own. Store the intent's ID with a conditional UPDATE, such as "+
 			"… WHERE intent IS NULL, and confirm only the one that is stored.")
 	refundWithoutKey = guard("refund-without-key",
-		"The provider takes the refunds for separate ones. Send an idempotency key that is derived from your own record of "+
-			"the refund, and list the payment's refunds before you retry.")
+		"The refunds have no common idempotency key, so the provider takes them for separate ones.")
 	onlyPaymentRefunded = guard("only-payment-refunded",
 		"The service refunds what it takes for a duplicate, but that is the payment that it has recorded. Compare their IDs.")
 	challengeIgnored = guard("3d-secure",

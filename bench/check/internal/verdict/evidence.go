@@ -7,7 +7,7 @@ import (
 
 	"lockcost/bench/check/internal/provider"
 	"lockcost/bench/check/internal/trace"
-	"lockcost/results"
+	"lockcost/bench/check/report"
 )
 
 // evidence is a run, with what is known about its service. Each of its methods that looks for a cause returns the
@@ -41,10 +41,10 @@ func (p *Profile) examine(run trace.Run) evidence {
 func (e evidence) onLock(s trace.Step) bool { return s.Server == trace.Redis && e.lockKeys[s.Key] }
 
 // causes returns the cause of a harm, followed by the safeguards that would have prevented it.
-func (e evidence) causes(harm string) []results.Cause {
-	var main results.Cause
+func (e evidence) causes(harm string) []report.Cause {
+	var main report.Cause
 	if harm == failedButDone {
-		return []results.Cause{errorAfterCommit}
+		return []report.Cause{errorAfterCommit}
 	}
 	if harm != notDone && harm != stuck {
 		main = cmp.Or(e.burst(), e.ignoredChallenge(), e.repeatedSerially(), e.releasedEarly(), e.withoutLock(),
@@ -53,7 +53,7 @@ func (e evidence) causes(harm string) []results.Cause {
 	if !excess(harm) {
 		main = cmp.Or(e.stuckLock(), e.declineFlaw(harm), e.refusedByOwnKey(harm), e.acknowledgedBusy(), main)
 	}
-	causes := []results.Cause{cmp.Or(main, e.burst(), e.fault(), e.race())}
+	causes := []report.Cause{cmp.Or(main, e.burst(), e.fault(), e.race())}
 	for _, c := range append(e.bugs(), e.key(harm), e.guard(harm, causes[0])) {
 		if c.Name != "" && !slices.Contains(causes, c) {
 			causes = append(causes, c)
@@ -63,8 +63,8 @@ func (e evidence) causes(harm string) []results.Cause {
 }
 
 // bugs returns the mistakes in the lock code that need no harm as evidence.
-func (e evidence) bugs() (bugs []results.Cause) {
-	candidates := []results.Cause{e.leaseFlaw()}
+func (e evidence) bugs() (bugs []report.Cause) {
+	candidates := []report.Cause{e.leaseFlaw()}
 	if e.attributable() {
 		candidates = append(candidates, e.releasedInTransaction(), e.withoutLock(), e.foreignRelease(), e.leftOver())
 	}
@@ -85,7 +85,7 @@ func (e evidence) sameInstance() bool {
 	return e.Log.Where(func(sent trace.Event) bool { return sent.Shared }).Any()
 }
 
-func (e evidence) burst() (none results.Cause) {
+func (e evidence) burst() (none report.Cause) {
 	if e.Log.Of(trace.Burst).Any() {
 		return burst
 	}
@@ -93,7 +93,7 @@ func (e evidence) burst() (none results.Cause) {
 }
 
 // resetByRefused finds a refused request that has undone what kept it out, so that its retry has got in.
-func (e evidence) resetByRefused() (none results.Cause) {
+func (e evidence) resetByRefused() (none report.Cause) {
 	resumed := e.Log.Of(trace.Resumed)
 	if !resumed.Any() || e.fault().Name != "" {
 		return none
@@ -112,7 +112,7 @@ func (e evidence) resetByRefused() (none results.Cause) {
 	return none
 }
 
-func (e evidence) repeatedSerially() (none results.Cause) {
+func (e evidence) repeatedSerially() (none report.Cause) {
 	switch {
 	case e.Log.Of(trace.Held, trace.Lost).Any() || e.Log.Interrupted() || e.declined():
 		return none
@@ -126,7 +126,7 @@ func (e evidence) redelivered() bool {
 	return e.Log.Of(trace.FollowedUp).Where(func(f trace.Event) bool { return f.Retry }).Any()
 }
 
-func (e evidence) ignoredChallenge() (none results.Cause) {
+func (e evidence) ignoredChallenge() (none report.Cause) {
 	if e.Log.With(provider.Challenged).Any() {
 		return challengeIgnored
 	}
@@ -134,7 +134,7 @@ func (e evidence) ignoredChallenge() (none results.Cause) {
 }
 
 // fault returns what lockcost has done, or what has happened meanwhile, that no lock can prevent.
-func (e evidence) fault() (none results.Cause) {
+func (e evidence) fault() (none report.Cause) {
 	for _, t := range e.held {
 		if t.ended.Kind == trace.Expired && e.Log.By(t.taken.Request).After(t.end()).Steps().Any() {
 			return cmp.Or(e.leaseFlaw(), leaseEnded(t.lock.Lease))
@@ -145,31 +145,19 @@ func (e evidence) fault() (none results.Cause) {
 			return markerLost
 		}
 	}
-	switch {
-	case e.Log.Of(trace.KeysExpired).Any():
-		return keysExpired
+	switch last := e.Log.Where(func(f trace.Event) bool { return f.Kind.Traits().Cause != "" }).Last(); {
+	case last.Kind != 0:
+		return declared[last.Kind.Traits().Cause]
 	case e.Log.With(provider.InProgress).Any():
 		return keyInUse
 	case e.Log.Where(func(e trace.Event) bool { return e.Reply.Call.ServerError }).Any():
 		return providerError
-	case e.Log.Of(trace.FailedOver).Any():
-		return lostInFailover
-	case e.Log.Of(trace.Lost).Any():
-		return lockLost
-	case e.Log.Of(trace.Killed).Any():
-		return holderKilled
-	case e.Log.Of(trace.HungUp).Any():
-		return hangUp
 	case e.Log.Of(trace.Blocked).Last().Reply.Error != "":
 		return stepFails
 	case e.Log.Of(trace.Blocked).Any():
 		return unreachable
 	case e.Log.Where(func(e trace.Event) bool { return e.ReplyLost }).Any():
 		return replyLost
-	case e.Log.Of(trace.Slow).Any():
-		return slowStep
-	case e.Log.Of(trace.Promoted).Any():
-		return lostInFailover
 	case e.writesAfterRestart():
 		return restart
 	}
@@ -183,7 +171,7 @@ func (e evidence) writesAfterRestart() bool {
 }
 
 // race explains a harm that needed no fault.
-func (e evidence) race() results.Cause {
+func (e evidence) race() report.Cause {
 	switch resumed := e.Log.Of(trace.Resumed); {
 	case e.redelivered():
 		return webhookTwice
@@ -206,7 +194,7 @@ func (e evidence) race() results.Cause {
 }
 
 // needsRedis finds a payment that was not recorded because Redis failed after it.
-func (e evidence) needsRedis() (none results.Cause) {
+func (e evidence) needsRedis() (none report.Cause) {
 	for _, blocked := range e.Log.Of(trace.Blocked).To(trace.Redis) {
 		own := e.Log.By(blocked.Request)
 		if paid := own.Before(blocked.Index).Where(trace.Event.MovedMoney); paid.Any() &&
@@ -224,7 +212,7 @@ func (e evidence) calls() trace.Log {
 
 func (e evidence) declined() bool { return e.Log.With(provider.Declined).Any() }
 
-func (e evidence) declineFlaw(harm string) (none results.Cause) {
+func (e evidence) declineFlaw(harm string) (none report.Cause) {
 	switch last := e.calls().Last().Reply.Call.Outcome; {
 	case !e.declined():
 		return none
@@ -237,10 +225,12 @@ func (e evidence) declineFlaw(harm string) (none results.Cause) {
 }
 
 // key finds what is wrong with the idempotency keys.
-func (e evidence) key(harm string) (none results.Cause) {
+func (e evidence) key(harm string) (none report.Cause) {
 	payments := e.Log.With(provider.Charged, provider.Authorized)
-	if harm == refundedTwice {
-		return refundWithoutKey
+	if refunds := e.Log.Where(trace.Event.Refunded); harm == refundedTwice {
+		if key := refunds[0].Reply.Call.Key; key == "" || key != refunds[1].Reply.Call.Key {
+			return refundWithoutKey
+		}
 	}
 	if harm != chargedTwice && harm != holdLeftOpen || len(payments) < 2 {
 		if e.calls().Last().Reply.Call.Outcome == provider.Mismatch && !e.declined() {
@@ -262,12 +252,12 @@ func (e evidence) key(harm string) (none results.Cause) {
 }
 
 // guard returns the safeguard that is missing in the database, for a harm that a correct lock cannot prevent.
-func (e evidence) guard(harm string, main results.Cause) (none results.Cause) {
+func (e evidence) guard(harm string, main report.Cause) (none report.Cause) {
 	sent := e.Log.Of(trace.Sent)
 	concurrent := len(sent) > 1 && !sent[1].Retry && !sent[1].Closing
 	usesDatabase := slices.ContainsFunc(e.Steps[0], func(s Step) bool { return s.Event.Step.Server == trace.Database })
 	switch {
-	case main.Kind != results.CauseLimit || main == hangUp || main == keysExpired || main == markerLost:
+	case main.Kind != report.CauseLimit || main == hangUp || main == keysExpired || main == markerLost:
 		return none
 	case main == providerError && harm != notPaid:
 		return none
@@ -281,7 +271,7 @@ func (e evidence) guard(harm string, main results.Cause) (none results.Cause) {
 		return recordedWithoutPayment
 	case harm == notDone && e.Asynchronous && !e.refusedByMarker():
 		return jobNotRetried
-	case excess(harm) || strings.HasPrefix(harm, wrongState) && concurrent:
+	case excess(harm) || strings.HasPrefix(harm, wrongState) && concurrent && e.acceptedSecondWrite():
 		return noConditionalWrite
 	}
 	return notResumed

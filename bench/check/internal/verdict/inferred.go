@@ -36,21 +36,6 @@ type Inferred struct {
 	RenewsNoLeftLock bool
 }
 
-// IdleStep is a step of a poller or a heartbeat.
-type IdleStep struct {
-	Text     string
-	Period   time.Duration // the longest time between two of them at one instance; 0 if it is not known
-	Modifies bool          // it changes data even without a request
-	// Keys lists the keys with which the step is idle, if a request sends it with others. Otherwise it is nil.
-	Keys []string
-}
-
-// IdleStep reports whether the service makes a step without a request too.
-func (p *Profile) IdleStep(e trace.Event) (_ IdleStep, idle bool) {
-	step, idle := p.Idle[e.Shape]
-	return step, idle && (step.Keys == nil || slices.Contains(step.Keys, e.Step.Key))
-}
-
 // Sentences describes the inferences to the user.
 func (p *Profile) Sentences() (all []string) {
 	add := func(format string, args ...any) { all = append(all, fmt.Sprintf(format, args...)) }
@@ -68,7 +53,9 @@ func (p *Profile) Sentences() (all []string) {
 		if step.Period > 0 {
 			when = "every " + seconds(step.Period)
 		}
-		add("The idle service sends this %s, so no fault strikes before it: %s", when, units.Shorten(step.Text, stepWidth))
+		text, shared := units.Shorten(step.Text, stepWidth), step.Shared || step.Keys != nil
+		addIf(!shared, "The idle service sends this %s, so no fault strikes before it: %s", when, text)
+		addIf(shared, "The idle service sends this %s, but with other values than a request: %s", when, text)
 	}
 	for _, problem := range p.StartupProblems {
 		add("%s, but a request does not make that call, so it is ignored if it only reads.", problem)

@@ -5,13 +5,13 @@ import (
 	"time"
 
 	"lockcost/bench/check/internal/trace"
-	"lockcost/results"
+	"lockcost/bench/check/report"
 )
 
 // This file finds the mistakes in lock code that a log can prove.
 
 // releasedEarly finds that another request has run between a release and the end of the work.
-func (e evidence) releasedEarly() (none results.Cause) {
+func (e evidence) releasedEarly() (none report.Cause) {
 	for _, t := range e.held {
 		if t.ended.Kind != trace.Executed || t.ended.Request != t.taken.Request {
 			continue
@@ -40,7 +40,7 @@ func (e evidence) unlocked(shape string) bool {
 }
 
 // releasedInTransaction finds a release between a write and its commit.
-func (e evidence) releasedInTransaction() (none results.Cause) {
+func (e evidence) releasedInTransaction() (none report.Cause) {
 	for _, t := range e.held {
 		steps := e.Log.By(t.taken.Request).Steps().To(trace.Database)
 		last, next := steps.Before(t.end()).Last(), steps.After(t.end())
@@ -53,7 +53,7 @@ func (e evidence) releasedInTransaction() (none results.Cause) {
 }
 
 // withoutLock finds a request that has not got the lock, and has done what a serial run does only with it.
-func (e evidence) withoutLock() (none results.Cause) {
+func (e evidence) withoutLock() (none report.Cause) {
 	for _, sent := range e.Log.Of(trace.Sent) {
 		own := e.Log.By(sent.Request)
 		tried := own.Where(func(s trace.Event) bool { return e.onLock(s.Step) })
@@ -79,7 +79,7 @@ func holds(e trace.Event) bool {
 }
 
 // lockFlaw finds two requests that both believed to hold the lock, although it was not lost.
-func (e evidence) lockFlaw() (none results.Cause) {
+func (e evidence) lockFlaw() (none report.Cause) {
 	for i, a := range e.held {
 		if a.overwritten && !e.Log.Of(trace.Lost, trace.Slow, trace.Killed).Any() {
 			return lockNotAtomic
@@ -99,7 +99,7 @@ func (e evidence) lockFlaw() (none results.Cause) {
 }
 
 // foreignRelease finds that one request has deleted the lock of another that was still running.
-func (e evidence) foreignRelease() (none results.Cause) {
+func (e evidence) foreignRelease() (none report.Cause) {
 	for _, t := range e.held {
 		running := !e.Log.By(t.taken.Request).Before(t.end()).Of(trace.Answered).Any()
 		if t.ended.Kind == trace.Executed && t.ended.Instance != t.taken.Instance && running && !t.overwritten {
@@ -112,7 +112,7 @@ func (e evidence) foreignRelease() (none results.Cause) {
 // minLease is the shortest lease that is not taken for a mistake in its unit.
 const minLease = time.Second
 
-func (e evidence) leaseFlaw() (none results.Cause) {
+func (e evidence) leaseFlaw() (none report.Cause) {
 	for _, t := range e.held {
 		switch lock := t.lock; {
 		case t.ended.Kind == trace.Expired && lock.Released && RoundLease(lock.Lease) < minLease:
@@ -123,7 +123,7 @@ func (e evidence) leaseFlaw() (none results.Cause) {
 }
 
 // stuckLock finds a lock that will keep all requests out forever.
-func (e evidence) stuckLock() (none results.Cause) {
+func (e evidence) stuckLock() (none report.Cause) {
 	if e.Log.Of(trace.KeptAlive).Any() {
 		return lockRenewedForever
 	}
@@ -140,7 +140,7 @@ func (e evidence) stuckLock() (none results.Cause) {
 }
 
 // leftOver finds a lock that a request has not released, although it could have.
-func (e evidence) leftOver() (none results.Cause) {
+func (e evidence) leftOver() (none report.Cause) {
 	if e.Log.Of(trace.LeftOver).Any() && !e.Log.Of(trace.KeptAlive).Any() {
 		return lockNotReleased
 	}
@@ -148,7 +148,7 @@ func (e evidence) leftOver() (none results.Cause) {
 }
 
 // refusedByOwnKey finds a command that was sent again after its reply was lost, and that then found its own key.
-func (e evidence) refusedByOwnKey(harm string) (none results.Cause) {
+func (e evidence) refusedByOwnKey(harm string) (none report.Cause) {
 	for _, lost := range e.Log.Steps().To(trace.Redis) {
 		again := e.Log.By(lost.Request).After(lost.Index).Like(lost.Shape)
 		if harm == notDone && lost.ReplyLost && holds(lost) && again.Any() && !holds(again[0]) {
@@ -159,12 +159,14 @@ func (e evidence) refusedByOwnKey(harm string) (none results.Cause) {
 }
 
 // acknowledgedBusy finds a retry that has found the lock taken, and was answered as done.
-func (e evidence) acknowledgedBusy() (none results.Cause) {
+func (e evidence) acknowledgedBusy() (none report.Cause) {
 	sent := e.Log.Of(trace.Sent).Last()
 	own := e.Log.By(sent.Request)
 	tried := own.Steps().Where(func(s trace.Event) bool { return e.onLock(s.Step) })
 	answer := own.Of(trace.Answered).Last()
-	if answer.Done && sent.Request > 0 && e.Log.After(answer.Index).Of(trace.Killed).Any() {
+	met := tried.Any() || own.Steps().Where(func(s trace.Event) bool { return s.Step.Kind == trace.Query }).Any()
+	if answer.Done && met && !tried.Where(holds).Any() && sent.Request > 0 &&
+		e.Log.After(answer.Index).Of(trace.Killed).Any() {
 		return busyTakenForDone
 	}
 	if (sent.Retry || sent.Closing) && answer.Done && tried.Any() && !tried.Where(holds).Any() {

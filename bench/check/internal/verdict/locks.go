@@ -35,7 +35,7 @@ func FindLocks(run trace.Run) (won, suspected []Lock) {
 	for _, t := range tenures(run.Log, func(trace.Event, trace.Change) bool { return true }) {
 		lock := Lock{t.key.DB, trace.Pattern(t.key.Name, run.ID), t.taken.Shape, t.lease, t.released(run.Log)}
 		switch {
-		case t.taken.Background || t.taken.Polled || slices.ContainsFunc(slices.Concat(won, suspected), lock.Same):
+		case t.taken.Background() || t.taken.Polled() || slices.ContainsFunc(slices.Concat(won, suspected), lock.Same):
 		case t.wonWithNX():
 			won = append(won, lock)
 		case t.usedLikeLock(run.Log):
@@ -90,6 +90,26 @@ func (p *Profile) Acquires(shape string) bool {
 	return slices.ContainsFunc(p.Locks, func(l Lock) bool { return l.Shape == shape && !l.Marker() })
 }
 
+// TriedToLock reports whether a step in the log has tried to take a key as such a lock.
+func (p *Profile) TriedToLock(log trace.Log, key string) bool {
+	return slices.ContainsFunc(log, func(e trace.Event) bool { return e.Step.Key == key && p.Acquires(e.Shape) })
+}
+
+// RefusedByLock reports whether the last step of a request is a command on a lock that has changed nothing, as a failed
+// acquire is.
+func (p *Profile) RefusedByLock(log trace.Log, request int) bool {
+	last := log.Steps().By(request).Last()
+	return last.RedisNoOp() && p.TriedToLock(log, last.Step.Key)
+}
+
+// Counts reports whether a key is a counter with a TTL, as a rate limit has one, and not a lock.
+func (p *Profile) Counts(log trace.Log, key string) bool {
+	all := tenures(log, func(_ trace.Event, c trace.Change) bool { return c.Name == key })
+	return !p.TriedToLock(log, key) && slices.ContainsFunc(all, func(t tenure) bool {
+		return t.lease > 0 && slices.Contains([]string{"incrby", "hincrby", "zadd"}, t.event)
+	})
+}
+
 // OnLock reports whether a step of a serial run seems to take, read or release a lock.
 func (p *Profile) OnLock(s Step) bool {
 	return s.Event.Step.Server == trace.Redis &&
@@ -130,7 +150,7 @@ func (p *Profile) tenures(run trace.Run) []tenure {
 		})
 	}
 	all := tenures(run.Log, func(e trace.Event, c trace.Change) bool {
-		return !e.Background && (e.Step.Conditional || find(e, c.Key) >= 0)
+		return !e.Background() && (e.Step.Conditional || find(e, c.Key) >= 0)
 	})
 	for i, t := range all {
 		if all[i].lock.Lease = t.lease; find(t.taken, t.key) >= 0 {

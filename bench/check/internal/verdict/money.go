@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"lockcost/bench/check/internal/provider"
+	"lockcost/bench/check/internal/trace"
 )
 
 // This file compares the money that a run has moved with what serial runs move.
@@ -89,4 +90,13 @@ func times(n int) string {
 		return "twice"
 	}
 	return fmt.Sprintf("%d times", n)
+}
+
+// withoutLateCaptures leaves the captures out of a run if the serial runs have only authorized their payments. A job
+// then captures those at a time of its own, which may fall into a long schedule. A second hold is still a harm.
+func (p *Profile) withoutLateCaptures(run trace.Run) trace.Run {
+	if !slices.ContainsFunc(p.Serial, func(s Serial) bool { return s.Payments > 0 || s.Money.Held < 0 }) {
+		run.Log = run.Log.Where(func(e trace.Event) bool { return e.Reply.Call.Outcome != provider.Captured })
+	}
+	return run
 }

@@ -15,6 +15,8 @@ type Profile struct {
 	Serial  []Serial
 	Schema  Schema
 	Initial string // the state of a thing that nothing has acted on
+	// References are an untouched and a finished thing, whose states must not change any more.
+	References []trace.Run
 	// Problem is why no schedule can pass, such as a call that the provider does not simulate. It is "" if they can.
 	Problem string
 	// Repeated holds the shapes of the writes that a request makes even if it has been done before, such as those to
@@ -51,13 +53,11 @@ type Step struct {
 
 func (p *Profile) allSteps() []Step { return slices.Concat(p.Steps[:]...) }
 
-// ThirdRequestCounts reports whether three requests in a row can have an outcome that no two have, as when each of two
-// requests undoes the other and leaves a record.
-func (p *Profile) ThirdRequestCounts() bool {
-	return slices.ContainsFunc(p.Serial, func(three Serial) bool {
-		return three.Sent[0]+three.Sent[1] > 2 && !slices.ContainsFunc(p.Serial, func(s Serial) bool {
-			return s.Sent[0]+s.Sent[1] <= 2 && s.State == three.State && s.Money == three.Money
-		})
+// NeedsThree reports whether an outcome is one that no two requests in a row have, as when each of two requests undoes
+// the other and leaves a record.
+func (p *Profile) NeedsThree(outcome Serial) bool {
+	return !slices.ContainsFunc(p.Serial, func(s Serial) bool {
+		return s.Sent[0]+s.Sent[1] <= 2 && s.State == outcome.State && s.Money == outcome.Money
 	})
 }
 

@@ -6,7 +6,7 @@ import (
 
 	"lockcost/bench/check/internal/provider"
 	"lockcost/bench/check/internal/trace"
-	"lockcost/results"
+	"lockcost/bench/check/report"
 	"lockcost/results/units"
 )
 
@@ -33,21 +33,26 @@ var (
 		"Create one payment intent for each order without confirming it, and store its ID with a conditional UPDATE. " +
 			"Confirm only that intent, and retrieve it after any error. If it has succeeded, record the payment with another " +
 			"conditional UPDATE, in one transaction with its effects. No claim or marker may keep a retry from these steps."}
+	oneRefund = Remedy{"one-refund",
+		"Put the ID of your own record into the refund's metadata. Before each call, list the payment's refunds, and " +
+			"make the call only if none has that ID. Send the ID and a number from 1 as the idempotency key, and go on to the " +
+			"next number only after status 500. Record the refund with a conditional UPDATE."}
+	unknown   = Remedy{"unknown", "The steps do not show which change would prevent this."}
 	storedKey = Remedy{"stored-key",
 		"Store an idempotency key with the order before the call, and replace it only after a decline. After any other " +
 			"error, and in each retry, first ask the provider whether it has made the payment."}
 )
 
 // cures lists the causes whose own advice is the whole remedy.
-var cures = []results.Cause{
+var cures = []report.Cause{
 	wrongSerially, errorAfterCommit, lockNeverExpires, longLease, lockRenewedForever, busyTakenForDone,
-	ownKeyTakenForDuplicate, declineIgnored, declineIsFinal, challengeIgnored, onlyPaymentRefunded, refundWithoutKey,
+	ownKeyTakenForDuplicate, declineIgnored, declineIsFinal, challengeIgnored, onlyPaymentRefunded,
 	keyIgnoredByStub, recordedWithoutPayment,
 }
 
-func (e evidence) remedy(harm string, causes []results.Cause) Remedy {
+func (e evidence) remedy(harm string, causes []report.Cause) Remedy {
 	for _, c := range causes {
-		if slices.ContainsFunc(cures, func(cure results.Cause) bool { return cure.Name == c.Name }) {
+		if slices.ContainsFunc(cures, func(cure report.Cause) bool { return cure.Name == c.Name }) {
 			return Remedy{c.Name, c.Text}
 		}
 	}
@@ -62,6 +67,8 @@ func (e evidence) remedy(harm string, causes []results.Cause) Remedy {
 	switch {
 	case aboutMoney && causes[0] == hangUp:
 		return Remedy{hangUp.Name, hangUp.Text}
+	case harm == refundedTwice || aboutMoney && e.onlyRefunds():
+		return oneRefund
 	case aboutMoney && (excess(harm) || e.Steps[trace.FollowUp] == nil):
 		return e.paymentRemedy()
 	case !slices.ContainsFunc(e.allSteps(), func(s Step) bool { return s.Event.Step.Server == trace.Database }):
@@ -72,17 +79,51 @@ func (e evidence) remedy(harm string, causes []results.Cause) Remedy {
 	case !excess(harm) && e.lacksOnlyRedisWrites():
 		return repeatAfterCommit
 	}
+	return e.databaseRemedy(harm, causes[0])
+}
+
+// databaseRemedy recommends a guard in the database, if the steps show that one is missing.
+func (e evidence) databaseRemedy(harm string, cause report.Cause) Remedy {
+	separate, marked := e.separateCommits(), !excess(harm) && e.refusedByMarker()
+	if len(separate) < 2 && !marked && !e.acceptedSecondWrite() {
+		if cause.Kind == report.CauseLimit {
+			return unknown
+		}
+		return Remedy{cause.Name, cause.Text}
+	}
 	remedy := conditionalWrite
 	if e.Repeatable {
 		remedy = atomicUpdate
 	}
-	if !excess(harm) && e.refusedByMarker() {
+	if marked {
 		remedy.Advice += " Remove the key in Redis that marks the work as done, since it keeps a retry out."
 	}
-	if separate := e.separateCommits(); len(separate) > 1 {
+	if len(separate) > 1 {
 		remedy.Advice += " These writes lack a common transaction: " + strings.Join(separate, "; ")
 	}
 	return remedy
+}
+
+// acceptedSecondWrite reports whether the database has committed a write more often than a request makes it, or the
+// writes of both of the user's requests.
+func (e evidence) acceptedSecondWrite() bool {
+	writes := e.Log.Committed().To(trace.Database).Where(func(w trace.Event) bool { return !e.Repeated[w.Shape] })
+	for shape, n := range countShapes(writes) {
+		if serial := e.Count(shape); serial > 0 && n > serial {
+			return true
+		}
+	}
+	writers := map[int]bool{}
+	for _, sent := range e.Log.Of(trace.Sent) {
+		writers[sent.Command] = writers[sent.Command] || writes.By(sent.Request).Any()
+	}
+	return writers[0] && writers[1]
+}
+
+// onlyRefunds reports whether the serial runs make a refund, and no payment.
+func (e evidence) onlyRefunds() bool {
+	return slices.ContainsFunc(e.Serial, func(s Serial) bool { return s.Refunds > 0 }) &&
+		!slices.ContainsFunc(e.Serial, func(s Serial) bool { return s.Payments > 0 })
 }
 
 // wentOnAfterError reports whether a request was answered as done although one of its statements had failed.
@@ -142,11 +183,14 @@ func (e evidence) lacksOnlyRedisWrites() (lacks bool) {
 	return lacks
 }
 
-// separateCommits returns the first write of each transaction of the request, without those of an audit log. If a
-// payment lies between them, they cannot be joined, and it returns only those after it.
+// separateCommits returns the first write of each transaction of the held request, without those of an audit log. If
+// a payment lies between them, they cannot be joined, and it returns only those after it.
 func (e evidence) separateCommits() (writes []string) {
-	open := false
-	for _, s := range e.Steps[0] {
+	open, command := false, 0
+	if held := e.Log.Of(trace.Held); held.Any() {
+		command = e.Log.By(held[0].Request).Of(trace.Sent, trace.FollowedUp).Last().Command
+	}
+	for _, s := range e.Steps[command] {
 		switch step := s.Event; {
 		case step.MovedMoney() && !open:
 			writes = nil

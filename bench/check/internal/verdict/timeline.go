@@ -8,17 +8,17 @@ import (
 	"strings"
 
 	"lockcost/bench/check/internal/trace"
-	"lockcost/results"
+	"lockcost/bench/check/report"
 	"lockcost/results/units"
 )
 
 // Timeline returns a run in the words of the service's own steps. It leaves out what cannot explain the outcome: steps
 // in the background, reads of unrelated tables, and retries that have changed nothing.
-func (p *Profile) Timeline(run trace.Run) (lines []results.CheckStep) {
+func (p *Profile) Timeline(run trace.Run) (lines []report.Line) {
 	ev, repeats, previous := p.examine(run), 0, ""
 	needless := ev.needless()
-	for _, e := range ev.foldQueueTraffic(run.Log.Where(func(e trace.Event) bool { return !needless(e) })) {
-		line := results.CheckStep{
+	for _, e := range foldQueueTraffic(run.Log.Where(func(e trace.Event) bool { return !needless(e) })) {
+		line := report.Line{
 			AtNS: int64(e.At), Instance: e.Instance, Server: string(e.Step.Server), Text: ev.describe(e),
 		}
 		switch last := len(lines) - 1; {
@@ -37,18 +37,12 @@ func (p *Profile) Timeline(run trace.Run) (lines []results.CheckStep) {
 	return lines
 }
 
-// isQueueTraffic reports whether an event is a Redis command of an asynchronous service that no serial run has, and
-// that concerns no lock. It is then most likely that of a queue's worker, such as a heartbeat.
-func (e evidence) isQueueTraffic(s trace.Event) bool {
-	return e.Asynchronous && s.Step.Server == trace.Redis && e.Count(s.Shape) == 0 && !e.onLock(s.Step)
-}
-
-// foldQueueTraffic replaces each long series of such commands with one note. A worker may send dozens of them when it
+// foldQueueTraffic replaces each long series of a queue's commands with one note. A worker may send dozens when it
 // reconnects. The step at which the fault has struck is kept.
-func (e evidence) foldQueueTraffic(log trace.Log) (folded trace.Log) {
+func foldQueueTraffic(log trace.Log) (folded trace.Log) {
 	const longest = 3
 	struck := log.Where(func(s trace.Event) bool { return s.Kind == trace.Blocked || s.ReplyLost })
-	matters := func(s trace.Event) bool { return !e.isQueueTraffic(s) || struck.Any() && s.Index == struck[0].Index }
+	matters := func(s trace.Event) bool { return s.Owner != trace.Queue || struck.Any() && s.Index == struck[0].Index }
 	for len(log) > 0 {
 		n := slices.IndexFunc(log, matters)
 		if n < 0 {
@@ -84,10 +78,10 @@ func (e evidence) needless() func(trace.Event) bool {
 		switch {
 		case s.Instance == "" || s.Kind == trace.Killed || s.Kind == trace.Restarted:
 			return false
-		case s.Kind == trace.Executed && s.Background && s.Wrote() && e.Log.Of(trace.Restarted).Before(s.Index).Any():
+		case s.Kind == trace.Executed && s.Background() && s.Wrote() && e.Log.Of(trace.Restarted).Before(s.Index).Any():
 			return !changesRows.MatchString(s.Step.Operation) // an instance that starts may reset or resume work
-		case s.Kind == trace.Executed && s.Background:
-			return idle[s.Request] || !s.Polled && e.lockAction(s) == ""
+		case s.Kind == trace.Executed && s.Background():
+			return idle[s.Request] || !s.Polled() && e.lockAction(s) == ""
 		}
 		return idle[s.Request] || s.Kind == trace.Executed && unlikely[s.Shape] && !s.ReplyLost
 	}
@@ -99,7 +93,7 @@ func (e evidence) needlessRequests() map[int]bool {
 	idle, incomplete := map[int]bool{}, e.Progress(e.Run) == Incomplete
 	for _, sent := range e.Log.Of(trace.Sent, trace.FollowedUp) {
 		effect := e.Log.By(sent.Request).Where(func(s trace.Event) bool {
-			routine := s.Background || e.onLock(s.Step) || e.Repeated[s.Shape]
+			routine := s.Background() || e.onLock(s.Step) || e.Repeated[s.Shape]
 			return s.MovedMoney() || s.Modified() && s.Step.Server != trace.Provider && !routine
 		})
 		afterFault := sent.Kind == trace.FollowedUp && !e.Log.After(sent.Index).Of(trace.Resumed).Any()
@@ -111,7 +105,6 @@ func (e evidence) needlessRequests() map[int]bool {
 }
 
 func (e evidence) describe(event trace.Event) string {
-	key := trace.Printable(event.Key.Name)
 	switch event.Kind {
 	case trace.Sent:
 		return describeRequest(event)
@@ -125,37 +118,13 @@ func (e evidence) describe(event trace.Event) string {
 	case trace.Blocked:
 		return shortenStep(event.Step.Text) + " → " + cmp.Or(event.Reply.Error, "does not arrive")
 	case trace.Expired:
-		if e.lockKeys[event.Key.Name] {
-			return key + " expires"
+		if !e.lockKeys[event.Key.Name] {
+			return ""
 		}
-	case trace.Lost:
-		return key + " is lost"
-	case trace.FailedOver:
-		return "The new primary does not have " + key
-	case trace.LeaseEnded:
-		return key + " expires before the next retry"
-	case trace.LeftOver:
-		return "No request is running, but " + key + " still exists"
-	case trace.KeptAlive:
-		return "Its lease is renewed"
-	case trace.LockedOut:
-		return "The request keeps waiting for " + key
-	case trace.Killed:
-		return "is killed"
-	case trace.Restarted:
-		return "is started again" + event.Text
-	case trace.Promoted:
-		return "Clients are sent to the new primary"
-	case trace.Burst:
-		return "Several requests start at once"
-	case trace.KeysExpired:
-		return "A day passes, and the provider forgets its idempotency keys"
-	case trace.HungUp:
-		return "The caller hangs up"
 	case trace.Held, trace.Resumed:
 		return e.describeThreads(event)
 	}
-	return event.Text
+	return strings.Replace(event.Kind.Traits().Text, "KEY", trace.Printable(event.Key.Name), 1) + event.Text
 }
 
 // describeThreads marks the beginning or the end of a hold, if the same instance has gone on writing meanwhile. Its

@@ -9,7 +9,7 @@ import (
 
 	"lockcost/bench/check/internal/provider"
 	"lockcost/bench/check/internal/trace"
-	"lockcost/results"
+	"lockcost/bench/check/report"
 )
 
 // Serial is the outcome of requests that were sent one after the other, without a fault.
@@ -37,14 +37,16 @@ func SerialOf(run trace.Run) Serial {
 
 // Verdict is the conclusion from one run of a schedule.
 type Verdict struct {
-	Result results.CheckVerdict
-	Harm   string // names the harm, if Result is CheckFailed
+	Result report.Verdict
+	Harm   string // names the harm, if Result is Failed
 	Reason string // describes the harm, or says why the run is inconclusive
 	// Causes is not empty if the run has failed, and then begins with the cause that names the finding.
-	Causes []results.Cause
+	Causes []report.Cause
 	Remedy Remedy // if the run has failed
+	// LeftUndone reports that the harm is interrupted work, which the service might finish much later.
+	LeftUndone bool
 	// Bugs are the mistakes in the lock code that a run without harm has shown.
-	Bugs []results.Cause
+	Bugs []report.Cause
 }
 
 // The kinds of harm. The name of a finding contains its harm, so that accepting one does not accept another.
@@ -94,7 +96,8 @@ func (p *Profile) Judge(run trace.Run) Verdict {
 	case harm != "":
 		causes := e.causes(harm)
 		return Verdict{
-			Result: results.CheckFailed, Harm: harm, Reason: reason, Causes: causes, Remedy: e.remedy(harm, causes),
+			Result: report.Failed, Harm: harm, Reason: reason, Causes: causes, Remedy: e.remedy(harm, causes),
+			LeftUndone: !p.final(harm) && run.Log.Interrupted() && !e.acceptedSecondWrite(),
 		}
 	case run.Doubt != "":
 		return Inconclusive(run.Doubt)
@@ -102,29 +105,33 @@ func (p *Profile) Judge(run trace.Run) Verdict {
 		return Inconclusive("nothing was paid, and the state is " + Show(run.State) + ". If that means unpaid, put the " +
 			"name of this fault in --accept")
 	}
-	if bugs := e.bugs(); bugs != nil {
-		return Verdict{Result: results.CheckWarning, Bugs: bugs}
+	bugs := e.bugs()
+	if p.answeredTwice(run) {
+		bugs = append(bugs, answeredTwice)
 	}
-	return Verdict{Result: results.CheckOK}
+	if bugs != nil {
+		return Verdict{Result: report.Warning, Bugs: bugs}
+	}
+	return Verdict{Result: report.OK}
 }
 
 // Inconclusive returns the verdict on a run that proves nothing.
 func Inconclusive(reason string) Verdict {
-	return Verdict{Result: results.CheckInconclusive, Reason: reason}
+	return Verdict{Result: report.Inconclusive, Reason: reason}
 }
 
 // JudgeSerial returns the verdict on a serial run that the user expects to end in a certain state.
 func JudgeSerial(run trace.Run, expected string) Verdict {
 	if run.State == expected {
-		return Verdict{Result: results.CheckOK}
+		return Verdict{Result: report.OK}
 	}
 	reason := fmt.Sprintf("the state is %s, but %s is expected", Show(run.State), Show(expected))
 	if line, got, want := FirstDifference(run.State, expected); line > 0 {
 		reason = fmt.Sprintf("line %d of the state is %s, but %s is expected", line, Show(got), Show(want))
 	}
 	return Verdict{
-		Result: results.CheckFailed, Harm: wrongState + checksum(run.State), Reason: reason,
-		Causes: []results.Cause{wrongSerially}, Remedy: Remedy{wrongSerially.Name, wrongSerially.Text},
+		Result: report.Failed, Harm: wrongState + checksum(run.State), Reason: reason,
+		Causes: []report.Cause{wrongSerially}, Remedy: Remedy{wrongSerially.Name, wrongSerially.Text},
 	}
 }
 
@@ -135,6 +142,8 @@ const SetRecovery = "Set --recovery to the longest time after which interrupted 
 // mayMend returns why a harm could be gone if lockcost had waited longer, or "" if it is final.
 func (e evidence) mayMend(harm string) string {
 	switch {
+	case harm == stuck && e.Log.Of(trace.Burst).Any() && !e.refusedForGood():
+		return "every request of a burst was refused. If they have met a rate limit, raise that limit in --start"
 	case harm == "" || e.final(harm) || e.RecoveryKnown || e.Log.Of(trace.LockedOut).Any():
 		return ""
 	case (e.Log.Interrupted() || harm == stuck) && e.wronglyRefused(e.Run) && !e.refusedForGood():
@@ -225,7 +234,7 @@ func (p *Profile) candidates(run trace.Run) (candidates []Serial) {
 // matches returns the candidates that have the outcome of a run, and have done each request that it has answered as
 // done.
 func (p *Profile) matches(run trace.Run) []Serial {
-	money, done := run.Log.Money(), p.answers(run).done
+	money, done := p.withoutLateCaptures(run).Log.Money(), p.answers(run).done
 	return slices.DeleteFunc(p.candidates(run), func(s Serial) bool {
 		return s.State != run.State || s.Money != money || s.Done[0] < done[0] || s.Done[1] < done[1]
 	})
@@ -234,9 +243,11 @@ func (p *Profile) matches(run trace.Run) []Serial {
 // harm returns the name and a description of what is wrong with the outcome of a run, or "" if nothing is.
 func (p *Profile) harm(run trace.Run) (name, reason string) {
 	candidates, matches, answers := p.candidates(run), p.matches(run), p.answers(run)
-	actual, untouched := SerialOf(run), run.State == p.Initial
+	actual, untouched := SerialOf(p.withoutLateCaptures(run)), run.State == p.Initial
 	same := func(s Serial) bool { return s.State == actual.State && s.Money == actual.Money }
-	if len(matches) > 0 && !p.grantedTwice(run) {
+	twice := [2]int{2 * answers.done[0], 2 * answers.done[1]}
+	grantedTwice := p.answeredTwice(run) && p.wroteTwice(run) && !p.lacksWrites(run, twice)
+	if len(matches) > 0 && !grantedTwice {
 		switch {
 		case p.Repeatable && !slices.ContainsFunc(matches, answers.admit):
 			return failedButDone, toldFailed
@@ -278,10 +289,10 @@ func (p *Profile) leftUnpaid(run trace.Run) bool {
 
 const toldFailed = "the caller was told that its request had failed, but it has taken effect"
 
-// grantedTwice reports whether a request has succeeded twice in a plain race, although its serial repetition is
+// answeredTwice reports whether a request has succeeded twice in a plain race, although its serial repetition is
 // refused, as with a token for one use. After a fault, a second success may be the right answer to a retry. So is
 // a second "paid" for one payment, and a success after a limit on repetitions has ended, unless it writes again.
-func (p *Profile) grantedTwice(run trace.Run) bool {
+func (p *Profile) answeredTwice(run trace.Run) bool {
 	held := p.tenures(run)
 	limitEnded := run.Log.Where(func(e trace.Event) bool {
 		lock := slices.ContainsFunc(held, func(t tenure) bool { return t.key == e.Key && t.lock.Released })
@@ -317,12 +328,21 @@ func (p *Profile) Writes(run trace.Run) trace.Log {
 	return run.Log.Committed().Where(func(w trace.Event) bool { return !e.onLock(w.Step) })
 }
 
+// ChangesData reports whether a request has made a step that may have changed something other than a lock.
+func (p *Profile) ChangesData(run trace.Run) bool {
+	held := p.tenures(run)
+	return run.Log.Steps().Where(func(e trace.Event) bool {
+		onLock := slices.ContainsFunc(held, func(t tenure) bool { return t.lock.Released && t.key.Name == e.Step.Key })
+		return e.Step.Server != trace.Provider && e.Changed() && !onLock || e.MovedMoney()
+	}).Any()
+}
+
 // Arrived reports whether a request has got far enough to meet another. One that a rate limit has refused, or that
 // has sent no step at all, proves nothing about the lock.
 func (p *Profile) Arrived(run trace.Run, request int) bool {
 	e := p.examine(run)
-	steps := slices.DeleteFunc(run.Log.Steps().By(request), e.isQueueTraffic)
-	if steps.Where(func(s trace.Event) bool { return e.onLock(s.Step) || s.Wrote() }).Any() {
+	steps := slices.DeleteFunc(run.Log.Steps().By(request), func(s trace.Event) bool { return s.Owner == trace.Queue })
+	if steps.Where(func(s trace.Event) bool { return e.onLock(s.Step) || s.Wrote() && !p.Repeated[s.Shape] }).Any() {
 		return true
 	}
 	last := steps.Last().Step.Key
@@ -331,8 +351,5 @@ func (p *Profile) Arrived(run trace.Run, request int) bool {
 		steps[first:].To(trace.Database).Any() {
 		return true
 	}
-	counters := tenures(run.Log, func(_ trace.Event, c trace.Change) bool { return c.Name == last })
-	return steps.Any() && !slices.ContainsFunc(counters, func(t tenure) bool {
-		return t.lease > 0 && slices.Contains([]string{"incrby", "hincrby", "zadd"}, t.event)
-	})
+	return steps.Any() && !p.Counts(run.Log, last)
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"lockcost/bench/check/internal/trace"
 	"lockcost/bench/check/internal/trace/tracetest"
 )
 
@@ -252,6 +253,11 @@ func TestTimeline(t *testing.T) {
 		p := profileOf(work)
 		p.Asynchronous = true
 		run := tracetest.Parse(test.script, "200")
+		for i, e := range run.Log {
+			if e.Step.Server == trace.Redis {
+				run.Log[i].Owner = trace.Queue
+			}
+		}
 		var lines []string
 		for _, step := range p.Timeline(run) {
 			lines = append(lines, step.Text)
@@ -273,5 +279,13 @@ func TestJudge_RemedyForWorker(t *testing.T) {
 		if got := p.Judge(tracetest.Parse(script, "0")).Remedy.Name; got != want {
 			t.Errorf("%s: got %q, want %q", script, got, want)
 		}
+	}
+}
+
+// One transaction whose write was not made twice needs no conditional UPDATE.
+func TestJudge_NoAdviceWithoutEvidence(t *testing.T) {
+	got := profileOf(work).Judge(tracetest.Parse("sent read killed fails B retry read done", "0"))
+	if got.Remedy != unknown {
+		t.Errorf("got %+v, want no advice", got)
 	}
 }

@@ -28,6 +28,8 @@ var (
 
 func has(trait string) bool { return slices.Contains(os.Args[1:], trait) }
 
+func unrelated(write string) bool { return strings.Contains(os.Getenv("UNRELATED"), write) }
+
 func main() {
 	if has("ask") {
 		ask(os.Args[2])
@@ -41,6 +43,7 @@ func main() {
 	case has("tables"):
 		must(db.Exec("CREATE TABLE orders (id INT PRIMARY KEY, paid BOOL DEFAULT FALSE)"))
 		must(db.Exec("CREATE TABLE charges (order_id INT)"))
+		must(db.Exec("CREATE TABLE log (order_id INT)"))
 		must(db.Exec("CREATE TABLE arrivals (order_id INT PRIMARY KEY)"))
 		must(db.Exec("CREATE TABLE receipts (order_id INT PRIMARY KEY)"))
 		must(db.Exec("CREATE TABLE events (id VARCHAR(64) PRIMARY KEY)"))
@@ -81,6 +84,9 @@ func connect() {
 
 // one adapts a statement with one parameter to the database.
 func one(statement string) string {
+	if has("query-timeout") { // as MariaDB's JDBC driver does
+		return "SET STATEMENT max_statement_time=5 FOR " + statement
+	}
 	if postgres {
 		return strings.Replace(statement, "?", "$1::text::int", 1)
 	}
@@ -105,6 +111,13 @@ func state(order string) (charges int) {
 func serve() {
 	if has("polls") {
 		go every(300*time.Millisecond, func() { state("0") })
+	}
+	if unrelated("job") {
+		go every(time.Second, func() {
+			order := fmt.Sprint(1e6 + time.Now().UnixMicro()%1e9)
+			must(db.Exec(one("INSERT INTO orders (id) VALUES (?)"), order))
+			recordUnlessPaid(order)
+		})
 	}
 	if has("queue") {
 		go every(time.Millisecond, work)

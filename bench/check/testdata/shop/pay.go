@@ -16,6 +16,12 @@ var errBusy = errors.New("busy")
 
 // accept is what comes before the lock. It writes keys that must not be taken for the lock.
 func accept(ctx context.Context, order, card string) error {
+	if unrelated("before") {
+		must(db.Exec(one("INSERT INTO log VALUES (?)"), order))
+	}
+	if unrelated("after") {
+		defer time.AfterFunc(20*time.Millisecond, func() { _, _ = db.Exec(one("INSERT INTO log SELECT ?"), order) })
+	}
 	if has("slow-repeat") { // as if the second instance were on a busy machine
 		if _, err := db.Exec(one("INSERT INTO arrivals VALUES (?)"), order); err != nil {
 			time.Sleep(800 * time.Millisecond)

@@ -6,6 +6,8 @@
 //	wallet WAY work    runs its worker
 //	wallet ask PATH    sends a request, so that the tests need no curl
 //	wallet tables
+//
+// $UNRELATED adds writes that must change no verdict; see unrelated in the tests.
 package main
 
 import (
@@ -16,6 +18,8 @@ import (
 	"log"
 	"net/http"
 	"os"
+	"strconv"
+	"strings"
 	"time"
 
 	_ "github.com/jackc/pgx/v5/stdlib"
@@ -25,6 +29,7 @@ import (
 // way is one implementation of the service. credit panics with an error to refuse a request.
 type way struct {
 	credit     func(id string)
+	other      func(id string)        // the other request; may be nil
 	state      func(id string) string // nil for the balance
 	create     func(id string)        // what it does besides inserting the wallet; may be nil
 	background func()                 // runs in the server; may be nil
@@ -36,6 +41,7 @@ CREATE TABLE wallets (id TEXT PRIMARY KEY, balance INT DEFAULT 0, status TEXT DE
 CREATE TABLE claims (id TEXT PRIMARY KEY, done BOOL DEFAULT FALSE, expires TIMESTAMPTZ);
 CREATE TABLE credits (id TEXT);
 CREATE TABLE audit (id TEXT);
+CREATE TABLE log (id TEXT, moment TEXT);
 CREATE TABLE stock (id TEXT, item INT, count INT);
 CREATE TABLE jobs (number SERIAL, id TEXT, done BOOL DEFAULT FALSE)`
 
@@ -72,6 +78,13 @@ func (w way) serve() {
 	if w.background != nil {
 		go w.background()
 	}
+	if unrelated("job") {
+		go every(time.Second, func() {
+			id := "other" + strconv.FormatInt(time.Now().UnixNano(), 10)
+			w.do("create", id)
+			w.credit(id)
+		})()
+	}
 	http.HandleFunc("/{action}/{id}", func(response http.ResponseWriter, r *http.Request) {
 		if err := try(func() { fmt.Fprint(response, w.do(r.PathValue("action"), r.PathValue("id"))) }); err != nil {
 			http.Error(response, err.Error(), http.StatusConflict)
@@ -88,7 +101,15 @@ func (w way) do(action, id string) string {
 			w.create(id)
 		}
 	case action == "credit":
+		if unrelated("before") {
+			exec(db, "INSERT INTO log VALUES ($1)", id)
+		}
+		if unrelated("after") {
+			defer later(20*time.Millisecond, func() { exec(db, "INSERT INTO log (id, moment) VALUES ($1, now())", id) })
+		}
 		w.credit(id)
+	case action == "other":
+		w.other(id)
 	case w.state != nil:
 		return w.state(id)
 	default:
@@ -96,6 +117,8 @@ func (w way) do(action, id string) string {
 	}
 	return ""
 }
+
+func unrelated(write string) bool { return strings.Contains(os.Getenv("UNRELATED"), write) }
 
 // session is the database or a transaction.
 type session interface {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 	"os"
+	"slices"
 	"sync"
 	"time"
 
@@ -164,10 +165,82 @@ func pollAfterPause() func(string) {
 	}
 }
 
+// withAdvisoryLock runs f under a lock on a connection of its own, and reports whether it has got the lock.
+func withAdvisoryLock(id string, f func(id string)) (ok bool) {
+	conn := must(db.Conn(ctx))
+	defer conn.Close()
+	if must(0, conn.QueryRowContext(ctx, "SELECT pg_try_advisory_lock(hashtext($1))", id).Scan(&ok)); ok {
+		defer conn.ExecContext(ctx, "SELECT pg_advisory_unlock(hashtext($1))", id)
+		f(id)
+	}
+	return ok
+}
+
+func status(id string) string {
+	return query[string](db, "SELECT status FROM wallets WHERE id = $1", id)
+}
+
+func creditUnlessDone(id string) {
+	if status(id) != "done" {
+		exec(db, "UPDATE wallets SET balance = balance + 100, status = 'done' WHERE id = $1", id)
+	}
+}
+
+func markThenDeposit(id string) {
+	if exec(db, "INSERT INTO claims (id) VALUES ($1) ON CONFLICT DO NOTHING", id) {
+		deposit(db, id)
+	}
+}
+
+// book issues a ticket and then sets the seat's buyer, without a transaction.
+func book(buyer string) func(string) {
+	return func(id string) {
+		refuseUnless(locked("lock:"+id, 20*time.Second, func() {
+			refuseUnless(slices.Contains([]string{"new", buyer}, status(id)))
+			exec(db, "INSERT INTO claims (id) VALUES ($1) ON CONFLICT DO NOTHING", id+" "+buyer)
+			exec(db, "UPDATE wallets SET status = $2 WHERE id = $1", id, buyer)
+		}))
+	}
+}
+
+func count() { exec(db, "INSERT INTO audit DEFAULT VALUES") }
+
 // createdHere holds the IDs of the wallets that this instance has created. It gets the first request for those.
 var createdHere sync.Map
 
 var ways = map[string]way{
+	"marks-first":           {credit: markThenDeposit},
+	"busy-advisory-is-done": {credit: func(id string) { withAdvisoryLock(id, creditOnce) }},
+	"only-advisory-lock":    {credit: func(id string) { refuseUnless(withAdvisoryLock(id, creditUnlessDone)) }},
+	"ticket-then-seat": {credit: book("alice"), other: book("bob"), state: func(id string) string {
+		return status(id) + query[string](db, "SELECT count(*) FROM claims WHERE id LIKE $1", id+" %")
+	}},
+	"ships": {credit: creditUnlessDone, other: func(id string) {
+		exec(db, "UPDATE wallets SET status = 'shipped' WHERE id = $1", id)
+	}},
+	"refuses-finished": {credit: func(id string) {
+		refuseUnless(status(id) != "done")
+		creditOnce(id)
+	}},
+	"five-attempts": {credit: func(id string) {
+		attempts := must(cache.Incr(ctx, "attempts:"+id).Result())
+		cache.ExpireNX(ctx, "attempts:"+id, time.Hour)
+		refuseUnless(attempts <= 5)
+		creditOnce(id)
+	}},
+	"counts-like-job": {background: every(time.Second, count), credit: func(id string) {
+		count()
+		creditOnce(id)
+	}},
+	"writes-a-file": {
+		credit: func(id string) {
+			refuseUnless(locked("lock:"+id, 20*time.Second, func() { must(0, os.WriteFile(os.Getenv("DIR")+id, nil, 0o600)) }))
+		},
+		state: func(id string) string { return fmt.Sprint(try(func() { must(os.Stat(os.Getenv("DIR") + id)) }) == nil) },
+	},
+	"captures-later":      {credit: authorize},
+	"refunds-without-key": {create: charge, credit: refundWithoutKey},
+	"refunds-once":        {create: charge, credit: refundOnce},
 	"claim-then-two-commits": {credit: withClaim(3*time.Second, func(id string) {
 		deposit(db, id)
 		exec(db, "UPDATE claims SET done = TRUE WHERE id = $1", id)
