@@ -62,7 +62,7 @@ func TestRun_Verdicts(t *testing.T) {
 			want: "busy-taken-for-done/not-done"},
 		{way: "only-advisory-lock", only: "race lock-lost", want: "lock-lost/done-twice no-conditional-write"},
 		{way: "ticket-then-seat", only: "holder-killed", change: func(p *Plan) { withOther(p); p.Recovery = time.Second },
-			want: "holder-killed/wrong-state no-conditional-write", holds: advises("lack a common transaction")},
+			want: "holder-killed/wrong-state no-conditional-write", holds: advises("in that transaction")},
 		{way: "ships", only: "repeat", change: withOther, want: "repeat?", holds: doubts("the state becomes 200")},
 		{way: "refuses-finished", only: "race", want: "answered-twice"},
 		{way: "five-attempts", only: "race burst", change: func(p *Plan) { p.Recovery = time.Second }},
