@@ -3,6 +3,7 @@ version: "2"
 linters:
   default: standard # errcheck, govet, ineffassign, staticcheck, unused
   enable:
+    - depguard
     - errorlint
     - gocyclo
     - lll
@@ -10,6 +11,62 @@ linters:
     - nolintlint
     - rowserrcheck
   settings:
+    depguard:
+      rules:
+        check:
+          files:
+            - "$all"
+            - "!${base-path}/bench/cmd/lockcost/check*.go"
+            - "!${base-path}/bench/check/**"
+          deny:
+            - {pkg: lockcost/bench/check, desc: only its command may use check}
+        review:
+          files:
+            - "$all"
+            - "!${base-path}/bench/cmd/**"
+            - "!${base-path}/bench/review/**"
+            - "!${base-path}/results/assessment/**"
+            - "!${base-path}/plots/page/**"
+          deny:
+            - {pkg: lockcost/bench/review, desc: no other experiment may use the review}
+            - {pkg: lockcost/results/assessment, desc: no other experiment may use the review}
+            - {pkg: lockcost/plots/page, desc: no other experiment may use the review}
+        safety:
+          files:
+            - "$all"
+            - "!${base-path}/bench/cmd/**"
+            - "!${base-path}/bench/review/**"
+            - "!${base-path}/results/assessment/**"
+            - "!${base-path}/plots/page/**"
+            - "!${base-path}/{bench,results}/safety/**"
+            - "!${base-path}/plots/*.go"
+            - "!${base-path}/plots/safetytext/**"
+            - "!${base-path}/results/resultstest/**"
+            - "!${base-path}/results/store/*_test.go"
+          deny:
+            - {pkg: lockcost/bench/safety, desc: the benchmark must be readable alone}
+            - {pkg: lockcost/results/safety, desc: the benchmark must be readable alone}
+            - {pkg: lockcost/plots/safetytext, desc: the benchmark must be readable alone}
+        figures:
+          files:
+            - "${base-path}/{results,plots}/**"
+            - "!$test"
+          deny:
+            - {pkg: lockcost/bench, desc: a saved record must be enough}
+            - {pkg: lockcost/env, desc: a saved record must be enough}
+            - {pkg: lockcost/workloads, desc: a saved record must be enough}
+        records:
+          files:
+            - "${base-path}/{results,env,workloads}/**"
+            - "!$test"
+          deny:
+            - {pkg: lockcost/bench, desc: imports go the other way}
+            - {pkg: lockcost/plots, desc: imports go the other way}
+        stats:
+          files:
+            - "${base-path}/results/stats/**"
+          deny:
+            - {pkg: lockcost/results, desc: the statistics know nothing of locks}
     errorlint:
       errorf: false # %v is how we format an error that may be nil, or must not be matched
     staticcheck:

@@ -27,10 +27,12 @@ import (
 	"lockcost/env/placement"
 	"lockcost/env/process"
 	"lockcost/env/reexec"
+	"lockcost/plots/latencytext"
 	"lockcost/plots/text"
 	"lockcost/results"
-	"lockcost/results/analysis"
-	"lockcost/results/store"
+	"lockcost/results/latency"
+	"lockcost/results/latency/analysis"
+	"lockcost/results/latency/runstore"
 	"lockcost/workloads"
 )
 
@@ -59,7 +61,7 @@ func TestMain(m *testing.M) {
 	m.Run()
 	// Printed any earlier, a note would split a line of results. b.Log prints nothing if there are sub-benchmarks.
 	for i, record := range records {
-		notes := text.JoinNonEmpty(" ", text.Problems(record), text.Disturbed(record))
+		notes := text.JoinNonEmpty(" ", latencytext.Problems(record), latencytext.Disturbed(record))
 		if notes != "" && len(records) > 1 {
 			notes = fmt.Sprintf("Repetition %d: %s", i+1, notes)
 		}
@@ -70,24 +72,24 @@ func TestMain(m *testing.M) {
 }
 
 // BenchmarkAcquire reports how long the job takes to acquire its lock.
-func BenchmarkAcquire(b *testing.B) { benchmark(b, results.SpanAcquire) }
+func BenchmarkAcquire(b *testing.B) { benchmark(b, latency.SpanAcquire) }
 
 // BenchmarkCharge reports how long the whole job takes.
-func BenchmarkCharge(b *testing.B) { benchmark(b, results.SpanJob) }
+func BenchmarkCharge(b *testing.B) { benchmark(b, latency.SpanJob) }
 
 // records holds a run of all paths for each repetition of -count. Sub-benchmarks that ran
 // one after the other would differ by the drift of the machine more than by their paths.
 // So all paths are measured interleaved, and each sub-benchmark reports its share.
-var records []*results.Record
+var records []*latency.Record
 
-func benchmark(b *testing.B, metric results.SpanName) {
+func benchmark(b *testing.B, metric latency.SpanName) {
 	plan := benchPlan(b)
 	if records == nil { // now, because the names of the sub-benchmarks have the measured rates
 		records = append(records, measure(b, plan))
 	}
-	plan.JobRate = results.Tables(records[0].Paths)[0].Job.RatePerS // so that the names hold for every repetition
+	plan.JobRate = latency.Tables(records[0].Paths)[0].Job.RatePerS // so that the names hold for every repetition
 	for _, path := range plan.Paths {
-		entry := results.Path{Path: path.Name, Options: path.Options(), Conditions: plan.Conditions(results.Network{})}
+		entry := latency.Path{Path: path.Name, Options: path.Options(), Conditions: plan.Conditions(results.Network{})}
 		if !entry.Measures(metric) {
 			continue
 		}
@@ -95,7 +97,7 @@ func benchmark(b *testing.B, metric results.SpanName) {
 			entry = *measured
 		}
 		repetition := 0
-		b.Run(store.BenchName(entry), func(b *testing.B) {
+		b.Run(runstore.BenchName(entry), func(b *testing.B) {
 			for b.Loop() { // only sets b.N, and makes testing call this function once per repetition
 			}
 			if repetition == len(records) {
@@ -129,10 +131,10 @@ func benchPlan(b *testing.B) cost.Plan {
 }
 
 // measure runs the plan on fresh servers, as lockcost run does.
-func measure(b *testing.B, plan cost.Plan) *results.Record {
+func measure(b *testing.B, plan cost.Plan) *latency.Record {
 	plan.Seed = rand.Uint64()
 	failOn(b, plan.Check())
-	dir, err := store.Runs.Create(b.TempDir())
+	dir, err := runstore.Runs.Create(b.TempDir())
 	if err != nil {
 		b.Fatal(err)
 	}
@@ -141,7 +143,7 @@ func measure(b *testing.B, plan cost.Plan) *results.Record {
 	failOn(b, err)
 	record, err := cost.Run(b.Context(), plan, stack, dir, nil, func(experiment.Progress) {})
 	failOn(b, errors.Join(err, stack.Close()))
-	if anomalies := text.Anomalies(record.Anomalies); anomalies != "" {
+	if anomalies := latencytext.Anomalies(record.Anomalies); anomalies != "" {
 		b.Fatal(anomalies)
 	}
 	return record
@@ -156,7 +158,7 @@ func failOn(b *testing.B, err error) {
 }
 
 // find returns the entry that has a metric of the named path, or nil if the path was skipped.
-func find(record *results.Record, name string, metric results.SpanName) *results.Path {
+func find(record *latency.Record, name string, metric latency.SpanName) *latency.Path {
 	for i, p := range record.Paths {
 		if p.Name() == name && p.Measures(metric) {
 			return &record.Paths[i]
@@ -165,7 +167,7 @@ func find(record *results.Record, name string, metric results.SpanName) *results
 	return nil
 }
 
-func report(b *testing.B, record *results.Record, name string, metric results.SpanName) {
+func report(b *testing.B, record *latency.Record, name string, metric latency.SpanName) {
 	path := find(record, name, metric)
 	if path == nil {
 		envtest.Missing(b, record.Plan.NotRun)
@@ -173,12 +175,12 @@ func report(b *testing.B, record *results.Record, name string, metric results.Sp
 	}
 	b.ReportMetric(0, "ns/op") // it would only restate the rate
 	for _, p := range []results.Percentile{results.P50, results.P99, results.P999} {
-		if latency, ok := path.Summary[metric][p]; ok {
-			b.ReportMetric(float64(latency.ValueNS), strings.ToLower(p.Title())+"-ns")
+		if measured, ok := path.Summary[metric][p]; ok {
+			b.ReportMetric(float64(measured.ValueNS), strings.ToLower(p.Title())+"-ns")
 		}
 	}
 	b.ReportMetric(analysis.FailedRatio(*path, metric), "failed/op")
-	for _, unit := range store.BenchFlags(*path, metric) {
+	for _, unit := range runstore.BenchFlags(*path, metric) {
 		b.ReportMetric(1, unit)
 	}
 }

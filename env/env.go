@@ -63,14 +63,14 @@ type Node struct {
 	Name string // primary (primary-1 on a cluster), replica-1, sentinel-1, ledger, redlock-1, etcd-1, zookeeper-1
 	Kind Kind
 	// Service is the node's lock service; nil for Redis and a MySQL ledger.
-	Service *Service `json:"-"`
+	Service *ServerKind `json:"-"`
 	Addr    string
 	PID     int // 0 unless lockcost started it as a process on this machine
 	// Container is the id of the node's container; "" for none.
 	Container string
 }
 
-// Kind is the kind of server a node is: one of these, or the name of a Service.
+// Kind is the kind of server a node is: one of these, or the name of a ServerKind.
 type Kind string
 
 const (

@@ -45,7 +45,7 @@ func TestInspect(t *testing.T) {
 
 func TestSyncLedger(t *testing.T) {
 	envtest.Long(t)
-	for kind, service := range map[string]*env.Service{"MariaDB": nil, "PostgreSQL": postgres.Servers} {
+	for kind, service := range map[string]*env.ServerKind{"MariaDB": nil, "PostgreSQL": postgres.Servers} {
 		s := processtest.Start(t, env.Spec{NoRedis: true, Ledger: true, LedgerService: service, RelaxedLedger: true})
 		for _, want := range []env.CommitMode{env.CommitNotSynced, env.CommitSynced, env.CommitNotSynced} {
 			wantLedger(t, s, kind, want)

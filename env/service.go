@@ -17,9 +17,9 @@ import (
 	"lockcost/env/programs"
 )
 
-// Service describes how to start, reach and inspect the servers of a lock service. Only
+// ServerKind describes how to start, reach and inspect the servers of a lock service. Only
 // Redis, Sentinel and the ledger are built in.
-type Service struct {
+type ServerKind struct {
 	Name     string // prefix of its servers' names, which are numbered from 1, and of its flags: etcd
 	Title    string // display name: ZooKeeper
 	Port     string // default port of an address without one
@@ -81,7 +81,7 @@ type Service struct {
 
 // Variable returns the name of one of the service's environment variables. With an empty suffix, that is the
 // variable with the addresses of its servers. A suffix such as _IMAGE selects another setting.
-func (s *Service) Variable(suffix string) string {
+func (s *ServerKind) Variable(suffix string) string {
 	return "LOCKCOST_" + strings.ToUpper(s.Name) + suffix
 }
 
@@ -99,7 +99,7 @@ type Instance struct {
 	// a proxy.
 	AdvertisedPeer string
 	// Via holds the proxies through which this server reaches the Peers of each other member, by name.
-	// It is nil without Service.PeerRoutes and Spec.Network.
+	// It is nil without ServerKind.PeerRoutes and Spec.Network.
 	Via  map[string][]string
 	Dir  string // data directory
 	File string // configuration file
@@ -135,7 +135,7 @@ type Access struct {
 
 // Addresses returns the addresses of the servers in the form that lockcost
 // accepts, with user and password if there are any.
-func (s *Service) Addresses(access Access) (all []string) {
+func (s *ServerKind) Addresses(access Access) (all []string) {
 	for _, addr := range access.Addrs {
 		if access.Username != "" {
 			addr = s.Scheme + "://" + url.UserPassword(access.Username, access.Password).String() + "@" + addr
@@ -146,12 +146,12 @@ func (s *Service) Addresses(access Access) (all []string) {
 }
 
 // Services is the number of servers to start for each service.
-type Services map[*Service]int
+type Services map[*ServerKind]int
 
 // Enabled returns the services with at least one server, sorted by name.
-func (s Services) Enabled() []*Service {
-	enabled := slices.DeleteFunc(slices.Collect(maps.Keys(s)), func(service *Service) bool { return s[service] == 0 })
-	slices.SortFunc(enabled, func(a, b *Service) int { return strings.Compare(a.Name, b.Name) })
+func (s Services) Enabled() []*ServerKind {
+	enabled := slices.DeleteFunc(slices.Collect(maps.Keys(s)), func(service *ServerKind) bool { return s[service] == 0 })
+	slices.SortFunc(enabled, func(a, b *ServerKind) int { return strings.Compare(a.Name, b.Name) })
 	return enabled
 }
 
@@ -174,7 +174,7 @@ func (s Services) merge(o Services) Services {
 var ErrNoLeader = errors.New("no leader")
 
 // CheckCount checks that a stack can have n servers of the service.
-func (s *Service) CheckCount(n int) error {
+func (s *ServerKind) CheckCount(n int) error {
 	switch {
 	case n == 0 || n > 0 && n <= s.MaxNodes && n%2 == 1:
 		return nil

@@ -16,7 +16,7 @@ type Spec struct {
 	Ledger    bool     // whether to start a SQL server
 	// LedgerService, if not nil, is the PostgreSQL service to run as the ledger instead of
 	// MySQL or MariaDB. The ledger is a separate server from those in Services.
-	LedgerService *Service
+	LedgerService *ServerKind
 	// LedgerReplica adds an asynchronous replica of a MySQL or MariaDB ledger.
 	LedgerReplica bool
 	// RedlockNodes is the number of additional standalone Redis servers.

@@ -7,22 +7,25 @@ import (
 	"strings"
 
 	"lockcost/plots/internal/chart"
+	"lockcost/plots/latencytext"
 	"lockcost/plots/text"
 	"lockcost/results"
-	"lockcost/results/analysis"
+	"lockcost/results/latency"
+	"lockcost/results/latency/analysis"
+	"lockcost/results/stats"
 	"lockcost/results/units"
 )
 
 // A series is a percentile of one metric of the paths of a comparison. It has a bar in each row of a column.
 type series struct {
-	results.Comparison
-	metric results.SpanName
+	latency.Comparison
+	metric latency.SpanName
 	at     results.Percentile
 	tag    string
 }
 
 // tailOf returns the series at P99, or at P50 if the P99 says nothing about the paths.
-func tailOf(c results.Comparison, metric results.SpanName) series {
+func tailOf(c latency.Comparison, metric latency.SpanName) series {
 	if c.LedgerSync || c.Paths[0].Disturbed() {
 		return series{c, metric, results.P50, ""}
 	}
@@ -30,7 +33,7 @@ func tailOf(c results.Comparison, metric results.SpanName) series {
 }
 
 func (v series) measured() bool {
-	return slices.ContainsFunc(v.Paths, func(p *results.Path) bool { return p.Measures(v.metric) })
+	return slices.ContainsFunc(v.Paths, func(p *latency.Path) bool { return p.Measures(v.metric) })
 }
 
 func (v series) rate() string { return fmt.Sprintf("%s %ss/s", units.Rate(v.RatePerS), v.metric) }
@@ -38,9 +41,9 @@ func (v series) rate() string { return fmt.Sprintf("%s %ss/s", units.Rate(v.Rate
 // cost draws a slide about the first network, and a second page if there are other networks or a job.
 func (s *runPlotter) cost() (all []chart.Page) {
 	var rest chart.Stack
-	for i, t := range results.Tables(s.record.Paths) {
-		network, paths := capitalize(text.Network(s.record.Plan, t.Job.Network)), rowPaths(t.Acquire, t.Job)
-		acquire, job := tailOf(t.Acquire, results.SpanAcquire), tailOf(t.Job, results.SpanJob)
+	for i, t := range latency.Tables(s.record.Paths) {
+		network, paths := capitalize(latencytext.Network(s.record.Plan, t.Job.Network)), rowPaths(t.Acquire, t.Job)
+		acquire, job := tailOf(t.Acquire, latency.SpanAcquire), tailOf(t.Job, latency.SpanJob)
 		body := s.rows(paths, paths.latency(acquire), paths.added(acquire), paths.jobMedian(t))
 		if i == 0 {
 			page := s.slide(s.finding(t), network, body)
@@ -63,11 +66,11 @@ func (s *runPlotter) cost() (all []chart.Page) {
 // slide returns a page that has its title above the body, and two lines below it.
 func (s *runPlotter) slide(title, network string, body chart.Body) chart.Page {
 	page := s.page(title, "", body)
-	servers, note := text.Headline(s.record), ""
+	servers, note := latencytext.Headline(s.record), ""
 	if s.hasJob() {
 		note = "A job acquires the lock, charges an order in a SQL ledger, and unlocks."
 	}
-	if network != "" && results.Tables(s.record.Paths)[0].Synced.Paths != nil {
+	if network != "" && latency.Tables(s.record.Paths)[0].Synced.Paths != nil {
 		servers = strings.Replace(servers, ", commits not synced", "", 1)
 		note += " With fsync, commits wait for the disk."
 	}
@@ -98,11 +101,11 @@ func (s *runPlotter) rows(paths pathRows, columns ...chart.Column) chart.Rows {
 }
 
 // pathRows has the path of each row.
-type pathRows []*results.Path
+type pathRows []*latency.Path
 
 // rowPaths returns each path of the comparisons once. It leaves out the controls, unless there is nothing else.
-func rowPaths(all ...results.Comparison) pathRows {
-	var union results.Comparison
+func rowPaths(all ...latency.Comparison) pathRows {
+	var union latency.Comparison
 	for _, c := range all {
 		for _, p := range c.Paths {
 			if union.Find(p.Name()) == nil {
@@ -130,11 +133,11 @@ func (r pathRows) added(all ...series) chart.Column {
 }
 
 // jobMedian shows what each path adds to the job's P50, or the P50 itself if no cost is known.
-func (r pathRows) jobMedian(t results.Table) chart.Column {
-	all := []series{{t.Job, results.SpanJob, results.P50, ""}}
+func (r pathRows) jobMedian(t latency.Table) chart.Column {
+	all := []series{{t.Job, latency.SpanJob, results.P50, ""}}
 	if t.Synced.Paths != nil {
 		all[0].tag = "no fsync"
-		all = append(all, series{t.Synced, results.SpanJob, results.P50, "fsync"})
+		all = append(all, series{t.Synced, latency.SpanJob, results.P50, "fsync"})
 	}
 	if column := r.added(all...); !column.Empty() {
 		return column
@@ -142,7 +145,7 @@ func (r pathRows) jobMedian(t results.Table) chart.Column {
 	return r.column("Job latency, P50", series.total, all...)
 }
 
-func (r pathRows) column(title string, draw func(series, *results.Path) chart.Bar, all ...series) chart.Column {
+func (r pathRows) column(title string, draw func(series, *latency.Path) chart.Bar, all ...series) chart.Column {
 	column := chart.Column{Title: title, Detail: "at " + all[0].rate(), Cells: make([][]chart.Bar, len(r))}
 	for _, v := range all {
 		if v.RatePerS != all[0].RatePerS {
@@ -155,7 +158,7 @@ func (r pathRows) column(title string, draw func(series, *results.Path) chart.Ba
 				if failed := analysis.FailedRatio(*p, v.metric); failed > 0 {
 					bar.Note = text.JoinNonEmpty(", ", bar.Note, units.Percent(failed)+" failed")
 				}
-			} else if v.metric == results.SpanAcquire && row.Lockless() {
+			} else if v.metric == latency.SpanAcquire && row.Lockless() {
 				bar.Text = "takes no lock"
 			}
 			bar.Tag = v.tag
@@ -166,12 +169,12 @@ func (r pathRows) column(title string, draw func(series, *results.Path) chart.Ba
 }
 
 // total draws the percentile of a path.
-func (v series) total(p *results.Path) chart.Bar {
-	latency, problem := p.Summary[v.metric][v.at], analysis.ProblemOf(*p, v.metric)
-	bar := barOf(text.QuoteLatency(latency), latency.ValueNS, latency.Interval)
+func (v series) total(p *latency.Path) chart.Bar {
+	measured, problem := p.Summary[v.metric][v.at], analysis.ProblemOf(*p, v.metric)
+	bar := barOf(latencytext.QuoteLatency(measured), measured.ValueNS, measured.Interval)
 	switch {
 	case problem != nil:
-		return chart.Bar{Text: bar.Text, Note: text.ProblemWord(problem), Worst: problem.IsResult()}
+		return chart.Bar{Text: bar.Text, Note: latencytext.ProblemWord(problem), Worst: problem.IsResult()}
 	case v.at.InTail() && p.Disturbed(): // a bar would compare the machine's pauses, and dwarf the P50s
 		return chart.Bar{Text: bar.Text, Note: "machine disturbed"}
 	case v.at.InTail():
@@ -184,14 +187,14 @@ func (v series) total(p *results.Path) chart.Bar {
 
 // added draws what a path adds to the percentile. A cost that is not resolved is not filled, because the lengths of
 // such bars would rank the paths by chance.
-func (v series) added(p *results.Path) chart.Bar {
+func (v series) added(p *latency.Path) chart.Bar {
 	if p == v.Baseline() {
 		if analysis.ProblemOf(*p, v.metric) != nil {
 			return v.total(p)
 		}
 		return chart.Bar{Text: "baseline: " + v.total(p).Text}
 	}
-	quote, cost := text.QuoteAdded(v.Comparison, p, v.metric, v.at), p.Cost[v.metric][v.at]
+	quote, cost := latencytext.QuoteAdded(v.Comparison, p, v.metric, v.at), p.Cost[v.metric][v.at]
 	switch {
 	case !v.known(p):
 		return chart.Bar{Text: quote.Value, Worst: analysis.ProblemOf(*p, v.metric).IsResult()}
@@ -209,12 +212,12 @@ func (v series) added(p *results.Path) chart.Bar {
 }
 
 // known reports whether a path has a cost, or at least a bound for it.
-func (v series) known(p *results.Path) bool {
-	return p.Cost[v.metric][v.at].Interval != nil && text.Comparable(v.Comparison, p, v.metric)
+func (v series) known(p *latency.Path) bool {
+	return p.Cost[v.metric][v.at].Interval != nil && latencytext.Comparable(v.Comparison, p, v.metric)
 }
 
 // barOf returns a bar without a fill. The interval may be nil.
-func barOf(q text.Quote, ns int64, interval *results.Interval) chart.Bar {
+func barOf(q latencytext.Quote, ns int64, interval *stats.Interval) chart.Bar {
 	bar := chart.Bar{Text: brief(q), Note: q.Interval, Value: float64(ns)}
 	if interval != nil {
 		bar.Low, bar.High = float64(interval.LowNS), float64(interval.HighNS)
@@ -223,6 +226,6 @@ func barOf(q text.Quote, ns int64, interval *results.Interval) chart.Bar {
 }
 
 // brief returns a quote with its unit and without its interval.
-func brief(q text.Quote) string { return text.Quote{Value: q.Value}.String() }
+func brief(q latencytext.Quote) string { return latencytext.Quote{Value: q.Value}.String() }
 
 func capitalize(s string) string { return strings.ToUpper(s[:1]) + s[1:] }

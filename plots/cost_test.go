@@ -7,16 +7,17 @@ import (
 	"testing"
 
 	"lockcost/plots/internal/chart"
-	"lockcost/plots/text"
+	"lockcost/plots/latencytext"
 	"lockcost/results"
-	"lockcost/results/analysis"
+	"lockcost/results/latency"
+	"lockcost/results/latency/analysis"
 	"lockcost/results/resultstest"
 )
 
 // edited returns the reference run after a change. It keeps only the first rounds, which are quick to summarize.
-func edited(t *testing.T, change func(*results.Record)) *results.Record {
+func edited(t *testing.T, change func(*latency.Record)) *latency.Record {
 	t.Helper()
-	r := resultstest.Reference[results.Record](t, "charge/run.json")
+	r := resultstest.Reference[latency.Record](t, "charge/run.json")
 	r.Plan.Rounds = min(r.Plan.Rounds, 8)
 	for i, p := range r.Paths {
 		r.Paths[i].Runs, r.Paths[i].Discarded = p.Runs[:min(len(p.Runs), r.Plan.Rounds)], nil
@@ -29,8 +30,8 @@ func edited(t *testing.T, change func(*results.Record)) *results.Record {
 }
 
 // eachRun returns a change to every run of the paths whose names begin with a prefix.
-func eachRun(prefix string, change func(*results.Run)) func(*results.Record) {
-	return func(r *results.Record) {
+func eachRun(prefix string, change func(*latency.Run)) func(*latency.Record) {
+	return func(r *latency.Record) {
 		for _, p := range r.Paths {
 			for i := range p.Runs {
 				if strings.HasPrefix(p.Path, prefix) {
@@ -41,20 +42,20 @@ func eachRun(prefix string, change func(*results.Run)) func(*results.Record) {
 	}
 }
 
-func disturb(run *results.Run) { run.Disturbance = "steal" }
+func disturb(run *latency.Run) { run.Disturbance = "steal" }
 
 // timeOut lets every WAIT time out, so that no lock is granted.
-func timeOut(run *results.Run) { *run = resultstest.WithWaitTimeouts(400, run.Round) }
+func timeOut(run *latency.Run) { *run = resultstest.WithWaitTimeouts(400, run.Round) }
 
-func saturate(run *results.Run) {
+func saturate(run *latency.Run) {
 	slow := resultstest.Run(run.Round, slices.Repeat([]int64{300e6, 400e6, 900e6}, 150)...)
 	run.Spans, run.Noise = slow.Spans, slow.Noise
-	run.Verdict, run.AcquireVerdict = results.Saturated, results.Saturated
-	run.Reasons = []results.Reason{results.ReasonPoolTooSmall}
+	run.Verdict, run.AcquireVerdict = latency.Saturated, latency.Saturated
+	run.Reasons = []latency.Reason{latency.ReasonPoolTooSmall}
 	run.AcquireReasons = run.Reasons
 }
 
-func tenPaths(r *results.Record) {
+func tenPaths(r *latency.Record) {
 	for _, p := range r.Paths {
 		if name := p.Path; !p.Control && name != "setnx" {
 			for i := range 2 {
@@ -67,32 +68,32 @@ func tenPaths(r *results.Record) {
 }
 
 func TestCost_TitleAndPanels(t *testing.T) {
-	keep := func(is func(results.Path) bool) func(*results.Record) {
-		return func(r *results.Record) {
-			r.Paths = slices.DeleteFunc(r.Paths, func(p results.Path) bool { return !is(p) })
+	keep := func(is func(latency.Path) bool) func(*latency.Record) {
+		return func(r *latency.Record) {
+			r.Paths = slices.DeleteFunc(r.Paths, func(p latency.Path) bool { return !is(p) })
 		}
 	}
-	firstNetwork := keep(func(p results.Path) bool { return p.ClientRTTNS > 0 })
-	wait := results.Tables(edited(t, firstNetwork).Paths)[0].Acquire.Find("setnx-wait").Cost[results.SpanAcquire]
-	p50, p99 := brief(text.QuoteCost(wait[results.P50])), brief(text.QuoteCost(wait[results.P99]))
+	firstNetwork := keep(func(p latency.Path) bool { return p.ClientRTTNS > 0 })
+	wait := latency.Tables(edited(t, firstNetwork).Paths)[0].Acquire.Find("setnx-wait").Cost[latency.SpanAcquire]
+	p50, p99 := brief(latencytext.QuoteCost(wait[results.P50])), brief(latencytext.QuoteCost(wait[results.P99]))
 	for name, c := range map[string]struct {
-		change        func(*results.Record)
+		change        func(*latency.Record)
 		title         string
 		panels, worst int
 	}{
-		"quiet":     {func(*results.Record) {}, "1,000 acquires/s and 1 ms RTT, SETNX + WAIT 1 100 adds " + p99, 3, 0},
+		"quiet":     {func(*latency.Record) {}, "1,000 acquires/s and 1 ms RTT, SETNX + WAIT 1 100 adds " + p99, 3, 0},
 		"disturbed": {eachRun("", disturb), "adds " + p50 + " to the lock's P50", 3, 0},
 		"saturated": {eachRun("setnx-wait", saturate), "WAIT 1 100 is overloaded; fencing token adds", 3, 5},
 		"baseline":  {eachRun("setnx", saturate), "2 paths are overloaded", 2, 8},
 		"failing":   {eachRun("setnx-wait", timeOut), "WAIT 1 100 is failing", 3, 5},
 		"ten-paths": {tenPaths, "the costliest of 9 alternatives adds " + p99, 3, 0},
-		"one-path":  {keep(func(p results.Path) bool { return p.Path == "setnx" }), "P99 of plain SETNX is", 2, 0},
-		"control":   {keep(func(p results.Path) bool { return p.Control }), "P99 of ping is", 2, 0},
-		"no-ledger": {keep(func(p results.Path) bool { return p.Effect == results.EffectNone }), "adds " + p99, 2, 0},
+		"one-path":  {keep(func(p latency.Path) bool { return p.Path == "setnx" }), "P99 of plain SETNX is", 2, 0},
+		"control":   {keep(func(p latency.Path) bool { return p.Control }), "P99 of ping is", 2, 0},
+		"no-ledger": {keep(func(p latency.Path) bool { return p.Effect == latency.EffectNone }), "adds " + p99, 2, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			record := edited(t, func(r *results.Record) {
+			record := edited(t, func(r *latency.Record) {
 				firstNetwork(r)
 				c.change(r)
 			})
@@ -115,7 +116,7 @@ func TestCost_TitleAndPanels(t *testing.T) {
 }
 
 func TestCost_PanelsHaveTheirOwnRates(t *testing.T) {
-	record := edited(t, func(r *results.Record) {
+	record := edited(t, func(r *latency.Record) {
 		for i, p := range r.Paths {
 			if p.LedgerSync {
 				r.Paths[i].RatePerS = 70

@@ -4,12 +4,13 @@ import (
 	"fmt"
 
 	"lockcost/plots/internal/chart"
+	"lockcost/plots/safetytext"
 	"lockcost/plots/text"
-	"lockcost/results"
+	"lockcost/results/safety"
 	"lockcost/results/units"
 )
 
-func drillFigures(d *results.Drill) []figure {
+func drillFigures(d *safety.Drill) []figure {
 	if d.TriggerNS < 0 || len(d.Paths) == 0 {
 		return nil
 	}
@@ -18,7 +19,7 @@ func drillFigures(d *results.Drill) []figure {
 	for i, p := range d.Paths {
 		panel := chart.Panel{
 			Title: p.Path, MinHeight: 62,
-			Detail: fmt.Sprintf("%d lost, %d at risk", p.Events[results.LostGrant], p.AtRisk),
+			Detail: fmt.Sprintf("%d lost, %d at risk", p.Events[safety.LostGrant], p.AtRisk),
 		}
 		if p.Unverified > 0 {
 			panel.Detail += fmt.Sprintf(", %d unverified", p.Unverified)
@@ -34,17 +35,17 @@ func drillFigures(d *results.Drill) []figure {
 	panels[len(panels)-1].X.Title = "seconds from the end of the baseline"
 	page := chart.Page{
 		Title: "Locks granted during the failover drill", Body: chart.Panels{Panels: panels},
-		Caption: []string{text.JoinNonEmpty(" · ", text.DrillConditions(d), d.Environment.Topology, d.Environment.TLS)},
+		Caption: []string{text.JoinNonEmpty(" · ", safetytext.DrillConditions(d), d.Environment.Topology, d.Environment.TLS)},
 	}
 	if d.Unsafe() || len(d.Inconclusive) > 0 {
-		page.Warning = text.DrillVerdict(d)
+		page.Warning = safetytext.DrillVerdict(d)
 	} else {
-		page.Notes = []string{text.DrillVerdict(d)}
+		page.Notes = []string{safetytext.DrillVerdict(d)}
 	}
 	return pages("timeline", page)
 }
 
-func drillMarks(d *results.Drill) []chart.Mark {
+func drillMarks(d *safety.Drill) []chart.Mark {
 	marks := []chart.Mark{{Name: "trigger", Detail: "0 s"}}
 	if d.TriggerStatus == "" {
 		marks[0].Name = "ready"

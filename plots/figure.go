@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"lockcost/plots/internal/chart"
-	"lockcost/plots/text"
-	"lockcost/results"
+	"lockcost/plots/safetytext"
+	"lockcost/results/safety"
 )
 
 // figure is a page with its file name.
@@ -63,8 +63,9 @@ func interrupted(is bool) string {
 }
 
 // failoverPage returns a page with the text that all figures of failovers share.
-func failoverPage(r *results.Failover, title, caption string, body chart.Body) chart.Page {
+func failoverPage(r *safety.Failover, title, caption string, body chart.Body) chart.Page {
 	return chart.Page{
-		Title: title, Warning: interrupted(r.Interrupted), Caption: []string{text.FailoverHeadline(r), caption}, Body: body,
+		Title: title, Warning: interrupted(r.Interrupted), Caption: []string{safetytext.FailoverHeadline(r), caption},
+		Body: body,
 	}
 }

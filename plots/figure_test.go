@@ -10,18 +10,19 @@ import (
 	"strings"
 	"testing"
 
-	"lockcost/results"
-	"lockcost/results/analysis"
+	"lockcost/results/latency"
+	"lockcost/results/latency/analysis"
+	"lockcost/results/latency/runstore"
 	"lockcost/results/resultstest"
-	"lockcost/results/store"
+	"lockcost/results/safety"
 )
 
 const reference = "../results/reference/"
 
 // load loads a reference run.
-func load(t *testing.T, name string) *results.Record {
+func load(t *testing.T, name string) *latency.Record {
 	t.Helper()
-	record, err := store.Runs.Load(reference + name)
+	record, err := runstore.Runs.Load(reference + name)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -29,23 +30,23 @@ func load(t *testing.T, name string) *results.Record {
 }
 
 // runsOf returns the runs in which a path's job was measured on the first network.
-func runsOf(r *results.Record, path string) []results.Run {
-	return results.Tables(r.Paths)[0].Job.Find(path).Runs
+func runsOf(r *latency.Record, path string) []latency.Run {
+	return latency.Tables(r.Paths)[0].Job.Find(path).Runs
 }
 
 // manyPaths returns a run of more paths than there are in any reference. One of them has no lock, and
 // one is a lock library.
-func manyPaths(t *testing.T) *results.Record {
+func manyPaths(t *testing.T) *latency.Record {
 	t.Helper()
 	r := load(t, "remedies")
 	r.Interrupted = false
-	setnx := r.Paths[slices.IndexFunc(r.Paths, func(p results.Path) bool { return p.Path == "setnx" })]
+	setnx := r.Paths[slices.IndexFunc(r.Paths, func(p latency.Path) bool { return p.Path == "setnx" })]
 	for _, name := range []string{"watchdog", "postgres-advisory", "redlock", "etcd", "zookeeper", "curator"} {
 		p := setnx
 		p.Path = name
 		if name == "curator" {
 			p.Summary = maps.Clone(p.Summary)
-			p.Summary[results.SpanClientCall] = p.Summary[results.SpanAcquire]
+			p.Summary[latency.SpanClientCall] = p.Summary[latency.SpanAcquire]
 		}
 		r.Paths = append(r.Paths, p)
 	}
@@ -54,10 +55,10 @@ func manyPaths(t *testing.T) *results.Record {
 
 func TestFigures_LabelsAndLayout(t *testing.T) {
 	type draw = func(*testing.T) []figure
-	run := func(change func(*results.Record)) draw {
+	run := func(change func(*latency.Record)) draw {
 		return func(t *testing.T) []figure { return runFigures(edited(t, change)) }
 	}
-	sweep := func(change func(*results.Record)) draw {
+	sweep := func(change func(*latency.Record)) draw {
 		record := resultstest.Sweep()
 		change(record)
 		if err := analysis.SummarizeRecord(record); err != nil {
@@ -65,33 +66,33 @@ func TestFigures_LabelsAndLayout(t *testing.T) {
 		}
 		return func(*testing.T) []figure { return sweepFigures(record) }
 	}
-	failover := func(dir string, change func(*results.Failover)) draw {
-		record := resultstest.Reference[results.Failover](t, "failover/"+dir+"/failover.json")
+	failover := func(dir string, change func(*safety.Failover)) draw {
+		record := resultstest.Reference[safety.Failover](t, "failover/"+dir+"/failover.json")
 		change(record)
-		analysis.SummarizeFailover(record)
+		safety.SummarizeFailover(record)
 		return func(*testing.T) []figure { return failoverFigures(record) }
 	}
 	for name, figures := range map[string]draw{
-		"run":         run(func(*results.Record) {}),
+		"run":         run(func(*latency.Record) {}),
 		"run-hot-key": func(t *testing.T) []figure { return runFigures(load(t, "hot-key")) },
 		"run-every-path": func(t *testing.T) []figure {
 			return runFigures(manyPaths(t))
 		},
-		"run-inconclusive": run(func(r *results.Record) {
+		"run-inconclusive": run(func(r *latency.Record) {
 			r.Interrupted = true
 			for i := range runsOf(r, "fencing") {
-				runsOf(r, "fencing")[i].Verdict = results.Invalid
-				runsOf(r, "idempotent")[i].Verdict = results.Saturated
+				runsOf(r, "fencing")[i].Verdict = latency.Invalid
+				runsOf(r, "idempotent")[i].Verdict = latency.Saturated
 				none := &runsOf(r, "setnx-wait")[i]
 				none.Granted, none.Errors = 0, map[string]int64{"dial": none.Offered}
 			}
 		}),
-		"run-invalid-setnx": run(func(r *results.Record) {
+		"run-invalid-setnx": run(func(r *latency.Record) {
 			for i := range runsOf(r, "setnx") {
-				runsOf(r, "setnx")[i].Verdict = results.Invalid
+				runsOf(r, "setnx")[i].Verdict = latency.Invalid
 			}
 		}),
-		"run-long-names": run(func(r *results.Record) {
+		"run-long-names": run(func(r *latency.Record) {
 			for i := range r.Paths {
 				if r.Paths[i].Path == "fencing" {
 					r.Paths[i].Path = "a-name-that-does-not-fit-in-front-of-a-row-of-a-chart"
@@ -100,20 +101,20 @@ func TestFigures_LabelsAndLayout(t *testing.T) {
 				}
 			}
 		}),
-		"run-one-lock-alone": run(func(r *results.Record) {
-			r.Plan.Effect = results.EffectNone
-			r.Paths = slices.DeleteFunc(r.Paths, func(p results.Path) bool { return p.Path != "setnx" })
+		"run-one-lock-alone": run(func(r *latency.Record) {
+			r.Plan.Effect = latency.EffectNone
+			r.Paths = slices.DeleteFunc(r.Paths, func(p latency.Path) bool { return p.Path != "setnx" })
 		}),
-		"sweep": sweep(func(*results.Record) {}),
-		"sweep-inconclusive": sweep(func(c *results.Record) {
+		"sweep": sweep(func(*latency.Record) {}),
+		"sweep-inconclusive": sweep(func(c *latency.Record) {
 			c.Interrupted = true
 			c.Paths[0].Runs, c.Paths = c.Paths[0].Runs[:2], c.Paths[:1]
 		}),
-		"sweep-empty":             sweep(func(c *results.Record) { c.Paths = nil }),
-		"failover-four-paths":     failover("quick", func(*results.Failover) {}),
-		"failover-other-services": failover("services", func(*results.Failover) {}),
-		"failover-empty":          failover("quick", func(f *results.Failover) { *f = results.Failover{} }),
-		"failover-long-names": failover("matrix", func(f *results.Failover) {
+		"sweep-empty":             sweep(func(c *latency.Record) { c.Paths = nil }),
+		"failover-four-paths":     failover("quick", func(*safety.Failover) {}),
+		"failover-other-services": failover("services", func(*safety.Failover) {}),
+		"failover-empty":          failover("quick", func(f *safety.Failover) { *f = safety.Failover{} }),
+		"failover-long-names": failover("matrix", func(f *safety.Failover) {
 			for i := range f.Scenarios {
 				f.Scenarios[i].Options = map[string]string{"round-trips": "2", "a-name-that-does-not-fit-a-column": "x"}
 			}
@@ -157,7 +158,7 @@ func TestDraw_ErrorsNameFile(t *testing.T) {
 	if err := os.WriteFile(blocked, nil, 0o644); err != nil {
 		t.Fatal(err)
 	}
-	_, err := Draw(&results.Failover{}, filepath.Join(blocked, "figures"))
+	_, err := Draw(&safety.Failover{}, filepath.Join(blocked, "figures"))
 	if err == nil || !strings.Contains(err.Error(), blocked) {
 		t.Errorf("got %v, want an error naming %s", err, blocked)
 	}
@@ -165,7 +166,7 @@ func TestDraw_ErrorsNameFile(t *testing.T) {
 
 func TestStylesOf_Distinct(t *testing.T) {
 	variant := map[string]string{"a": "b"}
-	paths := []results.Path{{Path: "mine"}, {Path: "mine", Options: variant}, {Path: "yours"}}
+	paths := []latency.Path{{Path: "mine"}, {Path: "mine", Options: variant}, {Path: "yours"}}
 	s := stylesOf(paths)
 	if s["mine"] == s["yours"] || s["mine"] == s["mine:a=b"] || s["mine"].color != s["mine:a=b"].color {
 		t.Errorf("got %v, want different styles, and one color for the variants of a path", s)

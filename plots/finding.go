@@ -6,9 +6,11 @@ import (
 	"slices"
 	"strings"
 
+	"lockcost/plots/latencytext"
 	"lockcost/plots/text"
 	"lockcost/results"
-	"lockcost/results/analysis"
+	"lockcost/results/latency"
+	"lockcost/results/latency/analysis"
 	"lockcost/results/units"
 )
 
@@ -17,7 +19,7 @@ const maxClause = 150
 
 // label names a default path for a reader who does not know lockcost. Other paths keep their names, as do those with
 // options, which may change what they send.
-func (s *runPlotter) label(p *results.Path) string {
+func (s *runPlotter) label(p *latency.Path) string {
 	return cmp.Or(map[string]string{
 		"setnx":      "plain SETNX",
 		"setnx-wait": fmt.Sprintf("SETNX + WAIT %d %d", s.record.Plan.WaitReplicas, s.record.Plan.WaitTimeoutNS/1e6),
@@ -27,13 +29,13 @@ func (s *runPlotter) label(p *results.Path) string {
 }
 
 // finding says in a sentence which paths of a table did not keep up, and what the others cost.
-func (s *runPlotter) finding(t results.Table) string {
-	v, job := tailOf(t.Acquire, results.SpanAcquire), tailOf(t.Job, results.SpanJob)
+func (s *runPlotter) finding(t latency.Table) string {
+	v, job := tailOf(t.Acquire, latency.SpanAcquire), tailOf(t.Job, latency.SpanJob)
 	if !rowPaths(t.Acquire)[0].Measures(v.metric) {
 		v = job
 	}
 	where := "At " + v.rate()
-	if n := v.Network; s.record.Plan.Env != "external" && n.ClientRTTNS > 0 && n.ClientRTTNS == n.ReplicaRTTNS {
+	if n := v.Network; !s.record.Plan.External() && n.ClientRTTNS > 0 && n.ClientRTTNS == n.ReplicaRTTNS {
 		where += fmt.Sprintf(" and %g ms RTT", float64(n.ClientRTTNS)/1e6)
 	}
 	if v.Paths[0].Disturbed() {
@@ -48,13 +50,13 @@ func (s *runPlotter) finding(t results.Table) string {
 
 // guardCosts returns a line about the paths that do their work in the ledger, or nil. The finding alone would make
 // them look free.
-func (s *runPlotter) guardCosts(t results.Table) []string {
-	v, how := series{t.Job, results.SpanJob, results.P50, ""}, "With the SQL"
+func (s *runPlotter) guardCosts(t latency.Table) []string {
+	v, how := series{t.Job, latency.SpanJob, results.P50, ""}, "With the SQL"
 	if t.Synced.Paths != nil {
 		v.Comparison, how = t.Synced, "With the SQL and its fsync"
 	}
 	base := v.Baseline()
-	v.Paths = slices.DeleteFunc(v.Subjects(), func(p *results.Path) bool {
+	v.Paths = slices.DeleteFunc(v.Subjects(), func(p *latency.Path) bool {
 		return p != base && (p.Kind != results.KindGuarded || !v.known(p))
 	})
 	if len(v.Paths) < 2 || base.Lockless() {
@@ -68,7 +70,7 @@ func (s *runPlotter) overloads(v series) string {
 	var clauses []string
 	for _, p := range v.Subjects() {
 		if problem := analysis.ProblemOf(*p, v.metric); p.Measures(v.metric) && problem.IsResult() {
-			clauses = append(clauses, s.label(p)+" is "+text.ProblemWord(problem))
+			clauses = append(clauses, s.label(p)+" is "+latencytext.ProblemWord(problem))
 		}
 	}
 	if len(clauses) > 1 && len(text.List(clauses, "and")) > maxClause/3 {
@@ -81,19 +83,19 @@ func (s *runPlotter) overloads(v series) string {
 func (s *runPlotter) costs(v series) string {
 	paths := rowPaths(v.Comparison)
 	base, what := paths[0], "the lock's "+v.at.Title()
-	if v.metric == results.SpanJob {
+	if v.metric == latency.SpanJob {
 		what = "the job's " + v.at.Title()
 	}
 	if !base.Measures(v.metric) || analysis.ProblemOf(*base, v.metric) != nil {
 		return ""
 	}
 	var clauses []string
-	var costs []results.Cost
+	var costs []latency.Cost
 	for _, p := range paths[1:] {
 		if cost := p.Cost[v.metric][v.at]; v.known(p) {
-			clause := s.label(p) + " " + brief(text.QuoteCost(cost))
+			clause := s.label(p) + " " + brief(latencytext.QuoteCost(cost))
 			if costs == nil {
-				clause = s.label(p) + " adds " + brief(text.QuoteCost(cost)) + " to " + what
+				clause = s.label(p) + " adds " + brief(latencytext.QuoteCost(cost)) + " to " + what
 			}
 			clauses, costs = append(clauses, clause), append(costs, cost)
 		}
@@ -101,17 +103,17 @@ func (s *runPlotter) costs(v series) string {
 	switch list := strings.Join(clauses, ", "); {
 	case costs == nil:
 		return fmt.Sprintf("the %s of %s is %s",
-			v.at.Title(), s.label(base), text.QuoteLatency(base.Summary[v.metric][v.at]))
+			v.at.Title(), s.label(base), latencytext.QuoteLatency(base.Summary[v.metric][v.at]))
 	case len(costs) == 1 || len(list) <= maxClause:
 		return list
 	}
-	highest := slices.MaxFunc(costs, func(a, b results.Cost) int { return cmp.Compare(quotedNS(a), quotedNS(b)) })
+	highest := slices.MaxFunc(costs, func(a, b latency.Cost) int { return cmp.Compare(quotedNS(a), quotedNS(b)) })
 	return fmt.Sprintf("the costliest of %d alternatives adds %s to %s", len(costs),
-		brief(text.QuoteCost(highest)), what)
+		brief(latencytext.QuoteCost(highest)), what)
 }
 
-// quotedNS returns the number that text.QuoteCost gives for a cost that has an interval.
-func quotedNS(c results.Cost) int64 {
+// quotedNS returns the number that latencytext.QuoteCost gives for a cost that has an interval.
+func quotedNS(c latency.Cost) int64 {
 	if c.Resolved() {
 		return c.DiffNS
 	}

@@ -5,16 +5,17 @@ import (
 	"slices"
 
 	"lockcost/plots/internal/chart"
-	"lockcost/plots/text"
-	"lockcost/results"
+	"lockcost/plots/latencytext"
 	"lockcost/results/hlog"
+	"lockcost/results/latency"
+	"lockcost/results/stats"
 )
 
 // percentiles draws the latency distributions of the acquire and of the job.
 func (s *runPlotter) percentiles() []chart.Page {
-	all := []chart.Page{s.distribution("Acquire latency by percentile", results.SpanAcquire)}
+	all := []chart.Page{s.distribution("Acquire latency by percentile", latency.SpanAcquire)}
 	if s.hasJob() {
-		all = append(all, s.distribution("Job latency by percentile", results.SpanJob))
+		all = append(all, s.distribution("Job latency by percentile", latency.SpanJob))
 	}
 	return all
 }
@@ -24,7 +25,7 @@ const maxLines = 8
 
 // distribution draws a panel for each comparison, or several panels if it has too many paths. Each of
 // them repeats the control and the baseline.
-func (s *runPlotter) distribution(title string, metric results.SpanName) chart.Page {
+func (s *runPlotter) distribution(title string, metric latency.SpanName) chart.Page {
 	styles := stylesOf(s.record.Paths)
 	var panels []chart.Panel
 	end := 0.5
@@ -46,7 +47,7 @@ func (s *runPlotter) distribution(title string, metric results.SpanName) chart.P
 				others = append(others, line)
 			}
 		}
-		heading := text.Conditions(s.record.Plan, c.Conditions)
+		heading := latencytext.Conditions(s.record.Plan, c.Conditions)
 		if shared != nil && others == nil {
 			panels = append(panels, chart.Panel{Title: heading, Lines: shared})
 		}
@@ -79,4 +80,4 @@ func curveOf(h *hlog.Histogram) (curve []chart.Point) {
 // highestQuantile returns the highest quantile whose 95 % confidence interval has an upper end with n samples. The
 // probability that all n samples are below the true quantile q is qⁿ, which must be at most 2.5 %. This is the
 // rule of results.MinSamples, but for any quantile.
-func highestQuantile(n int64) float64 { return math.Pow(results.TailProbability, 1/float64(n)) }
+func highestQuantile(n int64) float64 { return math.Pow(stats.TailProbability, 1/float64(n)) }

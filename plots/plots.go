@@ -10,8 +10,9 @@ import (
 	"os"
 	"path/filepath"
 
-	"lockcost/results"
 	"lockcost/results/disk"
+	"lockcost/results/latency"
+	"lockcost/results/safety"
 )
 
 // Figure is a figure that was saved.
@@ -29,11 +30,11 @@ type Figure struct {
 func Draw(record any, out string) (drawn []Figure, err error) {
 	var figures []figure
 	switch r := record.(type) {
-	case *results.Record:
+	case *latency.Record:
 		figures = runFigures(r)
-	case *results.Failover:
+	case *safety.Failover:
 		figures = failoverFigures(r)
-	case *results.Drill:
+	case *safety.Drill:
 		figures = drillFigures(r)
 	default:
 		return nil, fmt.Errorf("a %T has no figures", record)
@@ -60,6 +61,6 @@ func save(file string, draw func() ([]byte, error)) error {
 }
 
 // failoverFigures returns the figures that the record has data for, in reading order.
-func failoverFigures(r *results.Failover) []figure {
-	return append(pages("safety", safety(r)), pages("timeline", timelines(r)...)...)
+func failoverFigures(r *safety.Failover) []figure {
+	return append(pages("safety", safetyPage(r)), pages("timeline", timelines(r)...)...)
 }

@@ -5,22 +5,23 @@ import (
 	"strings"
 
 	"lockcost/plots/internal/chart"
+	"lockcost/plots/latencytext"
 	"lockcost/plots/text"
-	"lockcost/results"
-	"lockcost/results/analysis"
+	"lockcost/results/latency"
+	"lockcost/results/latency/analysis"
 )
 
 // runPlotter draws the figures of a summarized run.
 type runPlotter struct {
-	record      *results.Record
-	comparisons []results.Comparison
+	record      *latency.Record
+	comparisons []latency.Comparison
 }
 
-func runFigures(r *results.Record) []figure {
+func runFigures(r *latency.Record) []figure {
 	if r.Plan.Sweep != nil {
 		return sweepFigures(r)
 	}
-	s := &runPlotter{r, results.Comparisons(r.Paths)}
+	s := &runPlotter{r, latency.Comparisons(r.Paths)}
 	if r.Plan.Keys > 0 {
 		return pages("wait", s.wait())
 	}
@@ -29,9 +30,9 @@ func runFigures(r *results.Record) []figure {
 
 // page returns a page with the text that all figures of a run share.
 func (s *runPlotter) page(title, caption string, body chart.Body) chart.Page {
-	banner := text.JoinNonEmpty(". ", text.Anomalies(s.record.Anomalies), interrupted(s.record.Interrupted))
-	page := chart.Page{Title: title, Warning: banner, Caption: []string{text.Headline(s.record)}, Body: body}
-	if note := cmp.Or(text.Disturbed(s.record), text.Excluded(s.record)); note != "" {
+	banner := text.JoinNonEmpty(". ", latencytext.Anomalies(s.record.Anomalies), interrupted(s.record.Interrupted))
+	page := chart.Page{Title: title, Warning: banner, Caption: []string{latencytext.Headline(s.record)}, Body: body}
+	if note := cmp.Or(latencytext.Disturbed(s.record), latencytext.Excluded(s.record)); note != "" {
 		page.Notes = []string{note}
 	}
 	if caption != "" {
@@ -41,19 +42,19 @@ func (s *runPlotter) page(title, caption string, body chart.Body) chart.Page {
 }
 
 // hasJob reports whether the run measured the whole job, not only the lock.
-func (s *runPlotter) hasJob() bool { return s.record.Plan.Effect == results.EffectCharge }
+func (s *runPlotter) hasJob() bool { return s.record.Plan.Effect == latency.EffectCharge }
 
 // warning returns the label for a metric of a path that cannot be trusted, or "" if it can. The text summary gives
 // the reason.
-func warning(p results.Path, metric results.SpanName) string {
+func warning(p latency.Path, metric latency.SpanName) string {
 	if p.Control || analysis.ProblemOf(p, metric) == nil {
 		return ""
 	}
-	return strings.ToUpper(text.ProblemWord(analysis.ProblemOf(p, metric)))
+	return strings.ToUpper(latencytext.ProblemWord(analysis.ProblemOf(p, metric)))
 }
 
 // optionsOf returns a path's options, in a fixed order.
-func optionsOf(p results.Path) string {
+func optionsOf(p latency.Path) string {
 	_, options, _ := strings.Cut(p.Name(), ":")
 	return strings.ReplaceAll(options, ":", ", ")
 }

@@ -5,9 +5,8 @@ import (
 	"strings"
 
 	"lockcost/plots/internal/chart"
-	"lockcost/plots/text"
-	"lockcost/results"
-	"lockcost/results/analysis"
+	"lockcost/plots/safetytext"
+	"lockcost/results/safety"
 )
 
 // The background colors of the safety matrix. Black text is readable on them, and they differ in grayscale too.
@@ -18,13 +17,13 @@ var (
 	cleanFill    = color.RGBA{R: 0xe3, G: 0xf1, B: 0xfb, A: 0xff}
 )
 
-// safety draws the safety matrix.
-func safety(r *results.Failover) chart.Page {
-	matrix := analysis.SafetyMatrix(r)
+// safetyPage draws the safety matrix.
+func safetyPage(r *safety.Failover) chart.Page {
+	matrix := safety.Matrix(r)
 	if len(matrix) == 0 {
-		return failoverPage(r, text.SafetyTitle, "No trial has finished.", chart.Panels{})
+		return failoverPage(r, safetytext.SafetyTitle, "No trial has finished.", chart.Panels{})
 	}
-	classes := text.SafetyClasses(matrix)
+	classes := safetytext.Classes(matrix)
 	var grid chart.Grid
 	for _, class := range classes {
 		grid.Columns = append(grid.Columns, class.Title())
@@ -36,18 +35,18 @@ func safety(r *results.Failover) chart.Page {
 		}
 		grid.Rows = append(grid.Rows, row)
 	}
-	page := failoverPage(r, text.SafetyTitle,
+	page := failoverPage(r, safetytext.SafetyTitle,
 		"The faults are scripted: a cell shows what can happen, not how often.", grid)
-	if legend := text.SafetyLegend(matrix); len(legend) > 0 {
+	if legend := safetytext.Legend(matrix); len(legend) > 0 {
 		page.Notes = []string{strings.Join(legend, " ")}
 	}
 	return page
 }
 
-func safetyCell(c analysis.SafetyCell) chart.GridCell {
-	name := text.SafetyCell(c)
+func safetyCell(c safety.Cell) chart.GridCell {
+	name := safetytext.Cell(c)
 	switch {
-	case c.Has(results.ChargedTwice):
+	case c.Has(safety.ChargedTwice):
 		return chart.GridCell{Text: name, Fill: chargedFill, Bold: true}
 	case c.Harms != nil:
 		return chart.GridCell{Text: name, Fill: harmFill}

@@ -8,7 +8,7 @@ import (
 	"gonum.org/v1/plot/vg/draw"
 
 	"lockcost/plots/internal/chart"
-	"lockcost/results"
+	"lockcost/results/latency"
 )
 
 // style distinguishes a path by color, and by dash pattern for grayscale print.
@@ -43,7 +43,7 @@ var fallbackColors = []color.Color{chart.SkyBlue, chart.Purple, chart.Black, cha
 
 // stylesOf assigns one style per path name, the same under all conditions. Variants of a
 // path share its color and differ in their dash pattern.
-func stylesOf(paths []results.Path) map[string]style {
+func stylesOf(paths []latency.Path) map[string]style {
 	byName, next := map[string]style{}, maps.Clone(fixedStyles)
 	for _, p := range paths {
 		if _, done := byName[p.Name()]; done {

@@ -7,35 +7,36 @@ import (
 	"strings"
 
 	"lockcost/plots/internal/chart"
+	"lockcost/plots/latencytext"
 	"lockcost/plots/text"
-	"lockcost/results"
-	"lockcost/results/analysis"
+	"lockcost/results/latency"
+	"lockcost/results/latency/analysis"
 	"lockcost/results/units"
 )
 
 // sweepPlotter draws the figures of a summarized sweep.
 type sweepPlotter struct {
-	text.Sweep
+	latencytext.Sweep
 	styles map[string]style
 }
 
-func newSweepPlotter(s text.Sweep) sweepPlotter {
-	var paths []results.Path
+func newSweepPlotter(s latencytext.Sweep) sweepPlotter {
+	var paths []latency.Path
 	for _, c := range s.Capacity {
-		paths = append(paths, results.Path{Path: c.Name})
+		paths = append(paths, latency.Path{Path: c.Name})
 	}
 	return sweepPlotter{s, stylesOf(paths)}
 }
 
 const hollowNote = "A hollow dot missed the SLO or was inconclusive. Rates beyond the test setup's limit are left out."
 
-func sweepFigures(r *results.Record) []figure {
-	s := newSweepPlotter(text.Sweep{Record: r})
+func sweepFigures(r *latency.Record) []figure {
+	s := newSweepPlotter(latencytext.Sweep{Record: r})
 	page := func(title, note string, panels []chart.Panel) chart.Page {
 		return chart.Page{
 			Title: strings.TrimSuffix(title, "."), Caption: s.Conditions(),
 			Notes:   []string{text.JoinNonEmpty(" ", note, s.Disturbed())},
-			Warning: text.JoinNonEmpty(". ", text.Anomalies(r.Anomalies), interrupted(r.Interrupted)),
+			Warning: text.JoinNonEmpty(". ", latencytext.Anomalies(r.Anomalies), interrupted(r.Interrupted)),
 			Body:    chart.Panels{Panels: panels},
 		}
 	}
@@ -46,7 +47,7 @@ func sweepFigures(r *results.Record) []figure {
 	finding, _, _ := strings.Cut(s.Affordable(), ". ")
 	figures := pages("rate", page(text.JoinNonEmpty(". ", "The latency of the paths against the rate", finding),
 		hollowNote, panels))
-	delayed := func(c results.Capacity) bool { return c.WaitsForReplicas && c.Lag != nil }
+	delayed := func(c latency.Capacity) bool { return c.WaitsForReplicas && c.Lag != nil }
 	if i := slices.IndexFunc(r.Capacity, delayed); i >= 0 {
 		note := fmt.Sprintf("The lag is the RTT between the primary and its replica. The latency includes the acquires that "+
 			"failed. A caller gives up after %s. A hollow dot did not meet the SLO, and * marks a computed value.",
@@ -57,7 +58,7 @@ func sweepFigures(r *results.Record) []figure {
 }
 
 // RateSVG returns a sweep's figure of the lock's latency against the rate, for a page that states its conditions.
-func RateSVG(sweep text.Sweep) ([]byte, error) {
+func RateSVG(sweep latencytext.Sweep) ([]byte, error) {
 	var body chart.Panels
 	if series := sweep.Series(); series != nil {
 		body.Panels = []chart.Panel{newSweepPlotter(sweep).ratePanel(series[0])}
@@ -67,18 +68,18 @@ func RateSVG(sweep text.Sweep) ([]byte, error) {
 }
 
 // line returns the latencies of a ladder. It leaves out the steps that only show the limit of the test machine.
-func (s sweepPlotter) line(c results.Capacity, series results.Series, x func(results.Step) float64) chart.Line {
+func (s sweepPlotter) line(c latency.Capacity, series latency.Series, x func(latency.Step) float64) chart.Line {
 	line := chart.Line{Name: s.Name(c.Name), Stroke: s.styles[c.Name].stroke(1.5), Dots: true}
 	for _, other := range s.Capacity {
-		if series != results.SeriesJob && other.LockOf == c.Name && other.Name != c.Name {
+		if series != latency.SeriesJob && other.LockOf == c.Name && other.Name != c.Name {
 			line.Name += ", " + s.Name(other.Name)
 		}
 	}
 	for _, step := range c.Ladder(series) {
-		if series != results.SeriesLag && step.Bottleneck.Local() {
+		if series != latency.SeriesLag && step.Bottleneck.Local() {
 			break
 		}
-		point := chart.Point{X: x(step), Y: float64(step.LatencyNS), Hollow: analysis.OutcomeOf(step) != results.SLOMet}
+		point := chart.Point{X: x(step), Y: float64(step.LatencyNS), Hollow: analysis.OutcomeOf(step) != latency.SLOMet}
 		if step.LatencyNS == 0 {
 			point.Y = math.NaN()
 		}
@@ -88,7 +89,7 @@ func (s sweepPlotter) line(c results.Capacity, series results.Series, x func(res
 }
 
 // latencyPanel returns a panel with lines of latencies and the SLO, which covers at least the given values of X.
-func latencyPanel(slo results.SLO, lines []chart.Line, xs []float64, axis func(...float64) chart.Axis) chart.Panel {
+func latencyPanel(slo latency.SLO, lines []chart.Line, xs []float64, axis func(...float64) chart.Axis) chart.Panel {
 	for _, line := range lines {
 		for _, p := range line.Points {
 			xs = append(xs, p.X)
@@ -106,12 +107,13 @@ func latencyPanel(slo results.SLO, lines []chart.Line, xs []float64, axis func(.
 	}
 }
 
-func (s sweepPlotter) ratePanel(series results.Series) chart.Panel {
+func (s sweepPlotter) ratePanel(series latency.Series) chart.Panel {
 	var lines []chart.Line
 	for _, c := range s.Capacity {
-		if series == results.SeriesJob || c.LockOf == c.Name {
-			line := s.line(c, series, func(step results.Step) float64 { return step.RatePerS })
-			line.Detail = fmt.Sprintf("limit %s (%s)", text.Limit(c.Ladder(series)), text.LimitedBy(c.Ladder(series)))
+		if series == latency.SeriesJob || c.LockOf == c.Name {
+			line := s.line(c, series, func(step latency.Step) float64 { return step.RatePerS })
+			line.Detail = fmt.Sprintf("limit %s (%s)", latencytext.Limit(c.Ladder(series)),
+				latencytext.LimitedBy(c.Ladder(series)))
 			lines = append(lines, line)
 		}
 	}
@@ -127,15 +129,15 @@ func (s sweepPlotter) ratePanel(series results.Series) chart.Panel {
 }
 
 // lagPanels returns the latency and the share of the locks granted, with the marks for one path that waits.
-func (s sweepPlotter) lagPanels(waiting results.Capacity) []chart.Panel {
+func (s sweepPlotter) lagPanels(waiting latency.Capacity) []chart.Panel {
 	const loopbackNS = 100e3 // a logarithmic axis has no place for an added RTT of 0
-	lag := func(step results.Step) float64 { return max(float64(step.ReplicaRTTNS), loopbackNS) }
+	lag := func(step latency.Step) float64 { return max(float64(step.ReplicaRTTNS), loopbackNS) }
 	var latencies, shares []chart.Line
 	for _, c := range s.Capacity {
 		if c.LockOf != c.Name || c.Lag == nil {
 			continue
 		}
-		line := s.line(c, results.SeriesLag, lag)
+		line := s.line(c, latency.SeriesLag, lag)
 		line.Detail = "at " + units.Rate(c.Lag[0].RatePerS) + "/s"
 		latencies = append(latencies, line)
 		line.Points = slices.Clone(line.Points)
@@ -145,7 +147,7 @@ func (s sweepPlotter) lagPanels(waiting results.Capacity) []chart.Panel {
 		shares = append(shares, line)
 	}
 	timeout := float64(s.Plan.WaitTimeoutNS)
-	above := latencyPanel(s.SLO(results.SeriesLock), latencies, []float64{timeout}, func(xs ...float64) chart.Axis {
+	above := latencyPanel(s.SLO(latency.SeriesLock), latencies, []float64{timeout}, func(xs ...float64) chart.Axis {
 		return chart.Log("lag of the replica", chart.Duration, xs...)
 	})
 	if ns := waiting.PoolsRunOutNS; float64(ns) > lag(waiting.Lag[0]) && waiting.Lag[0].RatePerS == s.Plan.Sweep.Peak() {

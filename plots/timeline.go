@@ -7,8 +7,7 @@ import (
 	"gonum.org/v1/plot/vg/draw"
 
 	"lockcost/plots/internal/chart"
-	"lockcost/results"
-	"lockcost/results/analysis"
+	"lockcost/results/safety"
 	"lockcost/results/units"
 )
 
@@ -16,7 +15,7 @@ const timelineCaption = "Lines are means of all trials in 100 ms buckets, and ti
 	"time without grants. “Held” means that another client had the lock."
 
 // timelines draws for each path how grants stop and start again.
-func timelines(r *results.Failover) (all []chart.Page) {
+func timelines(r *safety.Failover) (all []chart.Page) {
 	const perPage = 5
 	for _, part := range chunks(withTimelines(r), perPage) {
 		var panels []chart.Panel
@@ -31,37 +30,37 @@ func timelines(r *results.Failover) (all []chart.Page) {
 
 // withTimelines picks for each path one scenario that has a timeline. It prefers crash-steady without a variant,
 // and then any timed scenario.
-func withTimelines(r *results.Failover) (chosen []results.Scenario) {
-	rank := func(s results.Scenario) int {
+func withTimelines(r *safety.Failover) (chosen []safety.Scenario) {
+	rank := func(s safety.Scenario) int {
 		switch {
-		case s.ID() == analysis.SteadyScenario:
+		case s.ID() == safety.SteadyScenario:
 			return 0
 		case s.Timed:
 			return 1
 		}
 		return 2
 	}
-	for _, row := range analysis.SafetyMatrix(r) {
-		var matches []results.Scenario
+	for _, row := range safety.Matrix(r) {
+		var matches []safety.Scenario
 		for _, s := range r.Scenarios {
 			if s.PathLabel() == row.Path && len(s.Timeline) > 0 && s.Trials > s.Inconclusive {
 				matches = append(matches, s)
 			}
 		}
 		if len(matches) > 0 {
-			chosen = append(chosen, slices.MinFunc(matches, func(a, b results.Scenario) int { return rank(a) - rank(b) }))
+			chosen = append(chosen, slices.MinFunc(matches, func(a, b safety.Scenario) int { return rank(a) - rank(b) }))
 		}
 	}
 	return chosen
 }
 
-func timelinePanel(s results.Scenario) chart.Panel {
+func timelinePanel(s safety.Scenario) chart.Panel {
 	const step = 0.1 // bucket width in seconds
 	panel := chart.Panel{
 		Title: s.PathLabel(), Detail: s.Label(), MinHeight: 62,
 		Marks: []chart.Mark{{At: 0, Name: "fault", Detail: "0 s"}},
 	}
-	if write := s.Times[results.FirstWrite]; write.N > 0 {
+	if write := s.Times[safety.FirstWrite]; write.N > 0 {
 		panel.Marks = append(panel.Marks, chart.Mark{
 			At: float64(write.MedianNS) / 1e9, Name: "first write", Detail: units.Duration(write.MedianNS),
 		})
@@ -80,7 +79,7 @@ func timelinePanel(s results.Scenario) chart.Panel {
 
 // withTimeline adds the lines and axes of a timeline to a panel with at least one mark. step
 // is the bucket width in seconds.
-func withTimeline(panel chart.Panel, timeline []results.Bucket, step float64) chart.Panel {
+func withTimeline(panel chart.Panel, timeline []safety.Bucket, step float64) chart.Panel {
 	ends := []float64{panel.Marks[len(panel.Marks)-1].At}
 	for _, bucket := range timeline {
 		ends = append(ends, float64(bucket.AtNS)/1e9)
@@ -88,12 +87,12 @@ func withTimeline(panel chart.Panel, timeline []results.Bucket, step float64) ch
 	for _, outcome := range []struct {
 		name   string
 		stroke draw.LineStyle
-		count  func(results.Bucket) int64
+		count  func(safety.Bucket) int64
 	}{
-		{"granted", chart.Stroke(1.8, chart.Blue), func(s results.Bucket) int64 { return s.Granted }},
-		{"held", chart.Stroke(1.1, chart.Orange, 4, 4), func(s results.Bucket) int64 { return s.Held }},
-		{"failed", chart.Stroke(1.4, chart.Vermillion, 1.5, 1.5), func(s results.Bucket) int64 { return s.Failed }},
-		{"lost later", chart.Stroke(1.6, chart.Black), func(s results.Bucket) int64 { return s.Lost }},
+		{"granted", chart.Stroke(1.8, chart.Blue), func(s safety.Bucket) int64 { return s.Granted }},
+		{"held", chart.Stroke(1.1, chart.Orange, 4, 4), func(s safety.Bucket) int64 { return s.Held }},
+		{"failed", chart.Stroke(1.4, chart.Vermillion, 1.5, 1.5), func(s safety.Bucket) int64 { return s.Failed }},
+		{"lost later", chart.Stroke(1.6, chart.Black), func(s safety.Bucket) int64 { return s.Lost }},
 	} {
 		line, sum := chart.Line{Name: outcome.name, Stroke: outcome.stroke}, int64(0)
 		for _, bucket := range timeline {

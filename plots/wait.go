@@ -7,13 +7,14 @@ import (
 	"slices"
 
 	"lockcost/plots/internal/chart"
-	"lockcost/plots/text"
+	"lockcost/plots/latencytext"
 	"lockcost/results"
+	"lockcost/results/latency"
 )
 
 // wait plots the P99 of the wait for a hot key against the key's utilization, with a panel for each network.
 func (s *runPlotter) wait() chart.Page {
-	var networks []results.Conditions
+	var networks []latency.Conditions
 	for _, c := range s.comparisons {
 		c.RatePerS = 0
 		if !slices.Contains(networks, c.Conditions) {
@@ -25,19 +26,20 @@ func (s *runPlotter) wait() chart.Page {
 		panels = append(panels, s.waitPanel(network))
 	}
 	page := s.page("How long does a job wait for a hot key?",
-		"The ideal queue is FIFO with instant hand-over, and has the arrivals and hold times of "+text.BaselineName(s.record)+
+		"The ideal queue is FIFO with instant hand-over, and has the arrivals and hold times of "+
+			latencytext.BaselineName(s.record)+
 			". A hollow dot is a lower bound, because over 1 % of the jobs gave up.", chart.Panels{Panels: panels})
 	page.Notes = nil // no wait is excluded after a driver stall
-	if problems := text.Problems(s.record); problems != "" {
+	if problems := latencytext.Problems(s.record); problems != "" {
 		page.Notes = []string{problems}
 	}
 	return page
 }
 
-func (s *runPlotter) waitPanel(network results.Conditions) chart.Panel {
+func (s *runPlotter) waitPanel(network latency.Conditions) chart.Panel {
 	lines := []chart.Line{{Name: "ideal queue", Stroke: chart.Stroke(3, chart.Gray)}}
 	utilizations := []float64{0}
-	add := func(line int, utilization float64, p99 results.Latency) {
+	add := func(line int, utilization float64, p99 latency.Latency) {
 		point := chart.Point{X: utilization, Y: math.NaN(), Hollow: p99.LowerBound}
 		if p99.ValueNS > 0 {
 			point.Y = float64(p99.ValueNS)
@@ -63,7 +65,7 @@ func (s *runPlotter) waitPanel(network results.Conditions) chart.Panel {
 		}
 	}
 	percent := func(ratio float64) string { return fmt.Sprintf("%.0f %%", 100*ratio) }
-	title := text.Network(s.record.Plan, network.Network)
+	title := latencytext.Network(s.record.Plan, network.Network)
 	if network.LedgerSync {
 		title += ", commits synced"
 	}

@@ -51,9 +51,9 @@ func (n Network) WithRTT(h Hop, rtt time.Duration) Network {
 	return n
 }
 
-// suffix returns the end of a label, such as @replica=1ms,ledger=1ms, or "" for the
+// Suffix returns the end of a label, such as @replica=1ms,ledger=1ms, or "" for the
 // zero Network.
-func (n Network) suffix() string {
+func (n Network) Suffix() string {
 	var parts []string
 	for _, h := range Hops {
 		if rtt := n.RTT(h); rtt > 0 {

@@ -1,50 +1,10 @@
 package results
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
 )
-
-// Path is one path with its runs and results.
-type Path struct {
-	Path    string            `json:"path"`
-	Options map[string]string `json:"options"`
-	Conditions
-	// Series is set in a sweep. The path then has rounds of its own, and is compared with no other.
-	Series Series `json:"series,omitempty"`
-	// Control is set for the paths null and ping. They take no lock and only show how long the driver and the
-	// network take by themselves, so no Cost is computed for them.
-	Control bool `json:"control"`
-	Kind    Kind `json:"kind"`
-	// NeedsHeadroom is set if the result is valid only as long as jobs do not queue at the ledger, because such a
-	// queue would be an artifact of running all servers on one machine. It is not set in a sweep, with hot keys or
-	// on the user's servers, where a queue is part of the result.
-	NeedsHeadroom bool `json:"needs_headroom,omitempty"`
-	// JobOnly is set if another Path in the record has the latency of the acquire, at the planned rate. Either the job
-	// had to be measured at a lower rate, or the ledger would have delayed the acquire on a CPU that they share.
-	JobOnly bool `json:"job_only,omitempty"`
-	// JobQueued is set if jobs queued at the ledger during the rounds, so that their latency is not reported. A
-	// later Path in the record has the job at a lower rate.
-	JobQueued bool `json:"job_queued,omitempty"`
-	// Durability is nil for the controls.
-	Durability *Durability `json:"durability,omitempty"`
-	// Solo is a run of the path alone, before the rounds. It checks that the path sustains the
-	// rate and measures its resource usage, and counts in no percentile. It is nil for controls, in a sweep, in a run
-	// with several drivers, and for the acquires of a path whose jobs have sustained the rate.
-	Solo *Run  `json:"solo,omitempty"`
-	Runs []Run `json:"runs"` // one for each round that counts
-	// Discarded has the runs of the rounds that do not count, because the machine was disturbed.
-	Discarded []Run `json:"discarded,omitempty"`
-	// Summary holds the percentiles of all operations, for each of PooledSpans.
-	Summary map[SpanName]map[Percentile]Latency `json:"summary"`
-	// Cost holds the differences from the baseline, for acquire and job. A difference is missing if
-	// either side is only a lower bound, or if jobs queued because the machine was too busy. If it was disturbed
-	// (see Path.Disturbed), only the difference at P50 remains.
-	Cost   map[SpanName]map[Percentile]Cost `json:"cost,omitempty"`
-	HotKey *HotKey                          `json:"hot_key,omitempty"` // nil unless a job had a hot key
-}
 
 // Kind classifies a path by its safety mechanism.
 type Kind string
@@ -60,73 +20,11 @@ const (
 // Kinds lists the kinds in the order of the tables.
 var Kinds = []Kind{KindControl, KindSingleNode, KindReplicated, KindGuarded}
 
-// Durability describes which servers have a lock when the acquire returns. It follows
-// from the settings that the servers had in this run. Tokens minted by another
-// service are not covered. A path without a lock has only Ledger.
-type Durability struct {
-	Memory int `json:"memory_nodes"` // servers that have the lock in memory or on disk
-	Disk   int `json:"disk_nodes"`   // of these, servers that have synced it to disk
-	Nodes  int `json:"nodes"`        // servers of the lock service; 0 if the path takes no lock
-	// Ledger describes how the ledger commits the path's reads and writes: synced or
-	// not. It is "" without a ledger.
-	Ledger string `json:"ledger,omitempty"`
-}
-
-// String returns, for example, "disk of 2, memory of 3/3".
-func (d *Durability) String() string {
-	switch {
-	case d == nil || d.Nodes == 0:
-		return "no lock"
-	case d.Disk == 0:
-		return fmt.Sprintf("memory of %d/%d", d.Memory, d.Nodes)
-	case d.Disk == d.Memory:
-		return fmt.Sprintf("disk of %d/%d", d.Disk, d.Nodes)
-	}
-	return fmt.Sprintf("disk of %d, memory of %d/%d", d.Disk, d.Memory, d.Nodes)
-}
-
-// A record does not store every property of a path, so this package recognizes some paths by their names. A test
-// in bench checks these names against the catalog of paths.
-
-// NullPath is the name of the control path that does nothing. Its latency is close to zero, so checks that compare
-// a delay with a path's latency skip it.
-const NullPath = "null"
-
-// lockless are the paths that take no lock. They rely on the ledger alone.
-var lockless = map[string]bool{"optimistic": true, "row-lock": true}
-
-// IsClient reports whether the path locks with a library in another process, so that its latencies include IPC
-// overhead. It requires that p.Summary has been computed.
-func (p Path) IsClient() bool { return len(p.Summary[SpanClientCall]) > 0 }
-
-// Measures reports whether a span means anything for the path: acquire needs a lock,
-// and job needs a ledger.
-func (p Path) Measures(span SpanName) bool {
-	switch span {
-	case SpanAcquire, SpanAcquireIntended:
-		return !p.Lockless() && !p.LedgerSync && !p.JobOnly
-	case SpanJob, SpanJobIntended, SpanEffect:
-		return p.Effect == EffectCharge && !p.JobQueued
-	}
-	return true
-}
-
-// Lockless reports whether the path takes no lock, so that its acquire does nothing.
-// It is false for the controls.
-func (p Path) Lockless() bool { return lockless[p.Path] }
-
-// Label returns the path's name with its options and added RTTs, such as
-// setnx-wait:round-trips=2@replica=1ms.
-func (p Path) Label() string { return p.Name() + p.suffix() }
-
-// FileName is the name of the path's interval log. All conditions share one log.
-func (p Path) FileName() string { return safeName(p.Name()) + LogExtension }
-
-// Name returns the path's name with its options, without the network.
-func (p Path) Name() string {
-	parts := []string{p.Path}
-	for _, k := range slices.Sorted(maps.Keys(p.Options)) {
-		parts = append(parts, k+"="+p.Options[k])
+// PathName joins the name of a path and its sorted options, as in setnx-wait:round-trips=2.
+func PathName(path string, options map[string]string) string {
+	parts := []string{path}
+	for _, k := range slices.Sorted(maps.Keys(options)) {
+		parts = append(parts, k+"="+options[k])
 	}
 	return strings.Join(parts, ":")
 }
@@ -134,9 +32,9 @@ func (p Path) Name() string {
 // LogExtension is the file extension of interval logs.
 const LogExtension = ".hlog"
 
-// safeName replaces colons with plus signs. It replaces other characters that can
+// SafeName replaces colons with plus signs. It replaces other characters that can
 // cause trouble in a file system or a shell with underscores.
-func safeName(text string) string {
+func SafeName(text string) string {
 	safe := func(r rune) rune {
 		switch {
 		case r == ':':
@@ -148,3 +46,7 @@ func safeName(text string) string {
 	}
 	return strings.TrimLeft(strings.Map(safe, text), ".-")
 }
+
+// HistoryDir is the subdirectory of a record's directory that holds the histories. A history is the log of the
+// operations in one trial.
+const HistoryDir = "histories"

@@ -14,8 +14,8 @@ import (
 // The Redis deployments that env starts itself: a replicated one, and the independent
 // nodes of Redlock.
 var (
-	Redis        = &lock.Service{Service: &env.Service{Name: "redis", Title: "Redis"}}
-	RedlockNodes = &lock.Service{Service: &env.Service{Name: "redlock", Title: "independent Redis"}, Nodes: 5}
+	Redis        = &lock.Service{ServerKind: &env.ServerKind{Name: "redis", Title: "Redis"}}
+	RedlockNodes = &lock.Service{ServerKind: &env.ServerKind{Name: "redlock", Title: "independent Redis"}, Nodes: 5}
 )
 
 // Services returns the lock services other than Redis. To add one, create a package under
@@ -74,7 +74,7 @@ func (p Path) Needs(s Settings) env.Spec {
 			spec.RedlockNodes = cmp.Or(s.Nodes[service.Name], service.Nodes)
 		default:
 			spec = spec.Merge(env.Spec{NoRedis: true,
-				Services: env.Services{service.Service: cmp.Or(s.Nodes[service.Name], service.Nodes)}})
+				Services: env.Services{service.ServerKind: cmp.Or(s.Nodes[service.Name], service.Nodes)}})
 		}
 	}
 	if p.waitsForReplicas {

@@ -13,7 +13,7 @@ import (
 func TestReadSchema(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
-	for engine, trigger := range map[*env.Service][]string{
+	for engine, trigger := range map[*env.ServerKind][]string{
 		nil: {
 			"CREATE PROCEDURE note() UPDATE orders SET id = 1",
 			"CREATE TRIGGER audit AFTER INSERT ON audited FOR EACH ROW CALL note()",

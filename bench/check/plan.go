@@ -31,15 +31,15 @@ import (
 	"lockcost/env"
 )
 
-// Service describes the user's service by the commands that operate it.
-type Service = service.Description
+// Description describes the user's service by the commands that operate it.
+type Description = service.Description
 
 // OutputError is an error of one of the user's commands.
 type OutputError = service.OutputError
 
 // Plan describes a service and the search to run on it.
 type Plan struct {
-	Service
+	Description
 
 	// Only lists the faults to try, and the findings to replay. If it is empty, all faults are tried.
 	Only []string
@@ -56,14 +56,14 @@ type Plan struct {
 // DefaultPlan returns a plan that lacks only the commands.
 func DefaultPlan() Plan {
 	return Plan{
-		Service: Service{Topology: env.TopologyEndpoint, StartTimeout: 5 * time.Minute, Timeout: 30 * time.Second},
+		Description: Description{Topology: env.TopologyEndpoint, StartTimeout: 5 * time.Minute, Timeout: 30 * time.Second},
 	}
 }
 
 // Validate returns an error, in terms of the command's flags, if the plan cannot run.
 func (p Plan) Validate() error {
 	return cmp.Or(
-		p.Service.Validate(),
+		p.Description.Validate(),
 		checkNames("--only", p.Only),
 		checkNames("--accept", p.Accept),
 		experiment.ErrorIf(slices.ContainsFunc(p.Accept, func(name string) bool { return cause(name) == "not-idempotent" }),

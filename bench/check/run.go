@@ -37,7 +37,7 @@ func Run(
 	}
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
-	svc, err := service.New(plan.Service, stack, fail)
+	svc, err := service.New(plan.Description, stack, fail)
 	if err != nil {
 		return nil, err
 	}
@@ -133,18 +133,21 @@ func (s *search) budget() time.Duration {
 // judgeSerialRun compares the serial run of two requests with what the user expects of it, and shows the serial runs
 // that are a doubtful standard for the schedules.
 func (s *search) judgeSerialRun() {
-	for _, run := range s.serial.Suspect {
-		s.check(play.Faults()[0]).Schedules++
-		s.results = append(s.results, plan.Result{Fault: plan.FaultRepeat, Run: run, Verdict: verdict.Inconclusive(
-			"a request that is repeated after the other one takes effect again, and the state becomes " +
-				verdict.Show(run.State) + ". A late retry would do the same. If that is right, put repeat in --accept")})
-	}
 	if expected := strings.TrimSpace(s.plan.Expect); expected != "" {
 		run := s.serial.Pair[1]
 		s.check(play.Fault{Name: plan.FaultExpect, Summary: "two requests run one after the other"}).Schedules++
 		s.results = append(s.results, plan.Result{
 			Fault: plan.FaultExpect, Run: run, Verdict: verdict.JudgeSerial(run, expected),
 		})
+	}
+	if s.over() {
+		return
+	}
+	for _, run := range s.serial.Suspect {
+		s.check(play.Faults()[0]).Schedules++
+		s.results = append(s.results, plan.Result{Fault: plan.FaultRepeat, Run: run, Verdict: verdict.Inconclusive(
+			"a request that is repeated after the other one takes effect again, and the state becomes " +
+				verdict.Show(run.State) + ". A late retry would do the same. If that is right, put repeat in --accept")})
 	}
 }
 
@@ -201,7 +204,7 @@ func (s *search) replayed() bool {
 }
 
 func (s *search) known() plan.Known {
-	return plan.Known{Description: s.plan.Service, Profile: &s.runner.Profile, Results: s.results}
+	return plan.Known{Description: s.plan.Description, Profile: &s.runner.Profile, Results: s.results}
 }
 
 // estimate returns how many schedules the faults have, as far as that is known.

@@ -8,7 +8,7 @@ import (
 	"lockcost/env/envtest"
 	"lockcost/env/process"
 	"lockcost/env/process/processtest"
-	"lockcost/plots/text"
+	"lockcost/plots/latencytext"
 )
 
 // The address of one node, even a replica, is enough to measure all shards.
@@ -21,7 +21,7 @@ func TestRun_ExternalCluster(t *testing.T) {
 			stack := envtest.StartWith(t, process.Backend{RedisServer: v.Program(t)},
 				env.Spec{Topology: env.TopologyCluster, Replicas: 1}, processtest.SkipIfMissing)
 			record := runDefaultPaths(t, stack.Redis.Shards[1].Replicas[0], allPaths)
-			if got, want := text.Headline(record), "Cluster, 3 shards with 1 replica each"; !strings.Contains(got, want) {
+			if got, want := latencytext.Headline(record), "Cluster, 3 shards with 1 replica each"; !strings.Contains(got, want) {
 				t.Errorf("headline = %q, want it to contain %q", got, want)
 			}
 			for _, shard := range stack.Redis.Shards {

@@ -7,23 +7,26 @@ import (
 	"lockcost/bench/cost/internal/job"
 	"lockcost/bench/load"
 	"lockcost/results"
+	"lockcost/results/latency"
 	"lockcost/workloads"
 )
 
 // toRuns converts the recordings of one schedule to runs. It does not set their verdicts.
-func toRuns(recordings []*load.Recording, round int) []results.Run {
+func toRuns(recordings []*load.Recording, round int) []latency.Run {
 	var offered int64
 	for _, r := range recordings {
 		offered += r.Offered
 	}
-	runs := make([]results.Run, len(recordings))
+	runs := make([]latency.Run, len(recordings))
 	for i, r := range recordings {
-		runs[i] = results.Run{
-			Round: round, Interleaved: len(recordings), StartedAt: r.WindowStart.UTC(), Interrupted: r.Interrupted,
-			Offered: r.Offered, Completed: r.Completed, Expired: r.Expired, Granted: r.Done,
-			Held: r.Refused[job.KindHeld], Unreplicated: r.Refused[job.KindUnreplicated], Errors: r.Failed,
-			TimedOut: r.TimedOut, FailedAfterAcquire: r.FailedLate, TimedOutAfterAcquire: r.TimedOutLate,
-			Spans: r.Recorded, Driver: r.Stats,
+		runs[i] = latency.Run{
+			Round: round, Interleaved: len(recordings), StartedAt: r.WindowStart.UTC(),
+			Interrupted: r.Interrupted, Spans: r.Recorded, Driver: r.Stats,
+			Counts: latency.Counts{
+				Offered: r.Offered, Completed: r.Completed, Expired: r.Expired, Granted: r.Done,
+				Held: r.Refused[job.KindHeld], Unreplicated: r.Refused[job.KindUnreplicated], Errors: r.Failed,
+				TimedOut: r.TimedOut, FailedAfterAcquire: r.FailedLate, TimedOutAfterAcquire: r.TimedOutLate,
+			},
 		}
 		if r.Window > 0 && offered > 0 {
 			// InWindow counts the operations of all paths, because they share the servers' backlog. Divide it in
@@ -35,33 +38,38 @@ func toRuns(recordings []*load.Recording, round int) []results.Run {
 	return runs
 }
 
-func toPath(p workloads.Path) results.Path {
-	return results.Path{Path: p.Name, Options: p.Options(), Kind: results.Kind(p.Kind), Control: p.Control,
-		Runs: []results.Run{}}
+func toPath(p workloads.Path) latency.Path {
+	return latency.Path{Path: p.Name, Options: p.Options(), Kind: results.Kind(p.Kind), Control: p.Control,
+		Runs: []latency.Run{}}
 }
 
-// entry returns the results.Path for the schedule's i-th path, without any runs.
-func (s Schedule) entry(i int) results.Path {
+// entry returns the latency.Path for the schedule's i-th path, without any runs.
+func (s Schedule) entry(i int) latency.Path {
 	entry := toPath(s.Paths[i])
 	entry.Conditions = s.Conditions
 	return entry
 }
 
-func (p Plan) record() results.Plan {
-	plan := results.Plan{
-		Effect: results.EffectNone, RatePerS: p.Rate,
-		DurationNS: int64(p.Duration), JobDurationNS: int64(p.JobDuration),
-		WarmupNS: int64(p.Warmup), SliceNS: int64(p.Slice), Rounds: p.Rounds,
-		Arrivals: string(p.Arrivals), Workers: p.workers(p.Rate), OpTimeoutNS: int64(p.OpTimeout),
-		Seed: p.Seed, TTLNS: int64(p.TTL), HoldNS: int64(p.Hold),
-		Durability:       string(p.Durability),
-		AcquireTimeoutNS: int64(p.AcquireTimeout),
-		WaitReplicas:     p.WaitReplicas, WaitTimeoutNS: int64(p.WaitTimeout),
-		Networks: p.Networks(), LedgerSync: p.LedgerSync,
-		CallsProvider: p.callsProvider(), Instances: p.Instances, Pool: p.Pool,
+func (p Plan) record() latency.Plan {
+	plan := latency.Plan{
+		Effect: latency.EffectNone, Instances: p.Instances, Pool: p.Pool,
+		Load: latency.Load{
+			RatePerS: p.Rate, DurationNS: int64(p.Duration), JobDurationNS: int64(p.JobDuration),
+			WarmupNS: int64(p.Warmup), SliceNS: int64(p.Slice), Rounds: p.Rounds,
+			Arrivals: string(p.Arrivals), Workers: p.workers(p.Rate), OpTimeoutNS: int64(p.OpTimeout),
+			Seed: p.Seed,
+		},
+		Locking: latency.Locking{
+			TTLNS: int64(p.TTL), HoldNS: int64(p.Hold), AcquireTimeoutNS: int64(p.AcquireTimeout),
+			WaitReplicas: p.WaitReplicas, WaitTimeoutNS: int64(p.WaitTimeout),
+			CallsProvider: p.callsProvider(),
+		},
+		Stack: latency.Stack{
+			Durability: string(p.Durability), Networks: p.Networks(), LedgerSync: p.LedgerSync,
+		},
 	}
 	if p.Ledger {
-		plan.Effect = results.EffectCharge
+		plan.Effect = latency.EffectCharge
 	}
 	if slices.ContainsFunc(p.ClientRTTs, func(rtt time.Duration) bool { return rtt > 0 }) {
 		plan.ClientDelay = "timer"

@@ -10,6 +10,7 @@ import (
 	"lockcost/env/envtest"
 	"lockcost/env/process/processtest"
 	"lockcost/results"
+	"lockcost/results/latency"
 	"lockcost/workloads/ledger"
 )
 
@@ -40,7 +41,7 @@ func TestAudit_WrongData(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	want := map[results.AnomalyKind]int64{results.DuplicateCharge: 1, results.MissingCharge: 2, results.LostUpdate: 1}
+	want := map[latency.AnomalyKind]int64{latency.DuplicateCharge: 1, latency.MissingCharge: 2, latency.LostUpdate: 1}
 	if got, err := data.Audit(t.Context(), 3); !maps.Equal(got, want) || err != nil {
 		t.Errorf("got %v, %v; want %v", got, err, want)
 	}

@@ -17,7 +17,7 @@ import (
 	"lockcost/bench/load"
 	"lockcost/env"
 	"lockcost/env/poll"
-	"lockcost/results"
+	"lockcost/results/latency"
 	"lockcost/results/store"
 	"lockcost/results/units"
 )
@@ -39,9 +39,9 @@ var ErrIncomplete = drivers.ErrIncomplete
 
 // RunDriver is Run for one driver of a distributed run. It sends no load until all drivers have joined, and stops
 // within seconds if one of them fails. last reports whether all others have ended and saved their records.
-func RunDriver(ctx context.Context, plan Plan, stack *env.Stack, dir *store.Dir[results.Record],
+func RunDriver(ctx context.Context, plan Plan, stack *env.Stack, dir *store.Dir[latency.Record],
 	watch func(experiment.Progress),
-) (record *results.Record, last bool, err error) {
+) (record *latency.Record, last bool, err error) {
 	share := &plan.Share
 	settings, err := plan.sharedSettings(stack)
 	if err != nil {

@@ -15,6 +15,7 @@ import (
 	"lockcost/env/envtest"
 	"lockcost/env/process/processtest"
 	"lockcost/results"
+	"lockcost/results/latency"
 	"lockcost/workloads"
 )
 
@@ -34,13 +35,13 @@ const (
 )
 
 // measureWithFault measures the plan's first path once, with a fault.
-func measureWithFault(t *testing.T, stack *env.Stack, plan Plan, when int, inject func()) results.Run {
+func measureWithFault(t *testing.T, stack *env.Stack, plan Plan, when int, inject func()) latency.Run {
 	t.Helper()
 	return measureOnNetwork(t, stack, plan, results.Network{}, when, inject)
 }
 
 func measureOnNetwork(t *testing.T, stack *env.Stack, plan Plan, n results.Network, when int,
-	inject func()) results.Run {
+	inject func()) latency.Run {
 	t.Helper()
 	testbed, err := openTestbed(t.Context(), plan, stack)
 	if err != nil {
@@ -85,7 +86,7 @@ func faultPlan(path workloads.Path) Plan {
 
 // reporter returns the function that reports a wrong verdict of these runs. It allows another attempt
 // only if the machine stalled in one of them: for a fifth of it, or just when it ended.
-func reporter(t *testing.T, times *envtest.Times, runs ...results.Run) func(format string, args ...any) {
+func reporter(t *testing.T, times *envtest.Times, runs ...latency.Run) func(format string, args ...any) {
 	for _, run := range runs {
 		if run.Driver.Excluded > run.Offered/5 || run.Driver.InFlightAtEnd+run.Driver.LateAtEnd > 10 {
 			return times.Errorf
@@ -115,11 +116,11 @@ func testMeasureServerStall(t *testing.T, times *envtest.Times) {
 		}
 		frozen = time.Since(start)
 	})
-	if run.Verdict == results.Invalid {
+	if run.Verdict == latency.Invalid {
 		reporter(t, times, run)("verdict %s: %v; want a usable run", run.Verdict, run.Reasons)
 		return
 	}
-	acquire := run.Spans[results.SpanAcquire]
+	acquire := run.Spans[latency.SpanAcquire]
 	want := frozen - 30*time.Millisecond
 	if p99 := time.Duration(*acquire.P99NS); p99 < want-25*time.Millisecond || p99 > want+50*time.Millisecond {
 		times.Errorf("P99 = %v, want about %v", p99, want)
@@ -161,14 +162,14 @@ func testMeasureDriverStall(t *testing.T, times *envtest.Times) {
 	if run.Driver.Excluded == 0 {
 		t.Error("no operation was excluded")
 	}
-	if run.Verdict != results.Valid {
+	if run.Verdict != latency.Valid {
 		reporter(t, times, run)("verdict %s, %v; want a valid run", run.Verdict, run.Reasons)
 		return
 	}
 	if pause := time.Duration(run.Driver.StallMaxNS); pause < 150*time.Millisecond {
 		times.Errorf("longest driver stall = %v, want about 200ms", pause)
 	}
-	if p90 := time.Duration(*run.Spans[results.SpanAcquire].P90NS); p90 > 100*time.Millisecond {
+	if p90 := time.Duration(*run.Spans[latency.SpanAcquire].P90NS); p90 > 100*time.Millisecond {
 		times.Errorf("acquire P90 = %v, want it unaffected by the driver stall", p90)
 	}
 }
@@ -190,10 +191,10 @@ func TestMeasure_TooFewWorkers(t *testing.T) {
 		}
 	})
 	// On a noisy machine the verdict may be invalid, which outranks saturated.
-	if run.Verdict == results.Valid {
+	if run.Verdict == latency.Valid {
 		t.Errorf("verdict %s: %v; want saturated or invalid", run.Verdict, run.Reasons)
 	}
-	if !slices.Contains(run.Reasons, results.ReasonWorkers) {
+	if !slices.Contains(run.Reasons, latency.ReasonWorkers) {
 		t.Errorf("the reasons do not name the workers: %v", run.Reasons)
 	}
 	if run.Driver.Queued == 0 || run.Offered != run.Completed+run.Expired {
@@ -219,7 +220,7 @@ func TestMeasure_UnresponsiveRedis(t *testing.T) {
 			t.Error(err)
 		}
 	})
-	if run.Verdict == results.Valid || !slices.Contains(run.Reasons, results.ReasonTimeouts) {
+	if run.Verdict == latency.Valid || !slices.Contains(run.Reasons, latency.ReasonTimeouts) {
 		t.Errorf("verdict %s: %v; want timeouts", run.Verdict, run.Reasons)
 	}
 	if run.Censored() < run.Offered/3 {
@@ -262,11 +263,11 @@ func TestMeasure_PoolExhausted(t *testing.T) {
 			t.Error(err)
 		}
 	})
-	if run.Spans[results.SpanPoolWait].MaxNS < int64(50*time.Millisecond) {
+	if run.Spans[latency.SpanPoolWait].MaxNS < int64(50*time.Millisecond) {
 		t.Errorf("pool wait is at most %v, with one connection and WAITs of 100 ms",
-			time.Duration(run.Spans[results.SpanPoolWait].MaxNS))
+			time.Duration(run.Spans[latency.SpanPoolWait].MaxNS))
 	}
-	if !slices.Contains(run.Reasons, results.ReasonPoolWait) {
+	if !slices.Contains(run.Reasons, latency.ReasonPoolWait) {
 		t.Errorf("verdict %s does not name the pool: %v", run.Verdict, run.Reasons)
 	}
 }
@@ -284,8 +285,8 @@ func TestMeasure_Contention(t *testing.T) {
 		t.Errorf("granted %d, held %d of %d", run.Granted, run.Held, run.Offered)
 	}
 	// An operation that a driver stall has delayed is in neither span. On a busy machine, a refusal can be a wait.
-	waited := run.Spans[results.SpanAcquireFailed].Count
-	acquired, refused := run.Spans[results.SpanAcquire].Count-waited, run.Spans[results.SpanRefused].Count+waited
+	waited := run.Spans[latency.SpanAcquireFailed].Count
+	acquired, refused := run.Spans[latency.SpanAcquire].Count-waited, run.Spans[latency.SpanRefused].Count+waited
 	if acquired > run.Granted || refused > run.Held || acquired+refused+run.Driver.Excluded != run.Offered {
 		t.Errorf("acquire has %d samples and refused %d, with %d excluded; want %d and %d",
 			acquired, refused, run.Driver.Excluded, run.Granted, run.Held)

@@ -6,7 +6,8 @@ import (
 	"time"
 
 	"lockcost/results"
-	"lockcost/results/analysis"
+	"lockcost/results/latency"
+	"lockcost/results/latency/analysis"
 )
 
 // The functions in this file decide what a sweep measures next. They depend only on its record, so an interrupted sweep
@@ -14,10 +15,10 @@ import (
 
 // nextRate returns the rate of a ladder's next step, or 0 if it is complete. A ladder takes the user's rates first, and
 // then doubles the rate until it is beyond a limit. After that it only tries lower rates, to narrow that limit.
-func nextRate(l results.Ladder, sweep results.Sweep) float64 {
+func nextRate(l latency.Ladder, sweep latency.Sweep) float64 {
 	met, beyond := l.Limit()
 	for _, rate := range sweep.RatesPerS {
-		if s := l.At(rate); s.RatePerS == 0 || s.RatePerS < rate && s.Bottleneck == results.BottleneckNoise {
+		if s := l.At(rate); s.RatePerS == 0 || s.RatePerS < rate && s.Bottleneck == latency.BottleneckNoise {
 			return rate
 		}
 	}
@@ -28,18 +29,18 @@ func nextRate(l results.Ladder, sweep results.Sweep) float64 {
 	case met < 0 && beyond < len(l) && bottom.RatePerS >= LowRate && dependsOnRate(bottom):
 		return onGrid(bottom.RatePerS / 2)
 	}
-	return narrow(l, func(s results.Step) float64 { return s.RatePerS })
+	return narrow(l, func(s latency.Step) float64 { return s.RatePerS })
 }
 
 // dependsOnRate reports whether a lower rate might meet the SLO that a step has not met.
-func dependsOnRate(s results.Step) bool {
-	return s.Doubt != results.DoubtNoise && !slices.Contains([]results.Bottleneck{
-		results.BottleneckLatency, results.BottleneckReplica, results.BottleneckErrors, results.BottleneckFailover,
+func dependsOnRate(s latency.Step) bool {
+	return s.Doubt != latency.DoubtNoise && !slices.Contains([]latency.Bottleneck{
+		latency.BottleneckLatency, latency.BottleneckReplica, latency.BottleneckErrors, latency.BottleneckFailover,
 	}, s.Bottleneck)
 }
 
 // narrow returns a value of the grid between the last step that has met the SLO and the next one, or else 0.
-func narrow(l results.Ladder, value func(results.Step) float64) float64 {
+func narrow(l latency.Ladder, value func(latency.Step) float64) float64 {
 	met, _ := l.Limit()
 	if met < 0 || met+1 == len(l) {
 		return 0
@@ -66,7 +67,7 @@ func onGrid(x float64) float64 {
 
 // nextLag returns the replica's RTT for the next step of a ladder that has at least one, or 0 if it is complete. It
 // doubles the RTT until WAIT times out, and then narrows the RTT at which the SLO is missed.
-func nextLag(l results.Ladder, waitTimeout time.Duration) time.Duration {
+func nextLag(l latency.Ladder, waitTimeout time.Duration) time.Duration {
 	const lowest = 2 * time.Millisecond
 	before, after := waitTimeout*4/5, waitTimeout*5/4 // any closer, and chance would decide which locks are granted
 	switch top := time.Duration(l[len(l)-1].ReplicaRTTNS); {
@@ -75,13 +76,13 @@ func nextLag(l results.Ladder, waitTimeout time.Duration) time.Duration {
 	case top < after:
 		return after
 	}
-	return time.Duration(narrow(l, func(s results.Step) float64 { return float64(s.ReplicaRTTNS) }))
+	return time.Duration(narrow(l, func(s latency.Step) float64 { return float64(s.ReplicaRTTNS) }))
 }
 
 // nextSteps returns the entries that a sweep adds once all those of its record are complete: the next step of each
 // lock, or after those, of each job, or finally of each lag.
 // A ladder ends early at a step that does not fit into the budget of connections.
-func (p Plan) nextSteps(r *results.Record, fits func(sweepStep) bool) []sweepStep {
+func (p Plan) nextSteps(r *latency.Record, fits func(sweepStep) bool) []sweepStep {
 	var locks, jobs, lags []sweepStep
 	sweep, network := *r.Plan.Sweep, p.Networks()[0]
 	add := func(to *[]sweepStep, s sweepStep) {
@@ -92,22 +93,22 @@ func (p Plan) nextSteps(r *results.Record, fits func(sweepStep) bool) []sweepSte
 	for _, path := range sweep.Paths {
 		c := analysis.CapacityOf(r, path)
 		if p.Ledger && r.Plan.External() {
-			add(&jobs, sweepStep{path.Name, results.SeriesJob, nextRate(c.Job, sweep), network})
+			add(&jobs, sweepStep{path.Name, latency.SeriesJob, nextRate(c.Job, sweep), network})
 		} else if p.Ledger { // the ledger shares its CPUs with Redis, so the job's limit would be this machine's
-			add(&jobs, sweepStep{path.Name, results.SeriesWork, LowRate, network})
+			add(&jobs, sweepStep{path.Name, latency.SeriesWork, LowRate, network})
 		}
-		if path.LockOf != path.Name || len(analysis.SLOsOf(results.SeriesLock, p.SLOs)) == 0 {
+		if path.LockOf != path.Name || len(analysis.SLOsOf(latency.SeriesLock, p.SLOs)) == 0 {
 			continue
 		}
-		add(&locks, sweepStep{path.Name, results.SeriesLock, nextRate(c.Lock, sweep), network})
+		add(&locks, sweepStep{path.Name, latency.SeriesLock, nextRate(c.Lock, sweep), network})
 		if !path.WaitsForReplicas || r.Plan.External() || len(c.Lock) == 0 {
 			continue
 		}
 		if c.Lag == nil {
-			c.Lag = results.Ladder{c.Lock[analysis.Sustained(c.Lock, sweep.Peak())]}
+			c.Lag = latency.Ladder{c.Lock[analysis.Sustained(c.Lock, sweep.Peak())]}
 		}
 		top := c.Lag[len(c.Lag)-1]
-		step := sweepStep{path.Name, results.SeriesLag, top.RatePerS, network}
+		step := sweepStep{path.Name, latency.SeriesLag, top.RatePerS, network}
 		if step.network.ReplicaRTTNS = int64(nextLag(c.Lag, p.WaitTimeout)); step.network.ReplicaRTTNS > 0 {
 			add(&lags, step)
 		} else if step.name = lagBaseline(r, top.RatePerS); step.name != "" && len(lags) == 0 && len(c.Lag) > 1 {
@@ -126,7 +127,7 @@ func (p Plan) nextSteps(r *results.Record, fits func(sweepStep) bool) []sweepSte
 
 // lagBaseline returns the name of a lock that does not wait for replicas and has been measured at the rate, to show at
 // the longest lag that it is not affected. It returns "" if there is none, or if one has been chosen before.
-func lagBaseline(r *results.Record, rate float64) string {
+func lagBaseline(r *latency.Record, rate float64) string {
 	for _, path := range r.Plan.Sweep.Paths {
 		if path.WaitsForReplicas {
 			continue
@@ -143,19 +144,19 @@ func lagBaseline(r *results.Record, rate float64) string {
 // A sweepStep identifies an entry of a sweep.
 type sweepStep struct {
 	name    string // of the path
-	series  results.Series
+	series  latency.Series
 	rate    float64
 	network results.Network
 }
 
-func (s sweepStep) is(p results.Path) bool {
+func (s sweepStep) is(p latency.Path) bool {
 	return s == sweepStep{p.Name(), p.Series, p.RatePerS, p.Network}
 }
 
-func (s sweepStep) conditions() results.Conditions {
-	c := results.Conditions{RatePerS: s.rate, Effect: results.EffectNone, Network: s.network}
-	if s.series == results.SeriesJob || s.series == results.SeriesWork {
-		c.Effect = results.EffectCharge
+func (s sweepStep) conditions() latency.Conditions {
+	c := latency.Conditions{RatePerS: s.rate, Effect: latency.EffectNone, Network: s.network}
+	if s.series == latency.SeriesJob || s.series == latency.SeriesWork {
+		c.Effect = latency.EffectCharge
 	}
 	return c
 }
@@ -166,12 +167,12 @@ const clearRounds = 3
 // needsRound reports whether a step of a sweep needs another round. A clear miss ends it early, to spare the servers. A
 // step that has neither met the SLO nor clearly missed it gets up to twice the planned rounds, or three times at one of
 // the user's rates.
-func (p Plan) needsRound(c results.Comparison) bool {
+func (p Plan) needsRound(c latency.Comparison) bool {
 	entry, measured := *c.Paths[0], c.Rounds()+c.Discarded()
 	switch {
 	case p.lagsBeyondSLO(entry) && len(entry.Usable()) > 0:
 		return measured == 0
-	case measured < clearRounds || entry.Series == results.SeriesWork:
+	case measured < clearRounds || entry.Series == latency.SeriesWork:
 		return measured < clearRounds
 	}
 	step, counted := analysis.StepOf(entry, p.SLOs), max(c.Rounds(), measured-p.Rounds)
@@ -181,9 +182,9 @@ func (p Plan) needsRound(c results.Comparison) bool {
 		return mayCalmDown || analysis.Disturbance(runs[len(runs)-1]) == ""
 	case step.Bottleneck != "" && analysis.TooSlow(entry, step.SLOCheck):
 		return measured < p.Rounds && !step.Overloaded
-	case step.Outcome == results.SLOMet:
+	case step.Outcome == latency.SLOMet:
 		return measured < p.Rounds || mayCalmDown
-	case entry.Series != results.SeriesLag && slices.Contains(p.Rates, entry.RatePerS):
+	case entry.Series != latency.SeriesLag && slices.Contains(p.Rates, entry.RatePerS):
 		return counted < 3*p.Rounds
 	}
 	return counted < 2*p.Rounds
@@ -191,22 +192,22 @@ func (p Plan) needsRound(c results.Comparison) bool {
 
 // leftOpenByNoise reports whether calm rounds would decide a step. A disturbance can outlast a whole step, so the sweep
 // goes on, and comes back to such a step now and then.
-func (p Plan) leftOpenByNoise(entry results.Path) bool {
+func (p Plan) leftOpenByNoise(entry latency.Path) bool {
 	const patience = 4 // times the planned rounds
-	return entry.Disturbed() && len(entry.AllRuns()) < patience*p.Rounds && entry.Series != results.SeriesWork &&
-		!p.lagsBeyondSLO(entry) && analysis.StepOf(entry, p.SLOs).Doubt == results.DoubtNoise
+	return entry.Disturbed() && len(entry.AllRuns()) < patience*p.Rounds && entry.Series != latency.SeriesWork &&
+		!p.lagsBeyondSLO(entry) && analysis.StepOf(entry, p.SLOs).Doubt == latency.DoubtNoise
 }
 
 // calmRounds counts the rounds of an entry in which the machine was not disturbed.
-func calmRounds(entry results.Path) int {
-	return len(slices.DeleteFunc(entry.AllRuns(), func(r results.Run) bool { return analysis.Disturbance(r) != "" }))
+func calmRounds(entry latency.Path) int {
+	return len(slices.DeleteFunc(entry.AllRuns(), func(r latency.Run) bool { return analysis.Disturbance(r) != "" }))
 }
 
 // lagsBeyondSLO reports whether an entry's lock waits for a replica whose lag alone exceeds an SLO or the timeout. The
 // verdict is then certain, and a single round shows how many locks are still granted.
-func (p Plan) lagsBeyondSLO(entry results.Path) bool {
-	return entry.Series == results.SeriesLag && entry.Durability != nil && entry.Durability.Memory > 1 &&
-		slices.ContainsFunc(p.SLOs, func(slo results.SLO) bool {
+func (p Plan) lagsBeyondSLO(entry latency.Path) bool {
+	return entry.Series == latency.SeriesLag && entry.Durability != nil && entry.Durability.Memory > 1 &&
+		slices.ContainsFunc(p.SLOs, func(slo latency.SLO) bool {
 			return entry.ReplicaRTTNS >= min(slo.LimitNS, int64(p.WaitTimeout))
 		})
 }

@@ -5,39 +5,40 @@ import (
 	"testing"
 	"time"
 
-	"lockcost/results"
-	"lockcost/results/analysis"
+	"lockcost/results/latency"
+	"lockcost/results/latency/analysis"
 	"lockcost/results/resultstest"
+	"lockcost/results/stats"
 )
 
 // climb returns the values that a ladder tries, in order, if each above limit has the bottleneck and each that is
 // listed as open is inconclusive.
-func climb(l results.Ladder, next func(results.Ladder) float64, limit float64, b results.Bottleneck, open ...float64,
+func climb(l latency.Ladder, next func(latency.Ladder) float64, limit float64, b latency.Bottleneck, open ...float64,
 ) (tried []float64) {
 	for x := next(l); x > 0 && len(tried) < 50; x = next(l) {
-		step := results.Step{SLOCheck: results.SLOCheck{RatePerS: x, Outcome: results.SLOMet}, ReplicaRTTNS: int64(x)}
+		step := latency.Step{SLOCheck: latency.SLOCheck{RatePerS: x, Outcome: latency.SLOMet}, ReplicaRTTNS: int64(x)}
 		if x > limit {
-			step.Outcome, step.Bottleneck = results.SLOMissed, b
+			step.Outcome, step.Bottleneck = latency.SLOMissed, b
 		} else if slices.Contains(open, x) {
-			step.Outcome = results.SLOInconclusive
+			step.Outcome = latency.SLOInconclusive
 		}
 		tried, l = append(tried, x), append(l, step)
-		slices.SortFunc(l, func(a, b results.Step) int { return int(a.ReplicaRTTNS - b.ReplicaRTTNS) })
+		slices.SortFunc(l, func(a, b latency.Step) int { return int(a.ReplicaRTTNS - b.ReplicaRTTNS) })
 	}
 	return tried
 }
 
 func TestNextRate(t *testing.T) {
-	const pool = results.BottleneckPool
-	next := func(l results.Ladder) float64 {
-		return nextRate(l, results.Sweep{RatesPerS: []float64{1000, 3000}, MaxRatePerS: 20_000})
+	const pool = latency.BottleneckPool
+	next := func(l latency.Ladder) float64 {
+		return nextRate(l, latency.Sweep{RatesPerS: []float64{1000, 3000}, MaxRatePerS: 20_000})
 	}
 	for name, c := range map[string]struct{ got, want []float64 }{
 		"above the user's rates": {climb(nil, next, 9000, pool), []float64{1000, 3000, 6300, 13_000, 10_000, 8000}},
 		"between them":           {climb(nil, next, 1500, pool), []float64{1000, 3000, 1600, 1300}},
 		"below them":             {climb(nil, next, 400, pool), []float64{1000, 500, 250, 320, 400}},
 		"at no rate":             {climb(nil, next, 0, pool), []float64{1000, 500, 250, 130}},
-		"whatever the rate":      {climb(nil, next, 0, results.BottleneckLatency), []float64{1000}},
+		"whatever the rate":      {climb(nil, next, 0, latency.BottleneckLatency), []float64{1000}},
 		"not reached":            {climb(nil, next, 1e6, pool, 3000), []float64{1000, 3000, 6300, 13_000, 20_000}},
 	} {
 		if !slices.Equal(c.got, c.want) {
@@ -47,23 +48,23 @@ func TestNextRate(t *testing.T) {
 }
 
 func TestNextLag(t *testing.T) {
-	base := results.Ladder{{SLOCheck: results.SLOCheck{Outcome: results.SLOMet}}}
-	next := func(l results.Ladder) float64 { return float64(nextLag(l, 100*time.Millisecond)) }
+	base := latency.Ladder{{SLOCheck: latency.SLOCheck{Outcome: latency.SLOMet}}}
+	next := func(l latency.Ladder) float64 { return float64(nextLag(l, 100*time.Millisecond)) }
 	want := []float64{2e6, 4e6, 8e6, 16e6, 32e6, 63e6, 80e6, 125e6, 13e6, 10e6}
-	if got := climb(base, next, 9e6, results.BottleneckLatency); !slices.Equal(got, want) {
+	if got := climb(base, next, 9e6, latency.BottleneckLatency); !slices.Equal(got, want) {
 		t.Errorf("tried %v, want %v", got, want)
 	}
 }
 
 func TestNeedsRound_AfterNoise(t *testing.T) {
 	plan := DefaultPlan()
-	plan.Rounds, plan.SLOs = results.MinRounds, []results.SLO{DefaultSLO}
-	entry := results.Path{Series: results.SeriesLock}
-	c := results.Comparison{Paths: []*results.Path{&entry}}
+	plan.Rounds, plan.SLOs = stats.MinRounds, []latency.SLO{DefaultSLO}
+	entry := latency.Path{Series: latency.SeriesLock}
+	c := latency.Comparison{Paths: []*latency.Path{&entry}}
 	measure := func(tailNS int64, steal float64) {
 		for more := true; more; more = plan.needsRound(c) {
 			run := resultstest.Run(len(entry.AllRuns()), slices.Repeat([]int64{1e6, 1e6, tailNS}, 200)...)
-			run.Noise = results.Noise{WindowNS: 5e8, CPUs: 2, StealRatio: steal}
+			run.Noise = latency.Noise{WindowNS: 5e8, CPUs: 2, StealRatio: steal}
 			entry.Runs = append(entry.Runs, run)
 			analysis.SelectRounds(c, max(plan.Rounds, calmRounds(entry)))
 		}
@@ -72,33 +73,33 @@ func TestNeedsRound_AfterNoise(t *testing.T) {
 		t.Fatalf("got %d disturbed rounds, want the step to be left open after 7", len(entry.AllRuns()))
 	}
 	measure(1e6, 0)
-	if step := analysis.StepOf(entry, plan.SLOs); step.Outcome != results.SLOMet || step.Disturbed {
+	if step := analysis.StepOf(entry, plan.SLOs); step.Outcome != latency.SLOMet || step.Disturbed {
 		t.Errorf("once the machine was calm: got %+v, want the SLO met", step)
 	}
 }
 
 func TestNeedsRound(t *testing.T) {
 	plan := DefaultPlan()
-	plan.Rounds, plan.SLOs = results.MinRounds, []results.SLO{DefaultSLO}
+	plan.Rounds, plan.SLOs = stats.MinRounds, []latency.SLO{DefaultSLO}
 	fast := slices.Repeat([]int64{1e6}, 500)
 	for name, c := range map[string]struct {
-		run  func(round int) results.Run
+		run  func(round int) latency.Run
 		want int
 	}{
-		"met":    {func(n int) results.Run { return resultstest.Run(n, fast...) }, 6},
-		"missed": {func(n int) results.Run { return resultstest.WithWaitTimeouts(50, n, fast...) }, 6},
-		"overloaded": {func(n int) results.Run {
+		"met":    {func(n int) latency.Run { return resultstest.Run(n, fast...) }, 6},
+		"missed": {func(n int) latency.Run { return resultstest.WithWaitTimeouts(50, n, fast...) }, 6},
+		"overloaded": {func(n int) latency.Run {
 			run := resultstest.Run(n, slices.Repeat([]int64{80e6}, 500)...)
-			run.Verdict, run.Reasons = results.Saturated, []results.Reason{results.ReasonBacklog}
+			run.Verdict, run.Reasons = latency.Saturated, []latency.Reason{latency.ReasonBacklog}
 			run.Driver.InFlightAtEnd = 80
 			return run
 		}, 3},
-		"one stall": {func(n int) results.Run {
+		"one stall": {func(n int) latency.Run {
 			return resultstest.Run(n, append(slices.Repeat([]int64{80e6}, 50*max(1-n, 0)), fast...)...)
 		}, 12},
 	} {
-		entry := results.Path{Series: results.SeriesLock}
-		for plan.needsRound(results.Comparison{Paths: []*results.Path{&entry}}) {
+		entry := latency.Path{Series: latency.SeriesLock}
+		for plan.needsRound(latency.Comparison{Paths: []*latency.Path{&entry}}) {
 			entry.Runs = append(entry.Runs, c.run(len(entry.Runs)))
 		}
 		if len(entry.Runs) != c.want {

@@ -15,9 +15,9 @@ import (
 	"lockcost/env/envtest"
 	"lockcost/env/external"
 	"lockcost/env/process/processtest"
-	"lockcost/plots/text"
-	"lockcost/results"
-	"lockcost/results/analysis"
+	"lockcost/plots/latencytext"
+	"lockcost/results/latency"
+	"lockcost/results/latency/analysis"
 )
 
 // connect returns a stack that knows the server only by its address.
@@ -37,7 +37,7 @@ func startReplicated(t *testing.T, v processtest.Version, settings ...string) st
 }
 
 // runDefaultPaths measures briefly, and checks that exactly the paths in want ran, without errors.
-func runDefaultPaths(t *testing.T, addr, want string) *results.Record {
+func runDefaultPaths(t *testing.T, addr, want string) *latency.Record {
 	t.Helper()
 	plan := runPlan(t, "setnx", "setnx-wait", "fencing", "idempotent")
 	plan.SkipUnsupported = true
@@ -109,7 +109,7 @@ func TestRun_UnavailableCommands(t *testing.T) {
 			t.Parallel()
 			addr := startReplicated(t, processtest.Installed, c.settings)
 			record := runDefaultPaths(t, addr, c.paths)
-			if got := text.Headline(record); !strings.Contains(got, c.headline) {
+			if got := latencytext.Headline(record); !strings.Contains(got, c.headline) {
 				t.Errorf("headline = %q, want it to contain %q", got, c.headline)
 			}
 			checkWarning(t, record, c.warning)
@@ -186,7 +186,7 @@ func TestRun_HAProxyFailover(t *testing.T) {
 		t.Fatal(err)
 	}
 	checkWarning(t, record, `^Failover in round 2: the primary changed: READONLY errors began at [\d:.]+ UTC`)
-	if problems := text.Problems(record); strings.Contains(problems, "overloaded") {
+	if problems := latencytext.Problems(record); strings.Contains(problems, "overloaded") {
 		t.Errorf("problems = %q, want the failover not to count as saturation", problems)
 	}
 	if last := record.Paths[1].Runs[2]; last.Granted == 0 || last.Errors["redis-readonly"] > 0 {

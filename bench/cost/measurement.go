@@ -17,7 +17,7 @@ import (
 	"lockcost/bench/load"
 	"lockcost/env"
 	"lockcost/env/usage"
-	"lockcost/results"
+	"lockcost/results/latency"
 	"lockcost/workloads"
 	"lockcost/workloads/lock"
 )
@@ -37,12 +37,12 @@ type measurement struct {
 	watch     func(experiment.Interval)
 
 	tasks     []*job.Task // one for each path
-	anomalies []results.Anomaly
+	anomalies []latency.Anomaly
 }
 
 // run generates the load and returns a run for each path, or nil if nothing was measured. The caller sets the
 // verdicts of the runs.
-func (m *measurement) run(ctx context.Context) ([]results.Run, error) {
+func (m *measurement) run(ctx context.Context) ([]latency.Run, error) {
 	stopProxies, err := monitor.WatchProxies(ctx, m.stack)
 	if err != nil {
 		return nil, err
@@ -53,7 +53,7 @@ func (m *measurement) run(ctx context.Context) ([]results.Run, error) {
 		return job.Classify(err)
 	}
 	plan.Observe = m.observe
-	var endCount func(context.Context, *results.Run, int64, int)
+	var endCount func(context.Context, *latency.Run, int64, int)
 	if len(m.schedule.Paths) == 1 { // the servers' counters cannot be split among paths
 		endCount = monitor.CountWork(ctx, m.meter, m.sessions.paths[0])
 	}
@@ -87,7 +87,7 @@ func (m *measurement) run(ctx context.Context) ([]results.Run, error) {
 		endCount(cleanup, &runs[0], recordings[0].Slots, max(plan.Share.Count, 1))
 	}
 	err = errors.Join(err, m.logs.Close())
-	if runs[0].Interrupted && !slices.ContainsFunc(runs, func(r results.Run) bool { return r.Offered > 0 }) {
+	if runs[0].Interrupted && !slices.ContainsFunc(runs, func(r latency.Run) bool { return r.Offered > 0 }) {
 		return nil, err
 	}
 	if hot := m.data.Hot; hot != nil {
@@ -100,7 +100,7 @@ func (m *measurement) run(ctx context.Context) ([]results.Run, error) {
 
 // openLogs opens an interval log for each path of the schedule. It returns nil if s.LogDir is "".
 func openLogs(s Schedule) (*intervallog.Writer, error) {
-	var entries []results.Path
+	var entries []latency.Path
 	for i := range s.Paths {
 		entries = append(entries, s.entry(i))
 	}
@@ -113,7 +113,7 @@ const maxLiveSamples = 2000
 
 func (m *measurement) observe(in load.Interval) error {
 	now := experiment.Interval{Path: m.schedule.entry(in.Job).Label()}
-	if acquire := in.Samples[results.SpanAcquire]; len(acquire) > 0 {
+	if acquire := in.Samples[latency.SpanAcquire]; len(acquire) > 0 {
 		sorted := slices.Sorted(slices.Values(acquire[:min(len(acquire), maxLiveSamples)]))
 		now.P99 = sorted[len(sorted)*99/100]
 	}
@@ -122,8 +122,8 @@ func (m *measurement) observe(in load.Interval) error {
 }
 
 // audit adds an anomaly to m.anomalies for lost locks and for each kind of wrong data in the ledger.
-func (m *measurement) audit(ctx context.Context, runs []results.Run) {
-	add := func(a results.Anomaly) {
+func (m *measurement) audit(ctx context.Context, runs []latency.Run) {
+	add := func(a latency.Anomaly) {
 		if a.Count > 0 {
 			m.anomalies = append(m.anomalies, a)
 		}
@@ -132,8 +132,8 @@ func (m *measurement) audit(ctx context.Context, runs []results.Run) {
 	var subjects []string
 	for i, path := range m.schedule.Paths {
 		done += runs[i].Granted
-		add(results.Anomaly{
-			Kind: results.LostLock, Count: runs[i].Errors[lock.Kind(lock.ErrLost)], Paths: []string{path.Label()},
+		add(latency.Anomaly{
+			Kind: latency.LostLock, Count: runs[i].Errors[lock.Kind(lock.ErrLost)], Paths: []string{path.Label()},
 			Cause: m.plan.causeOfLoss(path),
 		})
 		if !path.Control {
@@ -148,7 +148,7 @@ func (m *measurement) audit(ctx context.Context, runs []results.Run) {
 	m.anomalies = append(m.anomalies, earlier...)
 	wrong, err := m.data.Audit(ctx, done)
 	for _, kind := range slices.Sorted(maps.Keys(wrong)) {
-		add(results.Anomaly{Kind: kind, Count: wrong[kind], Paths: subjects})
+		add(latency.Anomaly{Kind: kind, Count: wrong[kind], Paths: subjects})
 	}
 	if err = cmp.Or(err, earlierErr); err != nil {
 		for i := range runs {
@@ -168,7 +168,7 @@ func (p Plan) causeOfLoss(path workloads.Path) string {
 
 // annotate adds the failovers, the noise and each session's pool statistics to the runs. It also
 // warns of lost sessions.
-func (m *measurement) annotate(runs []results.Run, failovers []string, noise results.Noise) {
+func (m *measurement) annotate(runs []latency.Run, failovers []string, noise latency.Noise) {
 	for i, session := range m.sessions.paths {
 		run := &runs[i]
 		run.RatePerS, run.ServerCPUs = m.schedule.RatePerS/float64(max(m.plan.Share.Count, 1)), len(m.stack.Pinned)

@@ -11,6 +11,7 @@ import (
 	"lockcost/env/envtest"
 	"lockcost/env/process/processtest"
 	"lockcost/results"
+	"lockcost/results/latency"
 	"lockcost/workloads"
 )
 
@@ -41,7 +42,7 @@ func testMeasureRTTs(t *testing.T, times *envtest.Times) {
 		for _, n := range plan.Networks() {
 			run := measureOnNetwork(t, stack, plan, n, beforeRun, func() {})
 			added := n.ReplicaRTTNS + n.ClientRTTNS
-			if p50 := *run.Spans[results.SpanAcquire].P50NS; p50 < added || p50 > added+int64(testRTT)/2 {
+			if p50 := *run.Spans[latency.SpanAcquire].P50NS; p50 < added || p50 > added+int64(testRTT)/2 {
 				times.Errorf("%s, %+v: acquire P50 = %v, want just over %v", name, n, time.Duration(p50), time.Duration(added))
 			}
 			if name == "timer" {
@@ -74,7 +75,7 @@ func TestMeasure_ProxyBypassed(t *testing.T) {
 			t.Error(err)
 		}
 	})
-	if run.Verdict != results.Invalid || !strings.Contains(run.ProxyFault, "replica-1") {
+	if run.Verdict != latency.Invalid || !strings.Contains(run.ProxyFault, "replica-1") {
 		t.Errorf("verdict %s, reasons %v, fault %q; want invalid because of replica-1",
 			run.Verdict, run.Reasons, run.ProxyFault)
 	}

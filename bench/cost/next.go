@@ -4,24 +4,24 @@ import (
 	"slices"
 	"time"
 
-	"lockcost/results"
-	"lockcost/results/analysis"
+	"lockcost/results/latency"
+	"lockcost/results/latency/analysis"
 )
 
 // A planner decides what a run measures. It measures nothing itself, and never changes.
 type planner struct {
 	Plan
-	newEntries   func(results.Conditions) []results.Path // see Testbed.Entries
+	newEntries   func(latency.Conditions) []latency.Path // see Testbed.Entries
 	ownServers   bool                                    // lockcost has started the servers on this machine
 	oneServerCPU bool                                    // they share a single CPU
 }
 
 // A step says what is measured next: a solo run, a round, or nothing if the run is complete.
 type step struct {
-	solo  *results.Path       // the entry to measure alone
-	round *results.Comparison // the comparison to measure for one round; it points into entries
+	solo  *latency.Path       // the entry to measure alone
+	round *latency.Comparison // the comparison to measure for one round; it points into entries
 
-	entries []results.Path // the paths of the record from now on; nil until the solo runs have ended
+	entries []latency.Path // the paths of the record from now on; nil until the solo runs have ended
 	left    []int          // how many more rounds each of their comparisons needs, as far as is known
 }
 
@@ -31,15 +31,15 @@ type step struct {
 //     the entries (see chooseEntries). A resumed record has them already.
 //  2. The comparisons get their rounds one after the other, including the repeats of disturbed ones.
 //  3. If jobs queue in those rounds after all, a comparison at half the rate is inserted.
-func (p planner) next(entries []results.Path, solos soloRuns) step {
+func (p planner) next(entries []latency.Path, solos soloRuns) step {
 	entries = slices.Clone(entries)
 	if len(entries) == 0 {
-		var untested []results.Path
+		var untested []latency.Path
 		if entries, untested = p.chooseEntries(solos); len(untested) > 0 {
 			return step{solo: &untested[0]}
 		}
 	}
-	comparisons := results.Comparisons(entries)
+	comparisons := latency.Comparisons(entries)
 	left := p.roundsLeft(comparisons)
 	for i, c := range comparisons {
 		switch {
@@ -53,33 +53,33 @@ func (p planner) next(entries []results.Path, solos soloRuns) step {
 }
 
 // showsOnlyQueue reports whether further rounds of a comparison whose jobs queue would show nothing but that queue.
-func showsOnlyQueue(c results.Comparison) bool {
+func showsOnlyQueue(c latency.Comparison) bool {
 	const enoughRounds = 4 // one slow round of four is not yet a queue
 	return c.Rounds() >= enoughRounds && !c.Paths[0].Disturbed() && !measuresAcquire(c)
 }
 
-func measuresAcquire(c results.Comparison) bool {
-	return slices.ContainsFunc(c.Paths, func(p *results.Path) bool { return p.Measures(results.SpanAcquire) })
+func measuresAcquire(c latency.Comparison) bool {
+	return slices.ContainsFunc(c.Paths, func(p *latency.Path) bool { return p.Measures(latency.SpanAcquire) })
 }
 
 // withHalfRate returns the entries with new ones after those of c, which measure its job at half the rate. It marks
 // those of c, which then count only for the acquire.
-func withHalfRate(entries []results.Path, c results.Comparison) []results.Path {
-	var lowered []results.Path
+func withHalfRate(entries []latency.Path, c latency.Comparison) []latency.Path {
+	var lowered []latency.Path
 	for _, p := range c.Paths {
 		entry := *p
 		entry.RatePerS /= 2
-		entry.JobOnly, entry.Runs, entry.Discarded = !c.LedgerSync, []results.Run{}, nil
+		entry.JobOnly, entry.Runs, entry.Discarded = !c.LedgerSync, []latency.Run{}, nil
 		lowered = append(lowered, entry)
 		p.JobQueued = true
 	}
-	first := slices.IndexFunc(entries, func(p results.Path) bool { return p.Conditions == c.Conditions })
+	first := slices.IndexFunc(entries, func(p latency.Path) bool { return p.Conditions == c.Conditions })
 	return slices.Insert(entries, first+len(c.Paths), lowered...)
 }
 
 // roundsLeft returns how many more rounds each comparison needs. Repeats end when the run has had twice the rounds
 // that were planned up to that comparison, so the repeats that one does not need are left for the next.
-func (p Plan) roundsLeft(comparisons []results.Comparison) (left []int) {
+func (p Plan) roundsLeft(comparisons []latency.Comparison) (left []int) {
 	planned, spent, networks := 0, 0, p.Networks()
 	for i, c := range comparisons {
 		if i == 0 || !comparisons[i-1].Paths[0].JobQueued { // otherwise c comes from withHalfRate, and was not planned
@@ -99,7 +99,7 @@ func (p Plan) roundsLeft(comparisons []results.Comparison) (left []int) {
 // roundsNeeded selects the rounds of c that count, and returns how many more it needs. It always gets Plan.Rounds, and
 // repeats as far as they fit into allowed. A round is repeated only if it was interrupted or the machine was
 // disturbed, and never because of its verdict.
-func (p Plan) roundsNeeded(c results.Comparison, allowed int) int {
+func (p Plan) roundsNeeded(c latency.Comparison, allowed int) int {
 	planned := max(0, p.Rounds-c.Rounds()-c.Discarded())
 	switch {
 	case c.Superseded():
@@ -122,7 +122,7 @@ func (p Plan) roundsNeeded(c results.Comparison, allowed int) int {
 
 // duration returns the measured time of each path in a round of the comparison. At a lowered rate it grows, up to a
 // limit, so that the round keeps its number of jobs.
-func (p Plan) duration(c results.Comparison) time.Duration {
+func (p Plan) duration(c latency.Comparison) time.Duration {
 	if p.sweeps() {
 		return p.stepDuration(*c.Paths[0])
 	}

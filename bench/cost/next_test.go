@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"lockcost/results"
+	"lockcost/results/latency"
 	"lockcost/results/resultstest"
 )
 
@@ -16,9 +17,9 @@ import (
 func testPlanner(t *testing.T, paths ...string) planner {
 	plan := runPlan(t, paths...)
 	plan.Rate, plan.Ledger = 1000, true
-	return planner{Plan: plan, ownServers: true, newEntries: func(c results.Conditions) (entries []results.Path) {
+	return planner{Plan: plan, ownServers: true, newEntries: func(c latency.Conditions) (entries []latency.Path) {
 		for _, path := range plan.withControl() {
-			if c.Effect == results.EffectCharge || !path.NeedsLedger() {
+			if c.Effect == latency.EffectCharge || !path.NeedsLedger() {
 				entry := toPath(path)
 				entry.Conditions = c
 				entries = append(entries, entry)
@@ -31,9 +32,12 @@ func testPlanner(t *testing.T, paths ...string) planner {
 // outcome returns a run whose jobs take 1 ms at the ledger. A letter says what else happens: "D" the machine is
 // disturbed, "q" jobs queue, "Q" both, "d" the disk takes 3 ms, "s" the ledger is saturated, "l" the lock is, and "."
 // nothing.
-func outcome(round int, letter byte) results.Run {
+func outcome(round int, letter byte) latency.Run {
 	const ms = int64(time.Millisecond)
-	run := results.Run{Round: round, Verdict: results.Valid, AcquireVerdict: results.Valid}
+	run := latency.Run{
+		Round:    round,
+		Judgment: latency.Judgment{Verdict: latency.Valid, AcquireVerdict: latency.Valid},
+	}
 	effect := resultstest.SpanOf(ms)
 	switch letter {
 	case 'q', 'Q':
@@ -42,27 +46,27 @@ func outcome(round int, letter byte) results.Run {
 	case 'd':
 		effect = resultstest.SpanOf(3 * ms)
 	case 's':
-		run.Verdict = results.Saturated
+		run.Verdict = latency.Saturated
 	case 'l':
-		run.Verdict, run.AcquireVerdict = results.Saturated, results.Saturated
+		run.Verdict, run.AcquireVerdict = latency.Saturated, latency.Saturated
 	}
 	if letter == 'D' || letter == 'Q' {
-		run.Noise, run.Disturbance = results.Noise{WindowNS: 1e9, CPUs: 2, StealRatio: 0.1}, results.Steal
+		run.Noise, run.Disturbance = latency.Noise{WindowNS: 1e9, CPUs: 2, StealRatio: 0.1}, latency.Steal
 	}
-	run.Spans = map[results.SpanName]results.Span{
-		results.SpanEffect: effect, results.SpanJob: resultstest.SpanOf(6 * ms),
-		results.SpanAcquire: resultstest.SpanOf(2 * ms), results.SpanAcquireService: resultstest.SpanOf(2 * ms),
+	run.Spans = map[latency.SpanName]results.Span{
+		latency.SpanEffect: effect, latency.SpanJob: resultstest.SpanOf(6 * ms),
+		latency.SpanAcquire: resultstest.SpanOf(2 * ms), latency.SpanAcquireService: resultstest.SpanOf(2 * ms),
 	}
 	return run
 }
 
 // describe names what an entry measures, and at which rate.
-func describe(e results.Path) string {
+func describe(e latency.Path) string {
 	kind := "both"
 	switch {
 	case e.LedgerSync:
 		kind = "synced"
-	case e.Effect == results.EffectNone:
+	case e.Effect == latency.EffectNone:
 		kind = "acquire"
 	case e.JobOnly:
 		kind = "job"
@@ -74,7 +78,7 @@ func describe(e results.Path) string {
 // run and round, and the remaining ones are ".". It returns the rates of the solo runs, and the rounds.
 func play(t *testing.T, p planner, solos, rounds string) (gotSolos, gotRounds []string) {
 	letter := func(letters string, i int) byte { return (letters + ".")[min(i, len(letters))] }
-	var entries []results.Path
+	var entries []latency.Path
 	var done soloRuns
 	for range 100 {
 		before := slices.Clone(entries)
@@ -210,14 +214,14 @@ func TestPlanner_RoundsLeft(t *testing.T) {
 		"......q D.....":         {0, 0},
 		"D.D.D.D.D.D.q . D.....": {0, 5, 0},
 	} {
-		record := new(results.Record)
+		record := new(latency.Record)
 		for i, word := range strings.Fields(comparisons) {
 			letters, queued := strings.CutSuffix(word, "q")
 			p := resultstest.Path("setnx", slices.Repeat([]int64{100}, len(letters))...)
 			p.RatePerS, p.JobQueued = float64(1000-i), queued
 			for round, letter := range letters {
 				if letter == 'D' {
-					p.Runs[round].Noise = results.Noise{WindowNS: 1e9, CPUs: 2, StealRatio: 0.1}
+					p.Runs[round].Noise = latency.Noise{WindowNS: 1e9, CPUs: 2, StealRatio: 0.1}
 				}
 			}
 			record.Paths = append(record.Paths, p)

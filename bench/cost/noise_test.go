@@ -13,10 +13,11 @@ import (
 	"lockcost/env"
 	"lockcost/env/envtest"
 	"lockcost/env/process/processtest"
-	"lockcost/plots/text"
+	"lockcost/plots/latencytext"
 	"lockcost/results"
 	"lockcost/results/hlog"
-	"lockcost/results/store"
+	"lockcost/results/latency"
+	"lockcost/results/latency/runstore"
 )
 
 // noisePlan returns a short plan whose disturbed rounds are repeated, and its servers.
@@ -44,8 +45,8 @@ func disturbIn(t *testing.T, in func(round int) bool) func(experiment.Progress) 
 	}
 }
 
-func inRound(round int) func(results.Run) bool {
-	return func(run results.Run) bool { return run.Round == round }
+func inRound(round int) func(latency.Run) bool {
+	return func(run latency.Run) bool { return run.Round == round }
 }
 
 func TestRun_RepeatsDisturbedRound(t *testing.T) {
@@ -57,7 +58,7 @@ func TestRun_RepeatsDisturbedRound(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	record, err := store.Runs.Load(dir.Name())
+	record, err := runstore.Runs.Load(dir.Name())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -94,7 +95,7 @@ func TestRun_MachineStaysDisturbed(t *testing.T) {
 			len(setnx.Runs), len(setnx.Discarded), plan.Rounds)
 	}
 	checkWarning(t, record, `^This machine stayed disturbed`)
-	if warnings := strings.Join(text.Warnings(record), " "); strings.Contains(warnings, "A server stalled") {
+	if warnings := strings.Join(latencytext.Warnings(record), " "); strings.Contains(warnings, "A server stalled") {
 		t.Errorf("the warnings blame a server: %s", warnings)
 	}
 }
@@ -122,7 +123,7 @@ func TestRun_KeepsStallOfRedis(t *testing.T) {
 					t.Fatal(err)
 				}
 				setnx := record.Paths[1]
-				if p99 := time.Duration(setnx.Summary[results.SpanAcquire][results.P99].ValueNS); p99 < stall/4 {
+				if p99 := time.Duration(setnx.Summary[latency.SpanAcquire][results.P99].ValueNS); p99 < stall/4 {
 					times.Errorf("P99 = %v, want a good part of %v; %d rounds were discarded", p99, stall, len(setnx.Discarded))
 					return
 				}
@@ -173,7 +174,7 @@ func TestMeasure_OnlyTheDriverWithUsersServers(t *testing.T) {
 	plan, stack := noisePlan(t)
 	users := &env.Stack{Backend: "external", Redis: stack.Redis}
 	run := measureWithFault(t, users, plan, beforeRun, func() { envtest.Disturb(t, 1) })
-	if want := (results.Noise{WindowNS: run.WindowNS, DriverPauseRatio: run.DriverPauseRatio}); run.Noise != want {
+	if want := (latency.Noise{WindowNS: run.WindowNS, DriverPauseRatio: run.DriverPauseRatio}); run.Noise != want {
 		t.Errorf("got the noise %+v, want only that of the driver", run.Noise)
 	}
 }

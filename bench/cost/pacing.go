@@ -13,8 +13,10 @@ import (
 	"lockcost/bench/load"
 	"lockcost/env/placement"
 	"lockcost/results"
-	"lockcost/results/analysis"
 	"lockcost/results/hlog"
+	"lockcost/results/latency"
+	"lockcost/results/latency/analysis"
+	"lockcost/results/stats"
 	"lockcost/workloads"
 	"lockcost/workloads/lock"
 )
@@ -33,20 +35,20 @@ const (
 // accurate if the machine has a CPU to spare, and worse by milliseconds otherwise. In each mode, the driver
 // runs real jobs and times a server that replies after a known delay. It spins unless that gives a clearly
 // larger error.
-func choosePacing(ctx context.Context, s servers) (driver results.Driver, err error) {
+func choosePacing(ctx context.Context, s servers) (driver latency.Driver, err error) {
 	conditions := s.plan.Conditions(results.Network{})
 	if len(s.stack.Pinned) == 1 { // the reference server keeps that CPU busy, so the ledger would only build a backlog
-		conditions.Effect = results.EffectNone
+		conditions.Effect = latency.EffectNone
 	}
 	plan := s.plan.load(Schedule{Conditions: conditions})
 	if s.plan.hasClients() || s.stack.SharesDriverCPUs() || !load.Spins(plan) {
-		return results.Driver{}, nil
+		return latency.Driver{}, nil
 	}
 	// Spinning suffers more than sleeping from a passing disturbance, which must not decide for the whole run.
 	for range pacingAttempts {
 		endNoise := monitor.WatchNoise(ctx, s.stack, false)
 		driver, err = comparePacing(ctx, s, conditions, plan)
-		if noise := endNoise(0); err != nil || driver.Spins || analysis.Disturbance(results.Run{Noise: noise}) == "" {
+		if noise := endNoise(0); err != nil || driver.Spins || analysis.Disturbance(latency.Run{Noise: noise}) == "" {
 			break
 		}
 	}
@@ -54,11 +56,11 @@ func choosePacing(ctx context.Context, s servers) (driver results.Driver, err er
 }
 
 // comparePacing runs the trials of choosePacing once.
-func comparePacing(ctx context.Context, s servers, conditions results.Conditions,
-	plan load.Plan) (results.Driver, error) {
+func comparePacing(ctx context.Context, s servers, conditions latency.Conditions,
+	plan load.Plan) (latency.Driver, error) {
 	reference, err := delayserver.Start(ctx, placement.Current().Pin(), referenceDelay)
 	if err != nil || reference == nil {
-		return results.Driver{Spins: true}, err
+		return latency.Driver{Spins: true}, err
 	}
 	defer reference.Close()
 	plan.Rate = min(plan.Rate, pacingRate)
@@ -70,12 +72,12 @@ func comparePacing(ctx context.Context, s servers, conditions results.Conditions
 	baseline, _ := workloads.Find("setnx")
 	open, err := s.open(ctx, conditions, baseline)
 	if err != nil {
-		return results.Driver{}, err
+		return latency.Driver{}, err
 	}
 	defer open.close()
 	t := &job.Task{Dataset: s.namespace.Allocate(all, conditions.Effect), Session: open.paths[0]}
 	if err := t.Seed(ctx); err != nil {
-		return results.Driver{}, err
+		return latency.Driver{}, err
 	}
 	plan.Warmup, plan.Duration = pacingWarmup, pacingWindow
 	var spinningErrors, sleepingErrors []int64 // in nanoseconds
@@ -83,7 +85,7 @@ func comparePacing(ctx context.Context, s servers, conditions results.Conditions
 		plan.Sleep = trial%2 == 1
 		latencies, err := measureReference(ctx, t, plan, trial*load.Slots(plan), reference.Locker())
 		if err != nil {
-			return results.Driver{}, fmt.Errorf("calibrating the driver: %w", err)
+			return latency.Driver{}, fmt.Errorf("calibrating the driver: %w", err)
 		}
 		if plan.Sleep {
 			sleepingErrors = append(sleepingErrors, referenceError(latencies))
@@ -93,8 +95,8 @@ func comparePacing(ctx context.Context, s servers, conditions results.Conditions
 	}
 	// The errors are noisy, and measurements are easier to compare if they all make the same choice. So the
 	// driver sleeps only if even its best spinning trial has more than twice the median error of sleeping.
-	spinning, sleeping := slices.Min(spinningErrors), analysis.Median(sleepingErrors)
-	return results.Driver{Spins: spinning/2 <= sleeping}, nil
+	spinning, sleeping := slices.Min(spinningErrors), stats.Median(sleepingErrors)
+	return latency.Driver{Spins: spinning/2 <= sleeping}, nil
 }
 
 // measureReference runs jobs, using the keys and orders of the slots that begin at first. After each job it
@@ -113,7 +115,7 @@ func measureReference(ctx context.Context, t *job.Task, plan load.Plan, first in
 	if err != nil {
 		return nil, err
 	}
-	return recording.Spans[results.SpanAcquireService], ctx.Err()
+	return recording.Spans[latency.SpanAcquireService], ctx.Err()
 }
 
 // referenceError returns how far P50 and P99 of h are from referenceDelay, as the sum of both distances in

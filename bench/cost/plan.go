@@ -4,8 +4,8 @@
 // in which a job charges its order, and the driver is the load generator of package load.
 //
 // A measurement consists of rounds. In each round, the paths take turns in short slices of one Schedule, and
-// each path's result is a run (see results.Run). A network is one combination of round-trip times (RTTs) that
-// lockcost adds to the connections. All results are saved in a record (see results.Record).
+// each path's result is a run (see latency.Run). A network is one combination of round-trip times (RTTs) that
+// lockcost adds to the connections. All results are saved in a record (see latency.Record).
 //
 // Start reading at Run. Each of these parts uses only those below it:
 //
@@ -35,6 +35,8 @@ import (
 	"lockcost/bench/load"
 	"lockcost/env"
 	"lockcost/results"
+	"lockcost/results/latency"
+	"lockcost/results/stats"
 	"lockcost/workloads"
 	"lockcost/workloads/lock"
 )
@@ -50,7 +52,7 @@ type Plan struct {
 	workloads.LockSettings
 
 	Paths []workloads.Path // without ping, which is always measured as well
-	SLOs  []results.SLO    // each path is checked against these
+	SLOs  []latency.SLO    // each path is checked against these
 	Rate  float64
 	// Rates, if set by AsSweep, makes the run a sweep. Each path is then measured alone at these rates, and at higher
 	// ones up to MaxRate until it misses an SLO.
@@ -154,7 +156,7 @@ func (p Plan) DefaultDuration() time.Duration {
 func (p Plan) DefaultRounds() int {
 	switch {
 	case p.sweeps(), p.Keys > 0 && len(p.SLOs) > 0:
-		return results.MinRounds
+		return stats.MinRounds
 	case p.Keys > 0:
 		return 1
 	}
@@ -164,10 +166,10 @@ func (p Plan) DefaultRounds() int {
 
 // Conditions returns the conditions for measuring on network n: the plan's rate, and whether jobs charge an
 // order in the ledger.
-func (p Plan) Conditions(n results.Network) results.Conditions {
-	c := results.Conditions{RatePerS: p.Rate, Effect: results.EffectNone, Network: n}
+func (p Plan) Conditions(n results.Network) latency.Conditions {
+	c := latency.Conditions{RatePerS: p.Rate, Effect: latency.EffectNone, Network: n}
 	if p.Ledger {
-		c.Effect = results.EffectCharge
+		c.Effect = latency.EffectCharge
 	}
 	return c
 }
@@ -176,7 +178,7 @@ func (p Plan) Conditions(n results.Network) results.Conditions {
 // paths, they take turns in slices. A schedule with a single path is called a solo run.
 type Schedule struct {
 	Paths []workloads.Path
-	results.Conditions
+	latency.Conditions
 	Duration    time.Duration // measured time of each path
 	ExtraWarmup time.Duration // in addition to the plan's
 	Round       int           // with the plan's seed, decides the arrivals and the order of slices
@@ -208,9 +210,9 @@ const (
 )
 
 // slice returns the minimum length of a slice under the conditions.
-func (p Plan) slice(c results.Conditions) time.Duration {
+func (p Plan) slice(c latency.Conditions) time.Duration {
 	job := p.Hold + c.RTT(results.ReplicaRTT) + 2*c.RTT(results.ClientRTT)
-	if c.Effect == results.EffectCharge {
+	if c.Effect == latency.EffectCharge {
 		job += maxLedgerRoundTrips * c.RTT(results.LedgerRTT)
 	}
 	return max(p.Slice, minSliceJobs*job, time.Duration(minSliceJobs*float64(time.Second)/c.RatePerS))

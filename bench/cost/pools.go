@@ -8,6 +8,7 @@ import (
 
 	"lockcost/env"
 	"lockcost/results"
+	"lockcost/results/latency"
 	"lockcost/workloads"
 )
 
@@ -23,7 +24,7 @@ const (
 )
 
 // inFlight returns how many of this driver's jobs are, on average, in a step of duration d at the same time.
-func (p Plan) inFlight(c results.Conditions, d time.Duration) int {
+func (p Plan) inFlight(c latency.Conditions, d time.Duration) int {
 	return int(c.RatePerS / float64(max(p.Share.Count, 1)) * d.Seconds())
 }
 
@@ -36,7 +37,7 @@ type poolLoad struct {
 
 // demands returns how many connections a schedule needs and wants for each kind of server. From that,
 // workloads.Path.PoolSize decides the sizes of the pools.
-func (l poolLoad) demands(c results.Conditions, paths []workloads.Path) map[env.Kind]workloads.Demand {
+func (l poolLoad) demands(c latency.Conditions, paths []workloads.Path) map[env.Kind]workloads.Demand {
 	all := map[env.Kind]workloads.Demand{env.KindRedis: l.redisDemand(c, paths)}
 	for _, service := range workloads.Services() {
 		users := 0
@@ -50,13 +51,13 @@ func (l poolLoad) demands(c results.Conditions, paths []workloads.Path) map[env.
 			all[env.Kind(service.Name)] = workloads.Demand{Need: need, Clients: users}
 		}
 	}
-	if c.Effect == results.EffectCharge {
+	if c.Effect == latency.EffectCharge {
 		all[env.KindLedger] = l.ledgerDemand(c)
 	}
 	return all
 }
 
-func (l poolLoad) redisDemand(c results.Conditions, paths []workloads.Path) workloads.Demand {
+func (l poolLoad) redisDemand(c latency.Conditions, paths []workloads.Path) workloads.Demand {
 	busy := 2 * (l.stack.Budgets[env.KindRedis].RTT + c.RTT(results.ClientRTT))
 	waiting := max(busy+c.RTT(results.ReplicaRTT), l.replicaWait)
 	connected := slices.Clone(paths)
@@ -75,7 +76,7 @@ func (l poolLoad) redisDemand(c results.Conditions, paths []workloads.Path) work
 	}
 }
 
-func (l poolLoad) ledgerDemand(c results.Conditions) workloads.Demand {
+func (l poolLoad) ledgerDemand(c latency.Conditions) workloads.Demand {
 	// A much larger pool lets a short stall turn into a lasting overload: with 128 busy
 	// threads on one CPU, MariaDB did a third fewer jobs than with a few.
 	const perCPU, maxActive = 24, 128

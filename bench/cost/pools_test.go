@@ -14,6 +14,7 @@ import (
 	"lockcost/env/external"
 	"lockcost/env/process/processtest"
 	"lockcost/results"
+	"lockcost/results/latency"
 	"lockcost/workloads/lock"
 	"lockcost/workloads/lock/postgres"
 )
@@ -57,7 +58,7 @@ func measureAcrossStall(t *testing.T, backend external.Backend, stall func()) {
 	// A busy machine can exclude every operation of a round. A COMMIT that has timed out is no error if it turns out
 	// to have taken effect.
 	timedOut := len(first[0].Errors) > 0 || first[0].Driver.Excluded > 0 ||
-		first[0].Spans[results.SpanJobIntended].MaxNS >= int64(plan.OpTimeout)
+		first[0].Spans[latency.SpanJobIntended].MaxNS >= int64(plan.OpTimeout)
 	if !timedOut || first[0].AuditFailure != "" || second[0].Granted+second[0].Driver.Excluded == 0 {
 		t.Errorf("errors %v and audit failure %q, then %d jobs done; want timeouts, an audit and a recovery",
 			first[0].Errors, first[0].AuditFailure, second[0].Granted)
@@ -86,7 +87,7 @@ func TestMeasure_BudgetHoldsWhileTheLedgerStalls(t *testing.T) {
 		reload   = "SELECT pg_reload_conf()"
 	)
 	for name, c := range map[string]struct {
-		engine     *env.Service
+		engine     *env.ServerKind
 		count      string
 		begin, end []string
 	}{

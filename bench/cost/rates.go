@@ -6,7 +6,8 @@ import (
 	"time"
 
 	"lockcost/results"
-	"lockcost/results/analysis"
+	"lockcost/results/latency"
+	"lockcost/results/latency/analysis"
 )
 
 // MaxSyncedRate is the highest rate, in jobs per second, that is used while the ledger syncs its commits (see
@@ -26,7 +27,7 @@ func (p Plan) plannedRate(synced bool) float64 {
 
 // plannedConditions returns the conditions to measure, in order. Synced commits come last, because their disk writes
 // can disturb whatever follows.
-func (p Plan) plannedConditions() (all []results.Conditions) {
+func (p Plan) plannedConditions() (all []latency.Conditions) {
 	for _, network := range p.Networks() {
 		all = append(all, p.Conditions(network))
 	}
@@ -40,7 +41,7 @@ func (p Plan) plannedConditions() (all []results.Conditions) {
 
 // chooseEntries returns the entries of a new record, in the order in which they are measured. The choice is final
 // only if there are no untested entries, which have to run alone first.
-func (p planner) chooseEntries(solos soloRuns) (all, untested []results.Path) {
+func (p planner) chooseEntries(solos soloRuns) (all, untested []latency.Path) {
 	for _, c := range p.plannedConditions() {
 		if p.Share.Count > 0 { // all drivers must follow the same plan
 			all = append(all, p.newEntries(c)...)
@@ -67,7 +68,7 @@ func (p planner) chooseEntries(solos soloRuns) (all, untested []results.Path) {
 				untested = append(untested, withoutSolo(acquires)...)
 			}
 			// Two rates may have been lowered to the same one.
-			if !slices.ContainsFunc(all, func(e results.Path) bool { return e.Conditions == jobs[0].Conditions }) {
+			if !slices.ContainsFunc(all, func(e latency.Path) bool { return e.Conditions == jobs[0].Conditions }) {
 				all = slices.Concat(all, acquires, jobs)
 			}
 		}
@@ -76,9 +77,9 @@ func (p planner) chooseEntries(solos soloRuns) (all, untested []results.Path) {
 }
 
 // utilizationRates returns a rate for each of p.Utilizations, given a solo run of the first path.
-func (p Plan) utilizationRates(solo results.Run) (rates []float64) {
-	job, _ := solo.Spans[results.SpanJob].At(results.P50) // use medians, because one stall could double a mean
-	acquire, _ := solo.Spans[results.SpanAcquire].At(results.P50)
+func (p Plan) utilizationRates(solo latency.Run) (rates []float64) {
+	job, _ := solo.Spans[latency.SpanJob].At(results.P50) // use medians, because one stall could double a mean
+	acquire, _ := solo.Spans[latency.SpanAcquire].At(results.P50)
 	service := max(time.Duration(job-acquire), p.Hold, 100*time.Microsecond)
 	for _, utilization := range p.Utilizations {
 		rate := p.rateFor(utilization, service)
@@ -90,7 +91,7 @@ func (p Plan) utilizationRates(solo results.Run) (rates []float64) {
 
 // jobEntries returns the entries for the planned conditions, at a rate that is halved until no solo run shows it to be
 // too high.
-func (p planner) jobEntries(c results.Conditions, solos soloRuns) []results.Path {
+func (p planner) jobEntries(c latency.Conditions, solos soloRuns) []latency.Path {
 	const maxHalvings = 6
 	if p.JobRate > 0 {
 		c.RatePerS = p.JobRate
@@ -106,20 +107,20 @@ func (p planner) jobEntries(c results.Conditions, solos soloRuns) []results.Path
 
 // acquireEntries returns entries that measure only the acquire, at the planned rate and without the ledger, and marks
 // the same paths in jobs as JobOnly. It returns nil if the jobs can measure their acquires themselves, or have to.
-func (p planner) acquireEntries(c results.Conditions, jobs []results.Path, solos soloRuns) []results.Path {
+func (p planner) acquireEntries(c latency.Conditions, jobs []latency.Path, solos soloRuns) []latency.Path {
 	// On a single CPU, an acquire may have to wait for the job before it. How often it does drifts with the speed of the
 	// machine, and a path with a longer job would seem to have a slower lock.
 	const maxSharedRate = 500 // a job takes up to 1.5 ms on a slow VM, so it ends before the next one is due
 	needed := jobs[0].RatePerS != c.RatePerS || p.oneServerCPU && c.RatePerS > maxSharedRate
-	if !needed || c.Effect != results.EffectCharge || c.LedgerSync || p.Keys > 0 || p.OneRate {
+	if !needed || c.Effect != latency.EffectCharge || c.LedgerSync || p.Keys > 0 || p.OneRate {
 		return nil
 	}
-	c.Effect = results.EffectNone
+	c.Effect = latency.EffectNone
 	acquires := p.entries(c, solos)
-	hasAcquire := func(job results.Path) bool {
-		return slices.ContainsFunc(acquires, func(e results.Path) bool { return e.Name() == job.Name() })
+	hasAcquire := func(job latency.Path) bool {
+		return slices.ContainsFunc(acquires, func(e latency.Path) bool { return e.Name() == job.Name() })
 	}
-	if baseline := results.Comparisons(jobs)[0].Baseline(); baseline != nil && !hasAcquire(*baseline) {
+	if baseline := latency.Comparisons(jobs)[0].Baseline(); baseline != nil && !hasAcquire(*baseline) {
 		return nil // the path with which the others are compared cannot run without the ledger
 	}
 	for i := range jobs {
@@ -129,30 +130,30 @@ func (p planner) acquireEntries(c results.Conditions, jobs []results.Path, solos
 }
 
 // entries returns an entry for each path under the conditions, with its solo run if it has had one that counts.
-func (p planner) entries(c results.Conditions, solos soloRuns) []results.Path {
+func (p planner) entries(c latency.Conditions, solos soloRuns) []latency.Path {
 	entries := p.newEntries(c)
 	for i, e := range entries {
-		entries[i].NeedsHeadroom = !e.Control && p.ownServers && p.Keys == 0 && c.Effect == results.EffectCharge
+		entries[i].NeedsHeadroom = !e.Control && p.ownServers && p.Keys == 0 && c.Effect == latency.EffectCharge
 		entries[i].Solo = solos.find(e)
 	}
 	return entries
 }
 
-func withoutSolo(entries []results.Path) []results.Path {
-	return slices.DeleteFunc(slices.Clone(entries), func(e results.Path) bool { return e.Control || e.Solo != nil })
+func withoutSolo(entries []latency.Path) []latency.Path {
+	return slices.DeleteFunc(slices.Clone(entries), func(e latency.Path) bool { return e.Control || e.Solo != nil })
 }
 
 // soloRuns has an entry for every attempt to measure a path alone, in order, with the result in Solo. The paths run
 // alone because taking turns in short slices would hide that one of them cannot keep up.
-type soloRuns []results.Path
+type soloRuns []latency.Path
 
 // find returns the solo run that counts for an entry, or nil if another attempt is needed. That is the first one that
 // passed, or else the third, because a single stall can make an attempt fail.
-func (s soloRuns) find(entry results.Path) *results.Run {
+func (s soloRuns) find(entry latency.Path) *latency.Run {
 	attempts := 3
 	excuses := 8 // for all paths together: so many failures on a disturbed machine are not counted
 	for _, solo := range s {
-		passed := solo.Solo.Verdict == results.Valid && !tooHighAlone(solo)
+		passed := solo.Solo.Verdict == latency.Valid && !tooHighAlone(solo)
 		switch {
 		case !passed && solo.Solo.Disturbance != "" && excuses > 0:
 			excuses--
@@ -166,18 +167,18 @@ func (s soloRuns) find(entry results.Path) *results.Run {
 }
 
 // mayHalve reports whether the rate may be lowered at all, and would still leave a job for each round.
-func (p Plan) mayHalve(c results.Conditions) bool {
-	return c.Effect == results.EffectCharge && p.JobRate == 0 && c.RatePerS/2*p.Duration.Seconds() >= 1
+func (p Plan) mayHalve(c latency.Conditions) bool {
+	return c.Effect == latency.EffectCharge && p.JobRate == 0 && c.RatePerS/2*p.Duration.Seconds() >= 1
 }
 
 // tooHighAlone reports whether the solo run of an entry shows that its rate has to be lowered.
-func tooHighAlone(e results.Path) bool {
+func tooHighAlone(e latency.Path) bool {
 	switch {
 	// On the user's servers, lower the rate only if the ledger is the bottleneck. If the lock is, that is a
 	// result to report.
 	case analysis.Saturated(e):
-		return e.NeedsHeadroom || e.Solo.AcquireVerdict == results.Valid ||
-			e.Solo.Spans[results.SpanEffect].MeanNS > e.Solo.Spans[results.SpanAcquireService].MeanNS
+		return e.NeedsHeadroom || e.Solo.AcquireVerdict == latency.Valid ||
+			e.Solo.Spans[latency.SpanEffect].MeanNS > e.Solo.Spans[latency.SpanAcquireService].MeanNS
 	case e.Solo == nil || !e.NeedsHeadroom:
 		return false
 	// The disk of a synced ledger has to be idle half of the time. Its queue says little, because group commit
@@ -190,11 +191,11 @@ func tooHighAlone(e results.Path) bool {
 
 // tooHighInRounds reports whether the job of a comparison has to be measured again at a lower rate, because this
 // machine has become slower since the solo runs.
-func (p Plan) tooHighInRounds(c results.Comparison) bool {
+func (p Plan) tooHighInRounds(c latency.Comparison) bool {
 	lowest := LowRate / 2.0 // a VM that loses much of its time to steal can queue even at LowRate
 	if c.LedgerSync {
 		lowest = minSyncedRate
 	}
 	return p.mayHalve(c.Conditions) && c.RatePerS/2 >= lowest && !c.Paths[0].JobQueued &&
-		slices.ContainsFunc(c.Subjects(), func(e *results.Path) bool { return analysis.Queued(*e) })
+		slices.ContainsFunc(c.Subjects(), func(e *latency.Path) bool { return analysis.Queued(*e) })
 }

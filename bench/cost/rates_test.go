@@ -11,8 +11,9 @@ import (
 	"lockcost/env"
 	"lockcost/env/envtest"
 	"lockcost/env/process/processtest"
-	"lockcost/plots/text"
+	"lockcost/plots/latencytext"
 	"lockcost/results"
+	"lockcost/results/latency"
 )
 
 // A job of five round trips of 10 ms limits 12 workers to 240 jobs a second.
@@ -31,12 +32,12 @@ func TestRun_JobAtLowerRate(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	table := results.Tables(record.Paths)[0]
+	table := latency.Tables(record.Paths)[0]
 	acquire, job := table.Acquire.Baseline(), table.Job.Baseline()
-	if acquire.RatePerS != 300 || acquire.Effect != results.EffectNone || acquire.Runs[0].Granted != 150 {
+	if acquire.RatePerS != 300 || acquire.Effect != latency.EffectNone || acquire.Runs[0].Granted != 150 {
 		t.Errorf("acquire: %+v with %d grants, want 150 at 300/s without a job", acquire.Conditions, acquire.Runs[0].Granted)
 	}
-	if job.RatePerS > 150 || job.Measures(results.SpanAcquire) || text.LowerRate(record) == "" {
+	if job.RatePerS > 150 || job.Measures(latency.SpanAcquire) || latencytext.LowerRate(record) == "" {
 		t.Errorf("job: %+v, want it alone at half the rate or less, and a note", job.Conditions)
 	}
 }
@@ -51,12 +52,12 @@ func TestRun_AcquireIsNotMeasuredBesideABusyLedger(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	table := results.Tables(record.Paths)[0]
+	table := latency.Tables(record.Paths)[0]
 	shared := len(record.Environment.Placement.ServerCPUs) == 1
-	if apart := table.Acquire.Effect == results.EffectNone; apart != shared || table.Job.Baseline().JobOnly != shared {
+	if apart := table.Acquire.Effect == latency.EffectNone; apart != shared || table.Job.Baseline().JobOnly != shared {
 		t.Errorf("acquire measured without a job: %t; want that only if the servers share one CPU: %t", apart, shared)
 	}
-	if table.Job.RatePerS < table.Acquire.RatePerS || text.LowerRate(record) != "" {
+	if table.Job.RatePerS < table.Acquire.RatePerS || latencytext.LowerRate(record) != "" {
 		t.Errorf("job at %v/s, want it at the planned rate", table.Job.RatePerS)
 	}
 }
@@ -97,7 +98,7 @@ func TestRun_QueueBeforeRoundsLowersTheRate(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		table := results.Tables(record.Paths)[0]
+		table := latency.Tables(record.Paths)[0]
 		if table.Acquire.RatePerS != plan.Rate {
 			t.Errorf("acquire at %v/s, want %v/s", table.Acquire.RatePerS, plan.Rate)
 		}
@@ -128,14 +129,14 @@ func TestRun_QueueInRoundsLowersTheRate(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		table := results.Tables(record.Paths)[0]
+		table := latency.Tables(record.Paths)[0]
 		acquire, job := table.Acquire.Find("setnx-wait"), table.Job.Find("setnx-wait")
-		if !acquire.JobQueued || job.Cost[results.SpanJob][results.P50].Rounds == 0 {
+		if !acquire.JobQueued || job.Cost[latency.SpanJob][results.P50].Rounds == 0 {
 			times.Errorf("job at %v/s costs %v, want a queue at first and a cost afterwards", job.RatePerS, job.Cost)
 			return
 		}
-		if acquire.RatePerS != 400 || acquire.Cost[results.SpanJob] != nil || job.RatePerS != 200 ||
-			job.Measures(results.SpanAcquire) {
+		if acquire.RatePerS != 400 || acquire.Cost[latency.SpanJob] != nil || job.RatePerS != 200 ||
+			job.Measures(latency.SpanAcquire) {
 			t.Errorf("got %v and %v, want only the acquire at 400/s and only the job at 200/s", acquire.Cost, job.Cost)
 		}
 	})
@@ -158,8 +159,8 @@ func TestPlan_Duration(t *testing.T) {
 		{name: "synced commits", rate: 250, synced: true, want: 200 * ms},
 		{name: "synced commits on a slow disk", rate: 125, synced: true, want: 400 * ms},
 	} {
-		entry := results.Path{JobOnly: c.jobOnly, Conditions: results.Conditions{RatePerS: c.rate, LedgerSync: c.synced}}
-		if got := plan.duration(results.Comparisons([]results.Path{entry})[0]); got != c.want {
+		entry := latency.Path{JobOnly: c.jobOnly, Conditions: latency.Conditions{RatePerS: c.rate, LedgerSync: c.synced}}
+		if got := plan.duration(latency.Comparisons([]latency.Path{entry})[0]); got != c.want {
 			t.Errorf("%s is measured for %v, want %v", c.name, got, c.want)
 		}
 	}
@@ -169,8 +170,8 @@ func TestPlan_DurationWithOneRate(t *testing.T) {
 	const ms = time.Millisecond
 	plan := Plan{Rate: 500, Duration: 1250 * ms, OneRate: true}
 	for rate, want := range map[float64]time.Duration{500: 1250 * ms, 250: 2500 * ms, 125: 3125 * ms} {
-		entry := results.Path{Conditions: results.Conditions{RatePerS: rate}}
-		if got := plan.duration(results.Comparisons([]results.Path{entry})[0]); got != want {
+		entry := latency.Path{Conditions: latency.Conditions{RatePerS: rate}}
+		if got := plan.duration(latency.Comparisons([]latency.Path{entry})[0]); got != want {
 			t.Errorf("%v/s is measured for %v, want %v", rate, got, want)
 		}
 	}

@@ -13,8 +13,9 @@ import (
 	"lockcost/env/envtest"
 	"lockcost/env/external"
 	"lockcost/env/process/processtest"
-	"lockcost/plots/text"
+	"lockcost/plots/latencytext"
 	"lockcost/results"
+	"lockcost/results/latency"
 	"lockcost/workloads/ledger"
 	"lockcost/workloads/lock/postgres"
 )
@@ -39,21 +40,21 @@ func usersTestbed(t *testing.T, path, redis, dsn string) *Testbed {
 }
 
 // reportOf measures one schedule, calls during before that ends, and returns a record with the servers' reports.
-func reportOf(t *testing.T, testbed *Testbed, during func()) *results.Record {
+func reportOf(t *testing.T, testbed *Testbed, during func()) *latency.Record {
 	t.Helper()
 	once := sync.OnceFunc(during)
 	s := schedule(testbed.plan, results.Network{})
 	if _, err := testbed.Measure(t.Context(), s, func(experiment.Interval) { once() }); err != nil {
 		t.Fatal(err)
 	}
-	r := &results.Record{Environment: testbed.Environment, Plan: testbed.Plan(), Paths: testbed.Entries(s.Conditions)}
+	r := &latency.Record{Environment: testbed.Environment, Plan: testbed.Plan(), Paths: testbed.Entries(s.Conditions)}
 	testbed.Report(&r.Anomalies, &r.Environment)
 	return r
 }
 
-func checkHeadline(t *testing.T, r *results.Record, pattern string) {
+func checkHeadline(t *testing.T, r *latency.Record, pattern string) {
 	t.Helper()
-	if got := text.Headline(r); !regexp.MustCompile(pattern).MatchString(got) {
+	if got := latencytext.Headline(r); !regexp.MustCompile(pattern).MatchString(got) {
 		t.Errorf("headline = %q, want one that matches %q", got, pattern)
 	}
 }

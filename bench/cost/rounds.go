@@ -12,8 +12,8 @@ import (
 
 	"lockcost/bench/cost/internal/monitor"
 	"lockcost/bench/internal/experiment"
-	"lockcost/results"
-	"lockcost/results/analysis"
+	"lockcost/results/latency"
+	"lockcost/results/latency/analysis"
 	"lockcost/workloads"
 	"lockcost/workloads/lock"
 )
@@ -25,7 +25,7 @@ const RepeatEnv = monitor.RepeatEnv
 // isolated reports whether a path must be measured alone, instead of taking turns with the others in short
 // slices. It then gets a schedule of its own in each round, which begins with a warm-up and lasts until all its
 // operations have ended.
-func (p Plan) isolated(path workloads.Path, entry results.Path, duration time.Duration) bool {
+func (p Plan) isolated(path workloads.Path, entry latency.Path, duration time.Duration) bool {
 	background := slices.ContainsFunc(path.Services(), func(s *lock.Service) bool { return s.Sessions })
 	return background || path.Client() != nil || // servers and runtimes that keep working after a reply
 		path.Synced() || // needs different Redis settings than the other paths
@@ -38,7 +38,7 @@ func (p Plan) isolated(path workloads.Path, entry results.Path, duration time.Du
 // A runner measures on a testbed what the planner asks for, and adds it to a record.
 type runner struct {
 	testbed *Testbed
-	record  *results.Record // its paths, if any, must come from Testbed.Entries
+	record  *latency.Record // its paths, if any, must come from Testbed.Entries
 	solos   soloRuns
 	logDir  string
 	save    func() error // called before the first round, and after each schedule of a round
@@ -77,7 +77,7 @@ func (r *runner) measure(ctx context.Context) error {
 }
 
 // solo measures the path of an entry alone and without hot keys.
-func (r *runner) solo(ctx context.Context, entry results.Path) error {
+func (r *runner) solo(ctx context.Context, entry latency.Path) error {
 	t := r.testbed
 	s := Schedule{Paths: []workloads.Path{t.Path(entry)}, Conditions: entry.Conditions, Duration: t.plan.soloDuration()}
 	runs, err := t.Measure(ctx, s, func(experiment.Interval) {})
@@ -96,7 +96,7 @@ func (r *runner) solo(ctx context.Context, entry results.Path) error {
 }
 
 // round measures one round of a comparison, and saves the record after each of its schedules.
-func (r *runner) round(ctx context.Context, c results.Comparison, progress experiment.Progress) error {
+func (r *runner) round(ctx context.Context, c latency.Comparison, progress experiment.Progress) error {
 	if r.start.IsZero() {
 		if err := r.save(); err != nil {
 			return err
@@ -131,7 +131,7 @@ func (r *runner) round(ctx context.Context, c results.Comparison, progress exper
 
 // withoutUnusedHistograms halves the size of a run whose entry measures only the acquire or only the job. The interval
 // logs keep all samples.
-func withoutUnusedHistograms(entry results.Path, run results.Run) results.Run {
+func withoutUnusedHistograms(entry latency.Path, run latency.Run) latency.Run {
 	run.Spans = maps.Clone(run.Spans)
 	for name, span := range run.Spans {
 		if !entry.Measures(name) {
@@ -144,14 +144,14 @@ func withoutUnusedHistograms(entry results.Path, run results.Run) results.Run {
 
 // arrange returns the number of a comparison's next round, and the entries of each of its schedules, in random order.
 // Each isolated path gets a schedule of its own, and all other paths share one.
-func (t *Testbed) arrange(c results.Comparison) (number int, groups [][]*results.Path) {
-	groups = make([][]*results.Path, 1)
+func (t *Testbed) arrange(c latency.Comparison) (number int, groups [][]*latency.Path) {
+	groups = make([][]*latency.Path, 1)
 	for _, entry := range c.Paths {
 		for _, run := range entry.AllRuns() {
 			number = max(number, run.Round+1)
 		}
 		if t.plan.isolated(t.Path(*entry), *entry, t.plan.duration(c)) {
-			groups = append(groups, []*results.Path{entry})
+			groups = append(groups, []*latency.Path{entry})
 		} else {
 			groups[0] = append(groups[0], entry)
 		}
@@ -161,7 +161,7 @@ func (t *Testbed) arrange(c results.Comparison) (number int, groups [][]*results
 	random := rand.New(rand.NewPCG(t.plan.Seed, uint64(number)))
 	shuffle(random, groups[0])
 	shuffle(random, groups)
-	return number, slices.DeleteFunc(groups, func(group []*results.Path) bool { return len(group) == 0 })
+	return number, slices.DeleteFunc(groups, func(group []*latency.Path) bool { return len(group) == 0 })
 }
 
 func shuffle[T any](random *rand.Rand, s []T) {
@@ -172,8 +172,8 @@ func shuffle[T any](random *rand.Rand, s []T) {
 // operations, abort marks the runs of that round as interrupted, so that resuming repeats the round. This is
 // needed because a server that dies under load first causes failed operations, and causes err only when the
 // next schedule cannot connect.
-func abort(c results.Comparison, err error) {
-	var latest []*results.Run
+func abort(c latency.Comparison, err error) {
+	var latest []*latency.Run
 	for _, p := range c.Paths {
 		all := p.AllRuns()
 		if last := len(p.Runs) - 1; last >= 0 && p.Runs[last].Round == all[len(all)-1].Round { // it was not discarded
@@ -182,7 +182,7 @@ func abort(c results.Comparison, err error) {
 	}
 	reason, _, _ := strings.Cut(err.Error(), "\n")
 	for _, run := range latest {
-		hit := func(r *results.Run) bool {
+		hit := func(r *latency.Run) bool {
 			return r.Round == run.Round && (r.Interrupted || r.Failed()+r.Unreplicated > 0)
 		}
 		if slices.ContainsFunc(latest, hit) {
@@ -192,7 +192,7 @@ func abort(c results.Comparison, err error) {
 }
 
 // roundLength returns for how long a round of the comparison sends load.
-func (p Plan) roundLength(c results.Comparison) time.Duration {
+func (p Plan) roundLength(c latency.Comparison) time.Duration {
 	paths, each := time.Duration(len(c.Paths)), p.duration(c)
 	if p.Share.Count > 0 { // each path has a schedule of its own
 		return paths * (startDelay + p.Warmup + each)
@@ -204,7 +204,7 @@ func (p Plan) roundLength(c results.Comparison) time.Duration {
 func (r *runner) progress(left []int) experiment.Progress {
 	p := experiment.Progress{Step: "measuring", Unit: "rounds"}
 	planned := 0
-	for i, c := range results.Comparisons(r.record.Paths) {
+	for i, c := range latency.Comparisons(r.record.Paths) {
 		each := r.testbed.plan.roundLength(c)
 		if r.expected > 0 { // connecting, auditing and saving take time too
 			each = time.Duration(float64(each) * float64(time.Since(r.start)) / float64(r.expected))

@@ -14,7 +14,8 @@ import (
 	"lockcost/env"
 	"lockcost/env/placement"
 	"lockcost/results"
-	"lockcost/results/analysis"
+	"lockcost/results/latency"
+	"lockcost/results/latency/analysis"
 	"lockcost/results/store"
 )
 
@@ -26,8 +27,8 @@ import (
 // the partial record, if any.
 func Run(
 	ctx context.Context, plan Plan, stack *env.Stack,
-	dir *store.Dir[results.Record], previous *results.Record, watch func(experiment.Progress),
-) (record *results.Record, err error) {
+	dir *store.Dir[latency.Record], previous *latency.Record, watch func(experiment.Progress),
+) (record *latency.Record, err error) {
 	if previous != nil {
 		plan.Seed = previous.Plan.Seed
 	}
@@ -48,8 +49,8 @@ func Run(
 
 	record = previous
 	if record == nil {
-		record = &results.Record{
-			Schema: results.Schema, StartedAt: time.Now().UTC(), Interrupted: true, // until Run has ended
+		record = &latency.Record{
+			Schema: latency.Schema, StartedAt: time.Now().UTC(), Interrupted: true, // until Run has ended
 			Environment: t.Environment, Driver: t.Driver, Plan: t.Plan(),
 		}
 	} else if changed := resumeConflict(previous.Plan, t.Plan(), previous.Environment, t.Environment); changed != "" {
@@ -86,7 +87,7 @@ func (p Plan) needsAllCPUs(stack *env.Stack) bool {
 
 // resumeConflict describes the change of plan or environment that prevents resuming a
 // record, or returns "".
-func resumeConflict(oldPlan, newPlan results.Plan, oldEnv, newEnv results.Environment) string {
+func resumeConflict(oldPlan, newPlan latency.Plan, oldEnv, newEnv results.Environment) string {
 	was, now := oldPlan.Settings(), newPlan.Settings()
 	for _, key := range slices.Sorted(maps.Keys(was)) {
 		if was[key] != now[key] {

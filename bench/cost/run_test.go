@@ -17,10 +17,12 @@ import (
 	"lockcost/env"
 	"lockcost/env/envtest"
 	"lockcost/env/process/processtest"
-	"lockcost/plots/text"
+	"lockcost/plots/latencytext"
 	"lockcost/results"
-	"lockcost/results/analysis"
 	"lockcost/results/hlog"
+	"lockcost/results/latency"
+	"lockcost/results/latency/analysis"
+	"lockcost/results/latency/runstore"
 	"lockcost/results/store"
 )
 
@@ -36,9 +38,9 @@ func runPlan(t *testing.T, paths ...string) Plan {
 	return plan
 }
 
-func newRunDir(t testing.TB) *store.Dir[results.Record] {
+func newRunDir(t testing.TB) *store.Dir[latency.Record] {
 	t.Helper()
-	dir, err := store.Runs.Create(t.TempDir())
+	dir, err := runstore.Runs.Create(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -72,9 +74,9 @@ func inSecondRound(t *testing.T, stack *env.Stack, inject func(*redis.Client)) f
 	return inRounds(t, stack, inject, 1)
 }
 
-func checkWarning(t *testing.T, record *results.Record, pattern string) {
+func checkWarning(t *testing.T, record *latency.Record, pattern string) {
 	t.Helper()
-	if warnings := text.Notes(record); !slices.ContainsFunc(warnings, regexp.MustCompile(pattern).MatchString) {
+	if warnings := latencytext.Notes(record); !slices.ContainsFunc(warnings, regexp.MustCompile(pattern).MatchString) {
 		t.Errorf("warnings = %q, want one that matches %q", warnings, pattern)
 	}
 }
@@ -101,8 +103,8 @@ func testRunServerStall(t *testing.T, times *envtest.Times) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	logged := hlog.Pool(intervals, func(i hlog.Interval) bool { return i.Span == results.SpanAcquire }).Quantile(0.99)
-	got := setnx.Summary[results.SpanAcquire][results.P99].ValueNS
+	logged := hlog.Pool(intervals, func(i hlog.Interval) bool { return i.Span == latency.SpanAcquire }).Quantile(0.99)
+	got := setnx.Summary[latency.SpanAcquire][results.P99].ValueNS
 	if got < int64(stall/4) || len(setnx.Usable()) < plan.Rounds {
 		times.Errorf("P99 = %v in %d rounds without a long driver stall, want a good part of %v in %d",
 			time.Duration(got), len(setnx.Usable()), stall, plan.Rounds)
@@ -138,22 +140,22 @@ func testRunLedgerStall(t *testing.T, times *envtest.Times) {
 	if record.Anomalies != nil {
 		t.Errorf("got anomalies %v, want none", record.Anomalies)
 	}
-	if problems := text.Problems(record); problems != "" { // as after a stall in a third round
+	if problems := latencytext.Problems(record); problems != "" { // as after a stall in a third round
 		times.Errorf("got problems %q, want none", problems)
 	}
 	for _, p := range record.Paths[1:] {
 		if len(p.Runs) != plan.Rounds {
 			t.Errorf("%s: %d rounds, want %d", p.Path, len(p.Runs), plan.Rounds)
 		}
-		acquire, job := p.Summary[results.SpanAcquire][results.P99], p.Summary[results.SpanJob][results.P99]
+		acquire, job := p.Summary[latency.SpanAcquire][results.P99], p.Summary[latency.SpanJob][results.P99]
 		if job.ValueNS < int64(plan.OpTimeout/2) || acquire.LowerBound || 5*acquire.ValueNS > job.ValueNS {
 			times.Errorf("%s: acquire P99 %s, job P99 %s; want the stalls in the job alone",
-				p.Path, text.Latency(acquire), text.Latency(job))
+				p.Path, latencytext.Latency(acquire), latencytext.Latency(job))
 		}
 	}
-	for _, metric := range results.Metrics {
+	for _, metric := range latency.Metrics {
 		if cost := record.Paths[2].Cost[metric][results.P50]; cost.Interval == nil || cost.DiffNS > int64(plan.OpTimeout/20) {
-			times.Errorf("%s: cost %s, want that of a round without a stall", metric, text.Cost(cost))
+			times.Errorf("%s: cost %s, want that of a round without a stall", metric, latencytext.Cost(cost))
 		}
 	}
 }
@@ -177,7 +179,7 @@ func TestRun_OutOfMemory(t *testing.T) {
 		t.Fatal(err)
 	}
 	checkWarning(t, record, `^Errors: \d+ redis-oom\.`)
-	if problems := text.Problems(record); !strings.Contains(problems, "% of the operations failed") {
+	if problems := latencytext.Problems(record); !strings.Contains(problems, "% of the operations failed") {
 		t.Errorf("problems = %q, want the errors, for exit status 3", problems)
 	}
 }
@@ -238,15 +240,15 @@ func testRunExtraRoundTrips(t *testing.T, times *envtest.Times) {
 	}
 	for i, c := range cases {
 		p := record.Paths[2+i]
-		cost := p.Cost[results.SpanJob][results.P50]
+		cost := p.Cost[latency.SpanJob][results.P50]
 		if cost.Rounds == 0 || math.Abs(float64(cost.DiffNS)/float64(rtt)-c.rtts) > 0.4 {
-			times.Errorf("%s costs %s, want %v × the RTT of %v", c.path, text.Cost(cost), c.rtts, rtt)
+			times.Errorf("%s costs %s, want %v × the RTT of %v", c.path, latencytext.Cost(cost), c.rtts, rtt)
 		}
-		if got := text.ExtraWork(p, record.Paths[1]); got != c.work {
+		if got := latencytext.ExtraWork(p, record.Paths[1]); got != c.work {
 			t.Errorf("%s: extra work = %q, want %q", c.path, got, c.work)
 		}
 		for _, run := range p.Runs {
-			if jobs := run.Spans[results.SpanEffect].Count + run.Driver.Excluded; jobs != run.Offered || run.Interleaved != 7 {
+			if jobs := run.Spans[latency.SpanEffect].Count + run.Driver.Excluded; jobs != run.Offered || run.Interleaved != 7 {
 				t.Errorf("%s: %d jobs in %d operations, %d paths interleaved", c.path, jobs, run.Offered, run.Interleaved)
 			}
 		}
@@ -279,7 +281,7 @@ func TestRun_LedgerSync(t *testing.T) {
 
 func TestPlan_Isolated(t *testing.T) {
 	plan := DefaultPlan()
-	entry := results.Path{Conditions: plan.Conditions(results.Network{ReplicaRTTNS: 1e6, LedgerRTTNS: 1e6})}
+	entry := latency.Path{Conditions: plan.Conditions(results.Network{ReplicaRTTNS: 1e6, LedgerRTTNS: 1e6})}
 	for path, want := range map[string]bool{"fencing": false, "redlock": false, "zookeeper": true, "redisson": true,
 		"waitaof": true} {
 		if got := plan.isolated(mustFind(t, path), entry, plan.Duration); got != want {

@@ -17,6 +17,7 @@ import (
 	"lockcost/env/placement"
 	"lockcost/env/poll"
 	"lockcost/results"
+	"lockcost/results/latency"
 	"lockcost/workloads"
 	"lockcost/workloads/ledger"
 	"lockcost/workloads/lock"
@@ -78,10 +79,10 @@ func (s servers) baseSettings() workloads.Settings {
 	return settings
 }
 
-func (s servers) settings(c results.Conditions) workloads.Settings {
+func (s servers) settings(c latency.Conditions) workloads.Settings {
 	settings := s.baseSettings()
 	settings.Workers = s.plan.workers(c.RatePerS)
-	settings.Ledger = c.Effect == results.EffectCharge
+	settings.Ledger = c.Effect == latency.EffectCharge
 	settings.LedgerRTT = c.RTT(results.LedgerRTT)
 	if !s.plan.clientProxy() {
 		settings.RedisRTT = c.RTT(results.ClientRTT)
@@ -92,12 +93,12 @@ func (s servers) settings(c results.Conditions) workloads.Settings {
 	return settings
 }
 
-func (s servers) demands(c results.Conditions, paths []workloads.Path) map[env.Kind]workloads.Demand {
+func (s servers) demands(c latency.Conditions, paths []workloads.Path) map[env.Kind]workloads.Demand {
 	return poolLoad{plan: s.plan, stack: s.stack, replicaWait: s.replicaWait}.demands(c, paths)
 }
 
 // checkDemands returns an error that wraps env.ErrBudget if a schedule would need too many connections.
-func (s servers) checkDemands(c results.Conditions, paths ...workloads.Path) error {
+func (s servers) checkDemands(c latency.Conditions, paths ...workloads.Path) error {
 	settings := s.settings(c)
 	settings.Demands = s.demands(c, paths)
 	return settings.CheckDemands(s.stack)
@@ -116,7 +117,7 @@ func (s servers) configure(ctx context.Context, n results.Network, paths ...work
 }
 
 // open configures the servers and connects the paths.
-func (s servers) open(ctx context.Context, c results.Conditions, paths ...workloads.Path) (_ *sessions, err error) {
+func (s servers) open(ctx context.Context, c latency.Conditions, paths ...workloads.Path) (_ *sessions, err error) {
 	if err := s.configure(ctx, c.Network, paths...); err != nil {
 		return nil, err
 	}
@@ -173,7 +174,7 @@ func (s servers) stalled() bool {
 // reopen is like open, but retries until failoverTimeout. If a server refuses some of the connections
 // (pool.ErrLimit), it retries only once, in case the server was failing at that moment. Attempts during a
 // stall do not count, until stallTimeout.
-func (s servers) reopen(ctx context.Context, c results.Conditions, paths ...workloads.Path) (*sessions, error) {
+func (s servers) reopen(ctx context.Context, c latency.Conditions, paths ...workloads.Path) (*sessions, error) {
 	const pause = 500 * time.Millisecond
 	start := time.Now()
 	for deadline, refusals := start.Add(failoverTimeout), 0; ; {
@@ -262,7 +263,7 @@ func (s *servers) checkSyncs(ctx context.Context, path workloads.Path, locker lo
 	timeout time.Duration) error {
 	// A replica reports a sync only when the next lock asks for it, so the locks must follow each other closely.
 	rate := max(3, min(s.plan.Rate, max(50, 4/timeout.Seconds()), 500))
-	data := s.namespace.Allocate(load.Plan{Rate: rate, Duration: time.Second}, results.EffectNone)
+	data := s.namespace.Allocate(load.Plan{Rate: rate, Duration: time.Second}, latency.EffectNone)
 	var slow atomic.Int64
 	var wg sync.WaitGroup
 	for slot := range data.Slots {

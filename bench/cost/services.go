@@ -5,26 +5,27 @@ import (
 
 	"lockcost/env"
 	"lockcost/results"
+	"lockcost/results/latency"
 	"lockcost/workloads"
 )
 
 // durability derives from the servers' settings how many of them hold a granted lock in
 // memory and on disk, and how the ledger commits. It returns nil if the path has neither a
 // lock nor a ledger.
-func durability(path workloads.Path, e results.Environment, s workloads.Settings) *results.Durability {
+func durability(path workloads.Path, e results.Environment, s workloads.Settings) *latency.Durability {
 	byRole := map[results.Role][]results.Server{}
 	for _, server := range e.Servers {
 		role := results.RoleOf(server.Name)
 		byRole[role] = append(byRole[role], server)
 	}
-	var d results.Durability
+	var d latency.Durability
 	if path.Service() != nil {
 		d = lockDurability(path, byRole, s)
 	}
 	if ledger := byRole[results.RoleLedger]; ledger != nil && s.Ledger {
 		d.Ledger = string(env.CommitModeOf(ledger[0].Settings))
 	}
-	if path.Control || d == (results.Durability{}) {
+	if path.Control || d == (latency.Durability{}) {
 		return nil
 	}
 	return &d
@@ -34,7 +35,7 @@ func durability(path workloads.Path, e results.Environment, s workloads.Settings
 // appendfsync always fsyncs before it acknowledges, so WAIT then implies that the lock is
 // on its disk.
 func lockDurability(path workloads.Path, byRole map[results.Role][]results.Server,
-	s workloads.Settings) (d results.Durability) {
+	s workloads.Settings) (d latency.Durability) {
 	service := path.Service()
 	nodes := byRole[results.Role(service.Name)]
 	if service == workloads.Redis {

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"lockcost/results"
+	"lockcost/results/latency"
 	"lockcost/workloads"
 )
 
@@ -26,19 +27,19 @@ func TestDurability_ByServerSettings(t *testing.T) {
 	for _, c := range []struct {
 		spec    string
 		servers []results.Server
-		want    results.Durability
+		want    latency.Durability
 	}{
-		{"setnx", defaults, results.Durability{Memory: 1, Nodes: 2}},
-		{"setnx", strict, results.Durability{Memory: 1, Disk: 1, Nodes: 2}},
-		{"setnx-wait", defaults, results.Durability{Memory: 2, Nodes: 2}},
-		{"setnx-wait", strict, results.Durability{Memory: 2, Disk: 2, Nodes: 2}},
-		{"waitaof", defaults, results.Durability{Memory: 2, Disk: 2, Nodes: 2}}, // AOF is enabled just for this path
-		{"redlock", defaults, results.Durability{Memory: 3, Nodes: 5}},
-		{"redlock", strict, results.Durability{Memory: 3, Disk: 3, Nodes: 5}},
-		{"etcd", defaults, results.Durability{Memory: 2, Disk: 2, Nodes: 3}},
-		{"zookeeper", relaxed, results.Durability{Memory: 2, Nodes: 3}},
-		{"fencing:token=etcd", defaults, results.Durability{Memory: 1, Nodes: 2}},
-		{"combined", defaults, results.Durability{Memory: 2, Nodes: 2}},
+		{"setnx", defaults, latency.Durability{Memory: 1, Nodes: 2}},
+		{"setnx", strict, latency.Durability{Memory: 1, Disk: 1, Nodes: 2}},
+		{"setnx-wait", defaults, latency.Durability{Memory: 2, Nodes: 2}},
+		{"setnx-wait", strict, latency.Durability{Memory: 2, Disk: 2, Nodes: 2}},
+		{"waitaof", defaults, latency.Durability{Memory: 2, Disk: 2, Nodes: 2}}, // AOF is enabled just for this path
+		{"redlock", defaults, latency.Durability{Memory: 3, Nodes: 5}},
+		{"redlock", strict, latency.Durability{Memory: 3, Disk: 3, Nodes: 5}},
+		{"etcd", defaults, latency.Durability{Memory: 2, Disk: 2, Nodes: 3}},
+		{"zookeeper", relaxed, latency.Durability{Memory: 2, Nodes: 3}},
+		{"fencing:token=etcd", defaults, latency.Durability{Memory: 1, Nodes: 2}},
+		{"combined", defaults, latency.Durability{Memory: 2, Nodes: 2}},
 	} {
 		got := durability(mustFind(t, c.spec), results.Environment{Servers: c.servers},
 			workloads.Settings{LockSettings: workloads.DefaultLockSettings()})

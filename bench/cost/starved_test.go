@@ -16,6 +16,7 @@ import (
 	"lockcost/env/process/processtest"
 	"lockcost/env/reexec"
 	"lockcost/results"
+	"lockcost/results/latency"
 	"lockcost/workloads"
 )
 
@@ -41,10 +42,10 @@ func starvedWorker() reexec.Worker {
 	})
 }
 
-func measureStarved(ctx context.Context, stack *env.Stack) (results.Run, error) {
+func measureStarved(ctx context.Context, stack *env.Stack) (latency.Run, error) {
 	path, err := workloads.Find("setnx")
 	if err != nil {
-		return results.Run{}, err
+		return latency.Run{}, err
 	}
 	plan := DefaultPlan()
 	plan.Ledger = false
@@ -52,11 +53,11 @@ func measureStarved(ctx context.Context, stack *env.Stack) (results.Run, error) 
 	plan.Warmup, plan.Duration = 200*time.Millisecond, 3*time.Second
 	testbed, err := openTestbed(ctx, plan, stack)
 	if err != nil {
-		return results.Run{}, err
+		return latency.Run{}, err
 	}
 	runs, err := testbed.Measure(ctx, schedule(plan, results.Network{}), func(experiment.Interval) {})
 	if err = errors.Join(err, testbed.Close(ctx)); err != nil {
-		return results.Run{}, err
+		return latency.Run{}, err
 	}
 	return runs[0], nil
 }
@@ -69,14 +70,14 @@ func TestMeasure_StarvedDriver(t *testing.T) {
 		envtest.Missing(t, "this test needs two CPUs and CPU affinity")
 	}
 	stack := processtest.Start(t, env.Spec{Pin: cpus[1:]})
-	var run results.Run
+	var run latency.Run
 	p, err := reexec.Start(t.Context(), reexec.Options{Worker: "starved driver", Config: stack.Redis, CPUs: cpus[:1]},
 		&run)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer p.Close()
-	if run.Verdict != results.Invalid {
+	if run.Verdict != latency.Invalid {
 		text, _ := json.Marshal(run)
 		t.Errorf("verdict = %s, want invalid: %v\n%s", run.Verdict, run.Reasons, text)
 	}

@@ -16,7 +16,8 @@ import (
 	"lockcost/env/envtest"
 	"lockcost/env/process/processtest"
 	"lockcost/results"
-	"lockcost/results/analysis"
+	"lockcost/results/latency"
+	"lockcost/results/latency/analysis"
 	"lockcost/workloads/lock"
 )
 
@@ -44,7 +45,7 @@ func (l *notingLocker) TryLock(ctx context.Context, key string, ttl time.Duratio
 
 // measureNoted runs the plan's only path for one round, during which it calls fault. It returns the summarized path,
 // and the acquires as they were noted.
-func measureNoted(t *testing.T, plan Plan, fault func(*env.Stack)) (results.Path, []notedCall) {
+func measureNoted(t *testing.T, plan Plan, fault func(*env.Stack)) (latency.Path, []notedCall) {
 	t.Helper()
 	stack := processtest.Start(t, plan.Spec())
 	testbed, err := openTestbed(t.Context(), plan, stack)
@@ -69,7 +70,7 @@ func measureNoted(t *testing.T, plan Plan, fault func(*env.Stack)) (results.Path
 	if err != nil {
 		t.Fatal(err)
 	}
-	paths := []results.Path{s.entry(0)}
+	paths := []latency.Path{s.entry(0)}
 	paths[0].Runs = toRuns([]*load.Recording{recording}, 0)
 	if err := analysis.Summarize(paths); err != nil {
 		t.Fatal(err)
@@ -100,7 +101,7 @@ func TestSummary_AgreesWithEveryOperation(t *testing.T) {
 	})
 }
 
-func checkAgreement(t *testing.T, path results.Path, calls []notedCall) {
+func checkAgreement(t *testing.T, path latency.Path, calls []notedCall) {
 	t.Helper()
 	var times []time.Duration
 	var wantFailed int64
@@ -112,13 +113,13 @@ func checkAgreement(t *testing.T, path results.Path, calls []notedCall) {
 	}
 	slices.Sort(times)
 	n, run := int64(len(times)), path.Runs[0]
-	failed, offered := analysis.Failures(path, results.SpanAcquire)
-	samples, excluded := run.Spans[results.SpanAcquire].Count, run.Driver.Excluded
+	failed, offered := analysis.Failures(path, latency.SpanAcquire)
+	samples, excluded := run.Spans[latency.SpanAcquire].Count, run.Driver.Excluded
 	if wantFailed == 0 || failed != wantFailed || offered != n || samples+excluded != n {
 		t.Errorf("%d of %d failed, with %d samples and %d excluded; want %d of %d, and at least one",
 			failed, offered, samples, excluded, wantFailed, n)
 	}
-	for at, l := range path.Summary[results.SpanAcquire] {
+	for at, l := range path.Summary[latency.SpanAcquire] {
 		// The operations that were excluded after a stall of the driver can have had any rank.
 		rank := int64(math.Round(at.Quantile()*float64(samples))) - 1
 		low, high := times[rank], times[min(rank+excluded, n-1)]
@@ -126,8 +127,8 @@ func checkAgreement(t *testing.T, path results.Path, calls []notedCall) {
 			t.Errorf("%s = %v, want %v to %v", at.Title(), got, low, high)
 		}
 	}
-	slo := results.SLO{Span: results.SpanAcquire, Percentile: results.P99, LimitNS: 30e6}
-	if check := analysis.CheckSLO(path, slo); check.Outcome != results.SLOMissed {
+	slo := latency.SLO{Span: latency.SpanAcquire, Percentile: results.P99, LimitNS: 30e6}
+	if check := analysis.CheckSLO(path, slo); check.Outcome != latency.SLOMissed {
 		t.Errorf("got %+v, want a miss", check)
 	}
 }
@@ -148,7 +149,7 @@ func TestRun_OverloadOnABusyMachine(t *testing.T) {
 		t.Run(c.path, func(t *testing.T) {
 			plan := runPlan(t, "setnx", c.path)
 			plan.Rate, plan.Duration, plan.ReplicaRTTs = 700, 200*time.Millisecond, []time.Duration{c.replicaRTT}
-			plan.SLOs = []results.SLO{{Span: results.SpanAcquire, Percentile: results.P99, LimitNS: 5e6}}
+			plan.SLOs = []latency.SLO{{Span: latency.SpanAcquire, Percentile: results.P99, LimitNS: 5e6}}
 			stack := processtest.Start(t, plan.Spec())
 			disturb := sync.OnceFunc(func() { envtest.Disturb(t, 1) })
 			record, err := Run(t.Context(), plan, stack, newRunDir(t), nil, func(experiment.Progress) { disturb() })
@@ -156,7 +157,7 @@ func TestRun_OverloadOnABusyMachine(t *testing.T) {
 				t.Fatal(err)
 			}
 			checkWarning(t, record, c.want)
-			if got := record.SLOChecks; got[0].Outcome == results.SLOMissed || got[1].Outcome != results.SLOMissed {
+			if got := record.SLOChecks; got[0].Outcome == latency.SLOMissed || got[1].Outcome != latency.SLOMissed {
 				t.Errorf("got %+v, want only the second path to miss the SLO", got)
 			}
 		})
@@ -169,7 +170,7 @@ func TestRun_StallBetweenRounds(t *testing.T) {
 	servers := processtest.Start(t, env.Spec{})
 	plan := runPlan(t, "setnx")
 	plan.Duration = 100 * time.Millisecond
-	plan.SLOs = []results.SLO{{Span: results.SpanAcquire, Percentile: results.P50, LimitNS: 900e6}}
+	plan.SLOs = []latency.SLO{{Span: latency.SpanAcquire, Percentile: results.P50, LimitNS: 900e6}}
 	admin := envtest.Client(t, servers, servers.Redis.Primary)
 	stack := connect(t, servers.Redis.Primary)
 	record, err := Run(t.Context(), plan, stack, newRunDir(t), nil, func(p experiment.Progress) {
@@ -181,7 +182,7 @@ func TestRun_StallBetweenRounds(t *testing.T) {
 		t.Fatal(err)
 	}
 	checkWarning(t, record, `^A server or this machine kept lockcost waiting for [\d.]+ s between two rounds`)
-	if got := record.SLOChecks[0]; got.Outcome == results.SLOMet {
+	if got := record.SLOChecks[0]; got.Outcome == latency.SLOMet {
 		t.Errorf("got %+v, want no pass", got)
 	}
 }

@@ -10,7 +10,9 @@ import (
 	"lockcost/bench/internal/experiment"
 	"lockcost/bench/load"
 	"lockcost/results"
-	"lockcost/results/analysis"
+	"lockcost/results/latency"
+	"lockcost/results/latency/analysis"
+	"lockcost/results/stats"
 	"lockcost/results/units"
 	"lockcost/workloads"
 )
@@ -19,7 +21,7 @@ import (
 const DefaultMaxRate = 64_000
 
 // DefaultSLO is the SLO of a sweep or a review unless the user names another.
-var DefaultSLO = results.SLO{Span: results.SpanAcquire, Percentile: results.P99, LimitNS: int64(5 * time.Millisecond)}
+var DefaultSLO = latency.SLO{Span: latency.SpanAcquire, Percentile: results.P99, LimitNS: int64(5 * time.Millisecond)}
 
 // AsSweep returns the plan as a sweep that begins with the given rates, of which there must be at least one.
 func (p Plan) AsSweep(rates []float64) Plan {
@@ -42,8 +44,8 @@ func (p Plan) checkSweep() error {
 			"--rate: each must be above 0 and at most %d", load.MaxRate),
 		experiment.ErrorIf(!(p.MaxRate >= peak && p.MaxRate <= load.MaxRate),
 			"--max-rate %v: must be from --rate %v to %d per second", p.MaxRate, peak, load.MaxRate),
-		experiment.ErrorIf(p.Rounds < results.MinRounds,
-			"--rounds %d: an SLO needs at least %d for a confidence interval", p.Rounds, results.MinRounds),
+		experiment.ErrorIf(p.Rounds < stats.MinRounds,
+			"--rounds %d: an SLO needs at least %d for a confidence interval", p.Rounds, stats.MinRounds),
 		experiment.ErrorIf(slices.ContainsFunc(p.Paths, func(path workloads.Path) bool { return path.Control }),
 			"--paths: the controls null and ping take no lock, so they have no capacity limit"),
 		experiment.ErrorIf(len(p.Networks()) > 1,
@@ -53,7 +55,7 @@ func (p Plan) checkSweep() error {
 		lowest := float64(samplesFor(slo)) / longestStep.Seconds()
 		err = cmp.Or(err,
 			experiment.ErrorIf(slices.Contains(p.SLOs[:i], slo), "--slo: %s is listed twice", slo),
-			experiment.ErrorIf(slo.Span == results.SpanJob && !p.Ledger, "--slo %s: requires a ledger", slo),
+			experiment.ErrorIf(slo.Span == latency.SpanJob && !p.Ledger, "--slo %s: requires a ledger", slo),
 			experiment.ErrorIf(p.Rate < lowest, "--slo %s: --rate %v would take over %v to yield its samples; use at least %d",
 				slo, p.Rate, longestStep, int(lowest)+1),
 			experiment.ErrorIf(slo.LimitNS >= int64(p.OpTimeout+p.AcquireTimeout+p.Hold),
@@ -65,17 +67,17 @@ func (p Plan) checkSweep() error {
 
 // samplesFor returns how many samples a step collects for an SLO. With only the minimum, the confidence interval would
 // end at the slowest of them.
-func samplesFor(slo results.SLO) int64 { return 2 * results.MinSamples(slo.Percentile) }
+func samplesFor(slo latency.SLO) int64 { return 2 * results.MinSamples(slo.Percentile) }
 
 // stepDuration returns the measured time in a round of a sweep's entry. It is longer than p.Duration if the SLOs need
 // more samples.
-func (p Plan) stepDuration(entry results.Path) time.Duration {
+func (p Plan) stepDuration(entry latency.Path) time.Duration {
 	rounds, duration := p.Rounds, p.Duration
 	if p.lagsBeyondSLO(entry) {
 		rounds = 1
 	}
 	for _, slo := range p.SLOs {
-		if seconds := float64(samplesFor(slo)) / entry.RatePerS / float64(rounds); entry.Series != results.SeriesWork {
+		if seconds := float64(samplesFor(slo)) / entry.RatePerS / float64(rounds); entry.Series != latency.SeriesWork {
 			duration = max(duration, time.Duration(seconds*float64(time.Second)).Round(time.Millisecond))
 		}
 	}
@@ -84,9 +86,9 @@ func (p Plan) stepDuration(entry results.Path) time.Duration {
 
 // lagWarmup returns the extra warm-up for an entry with a lagging replica, or 0 for any other. If the lag exhausts the
 // pools, their queue grows until its operations time out. Before that, nearly every lock would still be granted.
-func (t *Testbed) lagWarmup(entry results.Path) time.Duration {
+func (t *Testbed) lagWarmup(entry latency.Path) time.Duration {
 	path, p := t.Path(entry), t.plan
-	if entry.Series != results.SeriesLag || !path.WaitsForReplicas() {
+	if entry.Series != latency.SeriesLag || !path.WaitsForReplicas() {
 		return 0
 	}
 	wait := min(entry.RTT(results.ReplicaRTT), p.WaitTimeout) + 2*entry.RTT(results.ClientRTT)
@@ -100,13 +102,13 @@ func (t *Testbed) lagWarmup(entry results.Path) time.Duration {
 }
 
 // sweepPlan returns the part of the stored plan that describes a sweep, or nil for a run.
-func (t *Testbed) sweepPlan() *results.Sweep {
+func (t *Testbed) sweepPlan() *latency.Sweep {
 	if !t.plan.sweeps() {
 		return nil
 	}
-	sweep := &results.Sweep{RatesPerS: t.plan.Rates, MaxRatePerS: t.plan.MaxRate, SLOs: t.plan.SLOs}
+	sweep := &latency.Sweep{RatesPerS: t.plan.Rates, MaxRatePerS: t.plan.MaxRate, SLOs: t.plan.SLOs}
 	for _, path := range t.Paths {
-		swept := results.SweptPath{
+		swept := latency.SweptPath{
 			Name: path.Label(), WaitsForReplicas: path.WaitsForReplicas(),
 			HoldsTransaction: path.Guard().HoldsTransaction, Commits: path.Commits(),
 		}
@@ -125,9 +127,9 @@ func (t *Testbed) sweepPlan() *results.Sweep {
 }
 
 // entryFor returns a new entry for a step of a sweep.
-func (t *Testbed) entryFor(s sweepStep) results.Path {
+func (t *Testbed) entryFor(s sweepStep) latency.Path {
 	entries := t.Entries(s.conditions())
-	entry := entries[slices.IndexFunc(entries, func(e results.Path) bool { return e.Name() == s.name })]
+	entry := entries[slices.IndexFunc(entries, func(e latency.Path) bool { return e.Name() == s.name })]
 	entry.Series = s.series
 	return entry
 }
@@ -136,19 +138,19 @@ func (t *Testbed) entryFor(s sweepStep) results.Path {
 // so that a slow minute of the machine affects all paths alike. When ctx ends it returns without an error.
 func (r *runner) sweep(ctx context.Context) error {
 	plan := r.testbed.plan
-	pending, activity := results.Comparisons(r.record.Paths), ""
+	pending, activity := latency.Comparisons(r.record.Paths), ""
 	for {
-		pending = slices.DeleteFunc(pending, func(c results.Comparison) bool { return !plan.needsRound(c) })
+		pending = slices.DeleteFunc(pending, func(c latency.Comparison) bool { return !plan.needsRound(c) })
 		if len(pending) == 0 {
 			done := len(r.record.Paths)
 			for _, step := range plan.nextSteps(r.record, r.fits) {
 				r.record.Paths = append(r.record.Paths, r.testbed.entryFor(step))
 			}
-			if pending = results.Comparisons(r.record.Paths[done:]); len(pending) == 0 {
+			if pending = latency.Comparisons(r.record.Paths[done:]); len(pending) == 0 {
 				return nil
 			}
 			activity = describeSteps(pending)
-			for _, c := range results.Comparisons(r.record.Paths[:done]) {
+			for _, c := range latency.Comparisons(r.record.Paths[:done]) {
 				if plan.leftOpenByNoise(*c.Paths[0]) {
 					pending = append(pending, c)
 				}
@@ -172,7 +174,7 @@ func (r *runner) sweep(ctx context.Context) error {
 
 // failedOver returns an error if Redis has failed over in the latest round of a step. The steps that follow would
 // otherwise take its recovery for a limit.
-func failedOver(c results.Comparison) error {
+func failedOver(c latency.Comparison) error {
 	if runs := c.Paths[0].AllRuns(); len(runs) > 0 && len(runs[len(runs)-1].Failovers) > 0 {
 		return fmt.Errorf("%s; resume the sweep with --out once Redis has recovered", runs[len(runs)-1].Failovers[0])
 	}
@@ -190,11 +192,11 @@ func (r *runner) fits(s sweepStep) bool {
 }
 
 // describeSteps returns a line of progress, such as "lock alone: setnx at 1,000/s, fencing at 1,000/s".
-func describeSteps(steps []results.Comparison) string {
+func describeSteps(steps []latency.Comparison) string {
 	line := steps[0].Effect.Title() + ":"
 	for _, c := range steps {
 		line += fmt.Sprintf(" %s at %s/s", c.Paths[0].Name(), units.Rate(c.RatePerS))
-		if c.Paths[0].Series == results.SeriesLag {
+		if c.Paths[0].Series == latency.SeriesLag {
 			line += " with a lag of " + units.Lease(c.ReplicaRTTNS)
 		}
 		line += ","

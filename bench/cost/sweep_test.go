@@ -17,7 +17,9 @@ import (
 	"lockcost/env/external"
 	"lockcost/env/process/processtest"
 	"lockcost/results"
-	"lockcost/results/analysis"
+	"lockcost/results/latency"
+	"lockcost/results/latency/analysis"
+	"lockcost/results/stats"
 	"lockcost/workloads"
 )
 
@@ -28,13 +30,13 @@ func oneRateSweep(t *testing.T, rate float64, limit time.Duration, paths ...stri
 	for _, path := range paths {
 		plan.Paths = append(plan.Paths, mustFind(t, path))
 	}
-	plan.SLOs = []results.SLO{{Span: results.SpanAcquire, Percentile: results.P50, LimitNS: int64(limit)}}
+	plan.SLOs = []latency.SLO{{Span: latency.SpanAcquire, Percentile: results.P50, LimitNS: int64(limit)}}
 	plan.Ledger, plan.RelaxedLedger, plan.Arrivals, plan.MaxRate = false, true, load.Poisson, rate
-	plan.Rounds, plan.Duration = results.MinRounds, 200*time.Millisecond
+	plan.Rounds, plan.Duration = stats.MinRounds, 200*time.Millisecond
 	return plan.AsSweep([]float64{rate})
 }
 
-func runSweep(t *testing.T, plan Plan, stack *env.Stack) *results.Record {
+func runSweep(t *testing.T, plan Plan, stack *env.Stack) *latency.Record {
 	t.Helper()
 	record, err := Run(t.Context(), plan, stack, newRunDir(t), nil, func(experiment.Progress) {})
 	noError(t, err)
@@ -50,7 +52,7 @@ func TestSweep_RepeatsDisturbedRounds(t *testing.T) {
 	envtest.Disturb(t, runtime.NumCPU())
 	record := runSweep(t, plan, stack)
 	step, rounds := record.Capacity[0].Lock.At(500), len(record.Paths[0].AllRuns())
-	if rounds <= plan.Rounds || !step.Disturbed || analysis.OutcomeOf(step) == results.SLOMissed {
+	if rounds <= plan.Rounds || !step.Disturbed || analysis.OutcomeOf(step) == latency.SLOMissed {
 		t.Errorf("got %d rounds and %+v, want a repeat, and a disturbed step that has not missed the SLO", rounds, step)
 	}
 }
@@ -63,14 +65,14 @@ func TestSweep_AdviceHolds(t *testing.T) {
 	plan.Instances, plan.Pool, plan.ReplicaRTTs, plan.OpTimeout = 3, 3, []time.Duration{rtt}, 400*time.Millisecond
 	stack := processtest.Start(t, plan.Spec())
 	short := runSweep(t, plan, stack).Capacity[0]
-	if step := short.Lock.At(rate); step.Outcome != results.SLOMissed || step.Bottleneck != results.BottleneckPool {
+	if step := short.Lock.At(rate); step.Outcome != latency.SLOMissed || step.Bottleneck != latency.BottleneckPool {
 		t.Fatalf("with a pool of 3: got %+v, want a miss because of the pool", step)
 	}
 
 	plan.Pool = short.PoolNeeded
 	capacity := runSweep(t, plan, stack).Capacity
 	wait, plain := capacity[0], capacity[1]
-	if step := wait.Lock.At(rate); step.Outcome != results.SLOMet || plan.Pool > 12 {
+	if step := wait.Lock.At(rate); step.Outcome != latency.SLOMet || plan.Pool > 12 {
 		t.Errorf("with the advised pool of %d: got %+v, want the SLO met with at most 12", plan.Pool, step)
 	}
 	if last := wait.Lag[len(wait.Lag)-1]; last.ReplicaRTTNS <= int64(plan.WaitTimeout) || last.FailedRatio < 0.9 {
@@ -91,7 +93,7 @@ func TestSweep_CommitsAgreeWithLedger(t *testing.T) {
 	plan := oneRateSweep(t, LowRate, time.Second/2, paths...)
 	plan.Ledger, plan.Warmup = true, 0
 	for _, p := range runSweep(t, plan, processtest.Start(t, plan.Spec())).Paths {
-		if p.Series != results.SeriesWork {
+		if p.Series != latency.SeriesWork {
 			continue
 		}
 		if got, want := mustFind(t, p.Name()).Commits(), *analysis.WorkOf(p).Commits; float64(got) != math.Round(want) {

@@ -13,7 +13,8 @@ import (
 	"lockcost/env"
 	"lockcost/env/usage"
 	"lockcost/results"
-	"lockcost/results/analysis"
+	"lockcost/results/latency"
+	"lockcost/results/latency/analysis"
 	"lockcost/workloads"
 	"lockcost/workloads/lock"
 	"lockcost/workloads/provider"
@@ -24,7 +25,7 @@ import (
 // safe for concurrent use.
 type Testbed struct {
 	Environment results.Environment
-	Driver      results.Driver
+	Driver      latency.Driver
 	Paths       []workloads.Path // the control and the plan's paths, except those that the servers cannot run
 
 	servers
@@ -32,7 +33,7 @@ type Testbed struct {
 	replicas  *int     // number of Redis replicas; nil if unknown
 	meter     *usage.Meter
 	primary   *monitor.Primary
-	anomalies []results.Anomaly
+	anomalies []latency.Anomaly
 	reports   results.ServerReports
 }
 
@@ -117,7 +118,7 @@ func (t *Testbed) checkConnections() (err error) {
 		}
 		c.RatePerS = slices.Max(t.plan.Rates)
 		if t.stack.Owned { // jobs run only at a low rate
-			c.Effect = results.EffectNone
+			c.Effect = latency.EffectNone
 		}
 		for _, path := range t.Paths {
 			err = cmp.Or(err, t.checkDemands(c, path))
@@ -166,7 +167,7 @@ func (t *Testbed) Close(ctx context.Context) error {
 }
 
 // Plan returns the plan in the form that a record stores, together with what is known about the servers.
-func (t *Testbed) Plan() results.Plan {
+func (t *Testbed) Plan() latency.Plan {
 	plan := t.plan.record()
 	plan.Env = t.stack.Backend
 	plan.Replicas = t.replicas
@@ -183,11 +184,11 @@ func (t *Testbed) planner() planner {
 	}
 }
 
-// Entries returns an entry for each path that can run under the conditions. An entry is the results.Path in
+// Entries returns an entry for each path that can run under the conditions. An entry is the latency.Path in
 // which a record stores that path's runs. It has no runs yet.
-func (t *Testbed) Entries(c results.Conditions) (entries []results.Path) {
+func (t *Testbed) Entries(c latency.Conditions) (entries []latency.Path) {
 	for _, path := range t.Paths {
-		if path.NeedsLedger() && c.Effect != results.EffectCharge || path.Control && c.LedgerSync {
+		if path.NeedsLedger() && c.Effect != latency.EffectCharge || path.Control && c.LedgerSync {
 			continue
 		}
 		entry := toPath(path)
@@ -200,7 +201,7 @@ func (t *Testbed) Entries(c results.Conditions) (entries []results.Path) {
 
 // durability returns how many servers have the path's lock when it is granted, and whether the ledger syncs
 // its commits. It returns nil for a control, and if there is neither a lock nor a ledger to describe.
-func (t *Testbed) durability(path workloads.Path, c results.Conditions) *results.Durability {
+func (t *Testbed) durability(path workloads.Path, c latency.Conditions) *latency.Durability {
 	settings, replicas := t.settings(c), 0
 	if t.replicas != nil {
 		replicas = *t.replicas
@@ -229,7 +230,7 @@ func (t *Testbed) synced(s Schedule) bool {
 }
 
 // Path returns the path that belongs to an entry, which must come from Entries.
-func (t *Testbed) Path(entry results.Path) workloads.Path {
+func (t *Testbed) Path(entry latency.Path) workloads.Path {
 	return t.Paths[slices.IndexFunc(t.Paths, func(p workloads.Path) bool { return p.Label() == entry.Name() })]
 }
 
@@ -237,7 +238,7 @@ func (t *Testbed) Path(entry results.Path) workloads.Path {
 // interval. The runs are nil if nothing was measured, for example because ctx has ended. If Measure returns
 // both runs and an error, the runs can still be used.
 func (t *Testbed) Measure(ctx context.Context, s Schedule, watch func(experiment.Interval),
-) (_ []results.Run, err error) {
+) (_ []latency.Run, err error) {
 	if ctx.Err() != nil {
 		return nil, nil
 	}
@@ -297,7 +298,7 @@ func (t *Testbed) askServers(ctx context.Context) monitor.Snapshot {
 
 // Report adds what Measure and Close have found since the last call to anomalies, e.Incidents and e.Reports. It
 // reports whether there were any anomalies or incidents.
-func (t *Testbed) Report(anomalies *[]results.Anomaly, e *results.Environment) (found bool) {
+func (t *Testbed) Report(anomalies *[]latency.Anomaly, e *results.Environment) (found bool) {
 	found = t.anomalies != nil || t.namespace.Incidents != nil
 	*anomalies, t.anomalies = append(*anomalies, t.anomalies...), nil
 	e.Incidents, t.namespace.Incidents = append(e.Incidents, t.namespace.Incidents...), nil

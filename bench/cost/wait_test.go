@@ -6,7 +6,7 @@ import (
 
 	"lockcost/env/envtest"
 	"lockcost/env/process/processtest"
-	"lockcost/results"
+	"lockcost/results/latency"
 )
 
 // Without pipelining, WAIT has its own span, which takes the replica's RTT and is part of
@@ -19,7 +19,7 @@ func TestMeasure_WaitSpan(t *testing.T) {
 	stack := processtest.Start(t, plan.Spec())
 	v := plan.Networks()[0]
 	run := measureOnNetwork(t, stack, plan, v, beforeRun, func() {})
-	wait, acquire := run.Spans[results.SpanWait], run.Spans[results.SpanAcquireService]
+	wait, acquire := run.Spans[latency.SpanWait], run.Spans[latency.SpanAcquireService]
 	if wait.Count < run.Granted/2 || *wait.P50NS < int64(testRTT)*9/10 || wait.MeanNS >= acquire.MeanNS {
 		t.Errorf("WAIT span = %+v, want one RTT and less than the acquire %+v", wait, acquire)
 	}

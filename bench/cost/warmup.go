@@ -9,6 +9,7 @@ import (
 
 	"lockcost/env/placement"
 	"lockcost/results"
+	"lockcost/results/latency"
 	"lockcost/workloads"
 )
 
@@ -64,7 +65,7 @@ func warmUp(ctx context.Context, s servers, paths []workloads.Path,
 
 // warmUpPath acquires and releases locks as fast as it can.
 func warmUpPath(ctx context.Context, s servers, path workloads.Path, n results.Network, length time.Duration) error {
-	conditions := results.Conditions{RatePerS: s.plan.Rate, Effect: results.EffectNone, Network: n}
+	conditions := latency.Conditions{RatePerS: s.plan.Rate, Effect: latency.EffectNone, Network: n}
 	settings := s.settings(conditions)
 	open, err := s.open(ctx, conditions, path)
 	if err != nil {

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"lockcost/env/timer"
-	"lockcost/results"
+	"lockcost/results/latency"
 )
 
 // At 1000 operations a second, recording one second's samples takes a millisecond of the driver's CPU. That
@@ -33,7 +33,7 @@ type collector struct {
 
 	// Totals over all jobs:
 	offered, inWindow int64
-	stats             results.DriverStats
+	stats             latency.DriverStats
 }
 
 func newCollector(d *driver) (*collector, error) {

@@ -13,13 +13,13 @@ import (
 
 	"lockcost/env/envtest"
 	"lockcost/env/timer"
-	"lockcost/results"
+	"lockcost/results/latency"
 )
 
 func plan() Plan {
 	return Plan{
 		Rate: 1000, Duration: 500 * time.Millisecond, Workers: 200, Timeout: 5 * time.Second,
-		Stages: []results.SpanName{results.SpanAcquireService, results.SpanRelease},
+		Stages: []latency.SpanName{latency.SpanAcquireService, latency.SpanRelease},
 	}
 }
 
@@ -71,19 +71,19 @@ func TestRun_Accounting(t *testing.T) {
 		t.Errorf("offered %d, completed %d, expired %d, done %d, refused %v, failed %v",
 			r.Offered, r.Completed, r.Expired, r.Done, r.Refused, r.Failed)
 	}
-	if got := samples(r, results.SpanPoolWait); got != 500 {
+	if got := samples(r, latency.SpanPoolWait); got != 500 {
 		t.Errorf("%d waits for connections, want one for each operation", got)
 	}
-	if got := samples(r, results.SpanJob, results.SpanRefused, results.SpanExcluded); got != 500 {
+	if got := samples(r, latency.SpanJob, latency.SpanRefused, latency.SpanExcluded); got != 500 {
 		t.Errorf("%d operations have a time, want 500", got)
 	}
-	if acquire, total := samples(r, results.SpanAcquire), samples(r, results.SpanJob); acquire != total {
+	if acquire, total := samples(r, latency.SpanAcquire), samples(r, latency.SpanJob); acquire != total {
 		t.Errorf("%d acquires of %d operations that were done", acquire, total)
 	}
 }
 
 // samples returns the total sample count of the spans.
-func samples(r *Recording, spans ...results.SpanName) (n int64) {
+func samples(r *Recording, spans ...latency.SpanName) (n int64) {
 	for _, span := range spans {
 		if h := r.Spans[span]; h != nil {
 			n += h.Count()
@@ -179,7 +179,7 @@ func testRunNoCoordinatedOmission(t *testing.T, times *envtest.Times) {
 			o.End(0)
 			return nil
 		})
-		acquire := r.Spans[results.SpanAcquire]
+		acquire := r.Spans[latency.SpanAcquire]
 		// On a busy machine, driver stalls add to the error.
 		slack := 25e6 + float64(r.Stats.Stalls*r.Stats.StallMaxNS)
 		for q, want := range map[float64]float64{0.99: 290e6, 0.90: 200e6} {
@@ -191,7 +191,7 @@ func testRunNoCoordinatedOmission(t *testing.T, times *envtest.Times) {
 			if r.Stats.Queued < 250 {
 				reporter(t, times, r)("one worker: %d slots queued, want about 299", r.Stats.Queued)
 			}
-			if service := r.Spans[results.SpanAcquireService].Quantile(0.99); service > 100e6 {
+			if service := r.Spans[latency.SpanAcquireService].Quantile(0.99); service > 100e6 {
 				times.Errorf("one worker: service P99 is %.0f ms, but only one operation met the stall", float64(service)/1e6)
 			}
 		} else if r.Stats.Queued > 0 {
@@ -271,7 +271,7 @@ func TestRun_Observe(t *testing.T) {
 	var seen int
 	var lengths []time.Duration
 	p.Observe = func(in Interval) error {
-		seen += len(in.Samples[results.SpanJob]) + len(in.Samples[results.SpanExcluded])
+		seen += len(in.Samples[latency.SpanJob]) + len(in.Samples[latency.SpanExcluded])
 		lengths = append(lengths, in.Length)
 		return nil
 	}
@@ -319,10 +319,10 @@ func testRunHoldOutsideStages(t *testing.T, times *envtest.Times) {
 		o.End(1)
 		return nil
 	})
-	if got := r.Spans[results.SpanJob].Span().MinNS; got < int64(p.Hold) {
+	if got := r.Spans[latency.SpanJob].Span().MinNS; got < int64(p.Hold) {
 		t.Errorf("total is %v, less than the hold", time.Duration(got))
 	}
-	if got := r.Spans[results.SpanRelease].Quantile(0.5); got > int64(p.Hold)/2 {
+	if got := r.Spans[latency.SpanRelease].Quantile(0.5); got > int64(p.Hold)/2 {
 		times.Errorf("release is %v: the hold is counted in it", time.Duration(got))
 	}
 }

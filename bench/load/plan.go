@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"lockcost/env/timer"
-	"lockcost/results"
+	"lockcost/results/latency"
 )
 
 // Arrivals says how the start times of operations are spaced.
@@ -47,8 +47,8 @@ type Plan struct {
 	// operation's deadline, but not the time within which a slot must start.
 	Hold time.Duration
 	// Stages names the parts of an operation that Op.End marks, in order. The
-	// latency of the first is reported as results.SpanAcquire.
-	Stages []results.SpanName
+	// latency of the first is reported as latency.SpanAcquire.
+	Stages []latency.SpanName
 	// Classify maps an operation's error to an outcome and a kind. If it is nil, every error
 	// is a failure of kind "error".
 	Classify func(error) (Outcome, string)

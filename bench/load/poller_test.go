@@ -12,7 +12,8 @@ import (
 	"lockcost/env/envtest"
 	"lockcost/env/placement"
 	"lockcost/results"
-	"lockcost/results/analysis"
+	"lockcost/results/latency"
+	"lockcost/results/stats"
 )
 
 // Like the real driver, the tests run on a dedicated CPU if there is one.
@@ -82,18 +83,18 @@ func testPollerReducesLag(t *testing.T, times *envtest.Times) {
 	}
 	var lag, reply [2][]int64 // the P50 of each run
 	add := func(i int, r *Recording) {
-		lagNS, _ := r.Recorded[results.SpanLag].At(results.P50)
-		replyNS, _ := r.Recorded[results.SpanAcquire].At(results.P50)
+		lagNS, _ := r.Recorded[latency.SpanLag].At(results.P50)
+		replyNS, _ := r.Recorded[latency.SpanAcquire].At(results.P50)
 		lag[i], reply[i] = append(lag[i], lagNS), append(reply[i], replyNS)
 	}
 	for range 3 {
 		add(0, measure(true))
 		add(1, measure(false))
 	}
-	if polled, asleep := analysis.Median(lag[0]), analysis.Median(lag[1]); polled >= asleep {
+	if polled, asleep := stats.Median(lag[0]), stats.Median(lag[1]); polled >= asleep {
 		times.Errorf("lag at P50: %d ns polled, %d ns sleeping", polled, asleep)
 	}
-	if polled, asleep := analysis.Median(reply[0]), analysis.Median(reply[1]); polled > 2*asleep {
+	if polled, asleep := stats.Median(reply[0]), stats.Median(reply[1]); polled > 2*asleep {
 		times.Errorf("a round trip at P50: %d ns polled, %d ns sleeping", polled, asleep)
 	}
 }

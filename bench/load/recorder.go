@@ -6,6 +6,7 @@ import (
 
 	"lockcost/results"
 	"lockcost/results/hlog"
+	"lockcost/results/latency"
 )
 
 // recorder sorts the samples of one job into spans.
@@ -36,14 +37,14 @@ const (
 func newRecorder(job int, plan Plan, start time.Time) *recorder {
 	r := &recorder{
 		recording: Recording{WindowStart: start, Refused: map[string]int64{}, Failed: map[string]int64{}},
-		interval:  Interval{Job: job, WindowStart: start, Samples: map[results.SpanName][]int64{}},
+		interval:  Interval{Job: job, WindowStart: start, Samples: map[latency.SpanName][]int64{}},
 	}
-	names := []results.SpanName{
-		spanAcquire: results.SpanAcquire, spanJob: results.SpanJob,
-		spanAcquireIntended: results.SpanAcquireIntended, spanJobIntended: results.SpanJobIntended,
-		spanLag: results.SpanLag, spanQueueing: results.SpanQueueing, spanPoolWait: results.SpanPoolWait,
-		spanRefused: results.SpanRefused, spanExcluded: results.SpanExcluded,
-		spanAcquireFailed: results.SpanAcquireFailed, spanJobFailed: results.SpanJobFailed,
+	names := []latency.SpanName{
+		spanAcquire: latency.SpanAcquire, spanJob: latency.SpanJob,
+		spanAcquireIntended: latency.SpanAcquireIntended, spanJobIntended: latency.SpanJobIntended,
+		spanLag: latency.SpanLag, spanQueueing: latency.SpanQueueing, spanPoolWait: latency.SpanPoolWait,
+		spanRefused: latency.SpanRefused, spanExcluded: latency.SpanExcluded,
+		spanAcquireFailed: latency.SpanAcquireFailed, spanJobFailed: latency.SpanJobFailed,
 	}
 	for _, name := range append(names, plan.Stages...) {
 		r.spans = append(r.spans, span{name: name, all: hlog.NewHistogram(), allAdjusted: hlog.NewHistogram()})
@@ -101,21 +102,21 @@ func (r *recorder) add(s sample, lag, queueing time.Duration, stalls []driverSta
 		r.spans[spanAcquireIntended].add(cmp.Or(s.ends[0], s.done)-s.intended, 0)
 	}
 
-	switch latency := queueing + s.done - s.started; {
+	switch measured := queueing + s.done - s.started; {
 	case s.outcome == Done:
 		r.spans[spanJobIntended].add(s.done-s.intended, 0)
 		if s.excluded {
 			r.excluded++
-			r.spans[spanExcluded].add(latency, 0)
+			r.spans[spanExcluded].add(measured, 0)
 			return
 		}
-		r.spans[spanJob].add(latency, stallOverlap(stalls, s.started, s.done))
+		r.spans[spanJob].add(measured, stallOverlap(stalls, s.started, s.done))
 	case s.outcome == TimedOut: // the timeout counts from the intended start
 		r.addFailure(s, s.done-s.intended)
-	case s.outcome == GaveUp || latency >= results.MinWait:
-		r.addFailure(s, latency)
+	case s.outcome == GaveUp || measured >= latency.MinWait:
+		r.addFailure(s, measured)
 	default:
-		r.spans[spanRefused].add(latency, 0)
+		r.spans[spanRefused].add(measured, 0)
 		if !s.acquired() {
 			return
 		}
@@ -189,10 +190,10 @@ func (r *recorder) addStages(s sample, queueing time.Duration, stalls []driverSt
 }
 
 // finish returns the job's recording. The argument holds the statistics that all jobs of the schedule share.
-func (r *recorder) finish(in results.DriverStats) *Recording {
+func (r *recorder) finish(in latency.DriverStats) *Recording {
 	out := &r.recording
-	out.Spans = map[results.SpanName]*hlog.Histogram{}
-	out.Recorded = map[results.SpanName]results.Span{}
+	out.Spans = map[latency.SpanName]*hlog.Histogram{}
+	out.Recorded = map[latency.SpanName]results.Span{}
 	for _, s := range r.spans {
 		in.Overflow += s.all.Overflow()
 		if s.all.Count() > 0 {

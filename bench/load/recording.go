@@ -5,6 +5,7 @@ import (
 
 	"lockcost/results"
 	"lockcost/results/hlog"
+	"lockcost/results/latency"
 )
 
 // Interval holds the results of one job's operations that completed in one second of the measured window, or in
@@ -15,7 +16,7 @@ type Interval struct {
 	Job           int                          // index in the jobs of Interleave
 	WindowStart   time.Time                    // start of the window
 	Start, Length time.Duration                // Start counts from WindowStart
-	Samples       map[results.SpanName][]int64 // nanoseconds
+	Samples       map[latency.SpanName][]int64 // nanoseconds
 	Completed     int64
 	Expired       int64
 }
@@ -50,9 +51,9 @@ type Recording struct {
 	Paused time.Duration
 	// Spans has a histogram of the observed durations for each span. Successful operations that a driver stall
 	// delayed are counted in Stats.Excluded, and left out of the spans for the acquire, the job and the stages.
-	Spans map[results.SpanName]*hlog.Histogram
+	Spans map[latency.SpanName]*hlog.Histogram
 	// Recorded summarizes the same spans in the form that the result files store. It includes lower bounds for
 	// the percentiles that driver stalls may have raised.
-	Recorded map[results.SpanName]results.Span
-	Stats    results.DriverStats
+	Recorded map[latency.SpanName]results.Span
+	Stats    latency.DriverStats
 }

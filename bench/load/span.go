@@ -6,13 +6,14 @@ import (
 
 	"lockcost/results"
 	"lockcost/results/hlog"
+	"lockcost/results/latency"
 )
 
 // span collects one kind of duration, such as the latency of the acquire. It holds the current interval's
 // samples and the histograms of the whole run. Each sample is stored twice: as observed, and adjusted by
 // subtracting the driver stalls that it overlapped.
 type span struct {
-	name              results.SpanName
+	name              latency.SpanName
 	samples, adjusted []int64
 	all, allAdjusted  *hlog.Histogram
 	timedOut          time.Duration // the shortest latency of an operation that timed out; 0 if none did

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"lockcost/env/timer"
-	"lockcost/results"
+	"lockcost/results/latency"
 )
 
 // A driver that busy-polls detects a stall when an iteration of the poller takes too long. A driver that sleeps
@@ -92,7 +92,7 @@ func (p *stallTracker) reset() {
 }
 
 // record stores the window's stall statistics.
-func (p *stallTracker) record(in *results.DriverStats) {
+func (p *stallTracker) record(in *latency.DriverStats) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	in.Stalls, in.StallMaxNS = p.count, int64(p.longest)

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"lockcost/env/envtest"
-	"lockcost/results"
+	"lockcost/results/latency"
 )
 
 // A child process gets SIGSTOP twice for over 300 ms while it drives a server with a slow tail.
@@ -41,7 +41,7 @@ func testRunDriverStall(t *testing.T, times *envtest.Times) {
 		t.Fatal(err)
 	}
 	for _, q := range []float64{0.5, 0.99} {
-		a, b := baseline.Spans[results.SpanAcquire].Quantile(q), stopped.Spans[results.SpanAcquire].Quantile(q)
+		a, b := baseline.Spans[latency.SpanAcquire].Quantile(q), stopped.Spans[latency.SpanAcquire].Quantile(q)
 		if ratio := float64(b) / float64(a); ratio < 0.7 || ratio > 1.4 {
 			times.Errorf("P%v is %v, and %v when the driver is stopped", 100*q, time.Duration(a), time.Duration(b))
 		}

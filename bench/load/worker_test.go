@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"lockcost/env/envtest"
-	"lockcost/results"
+	"lockcost/results/latency"
 )
 
 // Workers are started only as they are needed.
@@ -64,7 +64,7 @@ func testRunQueueingIsNotLag(t *testing.T, times *envtest.Times) {
 		reporter(t, times, r)("%d of %d slots that waited for the worker were blamed on the driver, which stalled %d times",
 			blamed, busy, r.Stats.Stalls)
 	}
-	if lag := r.Spans[results.SpanLag]; lag != nil && lag.Count() > r.Offered-r.Stats.Queued*4/5 {
+	if lag := r.Spans[latency.SpanLag]; lag != nil && lag.Count() > r.Offered-r.Stats.Queued*4/5 {
 		reporter(t, times, r)("%d of %d slots have a lag, although %d queued", lag.Count(), r.Offered, r.Stats.Queued)
 	}
 	if r.Stats.Queued < r.Offered/3 {
@@ -108,11 +108,11 @@ func testRunTimeout(t *testing.T, times *envtest.Times) {
 		t.Errorf("failures %v and %d expired, want 200 of kind deadline", r.Failed, r.Expired)
 	}
 	// The timeout runs from the intended start, so a late operation has less time.
-	if got := r.Spans[results.SpanJobFailed].Span().MaxNS; got < int64(150*time.Millisecond) {
+	if got := r.Spans[latency.SpanJobFailed].Span().MaxNS; got < int64(150*time.Millisecond) {
 		times.Errorf("longest timeout = %v, want 200 ms", time.Duration(got))
 		return
 	}
-	for _, span := range []results.SpanName{results.SpanAcquire, results.SpanAcquireService, results.SpanJob} {
+	for _, span := range []latency.SpanName{latency.SpanAcquire, latency.SpanAcquireService, latency.SpanJob} {
 		if samples(r, span) == 0 || r.Recorded[span].TimedOutNS == 0 {
 			t.Errorf("%s omits timed-out operations", span)
 		}

@@ -9,15 +9,15 @@ import (
 	"slices"
 
 	"lockcost/bench/safety/history"
-	"lockcost/results"
-	"lockcost/results/analysis"
+	"lockcost/results/assessment"
+	"lockcost/results/safety"
 )
 
 // findIncident returns an order that the service's current design charged twice in the trials, or nil. It
 // prefers one from a planned failover, since that can happen without anything going wrong.
-func findIncident(dir string, f *results.Failover, r *analysis.Review) (*analysis.Incident, error) {
+func findIncident(dir string, f *safety.Failover, r *assessment.Review) (*assessment.Incident, error) {
 	harm := r.Service.Harms()[0]
-	for _, class := range append([]results.FaultClass{results.ClassPlannedFailover}, results.FaultClasses...) {
+	for _, class := range append([]safety.FaultClass{safety.ClassPlannedFailover}, safety.FaultClasses...) {
 		for _, s := range f.Scenarios {
 			for _, trial := range s.Conclusive() {
 				if s.Class != class || s.PathLabel() != r.Today.Path || trial.Events[harm] == 0 {
@@ -42,9 +42,9 @@ func findIncident(dir string, f *results.Failover, r *analysis.Review) (*analysi
 }
 
 // incidentOf returns the steps of the first order that two different clients paid.
-func incidentOf(header history.Header, ops []history.Op, trial results.Trial, harm results.Event) *analysis.Incident {
+func incidentOf(header history.Header, ops []history.Op, trial safety.Trial, harm safety.Event) *assessment.Incident {
 	entries := header.Payments
-	if harm == results.RecordedTwice {
+	if harm == safety.RecordedTwice {
 		entries = header.Charges
 	}
 	first := map[int64]history.Op{}
@@ -60,37 +60,37 @@ func incidentOf(header history.Header, ops []history.Op, trial results.Trial, ha
 			continue
 		}
 		steps := slices.Concat(stepsOf("A", a), stepsOf("B", b),
-			[]analysis.IncidentStep{{AtNS: header.FaultNS, Action: analysis.ActionFault}})
-		if ns, ok := trial.Times[results.FirstWrite]; ok {
-			steps = append(steps, analysis.IncidentStep{AtNS: header.FaultNS + ns, Action: analysis.ActionPromotion})
+			[]assessment.IncidentStep{{AtNS: header.FaultNS, Action: assessment.ActionFault}})
+		if ns, ok := trial.Times[safety.FirstWrite]; ok {
+			steps = append(steps, assessment.IncidentStep{AtNS: header.FaultNS + ns, Action: assessment.ActionPromotion})
 		}
-		slices.SortStableFunc(steps, func(a, b analysis.IncidentStep) int { return cmp.Compare(a.AtNS, b.AtNS) })
+		slices.SortStableFunc(steps, func(a, b assessment.IncidentStep) int { return cmp.Compare(a.AtNS, b.AtNS) })
 		start := steps[0].AtNS
 		for i := range steps {
 			steps[i].AtNS -= start
 		}
-		return &analysis.Incident{Order: b.Order, Steps: steps}
+		return &assessment.Incident{Order: b.Order, Steps: steps}
 	}
 	return nil
 }
 
 // stepsOf returns the steps of a job. The time of a payment is when its request was sent, and the time of any
 // other step is when its reply arrived.
-func stepsOf(client string, op history.Op) (steps []analysis.IncidentStep) {
-	add := func(action analysis.Action, s *history.Step) {
+func stepsOf(client string, op history.Op) (steps []assessment.IncidentStep) {
+	add := func(action assessment.Action, s *history.Step) {
 		if s == nil {
 			return
 		}
 		at := s.ReturnedNS
-		if action == analysis.ActionPay {
+		if action == assessment.ActionPay {
 			at = s.InvokedNS
 		}
-		steps = append(steps, analysis.IncidentStep{AtNS: at, Client: client, Action: action, Result: s.Result})
+		steps = append(steps, assessment.IncidentStep{AtNS: at, Client: client, Action: action, Result: s.Result})
 	}
-	add(analysis.ActionAcquire, &op.Acquire)
-	add(analysis.ActionRead, op.Read)
-	add(analysis.ActionPay, op.Pay)
-	add(analysis.ActionCharge, op.Charge)
-	add(analysis.ActionRelease, op.Release)
+	add(assessment.ActionAcquire, &op.Acquire)
+	add(assessment.ActionRead, op.Read)
+	add(assessment.ActionPay, op.Pay)
+	add(assessment.ActionCharge, op.Charge)
+	add(assessment.ActionRelease, op.Release)
 	return steps
 }

@@ -2,7 +2,7 @@
 // breaks first, can it lose a lock, what should change, and what harms its customers most?
 //
 // It measures nothing itself. Run has package failover run the fault trials and package cost measure the
-// latencies, each in a directory of its own, and collects their results in an analysis.Review.
+// latencies, each in a directory of its own, and collects their results in an assessment.Review.
 package review
 
 import (
@@ -18,35 +18,38 @@ import (
 	"lockcost/bench/safety/failover"
 	"lockcost/env"
 	"lockcost/env/placement"
-	"lockcost/results"
-	"lockcost/results/analysis"
+	"lockcost/results/assessment"
+	"lockcost/results/latency"
+	"lockcost/results/latency/analysis"
+	"lockcost/results/safety"
+	"lockcost/results/stats"
 	"lockcost/results/units"
 	"lockcost/workloads"
 )
 
 // Plan describes a review.
 type Plan struct {
-	results.Service
+	safety.Application
 	Paths  []workloads.Path // the paths whose labels Designs returns
 	Trials int              // how many trials are used to time a planned failover
 	Rounds int              // how many rounds measure the cost of the remedies
 	Seed   uint64
-	Drill  *results.Drill // results of a drill to show in the review; may be nil
+	Drill  *safety.Drill // results of a drill to show in the review; may be nil
 
-	// These describe the sweep: see cost.Plan. The first rate is that of the Service.
+	// These describe the sweep: see cost.Plan. The first rate is that of the Application.
 	Rates           []float64
-	SLOs            []results.SLO
+	SLOs            []latency.SLO
 	Instances, Pool int
-	Sweep           *results.Record // a finished sweep to show instead; may be nil
+	Sweep           *latency.Record // a finished sweep to show instead; may be nil
 }
 
 // DefaultPlan returns the defaults of `lockcost review`. The caller adds the paths.
 func DefaultPlan() Plan {
-	p := Plan{Trials: 12, Rounds: 7, SLOs: []results.SLO{cost.DefaultSLO}, Service: results.Service{
+	p := Plan{Trials: 12, Rounds: 7, SLOs: []latency.SLO{cost.DefaultSLO}, Application: safety.Application{
 		Replicas: 1, DownAfterNS: int64(5 * time.Second), TTLNS: int64(workloads.DefaultLockSettings().TTL),
 		ReplicaRTTNS: int64(time.Millisecond), LedgerRTTNS: int64(time.Millisecond),
 		ReplicationLagNS: int64(time.Second), HotShare: 1,
-		Traffic: results.Traffic{
+		Traffic: safety.Traffic{
 			RatePerS: 1000, HoldNS: int64(40 * time.Millisecond), SlowRatio: 0.001, SlowHoldNS: int64(10 * time.Second),
 			DuplicateRatio: 0.02, DuplicateGapNS: int64(20 * time.Millisecond),
 			Retries: 3, RetryDelayNS: int64(3 * time.Second),
@@ -63,7 +66,7 @@ func DefaultPlan() Plan {
 //
 // The choice does not depend on the traffic. If the provider has no idempotency keys, no safeguard stops a
 // second payment, so only the first path is returned.
-func Designs(lock, guard string, providerKey bool, s results.Service) []string {
+func Designs(lock, guard string, providerKey bool, s safety.Application) []string {
 	label := func(lock, guard string, key bool) string {
 		if guard != "none" {
 			lock += ":guard=" + guard
@@ -142,7 +145,7 @@ func (p Plan) Validate() error {
 		within("ledger-rtt", p.LedgerRTTNS, 0, maxRTT),
 		experiment.ErrorIf(p.SlowRatio > 0 && p.SlowHoldNS <= p.HoldNS,
 			"--slow-hold %v: must exceed --hold; for no slow payments, set --slow-payments 0%%", time.Duration(p.SlowHoldNS)),
-		experiment.ErrorIf(p.Sweep == nil && len(analysis.SLOsOf(results.SeriesLock, p.SLOs)) == 0,
+		experiment.ErrorIf(p.Sweep == nil && len(analysis.SLOsOf(latency.SeriesLock, p.SLOs)) == 0,
 			"--slo: a review needs one for the acquire, such as p99=5ms, or a --sweep of your own servers"),
 		p.checkHotKeys(),
 	); err != nil {
@@ -229,8 +232,8 @@ func (p Plan) cost() cost.Plan {
 // meanwhile. A very low rate is raised, since it would take minutes to yield its samples.
 func (p Plan) capacity() cost.Plan {
 	c := p.run(builtIn("setnx", "setnx-wait", "fencing", "idempotent", "conditional"), p.RatePerS)
-	c.SLOs, c.Instances, c.Pool = analysis.SLOsOf(results.SeriesLock, p.SLOs), p.Instances, p.Pool
-	c.AcquireTimeout, c.Rounds, c.Arrivals = 0, results.MinRounds, load.Poisson
+	c.SLOs, c.Instances, c.Pool = analysis.SLOsOf(latency.SeriesLock, p.SLOs), p.Instances, p.Pool
+	c.AcquireTimeout, c.Rounds, c.Arrivals = 0, stats.MinRounds, load.Poisson
 	c.Duration /= 2 // a review has four more stages
 	var rates []float64
 	for _, rate := range p.Rates {
@@ -278,7 +281,7 @@ func (p Plan) remedies() []workloads.Path { return remedies(!p.DatabaseOnly && !
 func (p Plan) screening() failover.Plan {
 	f := p.matrix(p.remedies())
 	f.Scenarios = slices.DeleteFunc(f.Scenarios, func(s failover.Scenario) bool {
-		return !slices.Contains(analysis.ScreenedFaults, s.Class)
+		return !slices.Contains(assessment.ScreenedFaults, s.Class)
 	})
 	return f
 }
@@ -293,7 +296,7 @@ func (p Plan) timing() failover.Plan {
 		f.Rate, f.Parallel = 20, min(5*cpus/2, 16)
 	}
 	p.Traffic = failover.ProbeTraffic(p.Traffic, f.Rate)
-	f.Scenarios, f.Paths, f.Service = failover.ServiceScenarios(), p.Paths[:1], &p.Service
+	f.Scenarios, f.Paths, f.Service = failover.ServiceScenarios(), p.Paths[:1], &p.Application
 	f.Trials, f.Topology, f.Replicas, f.Seed = p.Trials, p.topology(), p.Replicas, p.Seed
 	f.LockSettings, f.DownAfter = p.lockSettings(), time.Duration(p.DownAfterNS)
 	return f

@@ -4,18 +4,18 @@ import (
 	"slices"
 	"testing"
 
-	"lockcost/results"
+	"lockcost/results/safety"
 	"lockcost/workloads"
 )
 
 func TestDesigns(t *testing.T) {
 	const unlocked = "optimistic:provider-key=yes"
-	var payment results.Service
+	var payment safety.Application
 	for name, c := range map[string]struct{ got, want []string }{
 		"payment": {Designs("redisson", "none", false, payment), []string{
 			"redisson", "redisson:guard=conditional:provider-key=yes", unlocked,
 		}},
-		"database": {Designs("setnx", "none", false, results.Service{DatabaseOnly: true}), []string{
+		"database": {Designs("setnx", "none", false, safety.Application{DatabaseOnly: true}), []string{
 			"setnx", "setnx:guard=conditional", "optimistic",
 		}},
 		"guarded today": {Designs("spring", "unique", false, payment), []string{
@@ -27,7 +27,7 @@ func TestDesigns(t *testing.T) {
 		"safe today": {Designs("spring", "conditional", true, payment), []string{
 			"spring:guard=conditional:provider-key=yes", unlocked,
 		}},
-		"no keys": {Designs("setnx", "none", false, results.Service{NoProviderKeys: true}), []string{"setnx"}},
+		"no keys": {Designs("setnx", "none", false, safety.Application{NoProviderKeys: true}), []string{"setnx"}},
 	} {
 		if !slices.Equal(c.got, c.want) {
 			t.Errorf("%s: got %q, want %q", name, c.got, c.want)

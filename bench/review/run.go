@@ -12,8 +12,10 @@ import (
 	"lockcost/bench/safety/failover"
 	"lockcost/env"
 	"lockcost/env/placement"
-	"lockcost/results"
-	"lockcost/results/analysis"
+	"lockcost/results/assessment"
+	"lockcost/results/latency"
+	"lockcost/results/latency/runstore"
+	"lockcost/results/safety"
 	"lockcost/results/store"
 	"lockcost/workloads"
 )
@@ -25,12 +27,12 @@ const matrixDir = "matrix"
 type review struct {
 	plan         Plan
 	servers      env.Backend
-	dir          *store.Dir[analysis.Review]
-	record       *analysis.Review
+	dir          *store.Dir[assessment.Review]
+	record       *assessment.Review
 	watch        func(experiment.Progress)
 	began        time.Time     // when the current stage began
 	stage, later time.Duration // estimated durations of the current stage, and of all later ones together
-	matrix       *results.Failover
+	matrix       *safety.Failover
 }
 
 // stage is one part of a review. Its usual duration on two CPUs is given in seconds: the field seconds applies
@@ -55,9 +57,9 @@ var hotKeyStage = stage{"waiting for the hot keys", 40, 60, (*review).measureHot
 // Run runs a valid plan on servers that it starts. Each stage saves its measurements in a subdirectory of
 // dir, from which a later call resumes. The returned review is nil if Run fails before the first stage.
 func Run(
-	ctx context.Context, plan Plan, servers env.Backend, dir *store.Dir[analysis.Review],
-	previous *analysis.Review, watch func(experiment.Progress),
-) (*analysis.Review, error) {
+	ctx context.Context, plan Plan, servers env.Backend, dir *store.Dir[assessment.Review],
+	previous *assessment.Review, watch func(experiment.Progress),
+) (*assessment.Review, error) {
 	if previous != nil && previous.Service.ClientConfigSHA256 != plan.ClientConfigSHA256 {
 		return nil, fmt.Errorf("cannot resume %s: %s has changed", dir.Name(), plan.ClientConfig)
 	}
@@ -94,13 +96,13 @@ func Run(
 	return r.record, dir.Save(r.record)
 }
 
-func newRecord(plan Plan) *analysis.Review {
-	r := &analysis.Review{
-		Schema: analysis.ReviewSchema, StartedAt: time.Now().UTC(), Interrupted: true, Service: plan.Service,
+func newRecord(plan Plan) *assessment.Review {
+	r := &assessment.Review{
+		Schema: assessment.ReviewSchema, StartedAt: time.Now().UTC(), Interrupted: true, Service: plan.Application,
 		Drill: plan.Drill,
 	}
-	design := func(path workloads.Path) *analysis.Design {
-		return &analysis.Design{
+	design := func(path workloads.Path) *assessment.Design {
+		return &assessment.Design{
 			Path: path.Label(), Guard: path.Guard().Name, ProviderKey: path.SendsProviderKey(),
 			Locks: path.Service() != nil, Renews: path.Renews(), LeaseNS: int64(path.Lease(time.Duration(plan.TTLNS))),
 		}
@@ -114,7 +116,7 @@ func newRecord(plan Plan) *analysis.Review {
 		}
 	}
 	for _, path := range plan.remedies() {
-		r.Remedies = append(r.Remedies, analysis.Remedy{Path: path.Label()})
+		r.Remedies = append(r.Remedies, assessment.Remedy{Path: path.Label()})
 	}
 	return r
 }
@@ -175,16 +177,16 @@ func measure[R any](
 	return record, errors.Join(err, context.Cause(ctx), dir.Close())
 }
 
-func (r *review) trials(ctx context.Context, name string, plan failover.Plan) (*results.Failover, error) {
-	return measure(ctx, store.Failovers, r.dir.Path(name),
-		func(dir *store.Dir[results.Failover], previous *results.Failover) (*results.Failover, error) {
+func (r *review) trials(ctx context.Context, name string, plan failover.Plan) (*safety.Failover, error) {
+	return measure(ctx, safety.Failovers, r.dir.Path(name),
+		func(dir *store.Dir[safety.Failover], previous *safety.Failover) (*safety.Failover, error) {
 			return failover.Run(ctx, plan, r.servers, dir, previous, r.progress)
 		})
 }
 
-func (r *review) run(ctx context.Context, name string, plan cost.Plan) (*results.Record, error) {
-	return measure(ctx, store.Runs, r.dir.Path(name),
-		func(dir *store.Dir[results.Record], previous *results.Record) (*results.Record, error) {
+func (r *review) run(ctx context.Context, name string, plan cost.Plan) (*latency.Record, error) {
+	return measure(ctx, runstore.Runs, r.dir.Path(name),
+		func(dir *store.Dir[latency.Record], previous *latency.Record) (*latency.Record, error) {
 			stack, err := r.servers.Start(ctx, r.plan.spec(plan))
 			if err != nil {
 				return nil, err
@@ -219,7 +221,7 @@ func (r *review) measureCost(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	comparison := results.Tables(run.Paths)[0].Job
+	comparison := latency.Tables(run.Paths)[0].Job
 	for i, path := range comparison.Subjects() {
 		r.record.Remedies[i].SetCost(*path)
 	}
@@ -234,7 +236,7 @@ func (r *review) screen(ctx context.Context) error {
 		return err
 	}
 	for i, remedy := range r.record.Remedies {
-		r.record.Remedies[i].Safety = analysis.SafetyOf(remedy.Path, f)
+		r.record.Remedies[i].Safety = safety.RowOf(remedy.Path, f)
 	}
 	return nil
 }
@@ -251,7 +253,7 @@ func (r *review) testSafety(ctx context.Context) (err error) {
 		}
 	}
 	for _, d := range record.Designs() {
-		d.Safety = analysis.SafetyOf(d.Path, r.matrix)
+		d.Safety = safety.RowOf(d.Path, r.matrix)
 	}
 	if record.Passes(&record.Today) {
 		record.Changed = nil
@@ -267,9 +269,9 @@ func (r *review) timeFailovers(ctx context.Context) error {
 		return err
 	}
 	record := r.record
-	record.Times = analysis.FailoverTimesOf(f.Scenarios)
+	record.Times = assessment.FailoverTimesOf(f.Scenarios)
 	for _, d := range record.Designs() {
-		d.Risks = analysis.RisksOf(record.Service, *d, record.Times)
+		d.Risks = assessment.RisksOf(record.Service, *d, record.Times)
 	}
 	record.Incident, err = findIncident(r.dir.Name(), r.matrix, record)
 	return err

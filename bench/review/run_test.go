@@ -12,8 +12,9 @@ import (
 	"lockcost/env/process"
 	"lockcost/env/process/processtest"
 	"lockcost/env/reexec"
+	"lockcost/results/assessment"
 	"lockcost/results/resultstest"
-	"lockcost/results/store"
+	"lockcost/results/safety"
 	"lockcost/workloads"
 )
 
@@ -28,14 +29,14 @@ func TestRun_CanceledInSecondStage(t *testing.T) {
 	envtest.Long(t)
 	plan := DefaultPlan()
 	plan.Sweep = resultstest.Sweep()
-	for _, label := range Designs("setnx", "none", false, plan.Service) {
+	for _, label := range Designs("setnx", "none", false, plan.Application) {
 		path, err := workloads.Find(label)
 		if err != nil {
 			t.Fatal(err)
 		}
 		plan.Paths = append(plan.Paths, path)
 	}
-	dir, err := store.Reviews.Create(t.TempDir())
+	dir, err := assessment.Reviews.Create(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -44,7 +45,7 @@ func TestRun_CanceledInSecondStage(t *testing.T) {
 	defer cancel()
 
 	record, err := Run(ctx, plan, process.Backend{}, dir, nil, func(experiment.Progress) {
-		if store.Failovers.ExistsIn(dir.Path(matrixDir)) {
+		if safety.Failovers.ExistsIn(dir.Path(matrixDir)) {
 			cancel()
 		}
 	})

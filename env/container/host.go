@@ -22,7 +22,7 @@ type host struct {
 	cli      *client.Client
 	tc       *testcontainers.DockerProvider
 	stackDir string // the stack's directory, which holds its lock file
-	image    func(env.Kind, *env.Service) string
+	image    func(env.Kind, *env.ServerKind) string
 	pin      []int
 
 	ctx    context.Context // canceled when the stack is closed

@@ -45,7 +45,7 @@ func (e *MissingImageError) Error() string {
 		"for postgres, build with --packages postgresql and another --tag", e.Image, e.Reason, local)
 }
 
-func (p Backend) image(k env.Kind, service *env.Service) string {
+func (p Backend) image(k env.Kind, service *env.ServerKind) string {
 	switch {
 	case service != nil:
 		return cmp.Or(p.ServiceImages[service.Name], os.Getenv(service.Variable("_IMAGE")), service.Image)

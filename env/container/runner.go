@@ -201,7 +201,7 @@ if chroot --version >/dev/null 2>&1; then exec chroot --userspec=nobody --skip-c
 exec su -s /bin/sh -c 'exec "$0" "$@"' -- nobody "$@"`
 
 // Prepare implements assembly.Host. The paths are inside the container.
-func (h *host) Prepare(inst *env.Instance, kind env.Kind, service *env.Service) (assembly.Runner, error) {
+func (h *host) Prepare(inst *env.Instance, kind env.Kind, service *env.ServerKind) (assembly.Runner, error) {
 	u := &runner{host: h, name: filepath.Base(h.stackDir) + "-" + inst.Name, image: h.image(kind, service),
 		volume: volume(kind, service)}
 	inst.Dir = u.volume + "/" + u.name
@@ -222,7 +222,7 @@ func (h *host) Prepare(inst *env.Instance, kind env.Kind, service *env.Service) 
 // volume returns the directory of the server's data. If the official image
 // declares a volume, we use the same directory; otherwise Docker would create a
 // second volume.
-func volume(k env.Kind, service *env.Service) string {
+func volume(k env.Kind, service *env.ServerKind) string {
 	switch {
 	case service != nil:
 		return service.Volume

@@ -20,11 +20,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/redis/go-redis/v9"
+
 	"lockcost/env"
 	"lockcost/env/placement"
 	"lockcost/env/poll"
-
-	"github.com/redis/go-redis/v9"
 )
 
 // Timeout bounds waits in tests. It is generous, so that it only catches hangs.
@@ -187,7 +187,7 @@ func CheckReplicaOf(t *testing.T, s *env.Stack, replica, primary string) error {
 
 // Leader returns the name of a service's leader, or "" unless all members outside exclude
 // see exactly one.
-func Leader(t testing.TB, s *env.Stack, service *env.Service, exclude ...string) (leader string) {
+func Leader(t testing.TB, s *env.Stack, service *env.ServerKind, exclude ...string) (leader string) {
 	t.Helper()
 	for _, n := range s.Nodes {
 		if n.Service != service || slices.Contains(exclude, n.Name) {

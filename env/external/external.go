@@ -36,7 +36,7 @@ type Backend struct {
 	RedlockNodes []string
 	// Services has the addresses of other lock services: host:port, or a URL
 	// such as http://user:password@host:port if the service has users.
-	Services map[*env.Service][]string
+	Services map[*env.ServerKind][]string
 	// MasterName is the Sentinels' name for the primary; "" means
 	// DefaultMasterName.
 	MasterName string

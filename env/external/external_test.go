@@ -9,14 +9,14 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/go-sql-driver/mysql"
+	"github.com/redis/go-redis/v9"
+
 	"lockcost/env"
 	"lockcost/env/envtest"
 	"lockcost/env/external"
 	"lockcost/env/process/processtest"
 	"lockcost/workloads/lock/etcd"
-
-	"github.com/go-sql-driver/mysql"
-	"github.com/redis/go-redis/v9"
 )
 
 // secret is the password in these tests. No error may contain it.
@@ -137,7 +137,7 @@ func TestStart_UnescapedPassword(t *testing.T) {
 			{Redis: "redis" + url},
 			{Redis: "h:1", Sentinels: []string{"redis" + url}},
 			{Redis: "h:1", RedlockNodes: []string{"redis" + url}},
-			{Redis: "h:1", Services: map[*env.Service][]string{etcd.Servers: {"http" + url}}},
+			{Redis: "h:1", Services: map[*env.ServerKind][]string{etcd.Servers: {"http" + url}}},
 		} {
 			wantError(t, p, env.Spec{}, "address", "/ as %2F")
 		}

@@ -11,7 +11,9 @@ import (
 
 // checkService checks that the servers are healthy members of one ensemble, and returns
 // the reachable ones.
-func checkService(ctx context.Context, s *env.Stack, service *env.Service, access env.Access) (up []string, err error) {
+func checkService(
+	ctx context.Context, s *env.Stack, service *env.ServerKind, access env.Access,
+) (up []string, err error) {
 	first, ensemble, leader := "", "", ""
 	return checkQuorum(s, access.Addrs, func(addr string) error {
 		server := service.Title + " at " + addr
@@ -38,7 +40,7 @@ func checkService(ctx context.Context, s *env.Stack, service *env.Service, acces
 	})
 }
 
-func explainService(server string, service *env.Service, access env.Access, err error) error {
+func explainService(server string, service *env.ServerKind, access env.Access, err error) error {
 	for text, advice := range service.Hints {
 		if strings.Contains(err.Error(), text) {
 			return fmt.Errorf("%s %s", server, advice)

@@ -14,7 +14,7 @@ import (
 	"lockcost/workloads/lock/zookeeper"
 )
 
-type serviceAddrs = map[*env.Service][]string
+type serviceAddrs = map[*env.ServerKind][]string
 
 // services returns the addresses of a stack's lock services for a Backend.
 func services(s *env.Stack) external.Backend {
@@ -47,7 +47,7 @@ func TestServices_WithoutRedis(t *testing.T) {
 
 // withoutQuorum kills servers until there is no majority.
 func withoutQuorum(t *testing.T, s *env.Stack, p external.Backend, spec env.Spec) {
-	for service, names := range map[*env.Service][]string{etcd.Servers: {"etcd-3", "etcd-2"},
+	for service, names := range map[*env.ServerKind][]string{etcd.Servers: {"etcd-3", "etcd-2"},
 		zookeeper.Servers: {"zookeeper-3", "zookeeper-2"}} {
 		addrs := p.Services[service]
 		envtest.Kill(t, s, names[0])
@@ -111,7 +111,7 @@ func TestServices_Mismatched(t *testing.T) {
 		env.Spec{Replicas: 1, RedlockNodes: 2, Services: env.Services{etcd.Servers: 1, zookeeper.Servers: 1}})
 	b := processtest.Start(t, env.Spec{NoRedis: true, Services: env.Services{etcd.Servers: 1, zookeeper.Servers: 1}})
 	spec := env.Spec{NoRedis: true}
-	of := func(service *env.Service, addrs ...string) external.Backend {
+	of := func(service *env.ServerKind, addrs ...string) external.Backend {
 		return external.Backend{Services: serviceAddrs{service: addrs}}
 	}
 	etcdA, etcdB := a.Services["etcd"].Addrs[0], b.Services["etcd"].Addrs[0]

@@ -26,7 +26,7 @@ type host struct {
 	pin      []int  // the servers' CPUs; none if they are not pinned
 }
 
-func (h host) Prepare(inst *env.Instance, kind env.Kind, service *env.Service) (assembly.Runner, error) {
+func (h host) Prepare(inst *env.Instance, kind env.Kind, service *env.ServerKind) (assembly.Runner, error) {
 	inst.Dir = filepath.Join(h.stackDir, inst.Name)
 	inst.File = filepath.Join(inst.Dir, string(kind)+".conf")
 	u := &runner{inst: *inst, pin: h.pin, log: inst.Dir + ".log", command: assembly.Command(*inst, kind, service)}
@@ -80,7 +80,7 @@ type runner struct {
 	inst       env.Instance
 	command    []string
 	program    string              // the executable that the command's script runs
-	variables  []string            // see env.Service.Inherits
+	variables  []string            // see env.ServerKind.Inherits
 	hasHelpers bool                // its script runs other programs first, which must not outlive the driver either
 	credential *syscall.Credential // nil for the current user
 	pin        []int

@@ -20,12 +20,12 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/shirou/gopsutil/v4/disk"
+
 	"lockcost/env"
 	"lockcost/env/internal/assembly"
 	"lockcost/env/placement"
 	"lockcost/env/programs"
-
-	"github.com/shirou/gopsutil/v4/disk"
 )
 
 // readyTimeout bounds startup, including retries. MySQL needs most of a minute to create its system tables on a busy
@@ -78,7 +78,7 @@ func (p Backend) Start(ctx context.Context, spec env.Spec) (*env.Stack, error) {
 }
 
 // program returns the program of a server. service is nil for Redis, Sentinel and a MySQL ledger.
-func (p Backend) program(kind env.Kind, service *env.Service) programs.Finder {
+func (p Backend) program(kind env.Kind, service *env.ServerKind) programs.Finder {
 	override := cmp.Or(p.RedisServer, os.Getenv(redisVariable))
 	switch {
 	case service != nil:

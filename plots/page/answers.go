@@ -6,19 +6,23 @@ import (
 	"strings"
 	"time"
 
+	"lockcost/plots/latencytext"
+	"lockcost/plots/safetytext"
 	"lockcost/plots/text"
 	"lockcost/results"
-	"lockcost/results/analysis"
+	"lockcost/results/assessment"
+	"lockcost/results/latency/analysis"
+	"lockcost/results/safety"
 	"lockcost/results/units"
 )
 
 // alarms returns the findings for the top of the page: harm that occurs without a fault, and
 // inconclusive results.
 func (r review) alarms() (all []string) {
-	if found := text.Anomalies(r.AllAnomalies()); found != "" {
+	if found := latencytext.Anomalies(r.AllAnomalies()); found != "" {
 		all = append(all, "Without any fault: "+found+".")
 	}
-	if n := analysis.Outlasting(r.Service, r.Today); n > 0 {
+	if n := assessment.Outlasting(r.Service, r.Today); n > 0 {
 		all = append(all, r.shortLease(n))
 	}
 	if h := r.HotKey; h != nil && h.GaveUpRatio > analysis.MaxErrorRatio {
@@ -29,7 +33,7 @@ func (r review) alarms() (all []string) {
 		all = append(all, "This review counts only the harm to orders. A lost lock on an account also lets two different "+
 			"orders change its balance at once, which only a lock on its row or a single UPDATE prevents.")
 	}
-	if r.Today.Safety.Cells[results.ClassCrash].NoReplica {
+	if r.Today.Safety.Cells[safety.ClassCrash].NoReplica {
 		all = append(all, "After a crash of Redis, no order gets a lock until an operator restores a replica.")
 	}
 	if problems := r.Problems(); problems != nil {
@@ -46,11 +50,11 @@ func (r review) shortLease(payments float64) string {
 		amount(payments), setting(r.Today.LeaseNS), r.outlastingPayments())
 	window := fmt.Sprintf("between %s and %s after the first", setting(r.Today.LeaseNS),
 		setting(int64(r.Service.LongestHold())))
-	switch n := risk(&r.Today, analysis.CauseShortLease).Orders(); {
+	switch n := risk(&r.Today, assessment.CauseShortLease).Orders(); {
 	case n > 0:
 		return fmt.Sprintf("%s A request that arrives or is still waiting %s gets the lock, so an estimated %s %s "+
 			"a day are %s.", finding, window, amount(n), r.victims(), r.twice())
-	case r.Today.Safety.Cells[results.ClassSlowHolder].Has(r.Service.Harms()[0]):
+	case r.Today.Safety.Cells[safety.ClassSlowHolder].Has(r.Service.Harms()[0]):
 		return fmt.Sprintf("%s Any request %s would pay again, but none of our retries or duplicates arrives then.",
 			finding, window)
 	}
@@ -87,7 +91,7 @@ func (r review) service() string {
 		}
 	}
 	has := r.assumed("no other safeguard", "guard")
-	if all := additions(r.Today, analysis.Design{}); all != nil {
+	if all := additions(r.Today, assessment.Design{}); all != nil {
 		has = text.List(all, "and")
 	}
 	return text.JoinNonEmpty(" ", fmt.Sprintf("We lock each order with %s %s, and have %s.", lock, lease, has),
@@ -146,15 +150,15 @@ func (r review) answers() []answer {
 }
 
 // classes returns the fault classes that can happen to the service.
-func (r review) classes() []results.FaultClass {
-	return slices.DeleteFunc(text.SafetyClasses([]analysis.Safety{r.Today.Safety}), func(c results.FaultClass) bool {
-		return r.Service.DatabaseOnly && c == results.ClassReplyLost
+func (r review) classes() []safety.FaultClass {
+	return slices.DeleteFunc(safetytext.Classes([]safety.Row{r.Today.Safety}), func(c safety.FaultClass) bool {
+		return r.Service.DatabaseOnly && c == safety.ClassReplyLost
 	})
 }
 
 func (r review) canLose() string {
-	lost := r.Today.Safety.Classes(func(c analysis.SafetyCell) bool { return c.LostLock })
-	if analysis.Outlasting(r.Service, r.Today) > 0 {
+	lost := r.Today.Safety.Classes(func(c safety.Cell) bool { return c.LostLock })
+	if assessment.Outlasting(r.Service, r.Today) > 0 {
 		expiry := fmt.Sprintf("Yes, even without a fault: it expires after %s, before a payment that takes %s is recorded.",
 			setting(r.Today.LeaseNS), r.longestHold())
 		if lost == nil {
@@ -178,7 +182,7 @@ func (r review) canLose() string {
 
 // openFaults names the faults in which it is not known whether today's lock is lost, or returns "".
 func (r review) openFaults() string {
-	open := r.Today.Safety.Classes(func(c analysis.SafetyCell) bool { return c.Inconclusive && !c.LostLock })
+	open := r.Today.Safety.Classes(func(c safety.Cell) bool { return c.Inconclusive && !c.LostLock })
 	if open == nil {
 		return ""
 	}
@@ -186,7 +190,7 @@ func (r review) openFaults() string {
 }
 
 // safest returns the design that has both the safeguards and the lock.
-func (r review) safest() *analysis.Design {
+func (r review) safest() *assessment.Design {
 	if r.Changed != nil {
 		return r.Changed
 	}
@@ -199,7 +203,7 @@ func (r review) whatToChange() string {
 	case r.Service.NoProviderKeys:
 		return "Unless the provider supports idempotency keys, no design pays exactly once. We can pay at most once if " +
 			"we commit a claim on the order before the payment and never let it expire. Every interrupted order is then " +
-			"stuck until somebody asks the provider: an estimated " + amount(analysis.InFlight(r.Service)) + " orders if " +
+			"stuck until somebody asks the provider: an estimated " + amount(assessment.InFlight(r.Service)) + " orders if " +
 			"all instances are killed. A database failover can undo a claim."
 	case r.Fails(best):
 		return "This review supports no change: the one that it tested did not prove safe in every fault."
@@ -215,7 +219,7 @@ func (r review) whatToChange() string {
 	}
 	result := fmt.Sprintf("%s. No order was %[3]s in the %[2]d kinds of fault tested",
 		change, len(r.classes())-len(r.Untestable), r.twice())
-	if forgets := best.Safety.With(results.PaidNotRecorded); forgets != nil {
+	if forgets := best.Safety.With(safety.PaidNotRecorded); forgets != nil {
 		result += ", but " + nouns(forgets, "or") + " can still turn a paid order back to unpaid"
 	}
 	if r.Untestable != nil {
@@ -225,7 +229,7 @@ func (r review) whatToChange() string {
 }
 
 // notTested describes a design that has neither passed nor failed.
-func (r review) notTested(d *analysis.Design) string {
+func (r review) notTested(d *assessment.Design) string {
 	subject := "Our safeguards are"
 	if d == r.Changed {
 		subject = "The change would add " + r.changeTo(d) + ", but it is"
@@ -253,9 +257,9 @@ func (r review) lastRequest() time.Duration {
 func (r review) outlastLock() string {
 	best := r.safest()
 	last, lease := r.lastRequest(), time.Duration(best.LeaseNS)
-	left, orders := risk(best, analysis.CauseKill).Unrecorded.Sum(), "paid orders unrecorded"
+	left, orders := risk(best, assessment.CauseKill).Unrecorded.Sum(), "paid orders unrecorded"
 	if r.Service.DatabaseOnly && (last <= lease || lease == 0 || r.Service.InProcessRetries) {
-		left, orders = analysis.InFlight(r.Service), "orders unfinished"
+		left, orders = assessment.InFlight(r.Service), "orders unfinished"
 	}
 	if left == 0 || !r.Passes(best) {
 		return ""
@@ -307,7 +311,7 @@ func (r review) costOfSafeguards(subject string) string {
 	case r.Changed.Guard == r.Today.Guard:
 		return "An idempotency key is only a header: it takes no extra command, commit or connection."
 	}
-	remedy := r.Remedies[slices.IndexFunc(r.Remedies, func(remedy analysis.Remedy) bool {
+	remedy := r.Remedies[slices.IndexFunc(r.Remedies, func(remedy assessment.Remedy) bool {
 		return strings.HasPrefix(remedy.Path, path)
 	})]
 	work := subject + " takes no extra Redis command or commit"

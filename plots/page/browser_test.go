@@ -11,13 +11,14 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"lockcost/env/envtest"
-	"lockcost/results"
-	"lockcost/results/analysis"
+	"lockcost/results/assessment"
+	"lockcost/results/latency"
+	"lockcost/results/safety"
 )
 
 // openPage opens a review in Chromium. Without Chromium it skips the test, or fails
 // it in CI.
-func openPage(t *testing.T, r *analysis.Review) context.Context {
+func openPage(t *testing.T, r *assessment.Review) context.Context {
 	t.Helper()
 	envtest.Long(t)
 	program, err := exec.LookPath("chromium")
@@ -71,11 +72,11 @@ func TestPage_Browser(t *testing.T) {
 
 // Even with many alarms, all that precedes the appendix is printed on one sheet.
 func TestPage_FirstPageIsOneSheet(t *testing.T) {
-	ctx := openPage(t, changed(t, func(r *analysis.Review) {
+	ctx := openPage(t, changed(t, func(r *assessment.Review) {
 		shortLease(r, 4)
-		r.Service.Keys, r.Service.LostRepliesPerMillion, r.HotKey = 5, 1, &results.HotKey{GaveUpRatio: 0.5}
-		r.Anomalies = []results.Anomaly{{Kind: results.DuplicateCharge, Count: 1, Paths: []string{"setnx"}}}
-		r.Today.Safety.Cells[results.ClassCrash] = analysis.SafetyCell{NoReplica: true}
+		r.Service.Keys, r.Service.LostRepliesPerMillion, r.HotKey = 5, 1, &latency.HotKey{GaveUpRatio: 0.5}
+		r.Anomalies = []latency.Anomaly{{Kind: latency.DuplicateCharge, Count: 1, Paths: []string{"setnx"}}}
+		r.Today.Safety.Cells[safety.ClassCrash] = safety.Cell{NoReplica: true}
 	}))
 	for _, paper := range []string{"A4", "letter"} {
 		// The appendix is reduced to its heading, which only the page break can move to a second sheet.

@@ -6,19 +6,21 @@ import (
 	"strings"
 	"time"
 
+	"lockcost/plots/latencytext"
 	"lockcost/plots/text"
 	"lockcost/results"
-	"lockcost/results/analysis"
+	"lockcost/results/assessment"
+	"lockcost/results/safety"
 	"lockcost/results/units"
 )
 
 // sweep returns the review's sweep, with names for the paths that fit into a table and a figure.
-func (r review) sweep() text.Sweep {
+func (r review) sweep() latencytext.Sweep {
 	names := map[string]string{
 		"setnx": "Plain lock", "setnx-wait": "WAIT", "fencing": "Fencing token", "idempotent": "Unique key",
 		"conditional": "Conditional UPDATE",
 	}
-	return text.Sweep{Record: r.Sweep, Names: names}
+	return latencytext.Sweep{Record: r.Sweep, Names: names}
 }
 
 // capacityAnswers returns the answers that come from the sweep.
@@ -116,15 +118,15 @@ func (r review) capacityNote() string {
 }
 
 // screened returns the faults with which every remedy was tested, as far as they can happen to the service.
-func (r review) screened() []results.FaultClass {
-	return slices.DeleteFunc(slices.Clone(analysis.ScreenedFaults), func(c results.FaultClass) bool {
-		return r.Service.DatabaseOnly && c == results.ClassReplyLost
+func (r review) screened() []safety.FaultClass {
+	return slices.DeleteFunc(slices.Clone(assessment.ScreenedFaults), func(c safety.FaultClass) bool {
+		return r.Service.DatabaseOnly && c == safety.ClassReplyLost
 	})
 }
 
 // prevents says which of the harms that the plain lock has suffered in the trials a path was spared.
 func (r review) prevents(path string) string {
-	i := slices.IndexFunc(r.Remedies, func(remedy analysis.Remedy) bool {
+	i := slices.IndexFunc(r.Remedies, func(remedy assessment.Remedy) bool {
 		return remedy.Path == path || remedy.Path == path+providerKey
 	})
 	switch {
@@ -134,19 +136,19 @@ func (r review) prevents(path string) string {
 		return "(baseline)"
 	}
 	plain, remedy := r.Remedies[0].Safety, r.Remedies[i].Safety
-	open := slices.DeleteFunc(r.screened(), func(c results.FaultClass) bool {
+	open := slices.DeleteFunc(r.screened(), func(c safety.FaultClass) bool {
 		return plain.Cells[c].Tested && (remedy.Cells[c].Tested || remedy.Cells[c].NotApplicable != "")
 	})
 	finding := "nothing"
 	for n, harm := range r.Service.Harms() {
-		spared := slices.DeleteFunc(plain.With(harm), func(c results.FaultClass) bool {
+		spared := slices.DeleteFunc(plain.With(harm), func(c safety.FaultClass) bool {
 			return slices.Contains(open, c) || remedy.Cells[c].Has(harm)
 		})
 		if len(spared) == 0 {
 			continue
 		}
 		finding = "a second record"
-		if harm == results.ChargedTwice {
+		if harm == safety.ChargedTwice {
 			finding = "a second charge"
 		}
 		if remedy.With(harm) != nil {

@@ -7,39 +7,39 @@ import (
 	"time"
 
 	"lockcost/plots/text"
-	"lockcost/results/analysis"
+	"lockcost/results/assessment"
 )
 
 // causes names each cause as a row of a table, and as a noun.
-var causes = map[analysis.Cause]struct{ row, noun, plural string }{
-	analysis.CauseKill: {"A deploy or a fault kills all instances", "killing all instances", "killed instances"},
-	analysis.CauseReset: {
+var causes = map[assessment.Cause]struct{ row, noun, plural string }{
+	assessment.CauseKill: {"A deploy or a fault kills all instances", "killing all instances", "killed instances"},
+	assessment.CauseReset: {
 		"All connections to the provider are lost", "losing all connections to the provider", "lost connections",
 	},
-	analysis.CausePlannedFailover: {"Redis has a planned failover", "a planned failover of Redis", "planned failovers"},
-	analysis.CauseCrash:           {"Redis crashes", "a crash of Redis", "crashes of Redis"},
-	analysis.CauseShortLease:      {"", "", "payments that outlast the TTL"},
-	analysis.CauseReplyLost:       {"", "", "lost replies"},
+	assessment.CausePlannedFailover: {"Redis has a planned failover", "a planned failover of Redis", "planned failovers"},
+	assessment.CauseCrash:           {"Redis crashes", "a crash of Redis", "crashes of Redis"},
+	assessment.CauseShortLease:      {"", "", "payments that outlast the TTL"},
+	assessment.CauseReplyLost:       {"", "", "lost replies"},
 }
 
-func (r review) causeName(cause analysis.Cause) string {
+func (r review) causeName(cause assessment.Cause) string {
 	s := r.Service
 	switch {
-	case cause == analysis.CauseCrash:
+	case cause == assessment.CauseCrash:
 		return fmt.Sprintf("%s with its replica %s behind", causes[cause].row,
 			r.assumed(setting(s.ReplicationLagNS), "replication-lag"))
-	case cause == analysis.CauseShortLease:
+	case cause == assessment.CauseShortLease:
 		return "Payments of up to " + r.longestHold() + " outlast the TTL"
-	case cause == analysis.CauseReplyLost && s.LostRepliesPerMillion == 0:
+	case cause == assessment.CauseReplyLost && s.LostRepliesPerMillion == 0:
 		return "If one provider reply in a million is lost"
-	case cause == analysis.CauseReplyLost:
+	case cause == assessment.CauseReplyLost:
 		return fmt.Sprintf("The provider's reply is lost for %g in a million payments", s.LostRepliesPerMillion)
 	}
 	return causes[cause].row
 }
 
 // harm formats the numbers of orders that a cause harms.
-func (r review) harm(risk analysis.Risk) string {
+func (r review) harm(risk assessment.Risk) string {
 	if risk.Unknown {
 		return "inconclusive"
 	}
@@ -47,7 +47,7 @@ func (r review) harm(risk analysis.Risk) string {
 }
 
 // orders is like harm for a known risk, but adds the word "orders" to each number, for use in a sentence.
-func (r review) orders(risk analysis.Risk) string {
+func (r review) orders(risk assessment.Risk) string {
 	return r.counts(risk.Twice.Sum(), risk.Unrecorded.Sum(), " orders")
 }
 
@@ -94,11 +94,11 @@ func (r review) formulas() text.Section {
 }
 
 // sum formats terms as: 999 × 40 ms + 1 × 9 s = 49 charged twice.
-func sum(terms analysis.Terms, harm string) string {
+func sum(terms assessment.Terms, harm string) string {
 	var parts []string
 	for _, term := range terms {
 		window := rounded(term.WindowNS)
-		if time.Duration(term.WindowNS) == analysis.Day {
+		if time.Duration(term.WindowNS) == assessment.Day {
 			window = "1 day"
 		}
 		parts = append(parts, significant(term.RatePerS, 3)+" × "+window)
@@ -110,20 +110,20 @@ func sum(terms analysis.Terms, harm string) string {
 }
 
 // reason explains how a cause harms orders, and what determines the time window in its formula.
-func (r review) reason(risk analysis.Risk) string {
+func (r review) reason(risk assessment.Risk) string {
 	t := r.Times
-	if risk.Cause == analysis.CausePlannedFailover && t.PlannedFailovers == 0 ||
-		risk.Cause == analysis.CauseCrash && t.Crashes == 0 {
+	if risk.Cause == assessment.CausePlannedFailover && t.PlannedFailovers == 0 ||
+		risk.Cause == assessment.CauseCrash && t.Crashes == 0 {
 		return "The window depends on how long the failover takes, and the trials that time it were inconclusive."
 	}
 	switch risk.Cause {
-	case analysis.CauseKill:
+	case assessment.CauseKill:
 		return "Every payment in progress goes through, but is not recorded. Its lock remains until the TTL ends, and " +
 			"only a retry after that can finish the order or pay again. Killing one instance of ten does a tenth of this harm."
-	case analysis.CauseReset:
+	case assessment.CauseReset:
 		return "Every payment in progress goes through, but seems to have failed, and the next retry repeats it. " +
 			"A database that is unreachable when the payments end has the same effect."
-	case analysis.CausePlannedFailover:
+	case assessment.CausePlannedFailover:
 		if t.OldPrimaryNS == 0 {
 			return "In the trials, the old primary granted no lock after the promotion."
 		}
@@ -134,7 +134,7 @@ func (r review) reason(risk analysis.Risk) string {
 		return fmt.Sprintf("The old primary kept granting locks after the promotion, to %s worth of our traffic, so no "+
 			"window is longer than that. An order's window runs until the last request that arrives during its payment%s.",
 			rounded(t.OldPrimaryNS), least)
-	case analysis.CauseCrash:
+	case assessment.CauseCrash:
 		if t.CrashOutageOpen {
 			return "Locks that have not reached the replica are lost, unless the client waits for replication. In the " +
 				"trials, no lock " +
@@ -143,7 +143,7 @@ func (r review) reason(risk analysis.Risk) string {
 		return fmt.Sprintf("Locks that have not reached the replica are lost, unless the client waits for replication. "+
 			"That matters only if an order is requested again after the outage of %s, while its payment is still in progress.",
 			rounded(t.CrashOutageNS))
-	case analysis.CauseShortLease:
+	case assessment.CauseShortLease:
 		return "If a lock is not renewed, it expires during a slow payment, and a request that arrives then pays again."
 	}
 	return "The payment goes through, but seems to have failed, and the next retry repeats it. This is rarer if the " +
@@ -207,8 +207,8 @@ func (r review) remainder() text.Section {
 	}
 	s.Notes = []string{fmt.Sprintf("With these safeguards, the lock is no longer needed for safety. "+
 		"About %s requests a second arrive while their order is being paid, and the lock still keeps those %s.",
-		amount(analysis.Overlapping(r.Service)), target)}
-	if risk(r.Unlocked, analysis.CauseKill).Orders() > 0 {
+		amount(assessment.Overlapping(r.Service)), target)}
+	if risk(r.Unlocked, assessment.CauseKill).Orders() > 0 {
 		s.Notes = append(s.Notes,
 			"Without the lock, an order stays unrecorded only if its retries end before its payment does.")
 	}
@@ -217,7 +217,9 @@ func (r review) remainder() text.Section {
 
 // header returns the header of a table with a column for each design.
 func (r review) header(first string) []string {
-	names := map[*analysis.Design]string{&r.Today: "today", r.Changed: "after the change", r.Unlocked: "without the lock"}
+	names := map[*assessment.Design]string{
+		&r.Today: "today", r.Changed: "after the change", r.Unlocked: "without the lock",
+	}
 	row := []string{first}
 	for _, d := range r.Designs() {
 		row = append(row, names[d])

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"lockcost/plots/text"
-	"lockcost/results/analysis"
+	"lockcost/results/assessment"
 )
 
 // barChart shows today's harm by cause. The template draws it, so that it fits any width.
@@ -64,11 +64,11 @@ func (r review) chartTable() text.Section {
 }
 
 // risk returns the risk of a cause, which is zero if the cause does not apply to the service.
-func risk(d *analysis.Design, cause analysis.Cause) analysis.Risk {
+func risk(d *assessment.Design, cause assessment.Cause) assessment.Risk {
 	for _, r := range d.Risks {
 		if r.Cause == cause {
 			return r
 		}
 	}
-	return analysis.Risk{}
+	return assessment.Risk{}
 }

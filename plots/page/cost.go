@@ -6,16 +6,19 @@ import (
 	"strings"
 	"time"
 
+	"lockcost/plots/latencytext"
 	"lockcost/plots/text"
 	"lockcost/results"
-	"lockcost/results/analysis"
+	"lockcost/results/assessment"
+	"lockcost/results/latency"
+	"lockcost/results/safety"
 	"lockcost/results/units"
 )
 
 // providerKey ends the name of a path that sends the payment provider an idempotency key.
 const providerKey = ":provider-key=yes"
 
-// remedies maps the paths of analysis.Review.Remedies to their names on the page. The map's keys omit the option
+// remedies maps the paths of assessment.Review.Remedies to their names on the page. The map's keys omit the option
 // provider-key.
 var remedies = map[string]string{
 	"setnx-wait":        "WAIT for a replica",
@@ -69,20 +72,20 @@ func (r review) cost() text.Section {
 }
 
 // verdict says whether a remedy stops the harm in the faults that it was tested with.
-func (r review) verdict(remedy analysis.Remedy) string {
+func (r review) verdict(remedy assessment.Remedy) string {
 	switch classes := remedy.Safety.With(r.Service.Harms()[0]); {
 	case classes != nil:
 		return "yes, after " + nouns(classes, "or")
 	case remedy.Safety.Trials == 0,
-		remedy.Safety.Classes(func(c analysis.SafetyCell) bool { return c.Inconclusive }) != nil:
+		remedy.Safety.Classes(func(c safety.Cell) bool { return c.Inconclusive }) != nil:
 		return "inconclusive"
 	}
 	return "no"
 }
 
 // extraWork returns the Redis commands and the commits that a remedy adds each second.
-func (r review) extraWork(remedy analysis.Remedy) (commands, commits float64) {
-	extra := func(count func(results.Work) *float64) (perOrder float64) {
+func (r review) extraWork(remedy assessment.Remedy) (commands, commits float64) {
+	extra := func(count func(latency.Work) *float64) (perOrder float64) {
 		if n := count(remedy.Work); n != nil {
 			perOrder = math.Round(*n)
 		}
@@ -92,14 +95,14 @@ func (r review) extraWork(remedy analysis.Remedy) (commands, commits float64) {
 		return perOrder * r.Service.RatePerS
 	}
 	// WAIT is sent together with SET, so RedisRoundTrips does not count it. ReplicaRoundTrips does.
-	commands = extra(func(w results.Work) *float64 { return w.RedisRoundTrips }) +
-		extra(func(w results.Work) *float64 { return w.ReplicaRoundTrips })
-	return commands, extra(func(w results.Work) *float64 { return w.Commits })
+	commands = extra(func(w latency.Work) *float64 { return w.RedisRoundTrips }) +
+		extra(func(w latency.Work) *float64 { return w.ReplicaRoundTrips })
+	return commands, extra(func(w latency.Work) *float64 { return w.Commits })
 }
 
 // connections formats how many more connections a remedy keeps busy. By Little's law, that is the rate of orders
 // times the added time.
-func (r review) connections(remedy analysis.Remedy) string {
+func (r review) connections(remedy assessment.Remedy) string {
 	cost := remedy.Cost[results.P50]
 	switch {
 	case !r.conclusive(remedy):
@@ -110,17 +113,17 @@ func (r review) connections(remedy analysis.Remedy) string {
 	return signed(r.Service.RatePerS * time.Duration(cost.DiffNS).Seconds())
 }
 
-func (r review) conclusive(remedy analysis.Remedy) bool {
+func (r review) conclusive(remedy assessment.Remedy) bool {
 	return remedy.Problem == "" && r.Remedies[0].Problem == "" && remedy.Cost[results.P50].Interval != nil
 }
 
 // difference formats what a remedy adds to a percentile.
-func (r review) difference(remedy analysis.Remedy, at results.Percentile) string {
+func (r review) difference(remedy assessment.Remedy, at results.Percentile) string {
 	cost := remedy.Cost[at]
 	if !r.conclusive(remedy) || cost.Interval == nil {
 		return "inconclusive"
 	}
-	return text.Cost(cost)
+	return latencytext.Cost(cost)
 }
 
 func signed(n float64) string {

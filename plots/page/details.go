@@ -5,9 +5,11 @@ import (
 	"slices"
 	"strings"
 
+	"lockcost/plots/safetytext"
 	"lockcost/plots/text"
 	"lockcost/results"
-	"lockcost/results/analysis"
+	"lockcost/results/assessment"
+	"lockcost/results/safety"
 	"lockcost/results/units"
 )
 
@@ -56,19 +58,19 @@ const noHarm = "no harm"
 
 // cell returns the text for a cell of the safety matrix. For a service that only writes to the database, it leaves
 // out harms at the payment provider.
-func (r review) cell(c analysis.SafetyCell) string {
+func (r review) cell(c safety.Cell) string {
 	if r.Service.DatabaseOnly {
-		c.Harms = slices.DeleteFunc(slices.Clone(c.Harms), func(e results.Event) bool { return e == results.ChargedTwice })
+		c.Harms = slices.DeleteFunc(slices.Clone(c.Harms), func(e safety.Event) bool { return e == safety.ChargedTwice })
 		if len(c.Harms) == 0 {
 			c.Harms = nil
-		} else if c.Harms[0] == results.PaidNotRecorded {
+		} else if c.Harms[0] == safety.PaidNotRecorded {
 			return "commit lost"
 		}
 	}
 	if c.Twice() {
-		return text.Bold(text.SafetyCell(c))
+		return text.Bold(safetytext.Cell(c))
 	}
-	return strings.Replace(text.SafetyCell(c), "no grants", "no harm, but no locks during the fault", 1)
+	return strings.Replace(safetytext.Cell(c), "no grants", "no harm, but no locks during the fault", 1)
 }
 
 func (r review) matrix() text.Section {
@@ -86,7 +88,7 @@ func (r review) matrix() text.Section {
 		for _, d := range r.Designs() {
 			row = append(row, r.outcome(d, class))
 			if u := d.Safety.Cells[class].Unattributed; u != nil {
-				s.Notes = append(s.Notes, fmt.Sprintf("%s (%s): %s", row[0], s.Rows[0][len(row)-1], text.Unattributed(*u)))
+				s.Notes = append(s.Notes, fmt.Sprintf("%s (%s): %s", row[0], s.Rows[0][len(row)-1], safetytext.Unattributed(*u)))
 			}
 		}
 		s.Rows = append(s.Rows, row)
@@ -96,19 +98,19 @@ func (r review) matrix() text.Section {
 
 // outcome returns a cell of the matrix. The trials retry until an order is finished, but the service
 // may give up sooner, so the cell is adjusted for that.
-func (r review) outcome(d *analysis.Design, class results.FaultClass) string {
+func (r review) outcome(d *assessment.Design, class safety.FaultClass) string {
 	cell := r.cell(d.Safety.Cells[class])
-	var interrupted analysis.Risk
+	var interrupted assessment.Risk
 	switch class {
-	case results.ClassHolderDies:
-		interrupted = risk(d, analysis.CauseKill)
-	case results.ClassReplyLost:
-		interrupted = risk(d, analysis.CauseReplyLost)
+	case safety.ClassHolderDies:
+		interrupted = risk(d, assessment.CauseKill)
+	case safety.ClassReplyLost:
+		interrupted = risk(d, assessment.CauseReplyLost)
 	}
 	switch {
 	case slices.Contains(r.Untestable, class):
 		return "cannot be tested with " + r.Environment.Ledger()
-	case r.Service.DatabaseOnly && class == results.ClassHolderDies && cell == noHarm && d.Locks &&
+	case r.Service.DatabaseOnly && class == safety.ClassHolderDies && cell == noHarm && d.Locks &&
 		int64(r.lastRequest()) <= d.LeaseNS:
 		return "unfinished, since our retries end before the TTL"
 	case interrupted.Unrecorded.Sum() == 0 || interrupted.Twice.Sum() > 0:

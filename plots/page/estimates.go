@@ -6,14 +6,14 @@ import (
 	"strings"
 
 	"lockcost/plots/text"
-	"lockcost/results"
-	"lockcost/results/analysis"
+	"lockcost/results/assessment"
+	"lockcost/results/safety"
 )
 
 // worst names the causes that harm the most orders. Its numbers come from formulas, and are quoted without the rest
 // of the page, so it calls them estimates and names the inputs that decide them.
 func (r review) worst() string {
-	short, lost := risk(&r.Today, analysis.CauseShortLease), risk(&r.Today, analysis.CauseReplyLost)
+	short, lost := risk(&r.Today, assessment.CauseShortLease), risk(&r.Today, assessment.CauseReplyLost)
 	switch {
 	case short.Orders() > 0 && lost.PerYear > 0 && lost.Orders() > short.Orders():
 		return fmt.Sprintf("Lost replies of the provider do the most harm: every day, they leave an estimated %s, "+
@@ -23,7 +23,7 @@ func (r review) worst() string {
 			r.orders(short), r.outlastingPayments())
 	}
 	var events, inputs []string
-	for _, risk := range analysis.Worst(r.Today.Risks) {
+	for _, risk := range assessment.Worst(r.Today.Risks) {
 		events = append(events, causes[risk.Cause].noun+" (an estimated "+r.orders(risk)+")")
 		for _, input := range r.decisiveInputs(risk) {
 			if !slices.Contains(inputs, input) {
@@ -34,7 +34,7 @@ func (r review) worst() string {
 	subject := "The worst single events are "
 	switch len(events) {
 	case 0:
-		if slices.ContainsFunc(r.Today.Risks, func(risk analysis.Risk) bool { return risk.Unknown }) {
+		if slices.ContainsFunc(r.Today.Risks, func(risk assessment.Risk) bool { return risk.Unknown }) {
 			return "That is unknown."
 		}
 		return "By our estimate, none of the events below harms an order with our traffic."
@@ -60,21 +60,21 @@ func (r review) unknownRisks() string {
 
 // decisiveInputs returns, as clauses, the inputs without which an event would do less than half of its harm. If there
 // are none, the harm comes from the ordinary payments.
-func (r review) decisiveInputs(event analysis.Risk) (clauses []string) {
+func (r review) decisiveInputs(event assessment.Risk) (clauses []string) {
 	s := r.Service
 	lag := "the replica is " + r.assumed(setting(s.ReplicationLagNS), "replication-lag") + " behind"
 	duplicates := r.assumed(share(s.DuplicateRatio), "duplicates") + " of the orders are requested twice"
 	for _, input := range []struct {
 		clause string
-		remove func(*results.Service)
+		remove func(*safety.Application)
 	}{
-		{lag, func(s *results.Service) { s.ReplicationLagNS = 0 }},
-		{r.slowPayments(), func(s *results.Service) { s.SlowRatio = 0 }},
-		{duplicates, func(s *results.Service) { s.DuplicateRatio = 0 }},
+		{lag, func(s *safety.Application) { s.ReplicationLagNS = 0 }},
+		{r.slowPayments(), func(s *safety.Application) { s.SlowRatio = 0 }},
+		{duplicates, func(s *safety.Application) { s.DuplicateRatio = 0 }},
 	} {
 		without, design := s, r.Today
 		input.remove(&without)
-		design.Risks = analysis.RisksOf(without, design, r.Times)
+		design.Risks = assessment.RisksOf(without, design, r.Times)
 		if 2*risk(&design, event.Cause).Orders() < event.Orders() {
 			clauses = append(clauses, input.clause)
 		}
@@ -97,7 +97,7 @@ func (r review) slowPayments() string {
 func (r review) outlastingPayments() string {
 	ordinary := r.Service
 	ordinary.SlowRatio = 0
-	if analysis.Outlasting(ordinary, r.Today) > 0 {
+	if assessment.Outlasting(ordinary, r.Today) > 0 {
 		return r.ordinaryPayments()
 	}
 	return r.slowPayments()
@@ -115,7 +115,7 @@ func (r review) longestHold() string {
 // returns "" if the user has given no frequency, or if there is no harm.
 func (r review) yearly() string {
 	var twice, unrecorded float64
-	var top analysis.Risk
+	var top assessment.Risk
 	var frequencies []string
 	given, partial := false, false
 	for _, risk := range r.Today.Risks {
@@ -126,7 +126,7 @@ func (r review) yearly() string {
 		if risk.Orders() > 0 {
 			frequencies = append(frequencies, r.frequency(risk))
 		}
-		given = given || risk.Cause != analysis.CauseShortLease
+		given = given || risk.Cause != assessment.CauseShortLease
 		twice, unrecorded = twice+risk.PerYear*risk.Twice.Sum(), unrecorded+risk.PerYear*risk.Unrecorded.Sum()
 		if risk.PerYear*risk.Orders() > top.PerYear*top.Orders() {
 			top = risk
@@ -149,10 +149,10 @@ func (r review) yearly() string {
 }
 
 // frequency says how often the user expects a cause: "planned failovers 4 times a year".
-func (r review) frequency(risk analysis.Risk) string {
+func (r review) frequency(risk assessment.Risk) string {
 	name := causes[risk.Cause].plural
 	switch {
-	case risk.Cause == analysis.CauseReplyLost:
+	case risk.Cause == assessment.CauseReplyLost:
 		return fmt.Sprintf("%s for %g in a million payments", name, r.Service.LostRepliesPerMillion)
 	case risk.Cause.Continuous():
 		return name + " every day"

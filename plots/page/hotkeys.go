@@ -29,9 +29,9 @@ func (r review) hotKeys() text.Section {
 	}
 	if s.AcquireTimeoutNS > 0 {
 		section.Rows = append(section.Rows,
-			[]string{"Wait for the lock, P50", latency(h.Wait[results.P50])},
-			[]string{"Wait for the lock, P99", latency(h.Wait[results.P99])},
-			[]string{"The same in an ideal first-in, first-out queue", latency(h.Ideal[results.P99])})
+			[]string{"Wait for the lock, P50", quoteLatency(h.Wait[results.P50])},
+			[]string{"Wait for the lock, P99", quoteLatency(h.Wait[results.P99])},
+			[]string{"The same in an ideal first-in, first-out queue", quoteLatency(h.Ideal[results.P99])})
 	}
 	if h.Disturbed && s.AcquireTimeoutNS > 0 {
 		section.Notes = append(section.Notes, "The measuring machine stayed disturbed, so the P99 may be the machine's.")

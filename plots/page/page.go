@@ -16,10 +16,12 @@ import (
 	"strings"
 
 	"lockcost/plots"
+	"lockcost/plots/latencytext"
+	"lockcost/plots/safetytext"
 	"lockcost/plots/text"
-	"lockcost/results"
-	"lockcost/results/analysis"
+	"lockcost/results/assessment"
 	"lockcost/results/disk"
+	"lockcost/results/latency"
 )
 
 // The files that Save writes.
@@ -37,7 +39,7 @@ const (
 )
 
 // review adds the texts of the page to a finished review.
-type review struct{ *analysis.Review }
+type review struct{ *assessment.Review }
 
 // section is a text.Section with the name of its style in page.css.
 type section struct {
@@ -54,7 +56,7 @@ func (r review) appendix() []section {
 		{Section: r.incident(), Style: "timeline"}, {Section: r.hotKeys()},
 	}
 	if r.Drill != nil {
-		drill := text.DrillSections(r.Drill)
+		drill := safetytext.DrillSections(r.Drill)
 		drill[0].Title = "A failover drill on our own Redis, " + r.Drill.StartedAt.Format("2006-01-02")
 		all = append(all, section{Section: drill[0]}, section{Section: drill[1], Style: "wide"})
 	}
@@ -80,7 +82,7 @@ func (r review) secondPage() []text.Section {
 }
 
 // WriteText writes the answers of a review for a terminal.
-func WriteText(w io.Writer, record *analysis.Review) error {
+func WriteText(w io.Writer, record *assessment.Review) error {
 	if record.Interrupted {
 		_, err := fmt.Fprintln(w, "The review is unfinished. What it has measured is in its subdirectories.")
 		return err
@@ -91,7 +93,7 @@ func WriteText(w io.Writer, record *analysis.Review) error {
 }
 
 // Save writes the page of a finished review into dir, as HTMLFile, MarkdownFile and FigureFile.
-func Save(record *analysis.Review, dir string) error {
+func Save(record *assessment.Review, dir string) error {
 	r := review{record}
 	figure, err := plots.RateSVG(r.sweep())
 	if err != nil {
@@ -166,11 +168,11 @@ func marked(cell string) template.HTML {
 // shade returns the class in page.css for a cell of the capacity, the matrix or the timeline.
 func shade(cell string) string {
 	switch {
-	case strings.HasPrefix(cell, "**"), strings.HasSuffix(cell, string(results.SLOMissed)), cell == text.Overloaded:
+	case strings.HasPrefix(cell, "**"), strings.HasSuffix(cell, string(latency.SLOMissed)), cell == latencytext.Overloaded:
 		return "bad"
 	case cell == "":
 		return "empty"
-	case cell == noHarm, strings.HasSuffix(cell, " "+string(results.SLOMet)):
+	case cell == noHarm, strings.HasSuffix(cell, " "+string(latency.SLOMet)):
 		return "good"
 	}
 	return "other"

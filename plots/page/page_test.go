@@ -8,16 +8,17 @@ import (
 	"testing"
 	"time"
 
-	"lockcost/results"
-	"lockcost/results/analysis"
+	"lockcost/results/assessment"
+	"lockcost/results/latency"
 	"lockcost/results/resultstest"
+	"lockcost/results/safety"
 )
 
 const referenceDir = "../../results/reference/review"
 
-func reference(t *testing.T) *analysis.Review {
+func reference(t *testing.T) *assessment.Review {
 	t.Helper()
-	return resultstest.Reference[analysis.Review](t, "review/review.json")
+	return resultstest.Reference[assessment.Review](t, "review/review.json")
 }
 
 func read(t *testing.T, dir, name string) string {
@@ -29,7 +30,7 @@ func read(t *testing.T, dir, name string) string {
 	return string(content)
 }
 
-func markdownOf(t *testing.T, r *analysis.Review) string {
+func markdownOf(t *testing.T, r *assessment.Review) string {
 	t.Helper()
 	dir := t.TempDir()
 	if err := Save(r, dir); err != nil {
@@ -58,72 +59,72 @@ func TestSave_Reference(t *testing.T) {
 }
 
 // shortLease gives the service a lock of 10 s that is not renewed, and slow payments of 13 s.
-func shortLease(r *analysis.Review, retries int) {
+func shortLease(r *assessment.Review, retries int) {
 	r.Today.Renews, r.Today.LeaseNS = false, int64(10*time.Second)
 	r.Service.SlowHoldNS, r.Service.Retries, r.Service.AcquireTimeoutNS = int64(13*time.Second), retries, 0
 }
 
 // changed returns the reference after a change, with the risks that follow from it.
-func changed(t *testing.T, change func(*analysis.Review)) *analysis.Review {
+func changed(t *testing.T, change func(*assessment.Review)) *assessment.Review {
 	t.Helper()
 	r := reference(t)
 	change(r)
 	for _, d := range r.Designs() {
-		d.Risks = analysis.RisksOf(r.Service, *d, r.Times)
+		d.Risks = assessment.RisksOf(r.Service, *d, r.Times)
 	}
 	return r
 }
 
 func TestSave_Answers(t *testing.T) {
-	inconclusive := func(r *analysis.Review) {
-		r.Changed.Safety.Cells[results.ClassIsolation] = analysis.SafetyCell{Inconclusive: true}
+	inconclusive := func(r *assessment.Review) {
+		r.Changed.Safety.Cells[safety.ClassIsolation] = safety.Cell{Inconclusive: true}
 	}
 	for name, c := range map[string]struct {
-		change func(*analysis.Review)
+		change func(*assessment.Review)
 		want   []string
 	}{
-		"reference": {func(*analysis.Review) {}, []string{
+		"reference": {func(*assessment.Review) {}, []string{
 			"(an estimated 52 orders charged twice). This assumes that a payment takes 40 ms.",
 			"With killed instances once a year and planned failovers 4 times a year, we estimate a yearly total",
 			"expires during a slow payment only if",
 		}},
-		"slow payments decide": {func(r *analysis.Review) { r.Service.SlowRatio = 0.05 }, []string{
+		"slow payments decide": {func(r *assessment.Review) { r.Service.SlowRatio = 0.05 }, []string{
 			"This assumes that 5 %† of the payments take 10 s†.",
 		}},
-		"duplicates decide": {func(r *analysis.Review) { r.Service.DatabaseOnly, r.Service.SlowRatio = true, 0 }, []string{
+		"duplicates decide": {func(r *assessment.Review) { r.Service.DatabaseOnly, r.Service.SlowRatio = true, 0 }, []string{
 			"This assumes that 2 % of the orders are requested twice.",
 		}},
-		"slow payments outlast the lock": {func(r *analysis.Review) { shortLease(r, 3) }, []string{
+		"slow payments outlast the lock": {func(r *assessment.Review) { shortLease(r, 3) }, []string{
 			"an estimated 86,000 payments a day outlast the lock's TTL of 10 s, if 0.1 %† of the payments take 13 s†.",
 			"Yes, even without a fault: it expires after 10 s, before a payment that takes 13 s† is recorded. We can also",
 		}},
-		"all payments outlast the lock": {func(r *analysis.Review) {
+		"all payments outlast the lock": {func(r *assessment.Review) {
 			shortLease(r, 4)
 			r.Service.HoldNS = int64(11 * time.Second)
 		}, []string{"TTL of 10 s, if a payment takes 11 s."}},
-		"no payment outlasts the lock": {func(r *analysis.Review) { r.Today.Renews = false }, []string{
+		"no payment outlasts the lock": {func(r *assessment.Review) { r.Today.Renews = false }, []string{
 			"expires during any payment that takes longer than 30 s; we expect at most 10 s†.",
 		}},
-		"what the remedies prevent": {func(*analysis.Review) {}, []string{
+		"what the remedies prevent": {func(*assessment.Review) {}, []string{
 			"| WAIT | a second charge in a crash with replication lag, but not in an eviction",
 			"| Fencing token | a second record, but not a second charge |",
 		}},
-		"inconclusive remedy": {func(r *analysis.Review) {
-			r.Remedies[1].Safety.Cells[results.ClassCrash] = analysis.SafetyCell{Inconclusive: true}
+		"inconclusive remedy": {func(r *assessment.Review) {
+			r.Remedies[1].Safety.Cells[safety.ClassCrash] = safety.Cell{Inconclusive: true}
 		}, []string{"| WAIT | inconclusive for a crash", "Part of this review is inconclusive"}},
-		"inconclusive today": {func(r *analysis.Review) {
-			r.Today.Safety.Cells[results.ClassEviction], r.Times.PlannedFailovers = analysis.SafetyCell{Inconclusive: true}, 0
+		"inconclusive today": {func(r *assessment.Review) {
+			r.Today.Safety.Cells[safety.ClassEviction], r.Times.PlannedFailovers = safety.Cell{Inconclusive: true}, 0
 		}, []string{"The trials of an eviction were inconclusive.", "inconclusive for planned failovers"}},
 		"no conclusive trial": {inconclusive, []string{
 			"The change would add a conditional UPDATE",
 			"not tested: the trials of a network partition were inconclusive.",
 		}},
-		"harm in an inconclusive trial": {func(r *analysis.Review) {
-			r.Changed.Safety.Unattributed = []results.Event{results.ChargedTwice}
+		"harm in an inconclusive trial": {func(r *assessment.Review) {
+			r.Changed.Safety.Unattributed = []safety.Event{safety.ChargedTwice}
 		}, []string{"not tested: an order was charged twice in a trial that was inconclusive."}},
-		"harm beside an inconclusive trial": {func(r *analysis.Review) {
+		"harm beside an inconclusive trial": {func(r *assessment.Review) {
 			inconclusive(r)
-			r.Changed.Safety.Cells[results.ClassEviction] = r.Today.Safety.Cells[results.ClassEviction]
+			r.Changed.Safety.Cells[safety.ClassEviction] = r.Today.Safety.Cells[safety.ClassEviction]
 		}, []string{"supports no change"}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -141,45 +142,49 @@ func TestSave_Answers(t *testing.T) {
 }
 
 func TestSave_OtherOutcomes(t *testing.T) {
-	for want, change := range map[string]func(*analysis.Review){
-		"Any request between 10 s and 13 s":                   func(r *analysis.Review) { shortLease(r, 3) },
-		"they leave an estimated 86,000 orders charged twice": func(r *analysis.Review) { shortLease(r, 4) },
+	for want, change := range map[string]func(*assessment.Review){
+		"Any request between 10 s and 13 s":                   func(r *assessment.Review) { shortLease(r, 3) },
+		"they leave an estimated 86,000 orders charged twice": func(r *assessment.Review) { shortLease(r, 4) },
 
-		"| no harm | no harm |\n| The reply":     func(r *analysis.Review) { r.Service.Retries = 20 },
-		"not recorded if our retries end":        func(*analysis.Review) {},
-		"Also retry unfinished orders":           func(r *analysis.Review) { r.Service.Retries = 0 },
-		"mostly from lost replies, not counting": func(r *analysis.Review) { r.Service.LostRepliesPerMillion = 0.5 },
-		"in place of a fencing token":            func(r *analysis.Review) { r.Today.Guard = "token" },
-		"but not the balance of an account":      func(r *analysis.Review) { r.Service.Keys = 5 },
-		"counts only the harm to orders":         func(r *analysis.Review) { r.Service.Keys = 5 },
-		"Our retries die with their instance":    func(r *analysis.Review) { r.Service.InProcessRetries = true },
-		"With planned failovers 4 times a year,": func(r *analysis.Review) { r.Service.KillsPerYear = 0 },
-		"Lost replies of the provider do the most harm": func(r *analysis.Review) {
+		"| no harm | no harm |\n| The reply":     func(r *assessment.Review) { r.Service.Retries = 20 },
+		"not recorded if our retries end":        func(*assessment.Review) {},
+		"Also retry unfinished orders":           func(r *assessment.Review) { r.Service.Retries = 0 },
+		"mostly from lost replies, not counting": func(r *assessment.Review) { r.Service.LostRepliesPerMillion = 0.5 },
+		"in place of a fencing token":            func(r *assessment.Review) { r.Today.Guard = "token" },
+		"but not the balance of an account":      func(r *assessment.Review) { r.Service.Keys = 5 },
+		"counts only the harm to orders":         func(r *assessment.Review) { r.Service.Keys = 5 },
+		"Our retries die with their instance":    func(r *assessment.Review) { r.Service.InProcessRetries = true },
+		"With planned failovers 4 times a year,": func(r *assessment.Review) { r.Service.KillsPerYear = 0 },
+		"Lost replies of the provider do the most harm": func(r *assessment.Review) {
 			shortLease(r, 4)
 			r.Service.LostRepliesPerMillion = 2000
 		},
-		"or commit; its latency is inconclusive": func(r *analysis.Review) {
+		"or commit; its latency is inconclusive": func(r *assessment.Review) {
 			for i := range r.Remedies {
 				r.Remedies[i].Cost = nil
 			}
 		},
-		"the safeguards are not tested": func(r *analysis.Review) { r.Unlocked.Safety.Trials = 0 },
-		"supports no change":            func(r *analysis.Review) { r.Changed.Safety.Incomplete = 1 },
-		"No safeguard is missing":       func(r *analysis.Review) { r.Today, r.Changed = *r.Changed, nil },
-		"No order was recorded twice":   func(r *analysis.Review) { r.Service.DatabaseOnly = true },
-		"stuck until somebody asks the provider: an estimated 52": func(r *analysis.Review) {
+		"the safeguards are not tested": func(r *assessment.Review) { r.Unlocked.Safety.Trials = 0 },
+		"supports no change":            func(r *assessment.Review) { r.Changed.Safety.Incomplete = 1 },
+		"No safeguard is missing":       func(r *assessment.Review) { r.Today, r.Changed = *r.Changed, nil },
+		"No order was recorded twice":   func(r *assessment.Review) { r.Service.DatabaseOnly = true },
+		"stuck until somebody asks the provider: an estimated 52": func(r *assessment.Review) {
 			r.Service.NoProviderKeys, r.Changed, r.Unlocked = true, nil, nil
 		},
-		"failover, which can lose records, could not be tested": func(r *analysis.Review) {
-			r.Untestable = []results.FaultClass{results.ClassLedgerFailover}
+		"failover, which can lose records, could not be tested": func(r *assessment.Review) {
+			r.Untestable = []safety.FaultClass{safety.ClassLedgerFailover}
 		},
-		"Without any fault: WRONG DATA": func(r *analysis.Review) {
-			r.Anomalies = []results.Anomaly{{Kind: results.DuplicateCharge, Count: 1, Paths: []string{"setnx"}}}
+		"Without any fault: WRONG DATA": func(r *assessment.Review) {
+			r.Anomalies = []latency.Anomaly{{Kind: latency.DuplicateCharge, Count: 1, Paths: []string{"setnx"}}}
 		},
-		"## A failover drill on our own Redis":             func(r *analysis.Review) { r.Drill = &results.Drill{} },
-		"| Redis has a planned failover | inconclusive |":  func(r *analysis.Review) { r.Times.PlannedFailovers = 0 },
-		"inconclusive: the measuring machine was too busy": func(r *analysis.Review) { r.Remedies[0].Problem = "saturated" },
-		"its latency is inconclusive":                      func(r *analysis.Review) { r.Remedies[0].Problem = "saturated" },
+		"## A failover drill on our own Redis":            func(r *assessment.Review) { r.Drill = &safety.Drill{} },
+		"| Redis has a planned failover | inconclusive |": func(r *assessment.Review) { r.Times.PlannedFailovers = 0 },
+		"inconclusive: the measuring machine was too busy": func(r *assessment.Review) {
+			r.Remedies[0].Problem = "saturated"
+		},
+		"its latency is inconclusive": func(r *assessment.Review) {
+			r.Remedies[0].Problem = "saturated"
+		},
 	} {
 		if got := markdownOf(t, changed(t, change)); !strings.Contains(got, want) {
 			t.Errorf("got\n%s\nwant it to contain %q", got, want)
@@ -188,8 +193,8 @@ func TestSave_OtherOutcomes(t *testing.T) {
 }
 
 func TestSave_UnmeasuredTimeIsNotZero(t *testing.T) {
-	for _, times := range []analysis.FailoverTimes{{}, {Crashes: 1, CrashOutageNS: 5e9, PlannedFailovers: 1}} {
-		if got := markdownOf(t, changed(t, func(r *analysis.Review) { r.Times = times })); strings.Contains(got, " 0 ms") {
+	for _, times := range []assessment.FailoverTimes{{}, {Crashes: 1, CrashOutageNS: 5e9, PlannedFailovers: 1}} {
+		if got := markdownOf(t, changed(t, func(r *assessment.Review) { r.Times = times })); strings.Contains(got, " 0 ms") {
 			t.Errorf("with %+v, the page has a time of 0 ms:\n%s", times, got)
 		}
 	}

@@ -7,9 +7,11 @@ import (
 	"strings"
 	"time"
 
+	"lockcost/plots/latencytext"
 	"lockcost/plots/text"
-	"lockcost/results"
-	"lockcost/results/analysis"
+	"lockcost/results/assessment"
+	"lockcost/results/latency"
+	"lockcost/results/safety"
 	"lockcost/results/units"
 )
 
@@ -26,7 +28,7 @@ var guards = map[string]string{
 }
 
 // additions lists what a design has that base lacks.
-func additions(c, base analysis.Design) (parts []string) {
+func additions(c, base assessment.Design) (parts []string) {
 	if c.Guard != base.Guard && guards[c.Guard] != "" {
 		parts = append(parts, guards[c.Guard])
 	}
@@ -67,7 +69,7 @@ func setting(ns int64) string {
 
 func share(ratio float64) string { return fmt.Sprintf("%.4g %%", 100*ratio) }
 
-func nouns(classes []results.FaultClass, conjunction string) string {
+func nouns(classes []safety.FaultClass, conjunction string) string {
 	var all []string
 	for _, class := range classes {
 		all = append(all, class.Noun())
@@ -75,13 +77,13 @@ func nouns(classes []results.FaultClass, conjunction string) string {
 	return text.List(all, conjunction)
 }
 
-// latency formats a percentile, with its bound in words.
-func latency(l results.Latency) string {
-	return strings.NewReplacer("≤", "at most ", "≥", "at least ").Replace(text.Latency(l))
+// quoteLatency formats a percentile, with its bound in words.
+func quoteLatency(l latency.Latency) string {
+	return strings.NewReplacer("≤", "at most ", "≥", "at least ").Replace(latencytext.Latency(l))
 }
 
 // changeTo describes what to add to today's service to get a design.
-func (r review) changeTo(c *analysis.Design) string {
+func (r review) changeTo(c *assessment.Design) string {
 	change := text.List(additions(*c, r.Today), "and")
 	if c.Guard != r.Today.Guard && guards[r.Today.Guard] != "" {
 		change += ", in place of " + guards[r.Today.Guard]

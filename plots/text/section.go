@@ -1,4 +1,5 @@
-// Package text formats records as terminal summaries, detailed tables and Markdown.
+// Package text lays out sections and tables for a terminal and as Markdown. Packages latencytext and safetytext put the
+// records of their experiments into words with it.
 package text
 
 import (
@@ -130,8 +131,8 @@ func markdown(text string) string {
 	return mark + markdownEscaper.Replace(text) + mark
 }
 
-// absent stands in a table for a number that is unknown, for example because there are too few samples.
-const absent = "–"
+// Absent stands in a table for a number that is unknown, for example because there are too few samples.
+const Absent = "–"
 
 // Columns aligns rows of cells in columns, indented by two spaces. If a row is
 // shorter than the others, its last cell may be wider than its column.
@@ -156,8 +157,8 @@ func Columns(rows [][]string) []string {
 // Width is the maximum line length, in columns.
 const Width = 100
 
-// fitsTerminal reports whether no line of a table is wider than Width.
-func fitsTerminal(rows [][]string) bool {
+// FitsTerminal reports whether no line of a table is wider than Width.
+func FitsTerminal(rows [][]string) bool {
 	return !slices.ContainsFunc(Columns(rows), func(line string) bool { return utf8.RuneCountInString(line) > Width })
 }
 
@@ -196,6 +197,7 @@ func words(text string) []string {
 	return words
 }
 
-func nonEmpty(texts []string) []string {
+// NonEmpty deletes the empty strings from texts.
+func NonEmpty(texts []string) []string {
 	return slices.DeleteFunc(texts, func(text string) bool { return text == "" })
 }

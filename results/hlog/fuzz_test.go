@@ -6,11 +6,11 @@ import (
 	"strings"
 	"testing"
 
-	"lockcost/results"
+	"lockcost/results/latency"
 )
 
 func FuzzRead(f *testing.F) {
-	p := results.Path{Path: "setnx-wait"}
+	p := latency.Path{Path: "setnx-wait"}
 	dir := writeTestLog(f)
 	file := filepath.Join(dir, p.FileName())
 	seed, err := os.ReadFile(file)

@@ -9,6 +9,8 @@ import (
 	hdrhistogram "github.com/HdrHistogram/hdrhistogram-go"
 
 	"lockcost/results"
+	"lockcost/results/latency"
+	"lockcost/results/stats"
 )
 
 // The range and precision of every histogram. A value is exact to one part in a
@@ -177,10 +179,10 @@ func (h *Histogram) Encode() string {
 
 // Record converts a span's samples for storage. adjusted holds the same operations with
 // overlapping driver stalls subtracted.
-func Record(name results.SpanName, observed, adjusted *Histogram) results.Span {
+func Record(name latency.SpanName, observed, adjusted *Histogram) results.Span {
 	span := observed.Span()
 	span.AdjustedNS = adjusted.lowerPercentiles(observed)
-	if slices.Contains(results.PooledSpans, name) {
+	if slices.Contains(latency.PooledSpans, name) {
 		span.Histogram = observed.Encode()
 		if adjusted.sum < observed.sum*(1-1e-9) { // sums of merged histograms differ by rounding
 			span.AdjustedHistogram = adjusted.Encode()
@@ -191,7 +193,7 @@ func Record(name results.SpanName, observed, adjusted *Histogram) results.Span {
 
 // MergeRuns merges the histograms that Record stored for one span of several runs.
 // It returns an error if one of them is corrupt.
-func MergeRuns(runs []results.Run, name results.SpanName) (observed, adjusted *Histogram, err error) {
+func MergeRuns(runs []latency.Run, name latency.SpanName) (observed, adjusted *Histogram, err error) {
 	observed, adjusted = NewHistogram(), NewHistogram()
 	for _, run := range runs {
 		all, short, err := decode(run, name)
@@ -204,12 +206,9 @@ func MergeRuns(runs []results.Run, name results.SpanName) (observed, adjusted *H
 	return observed, adjusted, nil
 }
 
-// A Bucket counts the samples that a histogram cannot tell from NS nanoseconds.
-type Bucket struct{ NS, Count int64 }
-
 // Buckets returns the occupied buckets of the histograms that Record stored for one span of a run, in ascending order.
 // It returns an error if one of them is corrupt.
-func Buckets(run results.Run, name results.SpanName) (observed, adjusted []Bucket, err error) {
+func Buckets(run latency.Run, name latency.SpanName) (observed, adjusted []stats.Bucket, err error) {
 	all, short, err := decode(run, name)
 	if err != nil {
 		return nil, nil, err
@@ -217,17 +216,17 @@ func Buckets(run results.Run, name results.SpanName) (observed, adjusted []Bucke
 	return all.buckets(), short.buckets(), nil
 }
 
-func (s *Samples) buckets() (all []Bucket) {
+func (s *Samples) buckets() (all []stats.Bucket) {
 	s.packed.ForEachBucket(func(ns, count int64) bool {
 		// Like Quantile, give the upper edge of the bucket.
-		all = append(all, Bucket{min(ns|(1<<max(0, bits.Len64(uint64(ns))-histogramBits)-1), s.maxNS), count})
+		all = append(all, stats.Bucket{min(ns|(1<<max(0, bits.Len64(uint64(ns))-histogramBits)-1), s.maxNS), count})
 		return true
 	})
 	return all
 }
 
 // decode returns the samples that Record stored for one span of a run.
-func decode(run results.Run, name results.SpanName) (observed, adjusted *Samples, err error) {
+func decode(run latency.Run, name latency.SpanName) (observed, adjusted *Samples, err error) {
 	span := run.Spans[name]
 	if span.Histogram == "" {
 		return newSamples(), newSamples(), nil

@@ -1,12 +1,14 @@
 package hlog
 
-import "lockcost/results"
+import (
+	"lockcost/results/latency"
+)
 
 // Interval holds the samples of one span of one run during one second. Times count from the start of
 // the measured window.
 type Interval struct {
 	Round    int
-	Span     results.SpanName
+	Span     latency.SpanName
 	StartNS  int64
 	LengthNS int64
 	Samples  *Samples

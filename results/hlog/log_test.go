@@ -16,13 +16,14 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"lockcost/results"
+	"lockcost/results/latency"
 )
 
 // logStart has sub-millisecond digits.
 var logStart = time.Date(2026, 9, 21, 10, 30, 59, 123_456_789, time.UTC)
 
 // writeSecond appends one second.
-func writeSecond(t testing.TB, l *RunLog, start time.Duration, samples map[results.SpanName][]int64) {
+func writeSecond(t testing.TB, l *RunLog, start time.Duration, samples map[latency.SpanName][]int64) {
 	t.Helper()
 	if err := l.Write(Entry{Start: start, Length: time.Second, Samples: samples}); err != nil {
 		t.Fatal(err)
@@ -34,16 +35,16 @@ func writeTestLog(t testing.TB) string {
 	t.Helper()
 	dir := t.TempDir()
 	for run, rttNS := range []int64{0, int64(time.Millisecond)} {
-		p := results.Path{Path: "setnx-wait", Conditions: replicaAt(rttNS)}
+		p := latency.Path{Path: "setnx-wait", Conditions: replicaAt(rttNS)}
 		l := RunLog{Dir: dir, File: p.FileName(), Round: run, Conditions: p.Conditions,
 			Start: logStart.Add(time.Duration(run) * 10 * time.Second)}
 		if err := l.Open(); err != nil {
 			t.Fatal(err)
 		}
 		for second := range 2 {
-			writeSecond(t, &l, time.Duration(second)*time.Second, map[results.SpanName][]int64{
-				results.SpanAcquire: {1_000_000, 1_000_000, 999_999, int64(run)*1000 + 1},
-				results.SpanLag:     {0, 80_000},
+			writeSecond(t, &l, time.Duration(second)*time.Second, map[latency.SpanName][]int64{
+				latency.SpanAcquire: {1_000_000, 1_000_000, 999_999, int64(run)*1000 + 1},
+				latency.SpanLag:     {0, 80_000},
 			})
 		}
 		if err := l.Sync(); err != nil {
@@ -57,19 +58,19 @@ func all(Interval) bool { return true }
 
 func TestLog_RoundTrip(t *testing.T) {
 	dir := writeTestLog(t)
-	remote, err := Read(results.Path{Path: "setnx-wait", Conditions: replicaAt(1_000_000)}, dir)
+	remote, err := Read(latency.Path{Path: "setnx-wait", Conditions: replicaAt(1_000_000)}, dir)
 	if err != nil || len(remote) != 4 {
 		t.Fatalf("at 1ms: %d intervals, %v; want 2 seconds of 2 spans", len(remote), err)
 	}
 	last := remote[2]
-	if last.Round != 1 || last.Span != results.SpanAcquire || last.StartNS != 1_000_000_000 ||
+	if last.Round != 1 || last.Span != latency.SpanAcquire || last.StartNS != 1_000_000_000 ||
 		last.LengthNS != 1_000_000_000 {
 		t.Errorf("got %+v; want a second of acquire, to the nanosecond", last)
 	}
 	if h := Pool(remote[2:3], all); h.Count() != 4 || h.max != 1_000_000 || h.min != 1001 {
 		t.Errorf("got count %d, min %d, max %d; want 4, 1001, 1000000", h.Count(), h.min, h.max)
 	}
-	near, err := Read(results.Path{Path: "setnx-wait"}, dir)
+	near, err := Read(latency.Path{Path: "setnx-wait"}, dir)
 	if err != nil || len(near) != 4 || near[0].Round != 0 {
 		t.Errorf("on loopback: %d intervals, %v; want run 0's four", len(near), err)
 	}
@@ -82,7 +83,7 @@ func TestRead_Truncated(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	remote := results.Path{Path: "setnx-wait", Conditions: replicaAt(1_000_000)}
+	remote := latency.Path{Path: "setnx-wait", Conditions: replicaAt(1_000_000)}
 	for cut := 1; cut < 200; cut += 7 {
 		if err := os.WriteFile(path, content[:len(content)-cut], 0o644); err != nil {
 			t.Fatal(err)
@@ -99,7 +100,7 @@ func TestRead_Truncated(t *testing.T) {
 		if err := l.Open(); err != nil {
 			t.Fatal(err)
 		}
-		writeSecond(t, &l, 0, map[results.SpanName][]int64{results.SpanLag: {1}})
+		writeSecond(t, &l, 0, map[latency.SpanName][]int64{latency.SpanLag: {1}})
 		if more, err := Read(remote, dir); err != nil || len(more) != len(got)+1 {
 			t.Fatalf("cut by %d bytes, then appended: %v", cut, err)
 		}
@@ -119,8 +120,8 @@ func TestRead_CorruptHistogram(t *testing.T) {
 		if err := os.WriteFile(path, corrupt, 0o644); err != nil {
 			t.Fatal(err)
 		}
-		_, near := Read(results.Path{Path: "setnx-wait"}, dir)
-		_, remote := Read(results.Path{Path: "setnx-wait", Conditions: replicaAt(1_000_000)}, dir)
+		_, near := Read(latency.Path{Path: "setnx-wait"}, dir)
+		_, remote := Read(latency.Path{Path: "setnx-wait", Conditions: replicaAt(1_000_000)}, dir)
 		if near == nil && remote == nil {
 			t.Errorf("a log corrupt at byte %d was read without an error", at)
 		}
@@ -128,7 +129,7 @@ func TestRead_CorruptHistogram(t *testing.T) {
 }
 
 func TestRead_CorruptLineRemoved(t *testing.T) {
-	dir, near := writeTestLog(t), results.Path{Path: "setnx-wait"}
+	dir, near := writeTestLog(t), latency.Path{Path: "setnx-wait"}
 	path := filepath.Join(dir, near.FileName())
 	content, err := os.ReadFile(path)
 	if err != nil {
@@ -223,7 +224,7 @@ func TestLog_GoReaderTimestamps(t *testing.T) {
 		if err := l.Open(); err != nil {
 			t.Fatal(err)
 		}
-		writeSecond(t, &l, time.Second, map[results.SpanName][]int64{results.SpanAcquire: {1_000_000}})
+		writeSecond(t, &l, time.Second, map[latency.SpanName][]int64{latency.SpanAcquire: {1_000_000}})
 	}
 	for ms := 0; ms < 1000; ms += 41 {
 		dir, start := t.TempDir(), time.UnixMilli(1_789_986_659_000+int64(ms))
@@ -249,6 +250,6 @@ func TestLog_GoReaderTimestamps(t *testing.T) {
 	}
 }
 
-func replicaAt(ns int64) results.Conditions {
-	return results.Conditions{Network: results.Network{ReplicaRTTNS: ns}}
+func replicaAt(ns int64) latency.Conditions {
+	return latency.Conditions{Network: results.Network{ReplicaRTTNS: ns}}
 }

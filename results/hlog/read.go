@@ -14,15 +14,15 @@ import (
 
 	hdrhistogram "github.com/HdrHistogram/hdrhistogram-go"
 
-	"lockcost/results"
 	"lockcost/results/disk"
+	"lockcost/results/latency"
 )
 
 // Read returns a path's intervals from a run directory.
 //
 // A truncated last line, as left by a killed driver, is ignored. Other corruption is an
 // error that names the line.
-func Read(p results.Path, dir string) ([]Interval, error) {
+func Read(p latency.Path, dir string) ([]Interval, error) {
 	path := filepath.Join(dir, p.FileName())
 	file, err := os.Open(path)
 	if err != nil {
@@ -46,7 +46,7 @@ func Read(p results.Path, dir string) ([]Interval, error) {
 }
 
 // reader parses those lines of a path's log that were measured under one set of conditions (see
-// results.Conditions).
+// latency.Conditions).
 type reader struct {
 	conditions string // in the form that tags use
 	base       time.Time
@@ -90,7 +90,7 @@ func (r *reader) parseInterval(line string) error {
 		return fmt.Errorf("got %d fields, want 5", len(fields))
 	}
 	round, span, match, err := r.parseTag(fields[0], "span")
-	i := Interval{Round: round, Span: results.SpanName(span)}
+	i := Interval{Round: round, Span: latency.SpanName(span)}
 	if !match {
 		return err
 	}

@@ -14,8 +14,8 @@ import (
 	"strconv"
 	"time"
 
-	"lockcost/results"
 	"lockcost/results/disk"
+	"lockcost/results/latency"
 )
 
 // An interval log is a text file in the format of HdrHistogram's log writers
@@ -40,9 +40,9 @@ const (
 // RunLog writes one run's part of its path's interval log. Call Open first.
 type RunLog struct {
 	Dir        string
-	File       string // see results.Path.FileName
+	File       string // see latency.Path.FileName
 	Round      int
-	Conditions results.Conditions
+	Conditions latency.Conditions
 	Start      time.Time // start of the measured window
 	// Pause, if set, is called after every 100 µs or so of work, so that a caller on the driver's
 	// CPU can yield it.
@@ -55,12 +55,12 @@ type RunLog struct {
 // Entry is one interval of a run, to be written to the log.
 type Entry struct {
 	Start, Length time.Duration                // since the start of the measured window
-	Samples       map[results.SpanName][]int64 // nanoseconds
+	Samples       map[latency.SpanName][]int64 // nanoseconds
 }
 
 // conditionsTag returns the part of a tag that identifies the conditions. A whole
 // tag is round=N;<conditions>;span=NAME. RTTs are in nanoseconds.
-func conditionsTag(c results.Conditions) string {
+func conditionsTag(c latency.Conditions) string {
 	tag := fmt.Sprintf("rate=%s;effect=%s;replica-rtt=%d;ledger-rtt=%d;client-rtt=%d",
 		strconv.FormatFloat(c.RatePerS, 'f', -1, 64), c.Effect, c.ReplicaRTTNS, c.LedgerRTTNS, c.ClientRTTNS)
 	if c.LedgerSync {

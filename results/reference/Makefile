@@ -88,7 +88,7 @@ measure:
 	$(MEASURE) --check
 	@$(MAKE) $(NAME)
 	@echo "To bring the tables of the main README and the golden files up to date, run:"
-	@echo "  go test ./plots ./plots/text ./bench/cmd/lockcost -run 'TestREADME|TestFigures' -update"
+	@echo "  go test ./plots ./plots/latencytext ./bench/cmd/lockcost -run 'TestREADME|TestFigures' -update"
 
 need-%:
 	@$(MAKE) -s -C ../.. $*

@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"unicode/utf8"
 
 	"github.com/google/go-cmp/cmp"
 )
@@ -52,5 +53,15 @@ func Table(t testing.TB, path, rows string) {
 	}
 	if !strings.Contains(doc, rows) {
 		t.Errorf("%s lacks this table (-update writes it):\n%s", path, rows)
+	}
+}
+
+// CheckWidth fails the test if a line is too wide for a terminal.
+func CheckWidth(t *testing.T, text string) {
+	t.Helper()
+	for i, line := range strings.Split(strings.TrimSpace(text), "\n") {
+		if utf8.RuneCountInString(line) > 100 || strings.HasSuffix(line, " ") {
+			t.Fatalf("line %d is wider than 100 columns, or ends with a space:\n%s", i+1, text)
+		}
 	}
 }

@@ -12,6 +12,8 @@ import (
 
 	"lockcost/results"
 	"lockcost/results/hlog"
+	"lockcost/results/latency"
+	"lockcost/results/stats"
 )
 
 // Reference returns a record of results/reference, such as charge/run.json.
@@ -36,39 +38,46 @@ func SpanOf(ns int64) results.Span {
 
 // FailingPath returns a path that refused every call, so it has no granted
 // operations.
-func FailingPath() results.Path {
-	return results.Path{Path: "etcd",
-		Runs: []results.Run{{Verdict: results.Failing, Reasons: []results.Reason{results.ReasonErrors},
-			Offered: 6000, Completed: 6000, AchievedPerS: 1000,
-			Errors: map[string]int64{"connection refused": 5900, "timeout": 100}, TimedOut: 100,
-			Spans: map[results.SpanName]results.Span{results.SpanRefused: SpanOf(90_000)}}}}
+func FailingPath() latency.Path {
+	return latency.Path{Path: "etcd",
+		Runs: []latency.Run{{
+			Judgment: latency.Judgment{Verdict: latency.Failing, Reasons: []latency.Reason{latency.ReasonErrors}},
+			Counts: latency.Counts{
+				Offered: 6000, Completed: 6000,
+				Errors: map[string]int64{"connection refused": 5900, "timeout": 100}, TimedOut: 100,
+			},
+			AchievedPerS: 1000,
+			Spans:        map[latency.SpanName]results.Span{latency.SpanRefused: SpanOf(90_000)},
+		}}}
 }
 
 // Run returns a valid run in which both the acquire and the job have these samples, in
 // nanoseconds.
-func Run(round int, samples ...int64) results.Run {
+func Run(round int, samples ...int64) latency.Run {
 	h := hlog.NewHistogram()
 	for _, ns := range samples {
 		h.Record(ns)
 	}
 	n := h.Count()
-	run := results.Run{
-		Round: round, StartedAt: time.Unix(int64(10*round), 0), Verdict: results.Valid,
-		RatePerS: 1000, Offered: n, Completed: n, Granted: n, Spans: map[results.SpanName]results.Span{},
+	run := latency.Run{
+		Round: round, StartedAt: time.Unix(int64(10*round), 0), RatePerS: 1000,
+		Spans:    map[latency.SpanName]results.Span{},
+		Judgment: latency.Judgment{Verdict: latency.Valid},
+		Counts:   latency.Counts{Offered: n, Completed: n, Granted: n},
 	}
-	for _, span := range results.Metrics {
+	for _, span := range latency.Metrics {
 		run.Spans[span] = hlog.Record(span, h, h)
 	}
 	return run
 }
 
 // WithWaitTimeouts returns a run like that of Run, with n more operations whose WAIT timed out after 100 ms.
-func WithWaitTimeouts(n, round int, samples ...int64) results.Run {
+func WithWaitTimeouts(n, round int, samples ...int64) latency.Run {
 	waits := slices.Repeat([]int64{100e6}, n)
 	run := Run(round, slices.Concat(samples, waits)...)
 	run.Granted, run.Unreplicated = int64(len(samples)), int64(n)
-	run.Verdict, run.Reasons = results.Failing, []results.Reason{results.ReasonUnreplicated}
-	for _, span := range results.Metrics {
+	run.Verdict, run.Reasons = latency.Failing, []latency.Reason{latency.ReasonUnreplicated}
+	for _, span := range latency.Metrics {
 		run.Spans[span.Failed()] = Run(round, waits...).Spans[span]
 	}
 	return run
@@ -76,8 +85,8 @@ func WithWaitTimeouts(n, round int, samples ...int64) results.Run {
 
 // Path returns a path at 1000 jobs a second with a round for each latency, in microseconds.
 // Each round has 500 equal samples.
-func Path(name string, micros ...int64) results.Path {
-	p := results.Path{Path: name, Conditions: results.Conditions{RatePerS: 1000, Effect: results.EffectCharge}}
+func Path(name string, micros ...int64) latency.Path {
+	p := latency.Path{Path: name, Conditions: latency.Conditions{RatePerS: 1000, Effect: latency.EffectCharge}}
 	for round, us := range micros {
 		p.Runs = append(p.Runs, Run(round, slices.Repeat([]int64{us * 1000}, 500)...))
 	}
@@ -86,45 +95,47 @@ func Path(name string, micros ...int64) results.Path {
 
 // Sweep returns an unsummarized sweep of six instances with two connections each, and an SLO of 5 ms at P99. The plain
 // lock reaches the limit of the machine above 8,000 a second, and setnx-wait that of its pools above 4,000.
-func Sweep() *results.Record {
+func Sweep() *latency.Record {
 	network := results.Network{ReplicaRTTNS: 1.5e6}
-	r := &results.Record{Schema: results.Schema, Environment: results.Environment{CPUs: 2}, Plan: results.Plan{
-		Effect: results.EffectCharge, Rounds: results.MinRounds, Networks: []results.Network{network},
-		Instances: 6, Pool: 2, WaitTimeoutNS: 100e6, OpTimeoutNS: 1e9,
-		Sweep: &results.Sweep{
+	r := &latency.Record{Schema: latency.Schema, Environment: results.Environment{CPUs: 2}, Plan: latency.Plan{
+		Effect: latency.EffectCharge, Instances: 6, Pool: 2,
+		Sweep: &latency.Sweep{
 			RatesPerS: []float64{1000, 3000}, MaxRatePerS: 64_000,
-			SLOs: []results.SLO{{Span: results.SpanAcquire, Percentile: results.P99, LimitNS: 5e6}},
-			Paths: []results.SweptPath{
+			SLOs: []latency.SLO{{Span: latency.SpanAcquire, Percentile: results.P99, LimitNS: 5e6}},
+			Paths: []latency.SweptPath{
 				{Name: "setnx", LockOf: "setnx", Redis: results.RolePrimary, Commits: 1},
 				{Name: "setnx-wait", LockOf: "setnx-wait", Redis: results.RolePrimary, Commits: 1, WaitsForReplicas: true},
 				{Name: "idempotent", LockOf: "setnx", Redis: results.RolePrimary, Commits: 1},
 			},
 		},
+		Load:    latency.Load{Rounds: stats.MinRounds, OpTimeoutNS: 1e9},
+		Stack:   latency.Stack{Networks: []results.Network{network}},
+		Locking: latency.Locking{WaitTimeoutNS: 100e6},
 	}}
-	add := func(name string, series results.Series, rate float64, micros, poolMicros int64) {
-		p := Path(name, slices.Repeat([]int64{micros + poolMicros}, results.MinRounds)...)
+	add := func(name string, series latency.Series, rate float64, micros, poolMicros int64) {
+		p := Path(name, slices.Repeat([]int64{micros + poolMicros}, stats.MinRounds)...)
 		p.Series, p.RatePerS, p.Network = series, rate, network
 		for i := range p.Runs {
 			run := &p.Runs[i]
 			run.RatePerS, run.AchievedPerS, run.ServerCPUs = rate, rate, 1
 			run.CPUNS = map[string]float64{"primary": 60e3, "replica-1": 35e3}
-			run.Driver = results.DriverStats{PoolSize: 12, MeanUseNS: 1000 * micros}
-			run.Spans[results.SpanPoolWait], run.Spans[results.SpanEffect] = SpanOf(1000*poolMicros), SpanOf(1000*micros)
+			run.Driver = latency.DriverStats{PoolSize: 12, MeanUseNS: 1000 * micros}
+			run.Spans[latency.SpanPoolWait], run.Spans[latency.SpanEffect] = SpanOf(1000*poolMicros), SpanOf(1000*micros)
 		}
 		r.Paths = append(r.Paths, p)
 	}
 	for i, rate := range []float64{1000, 3000, 8000, 10_000} {
-		add("setnx", results.SeriesLock, rate, []int64{200, 300, 900, 8000}[i], 0)
+		add("setnx", latency.SeriesLock, rate, []int64{200, 300, 900, 8000}[i], 0)
 	}
 	for i, rate := range []float64{1000, 3000, 4000, 5000} {
-		add("setnx-wait", results.SeriesLock, rate, 2000, []int64{0, 1000, 2500, 9000}[i])
+		add("setnx-wait", latency.SeriesLock, rate, 2000, []int64{0, 1000, 2500, 9000}[i])
 	}
 	for _, path := range r.Plan.Sweep.Paths {
-		add(path.Name, results.SeriesWork, 200, 4000, 0)
+		add(path.Name, latency.SeriesWork, 200, 4000, 0)
 	}
 	for _, micros := range []int64{2000, 2500, 150_000} {
 		network.ReplicaRTTNS = 1000 * micros
-		add("setnx-wait", results.SeriesLag, 3000, micros+500, micros)
+		add("setnx-wait", latency.SeriesLag, 3000, micros+500, micros)
 	}
 	return r
 }

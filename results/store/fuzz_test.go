@@ -1,29 +1,39 @@
-package store
+package store_test
 
 import (
 	"io"
 	"maps"
+	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"testing"
 	"time"
 
-	"lockcost/plots/text"
+	"lockcost/plots/latencytext"
+	"lockcost/plots/safetytext"
 	"lockcost/results"
+	"lockcost/results/latency"
+	"lockcost/results/latency/runstore"
 	"lockcost/results/resultstest"
+	"lockcost/results/safety"
+	"lockcost/results/store"
 )
 
 // zeroField matches fields that only make a seed longer, and so mutations less effective.
 var zeroField = regexp.MustCompile(`"\w+":(0|null|false|""),`)
 
 // fuzzRecord checks that any record that loads can also be printed.
-func fuzzRecord[R any](f *testing.F, kind Kind[R], seed *R, writers ...func(io.Writer, *R) error) {
+func fuzzRecord[R any](f *testing.F, kind store.Kind[R], seed *R, writers ...func(io.Writer, *R) error) {
 	f.Add(zeroField.ReplaceAllString(mustMarshal(f, seed), ""))
-	f.Add(`{"schema":"` + kind.schema + `","paths":[{"runs":[{}]}],"scenarios":[{"runs":[{}]}]}`)
-	writers = slices.AppendSeq(writers, maps.Values(kind.views))
+	f.Add(`{"schema":"` + kind.Schema + `","paths":[{"runs":[{}]}],"scenarios":[{"runs":[{}]}]}`)
+	writers = slices.AppendSeq(writers, maps.Values(kind.Views))
 	dir := f.TempDir()
 	f.Fuzz(func(t *testing.T, content string) {
-		record, err := kind.decode(dir, []byte(content))
+		if err := os.WriteFile(filepath.Join(dir, kind.File), []byte(content), 0o644); err != nil {
+			t.Fatal(err)
+		}
+		record, err := kind.Load(dir)
 		if err != nil {
 			return
 		}
@@ -36,41 +46,41 @@ func fuzzRecord[R any](f *testing.F, kind Kind[R], seed *R, writers ...func(io.W
 }
 
 func FuzzLoad_Run(f *testing.F) {
-	fuzzRecord(f, Runs, &results.Record{
-		Schema: results.Schema,
-		Plan:   results.Plan{RatePerS: 1000, Effect: results.EffectCharge, Rounds: 1},
-		Paths:  []results.Path{resultstest.Path("setnx", 100), resultstest.Path("fencing", 150)},
-	}, text.WriteSummary, text.WriteDetails)
+	fuzzRecord(f, runstore.Runs, &latency.Record{
+		Schema: latency.Schema,
+		Plan:   latency.Plan{Load: latency.Load{RatePerS: 1000, Rounds: 1}, Effect: latency.EffectCharge},
+		Paths:  []latency.Path{resultstest.Path("setnx", 100), resultstest.Path("fencing", 150)},
+	}, latencytext.WriteSummary, latencytext.WriteDetails)
 }
 
 func FuzzLoad_Sweep(f *testing.F) {
 	seed := resultstest.Sweep()
 	seed.Paths = seed.Paths[4:5]
 	seed.Paths[0].Runs = seed.Paths[0].Runs[:1]
-	fuzzRecord(f, Runs, seed, func(w io.Writer, r *results.Record) error {
+	fuzzRecord(f, runstore.Runs, seed, func(w io.Writer, r *latency.Record) error {
 		if r.Plan.Sweep == nil {
 			return nil
 		}
-		return text.WriteSweep(w, r, true)
+		return latencytext.WriteSweep(w, r, true)
 	})
 }
 
 func FuzzLoad_Failover(f *testing.F) {
-	seed := resultstest.Failover("setnx", resultstest.Events{results.RecordedTwice: 1})
-	seed.Schema = results.FailoverSchema
+	seed := resultstest.Failover("setnx", resultstest.Events{safety.RecordedTwice: 1})
+	seed.Schema = safety.FailoverSchema
 	seed.Scenarios = append(seed.Scenarios, resultstest.Crash(time.Second, 50, 49))
-	fuzzRecord(f, Failovers, seed,
-		func(w io.Writer, r *results.Failover) error { return text.WriteFailover(w, r, false) },
-		func(w io.Writer, r *results.Failover) error { return text.WriteFailover(w, r, true) })
+	fuzzRecord(f, safety.Failovers, seed,
+		func(w io.Writer, r *safety.Failover) error { return safetytext.WriteFailover(w, r, false) },
+		func(w io.Writer, r *safety.Failover) error { return safetytext.WriteFailover(w, r, true) })
 }
 
 func FuzzLoad_Drill(f *testing.F) {
-	fuzzRecord(f, Drills, &results.Drill{
-		Schema: results.DrillSchema, TriggerNS: 1e9, RecoveredNS: 3e9, EndNS: 5e9, Observable: true,
+	fuzzRecord(f, safety.Drills, &safety.Drill{
+		Schema: safety.DrillSchema, TriggerNS: 1e9, RecoveredNS: 3e9, EndNS: 5e9, Observable: true,
 		Changes: []results.PrimaryChange{{To: results.RedisProcess{Addr: "a:1", RunID: "abc"}, SeenNS: 2e9}},
-		Paths: []results.DrillPath{{
-			Path: "setnx", AtRisk: 9, Events: resultstest.Events{results.LostGrant: 1},
+		Paths: []safety.DrillPath{{
+			Path: "setnx", AtRisk: 9, Events: resultstest.Events{safety.LostGrant: 1},
 			Errors: map[string]int64{"redis-timeout": 2},
 		}},
-	}, text.WriteDrill)
+	}, safetytext.WriteDrill)
 }

@@ -13,59 +13,25 @@ import (
 	"github.com/gofrs/flock"
 
 	"lockcost/results"
-	"lockcost/results/analysis"
 	"lockcost/results/disk"
 )
 
 // Kind describes one kind of record, and the files in its directory.
 type Kind[R any] struct {
-	file, schema string
-	noun         string                               // name of the record in errors
-	views        map[string]func(io.Writer, *R) error // files derived from the record, by name
-	subdir       string                               // subdirectory for further files; "" for none
-	finalize     func(dir string, r *R) error         // recomputes derived data on load; optional
-	// resumeState returns the record's saved arguments and whether it was interrupted.
-	resumeState func(*R) (arguments *[]string, interrupted bool)
+	File, Schema string
+	Noun         string                               // name of the record in errors
+	Views        map[string]func(io.Writer, *R) error // files derived from the record, by name
+	Subdir       string                               // subdirectory for further files; "" for none
+	Finalize     func(dir string, r *R) error         // recomputes derived data on load; optional
+	// ResumeState returns the record's saved arguments and whether it was interrupted.
+	ResumeState func(*R) (arguments *[]string, interrupted bool)
 }
-
-// The kinds of record.
-var (
-	Runs = Kind[results.Record]{
-		file: "run.json", schema: results.Schema, noun: "a run",
-		views:       map[string]func(io.Writer, *results.Record) error{"bench.txt": writeBench, "summary.csv": WriteCSV},
-		finalize:    func(_ string, r *results.Record) error { return analysis.SummarizeRecord(r) },
-		resumeState: func(r *results.Record) (*[]string, bool) { return &r.Arguments, r.Interrupted },
-	}
-	Failovers = Kind[results.Failover]{
-		file: "failover.json", schema: results.FailoverSchema, noun: "failover trials", subdir: results.HistoryDir,
-		finalize:    func(_ string, f *results.Failover) error { analysis.SummarizeFailover(f); return nil },
-		resumeState: func(f *results.Failover) (*[]string, bool) { return &f.Arguments, f.Interrupted },
-	}
-	Reviews = Kind[analysis.Review]{
-		file: "review.json", schema: analysis.ReviewSchema, noun: "a review",
-		finalize: func(dir string, r *analysis.Review) error {
-			if r.Today.Path == "" {
-				return fmt.Errorf("the review in %s does not say what the service is", dir)
-			}
-			if !r.Interrupted && (r.Sweep == nil || r.Sweep.Plan.Sweep == nil) {
-				return fmt.Errorf("the review in %s lacks its sweep", dir)
-			}
-			return nil
-		},
-		resumeState: func(r *analysis.Review) (*[]string, bool) { return &r.Arguments, r.Interrupted },
-	}
-	Drills = Kind[results.Drill]{
-		file: "drill.json", schema: results.DrillSchema, noun: "a drill", subdir: results.HistoryDir,
-		resumeState: func(d *results.Drill) (*[]string, bool) { return &d.Arguments, false }, // cannot be resumed
-	}
-)
 
 // markers lists file patterns that show that a directory already holds a record, each with the name of that kind
 // of record.
 var markers = []struct{ pattern, noun string }{
-	{Runs.file, Runs.noun}, {Failovers.file, Failovers.noun},
-	{Reviews.file, Reviews.noun}, {Drills.file, Drills.noun},
-	{"*" + results.LogExtension, Runs.noun}, {results.HistoryDir + "/*", Failovers.noun},
+	{"run.json", "a run"}, {"failover.json", "failover trials"}, {"review.json", "a review"}, {"drill.json", "a drill"},
+	{"*" + results.LogExtension, "a run"}, {results.HistoryDir + "/*", "failover trials"},
 }
 
 // Dir is an open result directory. It is locked against other writers until closed.
@@ -96,7 +62,7 @@ func (k Kind[R]) Create(dir string) (*Dir[R], error) {
 		}
 		return nil, fmt.Errorf("%s already holds %s (%s): choose another directory", dir, marker.noun, name)
 	}
-	if err := disk.CreateExclusive(filepath.Join(dir, k.file)); err != nil {
+	if err := disk.CreateExclusive(filepath.Join(dir, k.File)); err != nil {
 		return nil, err
 	}
 	return k.open(dir)
@@ -113,7 +79,7 @@ func (k Kind[R]) open(dir string) (*Dir[R], error) {
 	if !locked {
 		return nil, fmt.Errorf("%s is locked by another lockcost: wait for it, or choose another directory", dir)
 	}
-	subdir := filepath.Join(dir, k.subdir)
+	subdir := filepath.Join(dir, k.Subdir)
 	if err := os.MkdirAll(subdir, 0o755); err != nil {
 		return nil, errors.Join(disk.WrapError("create directory", subdir, err), lock.Unlock())
 	}
@@ -123,7 +89,7 @@ func (k Kind[R]) open(dir string) (*Dir[R], error) {
 // Resume opens the directory of an interrupted record and restores its Arguments. The returned record is nil if
 // nothing was measured yet. Resume fails for a finished record unless extend is set.
 func (k Kind[R]) Resume(dir string, extend bool) (*Dir[R], *R, error) {
-	info, err := os.Stat(filepath.Join(dir, k.file))
+	info, err := os.Stat(filepath.Join(dir, k.File))
 	if err != nil {
 		return nil, nil, disk.WrapError("resume", dir, err)
 	}
@@ -135,7 +101,7 @@ func (k Kind[R]) Resume(dir string, extend bool) (*Dir[R], *R, error) {
 	if err != nil {
 		return nil, nil, errors.Join(err, out.Close())
 	}
-	arguments, interrupted := k.resumeState(saved)
+	arguments, interrupted := k.ResumeState(saved)
 	if !interrupted && !extend {
 		err = fmt.Errorf("%s is already finished: view it with lockcost plot, or choose another directory", dir)
 		return nil, nil, errors.Join(err, out.Close())
@@ -161,16 +127,16 @@ func (f *Dir[R]) Path(name string) string { return filepath.Join(f.dir, filepath
 // Save writes the record, and the files that are derived from it. Call it after
 // every run or trial, so that a crash loses only the current one.
 func (f *Dir[R]) Save(r *R) error {
-	arguments, _ := f.kind.resumeState(r)
+	arguments, _ := f.kind.ResumeState(r)
 	*arguments = f.Arguments
 	content, err := json.MarshalIndent(r, "", "  ")
 	if err != nil {
-		return fmt.Errorf("encode the record of %s: %w", f.kind.noun, err)
+		return fmt.Errorf("encode the record of %s: %w", f.kind.Noun, err)
 	}
-	if err := disk.WriteFile(filepath.Join(f.dir, f.kind.file), append(content, '\n')); err != nil {
+	if err := disk.WriteFile(filepath.Join(f.dir, f.kind.File), append(content, '\n')); err != nil {
 		return err
 	}
-	for name, write := range f.kind.views {
+	for name, write := range f.kind.Views {
 		if err := disk.Replace(f.Path(name), func(w io.Writer) error { return write(w, r) }); err != nil {
 			return err
 		}
@@ -181,57 +147,52 @@ func (f *Dir[R]) Save(r *R) error {
 // Discard removes a directory in which nothing was measured. It keeps the directory if
 // other files are in it.
 func (f *Dir[R]) Discard() error {
-	err := os.RemoveAll(f.Path(f.kind.file)) // unlike Remove, it accepts a missing file
-	for name := range f.kind.views {
+	err := os.RemoveAll(f.Path(f.kind.File)) // unlike Remove, it accepts a missing file
+	for name := range f.kind.Views {
 		err = errors.Join(err, os.RemoveAll(f.Path(name)))
 	}
-	_ = os.Remove(filepath.Join(f.dir, f.kind.subdir)) // fails if the directory has other files
+	_ = os.Remove(filepath.Join(f.dir, f.kind.Subdir)) // fails if the directory has other files
 	_ = os.Remove(f.dir)
 	return err
 }
 
 // Interrupted reports whether a record is unfinished and can be resumed.
 func (k Kind[R]) Interrupted(r *R) bool {
-	_, interrupted := k.resumeState(r)
+	_, interrupted := k.ResumeState(r)
 	return interrupted
 }
 
 // ExistsIn reports whether dir has a record of this kind, complete or not.
 func (k Kind[R]) ExistsIn(dir string) bool {
-	info, err := os.Stat(filepath.Join(dir, k.file))
+	info, err := os.Stat(filepath.Join(dir, k.File))
 	return err == nil && info.Mode().IsRegular()
 }
 
 // Load reads the record in dir and recomputes its derived data.
 func (k Kind[R]) Load(dir string) (*R, error) {
-	path := filepath.Join(dir, k.file)
+	path := filepath.Join(dir, k.File)
 	content, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		if _, err := os.Stat(dir); err != nil {
 			return nil, disk.WrapError("read the directory", dir, err)
 		}
-		return nil, fmt.Errorf("%s does not hold %s: it has no %s", dir, k.noun, k.file)
+		return nil, fmt.Errorf("%s does not hold %s: it has no %s", dir, k.Noun, k.File)
 	}
 	if err != nil {
 		return nil, disk.WrapError("read", path, err)
 	}
-	return k.decode(dir, content)
-}
-
-func (k Kind[R]) decode(dir string, content []byte) (_ *R, err error) {
-	path := filepath.Join(dir, k.file)
 	if len(content) == 0 {
 		return nil, fmt.Errorf("%s is empty: lockcost is still starting or was killed before it measured anything", path)
 	}
-	if err := checkSchema(content, k.schema); err != nil {
+	if err := checkSchema(content, k.Schema); err != nil {
 		return nil, fmt.Errorf("%s %w", path, err)
 	}
 	r := new(R)
 	if err := json.Unmarshal(content, r); err != nil {
 		return nil, fmt.Errorf("%s does not match its schema: %w", path, err)
 	}
-	if k.finalize != nil {
-		err = k.finalize(dir, r)
+	if k.Finalize != nil {
+		err = k.Finalize(dir, r)
 	}
 	return r, err
 }

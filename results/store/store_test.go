@@ -1,4 +1,4 @@
-package store
+package store_test
 
 import (
 	"encoding/json"
@@ -11,30 +11,33 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"lockcost/results"
-	"lockcost/results/analysis"
+	"lockcost/results/latency"
+	"lockcost/results/latency/analysis"
+	"lockcost/results/latency/runstore"
 	"lockcost/results/resultstest"
+	"lockcost/results/safety"
+	"lockcost/results/store"
 )
 
 func TestStore_RoundTrip(t *testing.T) {
 	t.Run("run", func(t *testing.T) {
-		testRoundTrip(t, Runs, resultstest.Reference[results.Record](t, "charge/run.json"))
+		testRoundTrip(t, runstore.Runs, resultstest.Reference[latency.Record](t, "charge/run.json"))
 	})
 	t.Run("sweep", func(t *testing.T) {
 		sweep := resultstest.Sweep()
 		if err := analysis.SummarizeRecord(sweep); err != nil {
 			t.Fatal(err)
 		}
-		testRoundTrip(t, Runs, sweep)
+		testRoundTrip(t, runstore.Runs, sweep)
 	})
 	t.Run("failovers", func(t *testing.T) {
-		testRoundTrip(t, Failovers, resultstest.Reference[results.Failover](t, "failover/matrix/failover.json"))
+		testRoundTrip(t, safety.Failovers, resultstest.Reference[safety.Failover](t, "failover/matrix/failover.json"))
 	})
 }
 
-func testRoundTrip[R any](t *testing.T, kind Kind[R], want *R) {
-	if kind.finalize != nil {
-		if err := kind.finalize("", want); err != nil {
+func testRoundTrip[R any](t *testing.T, kind store.Kind[R], want *R) {
+	if kind.Finalize != nil {
+		if err := kind.Finalize("", want); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -62,10 +65,10 @@ func testRoundTrip[R any](t *testing.T, kind Kind[R], want *R) {
 		t.Errorf("loaded record (-want +got):\n%s", diff)
 	}
 	for name, create := range map[string]func(string) error{
-		"run": createFunc(Runs), "failovers": createFunc(Failovers),
+		"run": createFunc(runstore.Runs), "failovers": createFunc(safety.Failovers),
 	} {
 		checkError(t, "Create "+name, create(dir),
-			fmt.Sprintf("%s already holds %s (%s): choose another directory", dir, kind.noun, kind.file))
+			fmt.Sprintf("%s already holds %s (%s): choose another directory", dir, kind.Noun, kind.File))
 	}
 	if err := out.Discard(); err != nil {
 		t.Fatal(err)
@@ -82,7 +85,7 @@ func checkError(t *testing.T, call string, err error, want string) {
 	}
 }
 
-func createFunc[R any](kind Kind[R]) func(string) error {
+func createFunc[R any](kind store.Kind[R]) func(string) error {
 	return func(dir string) error { _, err := kind.Create(dir); return err }
 }
 
@@ -101,7 +104,7 @@ func TestCreate_Concurrent(t *testing.T) {
 	var group sync.WaitGroup
 	for range 16 {
 		group.Go(func() {
-			if _, err := Runs.Create(dir); err == nil {
+			if _, err := runstore.Runs.Create(dir); err == nil {
 				won <- true
 			}
 		})
@@ -126,7 +129,7 @@ func TestCreate_InvalidDir(t *testing.T) {
 		inFile:  "cannot create directory " + inFile + ": part of the path is a file",
 		withLog: withLog + " already holds a run (setnx.hlog)",
 	} {
-		_, err := Runs.Create(dir)
+		_, err := runstore.Runs.Create(dir)
 		checkError(t, "Create", err, want+": choose another directory")
 	}
 }
@@ -146,36 +149,37 @@ func TestLoad_Errors(t *testing.T) {
 			t.Fatal(err)
 		}
 		if strings.HasSuffix(want, ": ") { // the rest is up to encoding/json
-			want += json.Unmarshal([]byte(content), new(results.Record)).Error()
+			want += json.Unmarshal([]byte(content), new(latency.Record)).Error()
 		}
-		_, err := Runs.Load(dir)
+		_, err := runstore.Runs.Load(dir)
 		checkError(t, "Load "+content, err, path+" "+want)
 	}
-	_, err := Drills.Load(dir)
+	_, err := safety.Drills.Load(dir)
 	checkError(t, "Load a run as a drill", err, dir+" does not hold a drill: it has no drill.json")
-	if _, err := Runs.Load(filepath.Join(dir, "none")); err == nil || !strings.Contains(err.Error(), "does not exist") {
+	if _, err := runstore.Runs.Load(filepath.Join(dir, "none")); err == nil ||
+		!strings.Contains(err.Error(), "does not exist") {
 		t.Errorf("got %v, want a not-exist error", err)
 	}
 }
 
 func TestResume(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "sweep")
-	f, err := Runs.Create(dir)
+	f, err := runstore.Runs.Create(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, _, err := Runs.Resume(dir, false); err == nil || !strings.Contains(err.Error(), "another lockcost") {
+	if _, _, err := runstore.Runs.Resume(dir, false); err == nil || !strings.Contains(err.Error(), "another lockcost") {
 		t.Errorf("got %v, want a lock error", err)
 	}
 	for _, interrupted := range []bool{true, false} {
 		if err := f.Close(); err != nil {
 			t.Fatal(err)
 		}
-		var saved *results.Record
-		if f, saved, err = Runs.Resume(dir, false); err != nil || (saved == nil) != interrupted {
+		var saved *latency.Record
+		if f, saved, err = runstore.Runs.Resume(dir, false); err != nil || (saved == nil) != interrupted {
 			t.Fatalf("got %+v, %v; want no error, and a record only if one was saved", saved, err)
 		}
-		sweep := &results.Record{Schema: results.Schema}
+		sweep := &latency.Record{Schema: latency.Schema}
 		sweep.Interrupted = interrupted
 		if err := f.Save(sweep); err != nil {
 			t.Fatal(err)
@@ -184,7 +188,7 @@ func TestResume(t *testing.T) {
 	if err := f.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if _, _, err := Runs.Resume(dir, false); err == nil || !strings.Contains(err.Error(), "finished") {
+	if _, _, err := runstore.Runs.Resume(dir, false); err == nil || !strings.Contains(err.Error(), "finished") {
 		t.Errorf("got %v, want an already-finished error", err)
 	}
 }

@@ -16,7 +16,7 @@ import (
 
 // server is a database that all tests share, each under its own table prefix.
 type server struct {
-	service *env.Service
+	service *env.ServerKind
 	url     url.URL // set once started
 
 	connectionID string // selects the ID of the current connection

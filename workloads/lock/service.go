@@ -10,7 +10,7 @@ import (
 
 // Service describes a lock service other than Redis.
 type Service struct {
-	*env.Service // how to start, reach, inspect and measure its servers
+	*env.ServerKind // how to start, reach, inspect and measure its servers
 
 	// Path is the name of the path that uses its locks. Summary describes the
 	// path in one line.

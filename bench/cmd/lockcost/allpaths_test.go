@@ -8,7 +8,7 @@ import (
 	"lockcost/env"
 	"lockcost/env/envtest"
 	"lockcost/env/process/processtest"
-	"lockcost/results/store"
+	"lockcost/results/latency/runstore"
 	"lockcost/workloads/lock/etcd"
 	"lockcost/workloads/lock/postgres"
 	"lockcost/workloads/lock/zookeeper"
@@ -20,14 +20,14 @@ func TestRun_AllPathsOnHotKeys(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
 	needServers(t)
-	for _, service := range []*env.Service{etcd.Servers, zookeeper.Servers, postgres.Servers} {
+	for _, service := range []*env.ServerKind{etcd.Servers, zookeeper.Servers, postgres.Servers} {
 		processtest.Program(t, service.Program)
 	}
 	dir := filepath.Join(t.TempDir(), "run")
 	table, _ := callDone(t, "run", "--paths", "all,fencing:token=zookeeper,etcd:guard=token", "--keys", "2",
 		"--acquire-timeout", "500ms", "--rate", "20", "--rounds", "1", "--duration", "1s", "--warmup", "0s",
 		"--nodes", "redlock=3", "--out", dir, "--quiet")
-	record := must(store.Runs.Load(dir))(t)
+	record := must(runstore.Runs.Load(dir))(t)
 	seen := map[string]bool{}
 	for _, p := range record.Paths {
 		seen[p.Path] = true
@@ -72,7 +72,7 @@ func TestRun_WaitAOF(t *testing.T) {
 		dir := filepath.Join(t.TempDir(), "run")
 		callDone(t, "run", "--paths", "setnx,waitaof", "--redis-server", v.Program(t), "--ledger-engine", "none",
 			"--rate", "100", "--rounds", "1", "--duration", "1s", "--warmup", "0s", "--out", dir, "--quiet")
-		record := must(store.Runs.Load(dir))(t)
+		record := must(runstore.Runs.Load(dir))(t)
 		for _, p := range record.Paths {
 			want := map[string]int{"setnx": 0, "waitaof": 2}
 			if disks, owned := want[p.Path]; owned && (p.Runs[0].Granted == 0 || p.Durability.Disk != disks) {

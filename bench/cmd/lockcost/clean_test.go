@@ -19,7 +19,7 @@ import (
 	"lockcost/env/database"
 	"lockcost/env/envtest"
 	"lockcost/env/process/processtest"
-	"lockcost/results/store"
+	"lockcost/results/latency/runstore"
 	"lockcost/workloads"
 	"lockcost/workloads/clients"
 	"lockcost/workloads/lock/etcd"
@@ -143,7 +143,7 @@ func (d *deployment) signalRun(t *testing.T, paths string, signal syscall.Signal
 	t.Helper()
 	dir := filepath.Join(t.TempDir(), "run")
 	underLoad := func() bool {
-		_, err := store.Runs.Load(dir)
+		_, err := runstore.Runs.Load(dir)
 		return err == nil && len(d.keys(t, "lockcost:????????:[0-9]*")) > 0
 	}
 	rounds := max(3, 40/len(splitList(paths))) // a run of few paths must not end before a lock has been seen

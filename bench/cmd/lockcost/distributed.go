@@ -15,9 +15,10 @@ import (
 
 	"lockcost/bench/cost"
 	"lockcost/bench/internal/experiment"
-	"lockcost/plots/text"
-	"lockcost/results"
-	"lockcost/results/merge"
+	"lockcost/plots/latencytext"
+	"lockcost/results/latency"
+	"lockcost/results/latency/merge"
+	"lockcost/results/latency/runstore"
 	"lockcost/results/store"
 )
 
@@ -78,7 +79,7 @@ func (f *runFlags) runDriver(c *cobra.Command) error {
 		return usage(err)
 	}
 	progress := newProgress(c.ErrOrStderr(), f.quiet)
-	var record *results.Record
+	var record *latency.Record
 	var last bool
 	stack, err := f.start(c, f.plan.Spec(), progress.show)
 	if err == nil {
@@ -95,22 +96,22 @@ func (f *runFlags) runDriver(c *cobra.Command) error {
 	case !all:
 		fmt.Fprintf(c.ErrOrStderr(), "Copy those of the other drivers next to them, and run: %s merge %s\n",
 			c.Root().CommandPath(), f.out)
-	case last && !store.Runs.ExistsIn(f.out):
+	case last && !runstore.Runs.ExistsIn(f.out):
 		switch merged := mergeRun(c, &f.output, f.out, f.details); {
 		case err == nil:
 			return merged
-		case !store.Runs.ExistsIn(f.out):
+		case !runstore.Runs.ExistsIn(f.out):
 			fmt.Fprintln(c.ErrOrStderr(), "They were not merged:", merged)
 		}
 	}
 	if errors.Is(err, cost.ErrIncomplete) && c.Context().Err() == nil {
 		err = &statusError{exitInconclusive, err}
 	}
-	return violation(text.Anomalies(record.Anomalies), err)
+	return violation(latencytext.Anomalies(record.Anomalies), err)
 }
 
 // createDriverDir validates the flags, and creates the directory of this driver below that of the run.
-func (f *runFlags) createDriverDir(c *cobra.Command) (*store.Dir[results.Record], error) {
+func (f *runFlags) createDriverDir(c *cobra.Command) (*store.Dir[latency.Record], error) {
 	arguments := storedArgs(c)
 	if err := f.check(c); err != nil {
 		return nil, err
@@ -119,10 +120,10 @@ func (f *runFlags) createDriverDir(c *cobra.Command) (*store.Dir[results.Record]
 		return nil, err
 	}
 	own := merge.DriverDir(f.out, f.plan.Share.Number)
-	if store.Runs.ExistsIn(f.out) || store.Runs.ExistsIn(own) {
+	if runstore.Runs.ExistsIn(f.out) || runstore.Runs.ExistsIn(own) {
 		return nil, fmt.Errorf("%s already holds a run: give each run a new name", f.out)
 	}
-	dir, err := store.Runs.Create(own)
+	dir, err := runstore.Runs.Create(own)
 	if err == nil {
 		dir.Arguments = arguments
 	}

@@ -13,9 +13,8 @@ import (
 	"lockcost/env"
 	"lockcost/env/external"
 	"lockcost/plots"
-	"lockcost/plots/text"
-	"lockcost/results"
-	"lockcost/results/store"
+	"lockcost/plots/safetytext"
+	"lockcost/results/safety"
 	"lockcost/workloads"
 )
 
@@ -117,7 +116,7 @@ func (f *drillFlags) check(c *cobra.Command) (err error) {
 }
 
 func (f *drillFlags) run(c *cobra.Command, _ []string) error {
-	m, err := begin(c, &f.output, store.Drills, f.check)
+	m, err := begin(c, &f.output, safety.Drills, f.check)
 	if err != nil {
 		return err
 	}
@@ -132,11 +131,11 @@ func (f *drillFlags) run(c *cobra.Command, _ []string) error {
 			m.next = "Timeline: " + figures[0].Files[0]
 		}
 	}
-	return m.end(record, err, summarizer[results.Drill]{
-		count:    func(r *results.Drill) int { return len(r.Paths) },
-		write:    text.WriteDrill,
-		problems: func(r *results.Drill) string { return strings.Join(r.Inconclusive, "; ") },
-		anomalies: func(r *results.Drill) string {
+	return m.end(record, err, summarizer[safety.Drill]{
+		count:    func(r *safety.Drill) int { return len(r.Paths) },
+		write:    safetytext.WriteDrill,
+		problems: func(r *safety.Drill) string { return strings.Join(r.Inconclusive, "; ") },
+		anomalies: func(r *safety.Drill) string {
 			if r.Unsafe() {
 				return "the drill found anomalies"
 			}
@@ -145,7 +144,7 @@ func (f *drillFlags) run(c *cobra.Command, _ []string) error {
 	})
 }
 
-func (f *drillFlags) drill(c *cobra.Command, m *measurement[results.Drill]) (*results.Drill, error) {
+func (f *drillFlags) drill(c *cobra.Command, m *measurement[safety.Drill]) (*safety.Drill, error) {
 	stack, err := f.backend.Start(c.Context(), env.Spec{})
 	if err != nil {
 		return nil, err

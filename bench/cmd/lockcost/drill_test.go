@@ -18,8 +18,7 @@ import (
 	"lockcost/env/envtest"
 	"lockcost/env/process/processtest"
 	"lockcost/env/programs"
-	"lockcost/results"
-	"lockcost/results/store"
+	"lockcost/results/safety"
 )
 
 // testDrill is a short drill that runs in the background and knows its servers only by address.
@@ -68,20 +67,20 @@ func (d *testDrill) awaitReady() {
 }
 
 // result waits for the drill, checks its exit status and returns its record.
-func (d *testDrill) result(wantStatus int) *results.Drill {
+func (d *testDrill) result(wantStatus int) *safety.Drill {
 	d.t.Helper()
 	<-d.done
 	if d.status != wantStatus {
 		d.t.Fatalf("exit status = %d, want %d", d.status, wantStatus)
 	}
-	record, err := store.Drills.Load(d.dir)
+	record, err := safety.Drills.Load(d.dir)
 	if err != nil {
 		d.t.Fatal(err)
 	}
 	return record
 }
 
-func (d *testDrill) history(p results.DrillPath) []history.Op {
+func (d *testDrill) history(p safety.DrillPath) []history.Op {
 	d.t.Helper()
 	_, ops, err := history.Read(filepath.Join(d.dir, p.History))
 	if err != nil {
@@ -186,11 +185,11 @@ func TestDrill_CrashWithReplicationCut(t *testing.T) {
 		want := map[string][3]int64{ // setnx-wait wrote such keys too, but did not acknowledge them
 			"setnx": {lost, lost, lost}, "idempotent": {lost, lost, 0}, "setnx-wait": {0, 0, 0},
 		}[p.Path]
-		got := [3]int64{p.Events[results.LostGrant], p.Events[results.DoubleGrant], p.Events[results.RecordedTwice]}
+		got := [3]int64{p.Events[safety.LostGrant], p.Events[safety.DoubleGrant], p.Events[safety.RecordedTwice]}
 		if got != want || lost == 0 || history.Overlaps(ops).DoubleGrants != want[1] {
 			t.Errorf("%s: lost locks, double grants, recorded twice = %v, want %v", p.Path, got, want)
 		}
-		if got := p.Events[results.ChargedTwice]; got != want[1] {
+		if got := p.Events[safety.ChargedTwice]; got != want[1] {
 			t.Errorf("%s: %d orders charged twice, want one for each of %d double grants", p.Path, got, want[1])
 		}
 		if p.OutageNS <= record.Plan.HoldNS {
@@ -198,7 +197,7 @@ func TestDrill_CrashWithReplicationCut(t *testing.T) {
 		}
 	}
 	// Only the few locks that are released between the cut and the crash are orphaned.
-	if !slices.ContainsFunc(record.Paths, func(p results.DrillPath) bool { return p.Events[results.OrphanedLock] > 0 }) {
+	if !slices.ContainsFunc(record.Paths, func(p safety.DrillPath) bool { return p.Events[safety.OrphanedLock] > 0 }) {
 		t.Error("no path has an orphaned lock, want some")
 	}
 	checkNoKeys(t, promoted)
@@ -335,7 +334,7 @@ func TestDrill_ServerNeverReturns(t *testing.T) {
 	addr := processtest.Redis(t)
 	d := startDrill(t, "--redis", addr, "--timeout=3s", "--trigger", redisCLI(t, addr, "shutdown nosave"))
 	p := d.result(exitInconclusive).Paths[0]
-	if _, counted := p.Events[results.OrphanedLock]; counted || !p.OutageOpen || p.Unverified == 0 {
+	if _, counted := p.Events[safety.OrphanedLock]; counted || !p.OutageOpen || p.Unverified == 0 {
 		t.Errorf("got %v, open outage %v, %d unverified; want no orphan count, true, some",
 			p.Events, p.OutageOpen, p.Unverified)
 	}

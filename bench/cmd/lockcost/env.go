@@ -82,7 +82,7 @@ func (f *envFlags) check(c *cobra.Command, command []string) error {
 		return err
 	}
 	for _, s := range workloads.Services() {
-		f.spec.Services[s.Service] = f.nodes[s.Name]
+		f.spec.Services[s.ServerKind] = f.nodes[s.Name]
 		if err := s.CheckCount(f.nodes[s.Name]); err != nil {
 			return fmt.Errorf("--nodes: %w", err)
 		}

@@ -18,7 +18,7 @@ import (
 	"lockcost/env"
 	"lockcost/env/envtest"
 	"lockcost/env/process/processtest"
-	"lockcost/plots/text"
+	"lockcost/plots/safetytext"
 )
 
 // Passwords from variables appear in no command line, no output and no saved file.
@@ -136,7 +136,7 @@ func TestDrill_PasswordChanges(t *testing.T) {
 			}
 			d := startDrill(t, append(args, "--timeout=4s", "--trigger", "echo second >"+file+"; "+
 				`printf 'auth first\nconfig set requirepass second\nclient kill type normal\n' | `+redisCLI(t, addr, ""))...)
-			verdict := text.DrillVerdict(d.result(exitInconclusive))
+			verdict := safetytext.DrillVerdict(d.result(exitInconclusive))
 			if strings.Contains(verdict, rejected) == hasFile || strings.Contains(verdict, "--redis-password-file") == hasFile {
 				t.Errorf("verdict = %q, want the rejected user and the option: %v", verdict, !hasFile)
 			}

@@ -11,9 +11,9 @@ import (
 
 	"lockcost/bench/safety/failover"
 	"lockcost/env"
-	"lockcost/plots/text"
+	"lockcost/plots/safetytext"
 	"lockcost/results"
-	"lockcost/results/store"
+	"lockcost/results/safety"
 	"lockcost/workloads"
 )
 
@@ -189,15 +189,15 @@ func (f *failoverFlags) parseSelection() error {
 }
 
 func (f *failoverFlags) run(c *cobra.Command, _ []string) error {
-	m, err := begin(c, &f.output, store.Failovers, f.check)
+	m, err := begin(c, &f.output, safety.Failovers, f.check)
 	if err != nil {
 		return err
 	}
 	record, err := failover.Run(c.Context(), f.plan, f.backend(m.show), m.dir, m.previous, m.show)
-	return m.end(record, err, summarizer[results.Failover]{
-		count: (*results.Failover).Count,
-		write: func(w io.Writer, r *results.Failover) error { return text.WriteFailover(w, r, false) },
-		problems: func(r *results.Failover) string {
+	return m.end(record, err, summarizer[safety.Failover]{
+		count: (*safety.Failover).Count,
+		write: func(w io.Writer, r *safety.Failover) error { return safetytext.WriteFailover(w, r, false) },
+		problems: func(r *safety.Failover) string {
 			if r.Inconclusive() == 0 {
 				return ""
 			}

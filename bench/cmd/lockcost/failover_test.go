@@ -10,8 +10,7 @@ import (
 
 	"lockcost/bench/safety/history"
 	"lockcost/env/envtest"
-	"lockcost/results"
-	"lockcost/results/store"
+	"lockcost/results/safety"
 )
 
 func TestFailover_SavedResults(t *testing.T) {
@@ -23,7 +22,7 @@ func TestFailover_SavedResults(t *testing.T) {
 	if status != exitOK && status != exitInconclusive {
 		t.Fatalf("status %d, want 0 or 3: %s", status, stderr)
 	}
-	record, err := store.Failovers.Load(dir)
+	record, err := safety.Failovers.Load(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -51,7 +50,7 @@ func TestFailover_AddTrials(t *testing.T) {
 	t.Parallel()
 	needServers(t)
 	dir := filepath.Join(t.TempDir(), "trials")
-	var first results.Trial
+	var first safety.Trial
 	for _, c := range []struct {
 		flags  string
 		trials int
@@ -66,7 +65,7 @@ func TestFailover_AddTrials(t *testing.T) {
 		if (status == exitOK) != (c.err == "") || !strings.Contains(stderr, c.err) {
 			t.Fatalf("%s: status %d, want error %q: %s", c.flags, status, c.err, stderr)
 		}
-		record, err := store.Failovers.Load(dir)
+		record, err := safety.Failovers.Load(dir)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -82,7 +81,7 @@ func TestFailover_AddTrials(t *testing.T) {
 }
 
 // checkTrials compares the recorded counts with the histories of the conclusive trials, and counts those trials.
-func checkTrials(t *testing.T, dir string, s results.Scenario) (conclusive int) {
+func checkTrials(t *testing.T, dir string, s safety.Scenario) (conclusive int) {
 	t.Helper()
 	for _, trial := range s.Runs {
 		if trial.Inconclusive != "" {
@@ -95,17 +94,17 @@ func checkTrials(t *testing.T, dir string, s results.Scenario) (conclusive int) 
 			t.Error(err)
 			continue
 		}
-		if n := history.Duplicates(header.Charges); n != trial.Events[results.RecordedTwice] {
+		if n := history.Duplicates(header.Charges); n != trial.Events[safety.RecordedTwice] {
 			t.Errorf("%s %s: %d orders recorded twice in the record, %d by the history",
-				s.Label(), s.Path, trial.Events[results.RecordedTwice], n)
+				s.Label(), s.Path, trial.Events[safety.RecordedTwice], n)
 		}
 		ops = history.WithoutRetries(ops)
 		if granted := history.Count(ops, history.Granted); granted != trial.Granted || granted == 0 {
 			t.Errorf("%s %s: %d grants in the record, %d in the history", s.Label(), s.Path, trial.Granted, granted)
 		}
-		if n := history.Overlaps(ops).DoubleGrants; n != trial.Events[results.DoubleGrant] {
+		if n := history.Overlaps(ops).DoubleGrants; n != trial.Events[safety.DoubleGrant] {
 			t.Errorf("%s %s: %d double grants in the record, %d by the history",
-				s.Label(), s.Path, trial.Events[results.DoubleGrant], n)
+				s.Label(), s.Path, trial.Events[safety.DoubleGrant], n)
 		}
 	}
 	return conclusive
@@ -138,7 +137,7 @@ func TestFailover_Signals(t *testing.T) {
 			dir, temp := filepath.Join(t.TempDir(), "experiments"), t.TempDir()
 			var holder int
 			midway := func() bool {
-				record, err := store.Failovers.Load(dir)
+				record, err := safety.Failovers.Load(dir)
 				holder = suspended(temp)
 				return err == nil && record.Count() > 0 && holder != 0
 			}
@@ -147,7 +146,7 @@ func TestFailover_Signals(t *testing.T) {
 			_ = c.Process.Signal(signal)
 			_ = c.Wait()
 			envtest.Eventually(t, "the holder exits", func() error { return envtest.CheckExited(holder) })
-			record, err := store.Failovers.Load(dir)
+			record, err := safety.Failovers.Load(dir)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -171,7 +170,7 @@ func TestFailover_Signals(t *testing.T) {
 				status != exitInconclusive {
 				t.Fatalf("resumed: got status %d, want 0 or 3: %s", status, stderr)
 			}
-			if record, err = store.Failovers.Load(dir); err != nil || record.Interrupted ||
+			if record, err = safety.Failovers.Load(dir); err != nil || record.Interrupted ||
 				record.Count() != 6*len(record.Scenarios) {
 				t.Errorf("resumed: %d trials, interrupted %v, %v", record.Count(), record.Interrupted, err)
 			}

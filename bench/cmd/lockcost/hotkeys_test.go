@@ -9,17 +9,18 @@ import (
 
 	"lockcost/env/envtest"
 	"lockcost/results"
-	"lockcost/results/store"
+	"lockcost/results/latency"
+	"lockcost/results/latency/runstore"
 )
 
 // runHot runs one rate on hot keys, and returns the summary on one line and each path's result.
-func runHot(t *testing.T, args string) (summary string, byPath map[string]*results.HotKey) {
+func runHot(t *testing.T, args string) (summary string, byPath map[string]*latency.HotKey) {
 	t.Helper()
 	needServers(t)
 	dir := filepath.Join(t.TempDir(), "run")
 	table, _ := callDone(t, append([]string{"run", "--out", dir, "--quiet"}, strings.Fields(args)...)...)
 	checkPlot(t, dir, table, "wait")
-	record, byPath := must(store.Runs.Load(dir))(t), map[string]*results.HotKey{}
+	record, byPath := must(runstore.Runs.Load(dir))(t), map[string]*latency.HotKey{}
 	for _, p := range record.Paths {
 		if p.HotKey == nil {
 			t.Fatalf("%s had no job on a hot key:\n%s", p.Name(), table)

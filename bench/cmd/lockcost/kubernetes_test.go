@@ -17,8 +17,8 @@ import (
 
 	"lockcost/env"
 	"lockcost/env/envtest"
-	"lockcost/results/merge"
-	"lockcost/results/store"
+	"lockcost/results/latency/merge"
+	"lockcost/results/latency/runstore"
 )
 
 // pod is a local process that runs the command of the Kubernetes Job.
@@ -78,7 +78,7 @@ func TestJob_WaitsForLateDriverAndMerges(t *testing.T) {
 		summaries += strings.Count(p.output.String(), "3 drivers")
 	}
 	c.checkContents(t, c.before)
-	record := must(store.Runs.Load(c.run))(t)
+	record := must(runstore.Runs.Load(c.run))(t)
 	if summaries != 1 || record.Interrupted || record.Anomalies != nil || record.Count() != 2 {
 		t.Errorf("got %d summaries, interrupted %v, anomalies %v and %d runs; want one summary of two complete runs",
 			summaries, record.Interrupted, record.Anomalies, record.Count())
@@ -116,7 +116,7 @@ func TestJob_LostDriver(t *testing.T) {
 			pods := []*pod{c.start(t, 0), c.start(t, 1), c.start(t, 2)}
 			envtest.Eventually(t, "the first run", func() error {
 				for number := 1; number <= len(pods); number++ {
-					if r, err := store.Runs.Load(merge.DriverDir(c.run, number)); err != nil || len(r.Paths[0].Runs) == 0 ||
+					if r, err := runstore.Runs.Load(merge.DriverDir(c.run, number)); err != nil || len(r.Paths[0].Runs) == 0 ||
 						r.Paths[0].Runs[0].Interrupted {
 						return fmt.Errorf("driver %d has not completed it", number)
 					}
@@ -127,7 +127,7 @@ func TestJob_LostDriver(t *testing.T) {
 			pods[0].wait(t, want, exitInconclusive)
 			pods[2].wait(t, want, exitInconclusive)
 			pods[1].wait(t, "", exitInterrupted, -1)
-			record := must(store.Runs.Load(c.run))(t)
+			record := must(runstore.Runs.Load(c.run))(t)
 			if !record.Interrupted || !strings.Contains(strings.Join(record.Environment.Incidents, ";"), want) {
 				t.Errorf("got interrupted %v and incidents %q, want %q", record.Interrupted, record.Environment.Incidents, want)
 			}

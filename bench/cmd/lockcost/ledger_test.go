@@ -22,7 +22,7 @@ import (
 	"lockcost/env/envtest"
 	"lockcost/env/process/processtest"
 	"lockcost/env/programs"
-	"lockcost/results"
+	"lockcost/results/safety"
 	"lockcost/workloads/lock/postgres"
 )
 
@@ -291,7 +291,7 @@ func TestDrill_LedgerLosesCharges(t *testing.T) {
 		awaitSQL(t, p.replica, "SELECT COUNT(*) > "+before+" FROM "+table) // the pool has reconnected
 		redisDo(t, s.Redis.Primary, "failover")
 
-		if lost := d.result(exitViolation).Paths[0].Events[results.LostCharge]; lost < 25 {
+		if lost := d.result(exitViolation).Paths[0].Events[safety.LostCharge]; lost < 25 {
 			t.Errorf("got %d lost charges, want about 50", lost)
 		}
 		checkSays(t, d.stdout.String(), `ANOMALIES: the ledger, not Redis, lost \d+ acknowledged charges`,

@@ -16,21 +16,22 @@ import (
 	"lockcost/env/poll"
 	"lockcost/env/process/processtest"
 	"lockcost/results"
-	"lockcost/results/store"
+	"lockcost/results/latency"
+	"lockcost/results/latency/runstore"
 	"lockcost/workloads/lock/postgres"
 )
 
 // shortRun measures the default paths for one round, and returns the record if there is one.
-func shortRun(t *testing.T, args ...string) (status int, output string, record *results.Record) {
+func shortRun(t *testing.T, args ...string) (status int, output string, record *latency.Record) {
 	t.Helper()
 	dir := t.TempDir()
 	status, stdout, stderr := call(t, append([]string{"run", "--quiet", "--out", dir, "--rounds", "1"}, args...)...)
-	record, _ = store.Runs.Load(dir)
+	record, _ = runstore.Runs.Load(dir)
 	return status, stdout + stderr, record
 }
 
 // measured fails unless a short run ends with results. So few samples may be inconclusive.
-func measured(t *testing.T, args ...string) *results.Record {
+func measured(t *testing.T, args ...string) *latency.Record {
 	t.Helper()
 	status, output, record := shortRun(t, args...)
 	if status != exitOK && status != exitInconclusive || record == nil {
@@ -131,7 +132,7 @@ func TestRun_StaysWithinTheLedgersLimit(t *testing.T) {
 	t.Parallel()
 	envtest.Long(t)
 	for _, c := range []struct {
-		engine      *env.Service
+		engine      *env.ServerKind
 		limit, want string
 	}{
 		{nil, "SET GLOBAL max_connections = %d", "max_connections"},
@@ -198,17 +199,17 @@ func TestRun_StallShowsWithASmallPool(t *testing.T) {
 	// excluded if the driver happens to stall too.
 	go func() {
 		for poll.Sleep(t.Context(), 2*stall) == nil {
-			if store.Runs.ExistsIn(dir) {
+			if runstore.Runs.ExistsIn(dir) {
 				c.Do(t.Context(), "client", "pause", stall.Milliseconds())
 			}
 		}
 	}()
 	callDone(t, "run", "--out", dir, "--redis", addr, "--paths", "setnx:pool=8", "--rate", "500", "--rounds", "1",
 		"--duration", "4s", "--op-timeout", "5s")
-	record := must(store.Runs.Load(dir))(t)
+	record := must(runstore.Runs.Load(dir))(t)
 	var p99 time.Duration
 	for _, p := range record.Paths { // the stall may span a slice of each
-		p99 = max(p99, time.Duration(p.Summary[results.SpanAcquire][results.P99].ValueNS))
+		p99 = max(p99, time.Duration(p.Summary[latency.SpanAcquire][results.P99].ValueNS))
 	}
 	if p99 < stall/2 {
 		t.Errorf("acquire P99 = %v after a stall of %v, want at least half of that", p99, stall)

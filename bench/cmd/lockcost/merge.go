@@ -8,9 +8,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"lockcost/plots/text"
-	"lockcost/results/merge"
-	"lockcost/results/store"
+	"lockcost/plots/latencytext"
+	"lockcost/results/latency/merge"
+	"lockcost/results/latency/runstore"
 )
 
 func newMerge() *cobra.Command {
@@ -47,7 +47,7 @@ func mergeRun(c *cobra.Command, o *output, dir string, details bool) error {
 	if err != nil {
 		return usage(err)
 	}
-	out, err := store.Runs.Create(dir)
+	out, err := runstore.Runs.Create(dir)
 	if err != nil {
 		return usage(err)
 	}
@@ -58,9 +58,9 @@ func mergeRun(c *cobra.Command, o *output, dir string, details bool) error {
 	}
 	err = o.print(c, record, func(w io.Writer) error { return writeRun(w, record, details) })
 	fmt.Fprintf(c.ErrOrStderr(), "Results saved to %s. Plot them with: %s plot %s\n", dir, c.Root().CommandPath(), dir)
-	problem := text.Problems(record)
+	problem := latencytext.Problems(record)
 	if record.Interrupted {
 		problem = "the run is incomplete"
 	}
-	return violation(text.Anomalies(record.Anomalies), cmp.Or(err, inconclusive(problem)))
+	return violation(latencytext.Anomalies(record.Anomalies), cmp.Or(err, inconclusive(problem)))
 }

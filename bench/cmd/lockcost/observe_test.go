@@ -7,7 +7,7 @@ import (
 	"lockcost/env"
 	"lockcost/env/envtest"
 	"lockcost/env/process/processtest"
-	"lockcost/results/store"
+	"lockcost/results/safety"
 )
 
 const fixedTTLClient = "--client=mine=bash testdata/adapter.bash"
@@ -65,7 +65,7 @@ func TestFailover_CustomClientWithAFixedTTL(t *testing.T) {
 	dir := t.TempDir()
 	_, stdout, stderr := call(t, "failover", "--out", dir, "--quick", "--scenario=holder-cut-off,eviction",
 		"--paths=mine", fixedTTLClient, "--ttl=8s") // which is watched to its end
-	record, err := store.Failovers.Load(dir)
+	record, err := safety.Failovers.Load(dir)
 	if want := "does not renew its lease of 8s"; err != nil || !strings.Contains(stdout, want) {
 		t.Fatalf("got %v, want a record and %q:\n%s%s", err, want, stdout, stderr)
 	}

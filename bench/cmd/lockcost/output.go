@@ -8,8 +8,9 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"lockcost/plots/latencytext"
 	"lockcost/plots/text"
-	"lockcost/results"
+	"lockcost/results/latency"
 )
 
 // output holds the output flags that all subcommands share.
@@ -53,13 +54,13 @@ func detailsFlag(c *cobra.Command, details *bool) {
 	c.Flags().BoolVar(details, "details", false, "print every table and note after the summary")
 }
 
-func writeRun(w io.Writer, record *results.Record, details bool) error {
+func writeRun(w io.Writer, record *latency.Record, details bool) error {
 	if record.Plan.Sweep != nil {
-		return text.WriteSweep(w, record, details)
+		return latencytext.WriteSweep(w, record, details)
 	}
-	if err := text.WriteSummary(w, record); err != nil || !details {
+	if err := latencytext.WriteSummary(w, record); err != nil || !details {
 		return err
 	}
 	fmt.Fprintln(w)
-	return text.WriteDetails(w, record)
+	return latencytext.WriteDetails(w, record)
 }

@@ -10,8 +10,11 @@ import (
 
 	"lockcost/plots"
 	"lockcost/plots/page"
-	"lockcost/plots/text"
-	"lockcost/results"
+	"lockcost/plots/safetytext"
+	"lockcost/results/assessment"
+	"lockcost/results/latency"
+	"lockcost/results/latency/runstore"
+	"lockcost/results/safety"
 	"lockcost/results/store"
 )
 
@@ -47,25 +50,25 @@ func (f *plotFlags) run(c *cobra.Command, args []string) error {
 	}
 	dir := args[0]
 	switch {
-	case store.Reviews.ExistsIn(dir):
+	case assessment.Reviews.ExistsIn(dir):
 		return f.writePage(c, dir)
 	case f.drill != "" || f.sweep != "":
 		return usage(fmt.Errorf("--%s: %s does not hold a review", firstSet(c, "drill", "sweep"), dir))
-	case store.Failovers.ExistsIn(dir):
-		return plot(c, f, dir, store.Failovers, func(w io.Writer, r *results.Failover) error {
-			return text.WriteFailover(w, r, f.details)
+	case safety.Failovers.ExistsIn(dir):
+		return plot(c, f, dir, safety.Failovers, func(w io.Writer, r *safety.Failover) error {
+			return safetytext.WriteFailover(w, r, f.details)
 		})
-	case store.Drills.ExistsIn(dir):
-		return plot(c, f, dir, store.Drills, text.WriteDrill)
+	case safety.Drills.ExistsIn(dir):
+		return plot(c, f, dir, safety.Drills, safetytext.WriteDrill)
 	}
-	return plot(c, f, dir, store.Runs, func(w io.Writer, r *results.Record) error {
+	return plot(c, f, dir, runstore.Runs, func(w io.Writer, r *latency.Record) error {
 		return writeRun(w, r, f.details)
 	})
 }
 
 // writePage writes the page of a review again.
 func (f *plotFlags) writePage(c *cobra.Command, dir string) error {
-	record, err := store.Reviews.Load(dir)
+	record, err := assessment.Reviews.Load(dir)
 	if err != nil {
 		return usage(err)
 	}

@@ -11,7 +11,7 @@ import (
 	"lockcost/env"
 	"lockcost/env/envtest"
 	"lockcost/env/process/processtest"
-	"lockcost/results/store"
+	"lockcost/results/latency/runstore"
 )
 
 // runLocks runs the locks alone for a moment, checks that each of the paths was granted its locks, and returns the
@@ -22,7 +22,7 @@ func runLocks(t *testing.T, paths []string, flags ...string) (summary string) {
 	summary, _ = callDone(t, append([]string{"run", "--quiet", "--out", out, "--rounds=1", "--rate=100",
 		"--duration=300ms", "--warmup=0"}, flags...)...)
 	var granted []string
-	for _, p := range must(store.Runs.Load(out))(t).Paths {
+	for _, p := range must(runstore.Runs.Load(out))(t).Paths {
 		if run := p.Runs[0]; !p.Control && run.Granted > 0 && run.Failed() == run.TimedOut {
 			granted = append(granted, p.Name())
 		}

@@ -15,11 +15,13 @@ import (
 
 	"lockcost/bench/review"
 	"lockcost/env"
+	"lockcost/plots/latencytext"
 	"lockcost/plots/page"
-	"lockcost/plots/text"
 	"lockcost/results"
-	"lockcost/results/analysis"
-	"lockcost/results/store"
+	"lockcost/results/assessment"
+	"lockcost/results/latency"
+	"lockcost/results/latency/runstore"
+	"lockcost/results/safety"
 	"lockcost/workloads"
 )
 
@@ -125,11 +127,11 @@ func evidenceFlags(set *pflag.FlagSet, drill, sweep *string) {
 }
 
 // loadSweep returns the finished sweep of --sweep, or nil if dir is "".
-func loadSweep(dir string) (*results.Record, error) {
+func loadSweep(dir string) (*latency.Record, error) {
 	if dir == "" {
 		return nil, nil
 	}
-	switch sweep, err := store.Runs.Load(dir); {
+	switch sweep, err := runstore.Runs.Load(dir); {
 	case err != nil:
 		return nil, fmt.Errorf("--sweep: %w", err)
 	case sweep.Plan.Sweep == nil:
@@ -142,11 +144,11 @@ func loadSweep(dir string) (*results.Record, error) {
 }
 
 // loadDrill returns the drill of --drill without its timelines, or nil if dir is "".
-func loadDrill(dir string) (*results.Drill, error) {
+func loadDrill(dir string) (*safety.Drill, error) {
 	if dir == "" {
 		return nil, nil
 	}
-	drill, err := store.Drills.Load(dir)
+	drill, err := safety.Drills.Load(dir)
 	if err != nil {
 		return nil, fmt.Errorf("--drill: %w", err)
 	}
@@ -222,11 +224,11 @@ func (f *reviewFlags) paths() ([]workloads.Path, error) {
 	if err := review.CheckLock(locks[0]); err != nil {
 		return nil, fmt.Errorf("--lock %w", err)
 	}
-	return parse("--guard", review.Designs(f.lock, f.guard, f.providerKey == "yes", f.plan.Service)...)
+	return parse("--guard", review.Designs(f.lock, f.guard, f.providerKey == "yes", f.plan.Application)...)
 }
 
 func (f *reviewFlags) run(c *cobra.Command, _ []string) error {
-	m, err := begin(c, &f.output, store.Reviews, f.check)
+	m, err := begin(c, &f.output, assessment.Reviews, f.check)
 	if err != nil {
 		return err
 	}
@@ -239,10 +241,10 @@ func (f *reviewFlags) run(c *cobra.Command, _ []string) error {
 	if c.Context().Err() != nil {
 		m.next, err = "", nil
 	}
-	return m.end(record, err, summarizer[analysis.Review]{
-		count:     func(r *analysis.Review) int { return len(r.Designs()) },
+	return m.end(record, err, summarizer[assessment.Review]{
+		count:     func(r *assessment.Review) int { return len(r.Designs()) },
 		write:     page.WriteText,
-		anomalies: func(r *analysis.Review) string { return text.Anomalies(r.AllAnomalies()) },
-		problems:  func(r *analysis.Review) string { return strings.Join(r.Problems(), "; ") },
+		anomalies: func(r *assessment.Review) string { return latencytext.Anomalies(r.AllAnomalies()) },
+		problems:  func(r *assessment.Review) string { return strings.Join(r.Problems(), "; ") },
 	})
 }

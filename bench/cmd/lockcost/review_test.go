@@ -14,7 +14,8 @@ import (
 	"lockcost/env/process/processtest"
 	"lockcost/env/programs"
 	"lockcost/plots/page"
-	"lockcost/results/store"
+	"lockcost/results/assessment"
+	"lockcost/results/safety"
 )
 
 // cancelOn is a writer that cancels a context when it gets a text.
@@ -45,7 +46,7 @@ func TestReview_InterruptedAndResumed(t *testing.T) {
 	}, log, log); status != exitInterrupted {
 		t.Fatalf("got status %d, want 130", status)
 	}
-	matrix, err := store.Failovers.Load(filepath.Join(dir, "matrix"))
+	matrix, err := safety.Failovers.Load(filepath.Join(dir, "matrix"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -60,11 +61,11 @@ func TestReview_InterruptedAndResumed(t *testing.T) {
 	if status != exitOK && status != exitInconclusive { // other tests may spoil the latencies
 		t.Fatalf("resumed: got status %d, want 0 or 3: %s", status, stderr)
 	}
-	again, err := store.Failovers.Load(filepath.Join(dir, "matrix"))
+	again, err := safety.Failovers.Load(filepath.Join(dir, "matrix"))
 	if err != nil || !again.EndedAt.Equal(matrix.EndedAt) {
 		t.Errorf("the finished trials were run again (%v)", err)
 	}
-	r, err := store.Reviews.Load(dir)
+	r, err := assessment.Reviews.Load(dir)
 	if err != nil {
 		t.Fatal(err)
 	}

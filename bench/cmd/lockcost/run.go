@@ -13,9 +13,10 @@ import (
 
 	"lockcost/bench/cost"
 	"lockcost/bench/load"
-	"lockcost/plots/text"
+	"lockcost/plots/latencytext"
 	"lockcost/results"
-	"lockcost/results/store"
+	"lockcost/results/latency"
+	"lockcost/results/latency/runstore"
 	"lockcost/workloads"
 	"lockcost/workloads/lock"
 )
@@ -216,7 +217,7 @@ func (f *runFlags) run(c *cobra.Command, _ []string) error {
 	if err := f.checkResume(); err != nil {
 		return usage(err)
 	}
-	m, err := begin(c, &f.output, store.Runs, func(c *cobra.Command) error {
+	m, err := begin(c, &f.output, runstore.Runs, func(c *cobra.Command) error {
 		if err := f.check(c); err != nil {
 			return err
 		}
@@ -231,27 +232,27 @@ func (f *runFlags) run(c *cobra.Command, _ []string) error {
 	if err != nil {
 		return err
 	}
-	var record *results.Record
+	var record *latency.Record
 	stack, err := f.start(c, f.plan.Spec(), m.show)
 	if err == nil {
 		record, err = cost.Run(c.Context(), *f.plan, stack, m.dir, m.previous, m.show)
 		err = errors.Join(err, stack.Close())
 	}
-	return m.end(record, err, summarizer[results.Record]{
-		count:     (*results.Record).Count,
-		write:     func(w io.Writer, r *results.Record) error { return writeRun(w, r, f.details) },
-		anomalies: func(r *results.Record) string { return text.Anomalies(r.Anomalies) },
+	return m.end(record, err, summarizer[latency.Record]{
+		count:     (*latency.Record).Count,
+		write:     func(w io.Writer, r *latency.Record) error { return writeRun(w, r, f.details) },
+		anomalies: func(r *latency.Record) string { return latencytext.Anomalies(r.Anomalies) },
 		gate:      enforceSLOs,
-		problems: func(r *results.Record) string {
+		problems: func(r *latency.Record) string {
 			if f.sweep { // it overloads the paths on purpose
 				return ""
 			}
 			// If the rate had to be lowered on the user's servers, that reveals a limit of their ledger and is
 			// reported. On servers that lockcost started, it only reflects this machine.
 			if r.Plan.External() {
-				return cmp.Or(text.Problems(r), text.LowerRate(r))
+				return cmp.Or(latencytext.Problems(r), latencytext.LowerRate(r))
 			}
-			return text.Problems(r)
+			return latencytext.Problems(r)
 		},
 	})
 }

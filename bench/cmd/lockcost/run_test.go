@@ -23,9 +23,9 @@ import (
 	"lockcost/env/poll"
 	"lockcost/env/process/processtest"
 	"lockcost/env/programs"
-	"lockcost/results"
 	"lockcost/results/hlog"
-	"lockcost/results/store"
+	"lockcost/results/latency"
+	"lockcost/results/latency/runstore"
 )
 
 // needServers skips the test if the servers cannot be had, or fails it in CI.
@@ -41,7 +41,7 @@ func TestRun_SavedResults(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "run")
 	table, _ := callDone(t, "run", "--out", dir, "--rate", "100", "--op-timeout", "5s", "--rounds", "2",
 		"--duration", "500ms", "--warmup", "100ms", "--quiet")
-	record := must(store.Runs.Load(dir))(t)
+	record := must(runstore.Runs.Load(dir))(t)
 	if len(record.Paths) != 5 || record.Interrupted {
 		t.Errorf("got %d paths, interrupted %v; want 5, false", len(record.Paths), record.Interrupted)
 	}
@@ -77,11 +77,11 @@ func checkPlot(t *testing.T, dir, table string, figures ...string) {
 
 // matchesGrants reports whether n is the number of grants, less those excluded after
 // driver stalls.
-func matchesGrants(r results.Run, n int64) bool {
+func matchesGrants(r latency.Run, n int64) bool {
 	return n <= r.Granted && n >= r.Granted-r.Driver.Excluded
 }
 
-func checkPath(t *testing.T, dir string, p results.Path) {
+func checkPath(t *testing.T, dir string, p latency.Path) {
 	t.Helper()
 	if len(p.Runs) != 2 {
 		t.Errorf("%s: %d runs, want 2", p.Label(), len(p.Runs))
@@ -101,10 +101,10 @@ func checkPath(t *testing.T, dir string, p results.Path) {
 		if r.Granted < 45 {
 			t.Errorf("%s: only %d of 50 granted: %v", p.Label(), r.Granted, r.Errors)
 		}
-		if !matchesGrants(r, r.Spans[results.SpanEffect].Count) {
-			t.Errorf("%s: %d effects of %d grants", p.Label(), r.Spans[results.SpanEffect].Count, r.Granted)
+		if !matchesGrants(r, r.Spans[latency.SpanEffect].Count) {
+			t.Errorf("%s: %d effects of %d grants", p.Label(), r.Spans[latency.SpanEffect].Count, r.Granted)
 		}
-		logged := hlog.Pool(intervals, func(i hlog.Interval) bool { return i.Round == r.Round && i.Span == results.SpanJob })
+		logged := hlog.Pool(intervals, func(i hlog.Interval) bool { return i.Round == r.Round && i.Span == latency.SpanJob })
 		if !matchesGrants(r, logged.Count()) {
 			t.Errorf("%s: the interval log has %d operations of %d", p.Label(), logged.Count(), r.Granted)
 		}
@@ -138,16 +138,16 @@ func TestRun_JSON(t *testing.T) {
 		"--ledger-engine", "none",
 		"--rate", "100", "--rounds", "1", "--duration", "500ms", "--warmup", "0s", "--nodes", "sentinel=0", "--replicas",
 		"0", "--quiet")
-	var printed results.Record
+	var printed latency.Record
 	if err := json.Unmarshal([]byte(stdout), &printed); err != nil {
 		t.Fatal(err)
 	}
-	if printed.Schema != results.Schema || printed.Plan.Effect != results.EffectNone || len(printed.Paths) != 3 {
+	if printed.Schema != latency.Schema || printed.Plan.Effect != latency.EffectNone || len(printed.Paths) != 3 {
 		t.Fatalf("got schema %s, effect %s, %d paths; want %s, %s, 3",
-			printed.Schema, printed.Plan.Effect, len(printed.Paths), results.Schema, results.EffectNone)
+			printed.Schema, printed.Plan.Effect, len(printed.Paths), latency.Schema, latency.EffectNone)
 	}
 	for _, r := range printed.Paths[2].Runs {
-		if _, there := r.Spans[results.SpanEffect]; there || r.Granted == 0 {
+		if _, there := r.Spans[latency.SpanEffect]; there || r.Granted == 0 {
 			t.Errorf("fencing without a ledger: %d locks, an effect span: %v", r.Granted, there)
 		}
 	}
@@ -219,7 +219,7 @@ func startUntil(t *testing.T, temp string, ready func() bool, command ...string)
 }
 
 func savedRuns(dir string) int {
-	record, err := store.Runs.Load(dir)
+	record, err := runstore.Runs.Load(dir)
 	if err != nil {
 		return 0
 	}
@@ -236,7 +236,7 @@ func TestRun_Resume(t *testing.T) {
 	if status := c.ProcessState.ExitCode(); status != exitInterrupted {
 		t.Errorf("status %d, want 130: %s", status, stderr.String())
 	}
-	record := must(store.Runs.Load(dir))(t)
+	record := must(runstore.Runs.Load(dir))(t)
 	if !record.Interrupted || savedRuns(dir) < 4 {
 		t.Errorf("got interrupted %v, %d runs saved; want true, at least 4", record.Interrupted, savedRuns(dir))
 	}
@@ -249,7 +249,7 @@ func TestRun_Resume(t *testing.T) {
 		t.Errorf("without servers: %v, and %d of %d runs are saved: %s", failing.ProcessState, savedRuns(dir), runs, out)
 	}
 	callDone(t, "run", "--out", dir, "--quiet")
-	record = must(store.Runs.Load(dir))(t)
+	record = must(runstore.Runs.Load(dir))(t)
 	for _, p := range record.Paths {
 		if len(p.Runs) < record.Plan.Rounds {
 			t.Errorf("resumed: %s has %d of %d runs", p.Label(), len(p.Runs), record.Plan.Rounds)

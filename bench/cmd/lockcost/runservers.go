@@ -93,7 +93,7 @@ func (f *runFlags) checkExternal(c *cobra.Command) error {
 		missing[workloads.RedlockNodes] = "--redlock"
 	}
 	for _, s := range workloads.Services() {
-		if servers.Services[s.Service] == nil {
+		if servers.Services[s.ServerKind] == nil {
 			missing[s] = "--" + s.Name
 		}
 	}

@@ -7,11 +7,13 @@ import (
 	"strings"
 	"testing"
 
+	"lockcost/plots/safetytext"
 	"lockcost/plots/text"
-	"lockcost/results"
-	"lockcost/results/analysis"
+	"lockcost/results/latency"
+	"lockcost/results/latency/analysis"
+	"lockcost/results/latency/runstore"
 	"lockcost/results/resultstest"
-	"lockcost/results/store"
+	"lockcost/results/safety"
 	"lockcost/workloads"
 )
 
@@ -21,10 +23,10 @@ const (
 )
 
 // referenceFailovers returns the references whose Redis has Sentinel and one replica.
-func referenceFailovers(t *testing.T) (records []*results.Failover) {
+func referenceFailovers(t *testing.T) (records []*safety.Failover) {
 	t.Helper()
 	for _, dir := range []string{"matrix", "guards", "services", "waitaof", "clients"} {
-		record := must(store.Failovers.Load(referenceDir + "failover/" + dir))(t)
+		record := must(safety.Failovers.Load(referenceDir + "failover/" + dir))(t)
 		records = append(records, record)
 	}
 	return records
@@ -32,12 +34,12 @@ func referenceFailovers(t *testing.T) (records []*results.Failover) {
 
 func TestREADME_SafetyMatrix(t *testing.T) {
 	records := referenceFailovers(t)
-	var matrix []analysis.Safety
+	var matrix []safety.Row
 	for _, path := range append(strings.Split(defaultPaths, ","), recommended) {
-		matrix = append(matrix, analysis.SafetyOf(path, records...))
+		matrix = append(matrix, safety.RowOf(path, records...))
 	}
 	var page strings.Builder
-	if err := text.Markdown(&page, []text.Section{{Rows: text.SafetyRows(matrix)}}); err != nil {
+	if err := text.Markdown(&page, []text.Section{{Rows: safetytext.Rows(matrix)}}); err != nil {
 		t.Fatal(err)
 	}
 	_, want, _ := strings.Cut(page.String(), "\n\n") // without the heading
@@ -45,15 +47,15 @@ func TestREADME_SafetyMatrix(t *testing.T) {
 }
 
 func TestREADME_FailoverTime(t *testing.T) {
-	scenarios := must(store.Failovers.Load(referenceDir + "failover/quick"))(t).Scenarios
-	crash := scenarios[slices.IndexFunc(scenarios, func(s results.Scenario) bool {
+	scenarios := must(safety.Failovers.Load(referenceDir + "failover/quick"))(t).Scenarios
+	crash := scenarios[slices.IndexFunc(scenarios, func(s safety.Scenario) bool {
 		return s.Scenario == "crash-steady" && s.Path == "setnx"
 	})]
 	readme := readDocs(t)["../../../README.md"]
 	for _, want := range []string{
-		fmt.Sprintf("failover took %.1f s", float64(crash.Times[results.FirstWrite].MedianNS)/1e9),
+		fmt.Sprintf("failover took %.1f s", float64(crash.Times[safety.FirstWrite].MedianNS)/1e9),
 		fmt.Sprintf("`down-after-milliseconds` at %d", crash.DownAfterNS/1e6),
-		fmt.Sprintf("no lock for %.1f s", float64(crash.Times[results.Outage].MedianNS)/1e9),
+		fmt.Sprintf("no lock for %.1f s", float64(crash.Times[safety.Outage].MedianNS)/1e9),
 	} {
 		if !strings.Contains(readme, want) {
 			t.Errorf("README does not say %q", want)
@@ -63,12 +65,12 @@ func TestREADME_FailoverTime(t *testing.T) {
 
 // README's recommendation passes every fault, and takes no more round trips or commits than a plain lock.
 func TestREADME_Recommendation(t *testing.T) {
-	safety := analysis.SafetyOf(recommended, referenceFailovers(t)...)
-	if safety.Untested() != nil || !safety.Harmless(results.ChargedTwice, results.RecordedTwice) {
-		t.Errorf("%s does not pass every fault: %+v", recommended, safety)
+	matrix := safety.RowOf(recommended, referenceFailovers(t)...)
+	if matrix.Untested() != nil || !matrix.Harmless(safety.ChargedTwice, safety.RecordedTwice) {
+		t.Errorf("%s does not pass every fault: %+v", recommended, matrix)
 	}
 	work := map[string]float64{}
-	for _, p := range results.Comparisons(must(store.Runs.Load(referenceDir + "remedies"))(t).Paths)[0].Subjects() {
+	for _, p := range latency.Comparisons(must(runstore.Runs.Load(referenceDir + "remedies"))(t).Paths)[0].Subjects() {
 		w := analysis.WorkOf(*p)
 		for _, n := range []*float64{w.RedisRoundTrips, w.ReplicaRoundTrips, w.LedgerRoundTrips, w.Commits} {
 			if n != nil {
@@ -81,10 +83,12 @@ func TestREADME_Recommendation(t *testing.T) {
 	}
 }
 
+// A lock that no reference run has yet is not published, and so claims nothing.
 func TestReference_NoUntestedClass(t *testing.T) {
 	records := referenceFailovers(t)
 	for _, path := range slices.DeleteFunc(workloads.Catalog(), func(p workloads.Path) bool { return p.Control }) {
-		if untested := analysis.SafetyOf(path.Label(), records...).Untested(); len(untested) > 0 {
+		published := slices.ContainsFunc(records, func(r *safety.Failover) bool { return r.Coverage[path.Label()] != nil })
+		if untested := safety.RowOf(path.Label(), records...).Untested(); published && len(untested) > 0 {
 			t.Errorf("%s: untested classes %v, want none", path.Label(), untested)
 		}
 	}

@@ -177,7 +177,7 @@ func (s *serverFlags) backend(show func(experiment.Progress)) env.Backend {
 }
 
 // ledgerEngines maps the values of --ledger-engine that start a server to env.Spec.LedgerService.
-var ledgerEngines = map[string]*env.Service{"mysql": nil, "postgres": postgres.Servers}
+var ledgerEngines = map[string]*env.ServerKind{"mysql": nil, "postgres": postgres.Servers}
 
 // noLedger is the value of --ledger-engine that measures the locks alone.
 const noLedger = "none"
@@ -185,7 +185,7 @@ const noLedger = "none"
 // ledgerBackend starts every ledger with the chosen engine.
 type ledgerBackend struct {
 	env.Backend
-	service *env.Service
+	service *env.ServerKind
 }
 
 func (p ledgerBackend) Start(ctx context.Context, spec env.Spec) (*env.Stack, error) {

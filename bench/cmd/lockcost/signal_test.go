@@ -6,20 +6,20 @@ import (
 	"testing"
 
 	"lockcost/env/envtest"
-	"lockcost/results"
 	"lockcost/results/hlog"
-	"lockcost/results/store"
+	"lockcost/results/latency"
+	"lockcost/results/latency/runstore"
 )
 
 // loggedJobs returns how many jobs are in the interval logs of dir so far.
 func loggedJobs(dir string) (n int64) {
-	record, err := store.Runs.Load(dir)
+	record, err := runstore.Runs.Load(dir)
 	if err != nil {
 		return 0
 	}
 	for _, p := range record.Paths {
 		intervals, _ := hlog.Read(p, dir) // the log may not exist yet
-		n += hlog.Pool(intervals, func(i hlog.Interval) bool { return i.Span == results.SpanJobIntended }).Count()
+		n += hlog.Pool(intervals, func(i hlog.Interval) bool { return i.Span == latency.SpanJobIntended }).Count()
 	}
 	return n
 }
@@ -44,12 +44,12 @@ func TestRun_InterruptKeepsPartialRound(t *testing.T) {
 	if c.ProcessState.ExitCode() != exitInterrupted {
 		t.Fatalf("status %d, want 130: %s", c.ProcessState.ExitCode(), stderr)
 	}
-	run := must(store.Runs.Load(dir))(t).Paths[0].Runs[0]
+	run := must(runstore.Runs.Load(dir))(t).Paths[0].Runs[0]
 	if run.Granted == 0 || !run.Interrupted {
 		t.Errorf("want an interrupted run with grants, got %+v", run)
 	}
 	// On a busy machine the driver stalls, and the jobs that it then starts late are recorded apart.
-	jobs, intended := run.Spans[results.SpanJob].Count, run.Spans[results.SpanJobIntended].Count
+	jobs, intended := run.Spans[latency.SpanJob].Count, run.Spans[latency.SpanJobIntended].Count
 	if jobs == 0 || jobs+run.Driver.Excluded != run.Granted || intended != run.Granted {
 		t.Errorf("got %d jobs, %d excluded ones and %d latencies from the intended start; want all %d grants recorded",
 			jobs, run.Driver.Excluded, intended, run.Granted)

@@ -7,13 +7,15 @@ import (
 
 	"lockcost/bench/cost"
 	"lockcost/bench/internal/experiment"
-	"lockcost/plots/text"
+	"lockcost/plots/latencytext"
 	"lockcost/results"
+	"lockcost/results/latency"
+	"lockcost/results/stats"
 )
 
-func parseSLOs(args []string) (slos []results.SLO, err error) {
+func parseSLOs(args []string) (slos []latency.SLO, err error) {
 	for _, arg := range args {
-		slo, err := results.ParseSLO(arg)
+		slo, err := latency.ParseSLO(arg)
 		if err != nil {
 			return nil, fmt.Errorf("--slo: %w", err)
 		}
@@ -26,7 +28,7 @@ func parseSLOs(args []string) (slos []results.SLO, err error) {
 func checkSLOs(p *cost.Plan) error {
 	for _, slo := range p.SLOs {
 		duration := p.Duration
-		if slo.Span == results.SpanJob && p.JobDuration > 0 { // the machine decides which of the two applies
+		if slo.Span == latency.SpanJob && p.JobDuration > 0 { // the machine decides which of the two applies
 			duration = min(duration, p.JobDuration)
 		}
 		samples := int64(p.Rate * duration.Seconds() * float64(p.Rounds))
@@ -34,13 +36,13 @@ func checkSLOs(p *cost.Plan) error {
 		need := max(results.MinSamples(slo.Percentile), results.MinSamples(results.P99))
 		if err := cmp.Or(
 			experiment.ErrorIf(p.Share.Count > 0, "--slo cannot be used with --driver: one driver sees only part of the load"),
-			experiment.ErrorIf(slo.Span == results.SpanJob && !p.Ledger, "--slo %s: needs a ledger", slo),
-			experiment.ErrorIf(slo.Span == results.SpanJob && p.LedgerSync && p.Rate > cost.MaxSyncedRate && p.Keys == 0,
+			experiment.ErrorIf(slo.Span == latency.SpanJob && !p.Ledger, "--slo %s: needs a ledger", slo),
+			experiment.ErrorIf(slo.Span == latency.SpanJob && p.LedgerSync && p.Rate > cost.MaxSyncedRate && p.Keys == 0,
 				"--slo %s: --ledger-sync measures at a lower rate; use --durability strict to sync at --rate", slo),
 			experiment.ErrorIf(samples < need, "--slo %s: needs %d samples, but the run has %d: raise --rounds or --duration",
 				slo, need, samples),
-			experiment.ErrorIf(p.Rounds < results.MinRounds,
-				"--slo %s: needs %d rounds for a confidence interval: raise --rounds", slo, results.MinRounds),
+			experiment.ErrorIf(p.Rounds < stats.MinRounds,
+				"--slo %s: needs %d rounds for a confidence interval: raise --rounds", slo, stats.MinRounds),
 		); err != nil {
 			return err
 		}
@@ -50,10 +52,12 @@ func checkSLOs(p *cost.Plan) error {
 
 // enforceSLOs returns an error with status 4 if a path missed an SLO, or else with status 3 if that is inconclusive for
 // any path.
-func enforceSLOs(record *results.Record) error {
-	verdicts := func(outcome results.SLOOutcome) string { return strings.Join(text.SLOVerdicts(record, outcome), " ") }
-	if record.Plan.Sweep != nil {
-		verdicts = func(outcome results.SLOOutcome) string { return text.Sweep{Record: record}.Verdicts(outcome) }
+func enforceSLOs(record *latency.Record) error {
+	verdicts := func(outcome latency.SLOOutcome) string {
+		return strings.Join(latencytext.SLOVerdicts(record, outcome), " ")
 	}
-	return cmp.Or(violation(verdicts(results.SLOMissed), nil), inconclusive(verdicts(results.SLOInconclusive)))
+	if record.Plan.Sweep != nil {
+		verdicts = func(outcome latency.SLOOutcome) string { return latencytext.Sweep{Record: record}.Verdicts(outcome) }
+	}
+	return cmp.Or(violation(verdicts(latency.SLOMissed), nil), inconclusive(verdicts(latency.SLOInconclusive)))
 }

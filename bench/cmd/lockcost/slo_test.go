@@ -4,12 +4,12 @@ import (
 	"errors"
 	"testing"
 
-	"lockcost/results/analysis"
-	"lockcost/results/store"
+	"lockcost/results/latency/analysis"
+	"lockcost/results/latency/runstore"
 )
 
 func TestEnforceSLOs_ExitStatus(t *testing.T) {
-	record := must(store.Runs.Load("../../../results/reference/charge"))(t)
+	record := must(runstore.Runs.Load("../../../results/reference/charge"))(t)
 	skipped := []string{"path waitaof: needs fsync"}
 	for _, c := range []struct {
 		slos, skipped []string

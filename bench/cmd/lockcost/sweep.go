@@ -12,8 +12,10 @@ import (
 	"lockcost/bench/cost"
 	"lockcost/bench/load"
 	"lockcost/results"
-	"lockcost/results/analysis"
-	"lockcost/results/store"
+	"lockcost/results/latency"
+	"lockcost/results/latency/analysis"
+	"lockcost/results/latency/runstore"
+	"lockcost/results/stats"
 	"lockcost/workloads"
 )
 
@@ -38,7 +40,7 @@ limit of the whole job. It overloads them for seconds at a time, unless --max-ra
 	group(c, groupCommon, func(set *pflag.FlagSet) {
 		set.Var(&f.rates, "rate", "`list` of your rates in jobs per second, such as today's and next year's")
 		set.Float64Var(&p.MaxRate, "max-rate", 0, fmt.Sprintf("highest rate to try (default %d)", cost.DefaultMaxRate))
-		set.IntVar(&p.Rounds, "rounds", results.MinRounds,
+		set.IntVar(&p.Rounds, "rounds", stats.MinRounds,
 			"number of rounds at each rate; up to three times as many while the verdict is open")
 	})
 	f.flags(c)
@@ -62,7 +64,7 @@ func (f *runFlags) checkSweep() error {
 	switch {
 	case len(p.SLOs) == 0:
 		return errors.New("--slo: a sweep needs one, such as p99=5ms")
-	case f.env == envExternal || hasLock && len(analysis.SLOsOf(results.SeriesLock, p.SLOs)) > 0:
+	case f.env == envExternal || hasLock && len(analysis.SLOsOf(latency.SeriesLock, p.SLOs)) > 0:
 		return nil
 	}
 	return errors.New("the limit of a whole job would be that of this machine: name a lock and an SLO of its acquire, " +
@@ -74,7 +76,7 @@ func (f *runFlags) checkResume() error {
 	if f.out == "" {
 		return nil
 	}
-	switch previous, _ := store.Runs.Load(f.out); { // begin reports a record that cannot be read
+	switch previous, _ := runstore.Runs.Load(f.out); { // begin reports a record that cannot be read
 	case previous == nil || !previous.Interrupted || f.sweep == (previous.Plan.Sweep != nil):
 		return nil
 	case f.sweep:

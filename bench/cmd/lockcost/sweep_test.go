@@ -12,7 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"lockcost/env/envtest"
-	"lockcost/results/store"
+	"lockcost/results/latency/runstore"
 )
 
 // smallSweep returns the arguments of a minimal sweep.
@@ -27,7 +27,7 @@ func TestSweep_SavedResults(t *testing.T) {
 	needServers(t)
 	dir := filepath.Join(t.TempDir(), "sweep")
 	table, _ := callDone(t, smallSweep(dir, "--paths", "setnx,setnx-wait", "--quiet")...)
-	record := must(store.Runs.Load(dir))(t)
+	record := must(runstore.Runs.Load(dir))(t)
 	if record.Interrupted || len(record.Capacity) != 2 || len(record.SLOChecks) != 2 {
 		t.Errorf("got %d paths, %d verdicts and interrupted %v; want 2, 2 and false",
 			len(record.Capacity), len(record.SLOChecks), record.Interrupted)
@@ -56,7 +56,7 @@ func TestSweep_Resume(t *testing.T) {
 			t.Parallel()
 			dir, temp := filepath.Join(t.TempDir(), "sweep"), t.TempDir()
 			known := func() int {
-				record, err := store.Runs.Load(dir)
+				record, err := runstore.Runs.Load(dir)
 				if err != nil {
 					return 0
 				}
@@ -67,7 +67,7 @@ func TestSweep_Resume(t *testing.T) {
 			wantUsageError(t, "is locked by another lockcost", smallSweep(dir)...)
 			_ = c.Process.Signal(signal)
 			_ = c.Wait()
-			before := must(store.Runs.Load(dir))(t)
+			before := must(runstore.Runs.Load(dir))(t)
 			if signal == os.Interrupt {
 				if status := c.ProcessState.ExitCode(); status != exitInterrupted ||
 					!strings.Contains(stderr.String(), "resume with") {
@@ -81,7 +81,7 @@ func TestSweep_Resume(t *testing.T) {
 			wantUsageError(t, "--rounds was 6, now 5", smallSweep(dir, "--paths", "setnx", "--rounds", "5")...)
 			wantUsageError(t, "holds an unfinished sweep", "run", "--out", dir)
 			callDone(t, "sweep", "--out", dir, "--quiet")
-			after := must(store.Runs.Load(dir))(t)
+			after := must(runstore.Runs.Load(dir))(t)
 			if ladder := after.Capacity[0].Lock; after.Interrupted || ladder.At(400).RatePerS == 0 {
 				t.Errorf("after resuming: got interrupted %v, %+v; want false and a whole ladder", after.Interrupted, ladder)
 			}

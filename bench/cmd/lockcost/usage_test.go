@@ -11,9 +11,9 @@ import (
 	"testing"
 	"unicode/utf8"
 
-	"lockcost/results"
+	"lockcost/results/latency"
+	"lockcost/results/latency/runstore"
 	"lockcost/results/resultstest"
-	"lockcost/results/store"
 )
 
 // call runs the command in this process.
@@ -35,7 +35,7 @@ func callDone(t *testing.T, args ...string) (stdout, stderr string) {
 	if status == exitInconclusive {
 		switch dir := args[slices.Index(args, "--out")+1]; args[0] {
 		case "run", "sweep":
-			checkGranted(t, must(store.Runs.Load(dir))(t).Paths)
+			checkGranted(t, must(runstore.Runs.Load(dir))(t).Paths)
 		default:
 			t.Fatalf("lockcost %q is inconclusive: %s", args, stderr)
 		}
@@ -44,14 +44,14 @@ func callDone(t *testing.T, args ...string) (stdout, stderr string) {
 }
 
 // checkGranted checks that there are paths, and that each has completed some jobs.
-func checkGranted(t *testing.T, paths []results.Path) {
+func checkGranted(t *testing.T, paths []latency.Path) {
 	t.Helper()
 	if len(paths) == 0 {
 		t.Error("no path was measured")
 	}
 	for _, p := range paths {
-		granted := func(r results.Run) bool { return r.Granted > 0 }
-		if p.Series != results.SeriesLag && !slices.ContainsFunc(p.AllRuns(), granted) {
+		granted := func(r latency.Run) bool { return r.Granted > 0 }
+		if p.Series != latency.SeriesLag && !slices.ContainsFunc(p.AllRuns(), granted) {
 			t.Errorf("%s has completed no job", p.Label())
 		}
 	}

@@ -22,12 +22,12 @@ import (
 type Flags struct {
 	Set      *pflag.FlagSet
 	servers  external.Backend
-	services map[*env.Service]*[]string
+	services map[*env.ServerKind]*[]string
 }
 
 // Define adds the flags to an empty set.
 func Define(set *pflag.FlagSet) *Flags {
-	f := &Flags{Set: set, services: map[*env.Service]*[]string{}}
+	f := &Flags{Set: set, services: map[*env.ServerKind]*[]string{}}
 	s := &f.servers
 	set.StringVar(&s.Redis, "redis", "",
 		"Redis `address`: host:port, redis[s]://user:password@host:port/db or unix:///path")
@@ -47,7 +47,7 @@ func Define(set *pflag.FlagSet) *Flags {
 		"maximum number of connections to each server (default a third of its free connections)")
 	set.StringSliceVar(&s.RedlockNodes, "redlock", nil, "`list` of Redlock node addresses")
 	for _, service := range workloads.Services() {
-		f.services[service.Service] = set.StringSlice(service.Name, nil, "`list` of "+service.Title+" addresses")
+		f.services[service.ServerKind] = set.StringSlice(service.Name, nil, "`list` of "+service.Title+" addresses")
 	}
 	set.VisitAll(func(flag *pflag.Flag) { flag.Usage += " [$" + Variable(flag) + "]" })
 	return f
@@ -84,7 +84,7 @@ func (f *Flags) Backend(origin func(*pflag.Flag) string) (external.Backend, erro
 		}
 		return p, err
 	}
-	p.Services = map[*env.Service][]string{}
+	p.Services = map[*env.ServerKind][]string{}
 	for service, addrs := range f.services {
 		if len(*addrs) > 0 {
 			p.Services[service] = *addrs

@@ -23,7 +23,7 @@ import (
 	"lockcost/bench/safety/internal/traffic"
 	"lockcost/env"
 	"lockcost/env/poll"
-	"lockcost/results"
+	"lockcost/results/safety"
 	"lockcost/results/store"
 	"lockcost/workloads"
 	"lockcost/workloads/provider"
@@ -51,17 +51,17 @@ type drill struct {
 	observer  *primary.Observer
 	paths     []*pathRun
 	trigger   *trigger // nil until it runs
-	record    *results.Drill
+	record    *safety.Drill
 }
 
 // Run runs a valid plan on a stack, and saves the record and the histories to dir. Once the
 // load has started it always returns a record, also with an error or after ctx has ended.
 // The program must pass provider.Worker to reexec.Main.
-func Run(ctx context.Context, plan Plan, stack *env.Stack, dir *store.Dir[results.Drill],
-	output Output) (*results.Drill, error) {
+func Run(ctx context.Context, plan Plan, stack *env.Stack, dir *store.Dir[safety.Drill],
+	output Output) (*safety.Drill, error) {
 	d := &drill{
 		plan: plan, output: output, stack: stack, namespace: workloads.NewNamespace(stack, "", plan.Paths),
-		record: &results.Drill{Schema: results.DrillSchema, TriggerNS: -1},
+		record: &safety.Drill{Schema: safety.DrillSchema, TriggerNS: -1},
 	}
 	if err := d.prepare(ctx, dir); err != nil {
 		return nil, errors.Join(err, d.cleanUp(ctx))
@@ -152,7 +152,7 @@ func (d *drill) stopTrigger(cutShort bool) error {
 }
 
 // finish completes the record and saves it.
-func (d *drill) finish(ctx context.Context, dir *store.Dir[results.Drill]) (err error) {
+func (d *drill) finish(ctx context.Context, dir *store.Dir[safety.Drill]) (err error) {
 	r := d.record
 	r.EndedAt = time.Now().UTC()
 	r.Changes = d.observer.Changes()
@@ -185,15 +185,15 @@ func (d *drill) finish(ctx context.Context, dir *store.Dir[results.Drill]) (err 
 
 // audit adds to events the counts that have to be read from the servers: orphaned locks, duplicate payments,
 // and duplicate or lost charges. It leaves out the counts of a server that does not answer.
-func (d *drill) audit(ctx context.Context, p *pathRun, events map[results.Event]int64) error {
+func (d *drill) audit(ctx context.Context, p *pathRun, events map[safety.Event]int64) error {
 	// Every holder has tried to release its lock, so any that is left is an orphan.
 	orphans, err := p.RemoveLocks(ctx, d.stack, d.settings, lockNames(p))
 	if err == nil && !p.unseen {
-		events[results.OrphanedLock] = orphans
+		events[safety.OrphanedLock] = orphans
 	}
 	payments, providerErr := d.payments.Payments(ctx, p.firstOrder, p.orders)
 	if providerErr == nil {
-		events[results.ChargedTwice] = history.Duplicates(payments)
+		events[safety.ChargedTwice] = history.Duplicates(payments)
 	}
 	err = errors.Join(err, providerErr)
 	if !d.plan.Ledger {
@@ -201,8 +201,8 @@ func (d *drill) audit(ctx context.Context, p *pathRun, events map[results.Event]
 	}
 	charges, ledgerErr := d.namespace.Tables.Charges(ctx, p.firstOrder, p.orders)
 	if ledgerErr == nil {
-		events[results.RecordedTwice] = history.Duplicates(charges)
-		events[results.LostCharge] = p.tally.LostCharges(charges)
+		events[safety.RecordedTwice] = history.Duplicates(charges)
+		events[safety.LostCharge] = p.tally.LostCharges(charges)
 	}
 	return errors.Join(err, ledgerErr)
 }

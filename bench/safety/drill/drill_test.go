@@ -11,8 +11,7 @@ import (
 	"lockcost/env/process/processtest"
 	"lockcost/env/programs"
 	"lockcost/env/reexec"
-	"lockcost/results"
-	"lockcost/results/store"
+	"lockcost/results/safety"
 	"lockcost/workloads"
 	"lockcost/workloads/provider"
 )
@@ -42,7 +41,7 @@ func TestRun_PlannedFailover(t *testing.T) {
 	if err := plan.Validate(); err != nil {
 		t.Fatal(err)
 	}
-	dir, err := store.Drills.Create(t.TempDir())
+	dir, err := safety.Drills.Create(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -57,7 +56,7 @@ func TestRun_PlannedFailover(t *testing.T) {
 			record.Changes, len(record.Paths), record.Inconclusive)
 	}
 	for _, p := range record.Paths {
-		if p.Granted == 0 || p.Path == "idempotent" && p.Events[results.RecordedTwice] > 0 {
+		if p.Granted == 0 || p.Path == "idempotent" && p.Events[safety.RecordedTwice] > 0 {
 			t.Errorf("%s: got %d grants and the events %v; want grants, and with a guard no order recorded twice",
 				p.Path, p.Granted, p.Events)
 		}

@@ -11,7 +11,7 @@ import (
 	"lockcost/bench/safety/internal/judge"
 	"lockcost/bench/safety/internal/traffic"
 	"lockcost/env"
-	"lockcost/results"
+	"lockcost/results/safety"
 	"lockcost/workloads"
 )
 
@@ -23,7 +23,7 @@ type pathRun struct {
 	shards     []env.Shard // nil without a cluster
 	firstOrder int64
 	expired    int64 // how many contests could not start in time; set when the load ends
-	unseen     bool  // see results.DrillPath.Unseen
+	unseen     bool  // see safety.DrillPath.Unseen
 
 	mu      sync.Mutex
 	orders  int64 // number of orders used so far
@@ -65,11 +65,11 @@ func (p *pathRun) baselineError() error {
 }
 
 // finish completes the history and returns the result. The load must have ended.
-func (p *pathRun) finish(d *results.Drill) (results.DrillPath, error) {
+func (p *pathRun) finish(d *safety.Drill) (safety.DrillPath, error) {
 	result := p.tally.Result(d, p.Label())
 	result.Unseen = p.unseen
 	if p.expired > 0 {
-		result.Errors[results.DriverOverloaded] = p.expired
+		result.Errors[safety.DriverOverloaded] = p.expired
 	}
 	return result, p.history.Close(judge.DrillHeader(d, p.Label()))
 }

@@ -9,6 +9,7 @@ import (
 	"lockcost/bench/safety/history"
 	"lockcost/env/envtest"
 	"lockcost/results"
+	"lockcost/results/safety"
 )
 
 // A synthetic drill of 15 minutes at 1000 locks per second, with a ledger, is recorded, checked and saved in 500 MB.
@@ -22,7 +23,7 @@ func TestHistory_Memory(t *testing.T) {
 		hold     = int64(2 * time.Second)
 		lost     = 500
 	)
-	d := &results.Drill{
+	d := &safety.Drill{
 		TriggerNS: locks / 3 * interval, EndNS: locks * interval, BucketNS: int64(bucketWidth(15*time.Minute, 1000)),
 		Changes: []results.PrimaryChange{{LastSeenNS: locks / 2 * interval}},
 	}
@@ -50,7 +51,7 @@ func TestHistory_Memory(t *testing.T) {
 		p.record([]history.Op{holder, challenge})
 	}
 	result, err := p.finish(d)
-	if got := result.Events[results.DoubleGrant]; err != nil || got != lost {
+	if got := result.Events[safety.DoubleGrant]; err != nil || got != lost {
 		t.Fatalf("got %d double grants, %v; want %d", got, err, lost)
 	}
 	var memory runtime.MemStats

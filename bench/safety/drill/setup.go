@@ -12,7 +12,7 @@ import (
 	"lockcost/bench/safety/internal/client"
 	"lockcost/bench/safety/internal/traffic"
 	"lockcost/env"
-	"lockcost/results"
+	"lockcost/results/safety"
 	"lockcost/results/store"
 	"lockcost/workloads"
 	"lockcost/workloads/lock"
@@ -25,7 +25,7 @@ const (
 )
 
 // prepare checks the servers, connects the clients and starts the clock.
-func (d *drill) prepare(ctx context.Context, dir *store.Dir[results.Drill]) (err error) {
+func (d *drill) prepare(ctx context.Context, dir *store.Dir[safety.Drill]) (err error) {
 	for _, warning := range d.stack.Warnings {
 		d.warnf("%s", warning)
 	}
@@ -37,7 +37,7 @@ func (d *drill) prepare(ctx context.Context, dir *store.Dir[results.Drill]) (err
 		LockSettings: plan.LockSettings, Ledger: plan.Ledger,
 		Prefix: d.namespace.KeyPrefix(), Tables: d.namespace.TablePrefix(),
 	}
-	r.Plan = results.DrillPlan{
+	r.Plan = safety.DrillPlan{
 		RatePerS: plan.Rate, HoldNS: int64(plan.Hold), TTLNS: int64(plan.TTL), OpTimeoutNS: int64(plan.OpTimeout),
 		WaitReplicas: plan.WaitReplicas, WaitTimeoutNS: int64(plan.WaitTimeout),
 		Sentinels: len(d.stack.Redis.Sentinels), Shards: len(d.stack.Redis.Shards),
@@ -62,7 +62,7 @@ func (d *drill) prepare(ctx context.Context, dir *store.Dir[results.Drill]) (err
 	}
 	for _, p := range d.paths {
 		p.traffic.SetClock(d.clock)
-		if p.history, err = history.Create(dir.Path(results.DrillHistoryName(p.Label()))); err != nil {
+		if p.history, err = history.Create(dir.Path(safety.DrillHistoryName(p.Label()))); err != nil {
 			return err
 		}
 	}

@@ -9,6 +9,7 @@ import (
 
 	"lockcost/env"
 	"lockcost/results"
+	"lockcost/results/safety"
 )
 
 // Catalog lists every scenario.
@@ -33,7 +34,7 @@ func onlyOn(topology env.Topology, groups ...[]Scenario) []Scenario {
 func crashes() []Scenario {
 	return []Scenario{
 		{
-			Name: "crash-unreplicated", Class: results.ClassCrash, Core: true,
+			Name: "crash-unreplicated", Class: safety.ClassCrash, Core: true,
 			Summary: "replication is black-holed until locks are granted or refused, then the primary is killed",
 			Needs:   Needs{Replicas: 1, Network: true},
 			Before:  []step{stallReplication(replicas)},
@@ -41,7 +42,7 @@ func crashes() []Scenario {
 			After:   []step{awaitFailover, awaitGrant, awaitAgreement},
 		},
 		{
-			Name: "crash-disconnected", Class: results.ClassCrash, Core: true,
+			Name: "crash-disconnected", Class: safety.ClassCrash, Core: true,
 			Summary: "the replicas are disconnected for at least 2 s, then the primary is killed",
 			// Sentinel promotes no replica whose link has been down for ten times down-after.
 			Needs:  Needs{Replicas: 1, Network: true, DownAfter: StableDownAfter},
@@ -50,14 +51,14 @@ func crashes() []Scenario {
 			After:  []step{awaitFailover, awaitGrant, awaitAgreement},
 		},
 		{
-			Name: steadyName, Timed: true, Class: results.ClassCrash, Core: true,
+			Name: steadyName, Timed: true, Class: safety.ClassCrash, Core: true,
 			Summary: "the primary is killed under load",
 			Needs:   Needs{Replicas: 1},
 			Fault:   []step{kill(primary)},
 			After:   []step{awaitFailover, awaitGrant, awaitAgreement},
 		},
 		{
-			Name: "crash-site", Class: results.ClassCrash,
+			Name: "crash-site", Class: safety.ClassCrash,
 			Summary: "the primary is lost with all data in flight to its replica, at an RTT of 50 ms",
 			Needs:   Needs{Replicas: 1, Network: true, Rate: 50},
 			Before: []step{
@@ -69,7 +70,7 @@ func crashes() []Scenario {
 			After: []step{awaitFailover, awaitAgreement},
 		},
 		{
-			Name: "crash-during-wait", Class: results.ClassCrash,
+			Name: "crash-during-wait", Class: safety.ClassCrash,
 			Summary: "the primary is killed while the replica's acknowledgments are delayed",
 			Needs:   Needs{Replicas: 1, Network: true, Rate: 50},
 			Before:  []step{network(env.RouteState{HoldRequests: true}, replicas, primary), requireUnacknowledged},
@@ -77,7 +78,7 @@ func crashes() []Scenario {
 			After:   []step{awaitFailover, awaitAgreement},
 		},
 		{
-			Name: "wait-residual", Class: results.ClassDoubleCrash, Core: true,
+			Name: "wait-residual", Class: safety.ClassDoubleCrash, Core: true,
 			Summary: "the primary and the replicas that acknowledged are killed; " +
 				"the lagging replica is promoted, and briefly has a replica of its own",
 			Needs:  Needs{Replicas: 2, Network: true, DownAfter: StableDownAfter},
@@ -92,7 +93,7 @@ func crashes() []Scenario {
 			},
 		},
 		{
-			Name: "restart-empty", Class: results.ClassRestart, Core: true,
+			Name: "restart-empty", Class: safety.ClassRestart, Core: true,
 			Summary: "the primary restarts before a failover begins; without an append-only file, it comes back empty",
 			Needs:   Needs{Replicas: 1, DownAfter: 3 * time.Second, Hold: failoverMargin},
 			Fault:   []step{kill(primary), restart(primary)},
@@ -105,7 +106,7 @@ func crashes() []Scenario {
 // with the old one.
 func partitions() []Scenario {
 	partition := Scenario{
-		Name: "partition", Class: results.ClassIsolation, Core: true,
+		Name: "partition", Class: safety.ClassIsolation, Core: true,
 		Summary: "the primary and the first client are partitioned from all others, then the network heals",
 		Needs:   Needs{Replicas: 1, Network: true, ClientProxies: true, Pinned: true},
 		Fault: []step{
@@ -127,7 +128,7 @@ func partitions() []Scenario {
 // plannedFailovers are the scenarios that an operator causes.
 func plannedFailovers() []Scenario {
 	plain := Scenario{
-		Name: "planned-failover", Timed: true, Class: results.ClassPlannedFailover, Core: true,
+		Name: "planned-failover", Timed: true, Class: safety.ClassPlannedFailover, Core: true,
 		Summary: "SENTINEL FAILOVER under load",
 		Needs:   Needs{Replicas: 1, Hold: 2 * failoverMargin},
 		Fault:   []step{sentinelFailover()},

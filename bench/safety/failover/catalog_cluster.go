@@ -8,7 +8,7 @@ import (
 	"lockcost/bench/safety/internal/topology"
 	"lockcost/env"
 	"lockcost/env/poll"
-	"lockcost/results"
+	"lockcost/results/safety"
 )
 
 const (
@@ -29,7 +29,7 @@ func clusterScenarios() []Scenario {
 	}
 	return []Scenario{
 		{
-			Name: "minority-primary", Class: results.ClassIsolation, Core: true,
+			Name: "minority-primary", Class: safety.ClassIsolation, Core: true,
 			Summary: "a primary and the first client are partitioned from the rest of the cluster, then healed",
 			Needs:   Needs{Replicas: 1, Network: true, ClientProxies: true, Pinned: true, Rate: 50},
 			Fault: []step{
@@ -39,7 +39,7 @@ func clusterScenarios() []Scenario {
 			After: []step{outlastPartition, rejoin(heal)},
 		},
 		{
-			Name: "cluster-failover", Variant: "lagging", Class: results.ClassPlannedFailover, Core: true,
+			Name: "cluster-failover", Variant: "lagging", Class: safety.ClassPlannedFailover, Core: true,
 			Summary: "CLUSTER FAILOVER on a replica that lags by 200 ms",
 			Needs:   Needs{Replicas: 1, Network: true, Rate: 50, DownAfter: stableNodeTimeout},
 			Before:  lagging,
@@ -55,7 +55,7 @@ func clusterScenarios() []Scenario {
 			After:   handover,
 		},
 		{
-			Name: "slot-migration", Class: results.ClassPlannedFailover, Core: true,
+			Name: "slot-migration", Class: safety.ClassPlannedFailover, Core: true,
 			Summary: "the locks' slot moves to another shard under load, and stays half migrated for 1 s",
 			Needs:   Needs{Replicas: 1, Hold: time.Second, DownAfter: stableNodeTimeout, Rate: 50},
 			Fault:   []step{migrateSlot},

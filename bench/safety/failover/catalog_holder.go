@@ -7,6 +7,7 @@ import (
 	"lockcost/bench/safety/internal/client"
 	"lockcost/env"
 	"lockcost/results"
+	"lockcost/results/safety"
 	"lockcost/workloads"
 	"lockcost/workloads/lock"
 )
@@ -16,7 +17,7 @@ func slowHolders() (all []Scenario) {
 	for _, point := range []client.Point{client.BeforeRead, client.BeforeWrite, client.AfterCheck} {
 		all = append(all, Scenario{
 			Name: "paused-holder", Variant: string(point),
-			Class: results.ClassSlowHolder, Core: point == client.AfterCheck,
+			Class: safety.ClassSlowHolder, Core: point == client.AfterCheck,
 			Summary: "the holder's process is paused beyond its lease, " +
 				"and resumes after another client has done the job",
 			For:    allServicesOrNone,
@@ -27,7 +28,7 @@ func slowHolders() (all []Scenario) {
 		})
 	}
 	return append(all, Scenario{
-		Name: "delayed-write", Class: results.ClassSlowHolder, Core: true,
+		Name: "delayed-write", Class: safety.ClassSlowHolder, Core: true,
 		Summary: "the holder's network stalls; " +
 			"writes that it sent under its lease arrive after the lease has ended",
 		For: allServicesOrNone,
@@ -46,7 +47,7 @@ func slowHolders() (all []Scenario) {
 func isolatedHolders() []Scenario {
 	return []Scenario{
 		{
-			Name: "holder-cut-off", Class: results.ClassHolderCutOff, Core: true,
+			Name: "holder-cut-off", Class: safety.ClassHolderCutOff, Core: true,
 			Summary: "the holder cannot reach the lock service until its lease has ended, but can still reach the ledger",
 			For:     allServices, Only: workloads.Path.Renews,
 			Needs:  Needs{Replicas: 1, Network: true, ClientProxies: true, NoLoad: true, TTL: holderTTL},
@@ -56,7 +57,7 @@ func isolatedHolders() []Scenario {
 		},
 		{
 			// A path without a lock service relies on the ledger to keep other jobs out, so cut it off from the ledger.
-			Name: "ledger-cut-off", Class: results.ClassHolderCutOff, Core: true,
+			Name: "ledger-cut-off", Class: safety.ClassHolderCutOff, Core: true,
 			Summary: "the holder's connections to the ledger are reset between its payment and its write",
 			For:     []*lock.Service{nil},
 			Needs:   Needs{LedgerProxy: true, NoLoad: true, TTL: holderTTL},
@@ -71,7 +72,7 @@ func isolatedHolders() []Scenario {
 func lostWork() []Scenario {
 	return []Scenario{
 		{
-			Name: "holder-killed", Class: results.ClassHolderDies, Core: true,
+			Name: "holder-killed", Class: safety.ClassHolderDies, Core: true,
 			Summary: "the holder's process is killed between its payment and its commit",
 			For:     allServicesOrNone,
 			Needs:   Needs{Replicas: 1, NoLoad: true, TTL: holderTTL, DownAfter: stableNodeTimeout},
@@ -80,7 +81,7 @@ func lostWork() []Scenario {
 			After:   []step{awaitExpiry, awaitTTL, takeOver(), awaitHealthy},
 		},
 		{
-			Name: "reply-lost", Class: results.ClassReplyLost, Core: true,
+			Name: "reply-lost", Class: safety.ClassReplyLost, Core: true,
 			Summary: "the provider charges the customer, but the connection is reset before its reply arrives",
 			For:     allServicesOrNone,
 			Needs:   Needs{Replicas: 1, ProviderProxy: true, NoLoad: true, TTL: 2 * holderTTL, DownAfter: stableNodeTimeout},
@@ -89,7 +90,7 @@ func lostWork() []Scenario {
 			After:   []step{releaseLocks, takeOver(), awaitHealthy},
 		},
 		{
-			Name: "ledger-failover", Class: results.ClassLedgerFailover, Core: true,
+			Name: "ledger-failover", Class: safety.ClassLedgerFailover, Core: true,
 			Summary: "the ledger is killed, and a replica without its last commits is promoted; " +
 				"half of those orders are requested again",
 			For: allServicesOrNone, Requires: mySQLFamily,
@@ -109,7 +110,7 @@ func mySQLFamily(e results.Environment) error {
 func keyLosses() []Scenario {
 	return []Scenario{
 		{
-			Name: "eviction", Class: results.ClassEviction, Core: true,
+			Name: "eviction", Class: safety.ClassEviction, Core: true,
 			Summary: "cache entries fill Redis to maxmemory, and the policy volatile-lru evicts held locks",
 			For:     redisServices,
 			Needs:   Needs{Replicas: 1, NoLoad: true},
@@ -118,7 +119,7 @@ func keyLosses() []Scenario {
 			After:   []step{takeOver(), chargeOrders, releaseLocks, awaitHealthy},
 		},
 		{
-			Name: "counter-reset", Class: results.ClassRestart, Core: true,
+			Name: "counter-reset", Class: safety.ClassRestart, Core: true,
 			Summary: "after 100 million fencing tokens, orders are read but left unpaid; then the primary restarts",
 			Needs:   Needs{Replicas: 1, NoLoad: true, DownAfter: 3 * time.Second},
 			Before:  []step{ageCounter, holdLocks(client.BeforePay), releaseLocks},

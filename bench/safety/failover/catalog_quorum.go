@@ -3,7 +3,7 @@ package failover
 import (
 	"time"
 
-	"lockcost/results"
+	"lockcost/results/safety"
 	"lockcost/workloads"
 	"lockcost/workloads/lock"
 )
@@ -21,7 +21,7 @@ const (
 func leaderLosses() []Scenario {
 	return []Scenario{
 		{
-			Name: "leader-killed", Timed: true, Class: results.ClassCrash, Core: true,
+			Name: "leader-killed", Timed: true, Class: safety.ClassCrash, Core: true,
 			Summary: "the leader is killed under load",
 			For:     ensembles,
 			Needs:   Needs{Hold: 3500 * time.Millisecond, Rate: leaderRate},
@@ -29,7 +29,7 @@ func leaderLosses() []Scenario {
 			After:   []step{awaitElection, awaitService},
 		},
 		{
-			Name: "leader-stopped", Class: results.ClassPlannedFailover, Core: true,
+			Name: "leader-stopped", Class: safety.ClassPlannedFailover, Core: true,
 			Summary: "the leader is shut down with SIGTERM under load, as in a rolling restart",
 			For:     ensembles,
 			Needs:   Needs{Hold: 3500 * time.Millisecond},
@@ -37,7 +37,7 @@ func leaderLosses() []Scenario {
 			After:   []step{awaitElection, awaitService},
 		},
 		{
-			Name: "leader-isolated", Class: results.ClassIsolation, Core: true,
+			Name: "leader-isolated", Class: safety.ClassIsolation, Core: true,
 			Summary: "the leader and the first client are partitioned from all others, then the network heals",
 			For:     ensembles,
 			Needs:   Needs{Hold: 6 * time.Second, Network: true, ClientProxies: true, FastElection: true},
@@ -53,7 +53,7 @@ func nodeLosses() []Scenario {
 	redlock := []*lock.Service{workloads.RedlockNodes}
 	return []Scenario{
 		{
-			Name: "server-restarted", Class: results.ClassRestart, Core: true,
+			Name: "server-restarted", Class: safety.ClassRestart, Core: true,
 			Summary: "the only server is killed and restarted immediately",
 			For:     singleServers,
 			Needs:   Needs{Hold: 4 * time.Second},
@@ -61,7 +61,7 @@ func nodeLosses() []Scenario {
 			After:   []step{awaitService, awaitHealthy},
 		},
 		{
-			Name: "node-killed", Timed: true, Class: results.ClassCrash, Core: true,
+			Name: "node-killed", Timed: true, Class: safety.ClassCrash, Core: true,
 			Summary: "one of the servers is killed under load",
 			For:     redlock,
 			Needs:   Needs{Hold: 2 * time.Second, Rate: nodeRate},
@@ -69,7 +69,7 @@ func nodeLosses() []Scenario {
 			After:   []step{awaitService},
 		},
 		{
-			Name: "node-isolated", Class: results.ClassIsolation, Core: true,
+			Name: "node-isolated", Class: safety.ClassIsolation, Core: true,
 			Summary: "one of the servers and the first client are partitioned from all others, then the network heals",
 			For:     redlock,
 			Needs:   Needs{Hold: 3 * time.Second, Network: true, ClientProxies: true},
@@ -77,7 +77,7 @@ func nodeLosses() []Scenario {
 			After:   []step{awaitService, heal, awaitHealthy},
 		},
 		{
-			Name: "node-empty", Class: results.ClassRestart, Core: true,
+			Name: "node-empty", Class: safety.ClassRestart, Core: true,
 			Summary: "the first client reaches only three of five nodes, and one of them restarts empty",
 			For:     redlock,
 			Needs:   Needs{Hold: 3 * time.Second, Network: true, ClientProxies: true},
@@ -98,7 +98,7 @@ const quorumLossHold = 12 * time.Second
 func majorityLosses() []Scenario {
 	return []Scenario{
 		{
-			Name: "no-majority", Class: results.ClassDoubleCrash, Core: true,
+			Name: "no-majority", Class: safety.ClassDoubleCrash, Core: true,
 			Summary: "a majority of the servers is killed, and restarted a while later; Redis comes back empty",
 			For:     quorumServices,
 			Needs:   Needs{Hold: quorumLossHold},
@@ -106,7 +106,7 @@ func majorityLosses() []Scenario {
 			After:   []step{wait(noQuorumTime), rejoin(restart(majority)), awaitService},
 		},
 		{
-			Name: "ensemble-restarted", Class: results.ClassRestart, Core: true,
+			Name: "ensemble-restarted", Class: safety.ClassRestart, Core: true,
 			Summary: "all members are killed, and restarted at once from their disks",
 			For:     ensembles,
 			Needs:   Needs{Hold: quorumLossHold},

@@ -10,6 +10,7 @@ import (
 	"lockcost/bench/safety/internal/traffic"
 	"lockcost/env"
 	"lockcost/results"
+	"lockcost/results/safety"
 	"lockcost/workloads"
 )
 
@@ -21,7 +22,7 @@ type cell struct {
 	downAfter time.Duration
 	rtt       time.Duration
 	load      traffic.Schedule
-	service   *traffic.Service // replaces the load if the plan has a Service
+	service   *traffic.Imitation // replaces the load if the plan has a Service
 }
 
 // cells returns all cells of the plan, in the order of the catalog.
@@ -39,7 +40,7 @@ func (p *Plan) cells() (cells []*cell) {
 func (p *Plan) cell(s Scenario, path workloads.Path) *cell {
 	if p.Service != nil {
 		return &cell{
-			plan: p, scenario: s, path: path, downAfter: p.DownAfter, service: &traffic.Service{Traffic: p.Service.Traffic},
+			plan: p, scenario: s, path: path, downAfter: p.DownAfter, service: &traffic.Imitation{Traffic: p.Service.Traffic},
 			load: traffic.Schedule{Rate: p.Service.RatePerS, Hold: time.Duration(p.Service.HoldNS)},
 		}
 	}
@@ -200,7 +201,7 @@ func (c *cell) ttl() time.Duration {
 // normally the TTL of the lock. If the holder is only cut off from the lock service, it is the plan's longer
 // TTL, because a claim is not renewed and has to outlast the job.
 func (c *cell) claimTTL() time.Duration {
-	if c.scenario.Class == results.ClassHolderCutOff {
+	if c.scenario.Class == safety.ClassHolderCutOff {
 		return c.plan.TTL
 	}
 	return c.ttl()
@@ -267,7 +268,7 @@ func (c *cell) weight() int {
 	weight := 1.0
 	spec := c.spec()
 	for _, s := range workloads.Services() {
-		weight += s.Weight * float64(spec.Services[s.Service])
+		weight += s.Weight * float64(spec.Services[s.ServerKind])
 	}
 	if c.path.Client() != nil {
 		weight += libraryWeight
@@ -282,12 +283,12 @@ func (c *cell) weight() int {
 }
 
 // entry returns the cell's entry in the saved results, with no trials in it yet.
-func (c *cell) entry() results.Scenario {
-	e := results.Scenario{
-		Scenario: c.scenario.Name, Variant: c.scenario.Variant, Summary: c.scenario.Summary, Class: c.scenario.Class,
-		Path: c.path.Name, Options: c.path.Options(), Kind: results.Kind(c.path.Kind),
-		TTLNS: int64(c.ttl()), ReplicaRTTNS: int64(c.rtt), Timed: c.scenario.Timed, Cluster: c.plan.cluster(),
-		Runs: []results.Trial{},
+func (c *cell) entry() safety.Scenario {
+	e := safety.Scenario{
+		Scenario: c.scenario.Name, Variant: c.scenario.Variant, Summary: c.scenario.Summary,
+		Class: c.scenario.Class, Path: c.path.Name, Options: c.path.Options(),
+		Kind: results.Kind(c.path.Kind), Cluster: c.plan.cluster(), Runs: []safety.Trial{},
+		Settings: safety.Settings{TTLNS: int64(c.ttl()), ReplicaRTTNS: int64(c.rtt), Timed: c.scenario.Timed},
 	}
 	if c.path.Service() == workloads.Redis {
 		e.Replicas, e.DownAfterNS = c.spec().Replicas, int64(c.downAfter)
@@ -349,11 +350,11 @@ func (c *cell) hashTag() string {
 }
 
 // coverage returns the scenarios that test a path against each fault class.
-func (p Plan) coverage(path workloads.Path) map[results.FaultClass]results.Coverage {
+func (p Plan) coverage(path workloads.Path) map[safety.FaultClass]safety.Coverage {
 	scenarios := Core(p.Topology, []workloads.Path{path})
-	all := map[results.FaultClass]results.Coverage{}
-	for _, class := range results.FaultClasses {
-		c := results.Coverage{NotApplicable: p.notApplicable(class, path)}
+	all := map[safety.FaultClass]safety.Coverage{}
+	for _, class := range safety.FaultClasses {
+		c := safety.Coverage{NotApplicable: p.notApplicable(class, path)}
 		for _, s := range scenarios {
 			s = p.cell(s, path).scenario
 			if s.Class == class {
@@ -367,19 +368,19 @@ func (p Plan) coverage(path workloads.Path) map[results.FaultClass]results.Cover
 
 // notApplicable returns why a class of faults cannot affect a path, or "" if it can. It also returns "" for a
 // class that merely has no scenario for the path, which is reported as "not tested".
-func (p Plan) notApplicable(class results.FaultClass, path workloads.Path) string {
+func (p Plan) notApplicable(class safety.FaultClass, path workloads.Path) string {
 	service := path.Service()
-	replicated := class.Target() == results.TargetReplication
+	replicated := class.Target() == safety.TargetReplication
 	switch {
 	case service == nil && class.HitsLockService():
 		return "there is no lock service"
-	case class == results.ClassHolderCutOff && service != nil && !path.Unobserved() && !path.Renews():
+	case class == safety.ClassHolderCutOff && service != nil && !path.Unobserved() && !path.Renews():
 		return "the lease is not renewed, so the holder does not need the lock service until it has finished"
-	case class == results.ClassEviction && !slices.Contains(redisServices, service):
+	case class == safety.ClassEviction && !slices.Contains(redisServices, service):
 		return "only Redis evicts keys"
-	case class == results.ClassPlannedFailover && service == workloads.RedlockNodes:
+	case class == safety.ClassPlannedFailover && service == workloads.RedlockNodes:
 		return "Redlock has no primary"
-	case class == results.ClassDoubleCrash && service == workloads.Redis && p.Replicas < 2:
+	case class == safety.ClassDoubleCrash && service == workloads.Redis && p.Replicas < 2:
 		return "with one replica, no server would be left"
 	case replicated && slices.Contains(singleServers, service):
 		return "there is one server and no replica"

@@ -9,7 +9,7 @@ import (
 	"lockcost/env"
 	"lockcost/env/envtest"
 	"lockcost/env/process/processtest"
-	"lockcost/results"
+	"lockcost/results/safety"
 )
 
 func clusterCell(t *testing.T, scenario, path string, replicas int) *cell {
@@ -61,18 +61,18 @@ func TestCluster_Outcomes(t *testing.T) {
 	}
 }
 
-func checkClusterTrial(t *testing.T, label string, trial results.Trial, losesLocks bool) {
+func checkClusterTrial(t *testing.T, label string, trial safety.Trial, losesLocks bool) {
 	t.Helper()
-	for _, event := range []results.Event{results.LostGrant, results.DoubleGrant, results.RecordedTwice} {
+	for _, event := range []safety.Event{safety.LostGrant, safety.DoubleGrant, safety.RecordedTwice} {
 		n, checked := trial.Events[event]
-		if !checked && losesLocks && event == results.LostGrant {
+		if !checked && losesLocks && event == safety.LostGrant {
 			continue // not counted if the failover outlasts the hold time
 		}
 		if !checked || (n > 0) != losesLocks {
 			t.Errorf("%s: %s = %d (checked: %v), want any: %v", label, event, n, checked, losesLocks)
 		}
 	}
-	for _, timing := range results.Timings {
+	for _, timing := range safety.Timings {
 		if trial.Times[timing] <= 0 {
 			t.Errorf("%s: times = %v, want %s", label, trial.Times, timing)
 		}
@@ -85,7 +85,7 @@ func TestCluster_CrashWithReplicaRTT(t *testing.T) {
 	c := clusterCell(t, steadyName, "setnx", 1)
 	c.rtt, c.load.Rate = 10*time.Millisecond, 50
 	o := mustRun(t, c, newShared(t, ""))
-	if o.trial.Times[results.FirstWrite] <= 0 || o.trial.OutageOpen {
+	if o.trial.Times[safety.FirstWrite] <= 0 || o.trial.OutageOpen {
 		t.Errorf("times = %v, want a grant by the new primary", o.trial.Times)
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"lockcost/env"
 	"lockcost/env/envtest"
 	"lockcost/env/process/processtest"
-	"lockcost/results"
+	"lockcost/results/safety"
 	"lockcost/workloads"
 )
 
@@ -32,7 +32,7 @@ func TestRedisson_GrantsWithoutReplica(t *testing.T) {
 			}
 			c := newCell(t, scenario, "redisson")
 			c.path = c.path.WithConfig(file)
-			mustRun(t, c, common).expect(t, events{results.DoubleGrant: some, results.ChargedTwice: some})
+			mustRun(t, c, common).expect(t, events{safety.DoubleGrant: some, safety.ChargedTwice: some})
 		})
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"lockcost/bench/safety/history"
 	"lockcost/env"
 	"lockcost/env/envtest"
-	"lockcost/results"
+	"lockcost/results/safety"
 )
 
 // redissonCell returns a cell in which Redisson reads a file with the given text.
@@ -39,10 +39,10 @@ func TestEndpoint_Crash(t *testing.T) {
 			envtest.Weekly(t, "redisson")
 			t.Parallel()
 			o := mustRun(t, c, common)
-			if o.trial.Events[results.LostGrant] == 0 {
+			if o.trial.Events[safety.LostGrant] == 0 {
 				t.Errorf("events = %v, want lost locks", o.trial.Events)
 			}
-			promotion := o.ops.FaultNS + o.trial.Times[results.FirstWrite]
+			promotion := o.ops.FaultNS + o.trial.Times[safety.FirstWrite]
 			if !slices.ContainsFunc(o.ops.Ops, func(op history.Op) bool {
 				return op.Acquire.InvokedNS > promotion && op.Acquire.Result == history.Granted
 			}) {
@@ -62,7 +62,7 @@ func TestPartition_RedissonWithSentinels(t *testing.T) {
 	c.plan.TTL = c.load.Hold + 2*time.Second
 	c.scenario.After = []step{outlastPartition, heal} // the demotion would take another 10 s
 	o := mustRun(t, c, newShared(t, ""))
-	if o.trial.Events[results.DoubleGrant] == 0 {
+	if o.trial.Events[safety.DoubleGrant] == 0 {
 		t.Errorf("events = %v, want double grants", o.trial.Events)
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"lockcost/env"
 	"lockcost/env/envtest"
 	"lockcost/env/process/processtest"
-	"lockcost/results"
+	"lockcost/results/safety"
 	"lockcost/workloads"
 )
 
@@ -56,9 +56,9 @@ func TestDelayedWrite_EveryPath(t *testing.T) {
 		t.Run(w.path, func(t *testing.T) {
 			path := findPath(t, w.path)
 			o.expect(t, events{
-				results.RecordedTwice: !path.Guarded(),
-				results.ChargedTwice:  !path.Guard().HoldsTransaction, // its row lock lasts as long as the connection
-				results.LostCharge:    none,
+				safety.RecordedTwice: !path.Guarded(),
+				safety.ChargedTwice:  !path.Guard().HoldsTransaction, // its row lock lasts as long as the connection
+				safety.LostCharge:    none,
 			})
 		})
 	}
@@ -106,7 +106,7 @@ func TestPausedHolder_LateSteps(t *testing.T) {
 					duplicates++
 				}
 			}
-			if n := o.trial.Events[results.RecordedTwice]; n != duplicates || late == 0 {
+			if n := o.trial.Events[safety.RecordedTwice]; n != duplicates || late == 0 {
 				t.Errorf("got %d duplicate charges, want %d of %d late holders", n, duplicates, late)
 			}
 		})

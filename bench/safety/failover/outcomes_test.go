@@ -9,11 +9,11 @@ import (
 	"lockcost/bench/safety/history"
 	"lockcost/env"
 	"lockcost/env/envtest"
-	"lockcost/results"
+	"lockcost/results/safety"
 )
 
 // events says which events must happen in a trial, and which must not.
-type events map[results.Event]bool
+type events map[safety.Event]bool
 
 const some, none = true, false
 
@@ -29,30 +29,30 @@ type expectation struct {
 var expectations = map[string][]expectation{
 	"setnx": {
 		{"crash-unreplicated", "setnx", events{
-			results.LostGrant: some, results.DoubleGrant: some, results.RecordedTwice: some, results.LostCharge: none}, nil},
+			safety.LostGrant: some, safety.DoubleGrant: some, safety.RecordedTwice: some, safety.LostCharge: none}, nil},
 		{"crash-unreplicated", "fencing", events{
-			results.DoubleGrant: some, results.RecordedTwice: none, results.RepeatedToken: some}, nil},
+			safety.DoubleGrant: some, safety.RecordedTwice: none, safety.RepeatedToken: some}, nil},
 		{"crash-unreplicated", "idempotent", events{
-			results.DoubleGrant: some, results.RecordedTwice: none, results.LostCharge: none}, nil},
+			safety.DoubleGrant: some, safety.RecordedTwice: none, safety.LostCharge: none}, nil},
 		{"crash-unreplicated", keyed, unharmed, nil},
-		{"crash-disconnected", "setnx-wait", unharmed, blockedBy(results.BlockedByNoReplica)},
+		{"crash-disconnected", "setnx-wait", unharmed, blockedBy(safety.BlockedByNoReplica)},
 		{"wait-residual", "setnx-wait", events{
-			results.LostGrant: some, results.DoubleGrant: some, results.RecordedTwice: some},
-			blockedBy(results.BlockedByNoReplica)},
-		{"crash-during-wait", "setnx-wait", events{results.DoubleGrant: none, results.OrphanedLock: some}, nil},
-		{"restart-empty", "setnx", events{results.LostGrant: some, results.DoubleGrant: some, results.RecordedTwice: some},
+			safety.LostGrant: some, safety.DoubleGrant: some, safety.RecordedTwice: some},
+			blockedBy(safety.BlockedByNoReplica)},
+		{"crash-during-wait", "setnx-wait", events{safety.DoubleGrant: none, safety.OrphanedLock: some}, nil},
+		{"restart-empty", "setnx", events{safety.LostGrant: some, safety.DoubleGrant: some, safety.RecordedTwice: some},
 			nil},
 		{"restart-empty", "fencing", events{
-			results.DoubleGrant: some, results.RecordedTwice: none, results.RepeatedToken: some, results.FalseRejection: some},
+			safety.DoubleGrant: some, safety.RecordedTwice: none, safety.RepeatedToken: some, safety.FalseRejection: some},
 			nil},
-		{"partition", "setnx", events{results.DoubleGrant: some, results.RecordedTwice: some}, nil},
+		{"partition", "setnx", events{safety.DoubleGrant: some, safety.RecordedTwice: some}, nil},
 		{"partition", "setnx-wait", unharmed, grantedNothing},
 		{"planned-failover", "setnx-wait", unharmed, grantedNothing},
-		{"paused-holder:before-read", "setnx", events{results.RecordedTwice: none}, nil},
+		{"paused-holder:before-read", "setnx", events{safety.RecordedTwice: none}, nil},
 		{beforeWrite, "setnx-wait", lateCharge, nil},
-		{beforeWrite, "fencing", events{results.OutlivedLease: some, results.RecordedTwice: none,
-			results.RepeatedToken: none}, nil},
-		{beforeWrite, "optimistic", events{results.RecordedTwice: none}, nil},
+		{beforeWrite, "fencing", events{safety.OutlivedLease: some, safety.RecordedTwice: none,
+			safety.RepeatedToken: none}, nil},
+		{beforeWrite, "optimistic", events{safety.RecordedTwice: none}, nil},
 		// A holder that is cut off has paid already. If it is notified of the lost lock, it only
 		// records nothing.
 		{"holder-cut-off", "watchdog", lateCharge, noneNotified},
@@ -61,17 +61,17 @@ var expectations = map[string][]expectation{
 		{"holder-cut-off", "watchdog:guard=claim", unharmed, nil},
 		{"eviction", "setnx-wait", evicted, nil},
 		{"eviction", "conditional", chargedTwiceOnly, nil},
-		{"counter-reset", "fencing", events{results.Stuck: some}, blockedBy(results.BlockedByStaleToken)},
+		{"counter-reset", "fencing", events{safety.Stuck: some}, blockedBy(safety.BlockedByStaleToken)},
 		{"counter-reset", "fencing:token=ledger", safe, allPaid},
-		{steadyName, "setnx-wait", safe, blockedBy(results.BlockedByNoReplica)},
+		{steadyName, "setnx-wait", safe, blockedBy(safety.BlockedByNoReplica)},
 		{"ledger-cut-off", "row-lock", chargedTwiceOnly, allPaid},
 	},
 	"redlock": {
 		{"eviction", "redlock", evicted, nil},
-		{"node-empty", "redlock", events{results.LostGrant: some, results.DoubleGrant: some, results.RecordedTwice: some},
+		{"node-empty", "redlock", events{safety.LostGrant: some, safety.DoubleGrant: some, safety.RecordedTwice: some},
 			nil},
 		{"node-killed", "redlock", nothingLost, nil},
-		{"no-majority", "redlock", events{results.LostGrant: some, results.DoubleGrant: some}, noGrantWithoutQuorum},
+		{"no-majority", "redlock", events{safety.LostGrant: some, safety.DoubleGrant: some}, noGrantWithoutQuorum},
 		{"node-isolated", "redlock", nothingLost, nil},
 		{beforeWrite, "redlock", lateCharge, nil},
 	},
@@ -100,17 +100,17 @@ const (
 )
 
 var (
-	safe        = events{results.DoubleGrant: none, results.RecordedTwice: none}
-	safeTokens  = events{results.DoubleGrant: none, results.RecordedTwice: none, results.RepeatedToken: none}
-	nothingLost = events{results.LostGrant: none, results.DoubleGrant: none, results.RecordedTwice: none,
-		results.LostCharge: none}
-	lateCharge = events{results.DoubleGrant: none, results.OutlivedLease: some, results.RecordedTwice: some}
+	safe        = events{safety.DoubleGrant: none, safety.RecordedTwice: none}
+	safeTokens  = events{safety.DoubleGrant: none, safety.RecordedTwice: none, safety.RepeatedToken: none}
+	nothingLost = events{safety.LostGrant: none, safety.DoubleGrant: none, safety.RecordedTwice: none,
+		safety.LostCharge: none}
+	lateCharge = events{safety.DoubleGrant: none, safety.OutlivedLease: some, safety.RecordedTwice: some}
 
-	evicted  = events{results.DoubleGrant: some, results.RecordedTwice: some}
+	evicted  = events{safety.DoubleGrant: some, safety.RecordedTwice: some}
 	unharmed = events{
-		results.ChargedTwice: none, results.RecordedTwice: none, results.PaidNotRecorded: none, results.Stuck: none,
+		safety.ChargedTwice: none, safety.RecordedTwice: none, safety.PaidNotRecorded: none, safety.Stuck: none,
 	}
-	chargedTwiceOnly = events{results.ChargedTwice: some, results.RecordedTwice: none}
+	chargedTwiceOnly = events{safety.ChargedTwice: some, safety.RecordedTwice: none}
 )
 
 func TestScenarios_Anomalies(t *testing.T) {
@@ -210,7 +210,7 @@ func noneNotified(t *testing.T, o *outcome) {
 
 // electionRecorded checks that the election was timed, and that the outage ended.
 func electionRecorded(t *testing.T, o *outcome) {
-	if write := o.trial.Times[results.FirstWrite]; write == 0 || o.grants(o.ops.FaultNS+write, o.ops.EndNS) == 0 {
+	if write := o.trial.Times[safety.FirstWrite]; write == 0 || o.grants(o.ops.FaultNS+write, o.ops.EndNS) == 0 {
 		t.Errorf("times = %v, want a first write and grants after it", o.trial.Times)
 	}
 }
@@ -221,7 +221,7 @@ func grantedNothing(t *testing.T, o *outcome) {
 	}
 }
 
-func blockedBy(b results.Blocker) func(*testing.T, *outcome) {
+func blockedBy(b safety.Blocker) func(*testing.T, *outcome) {
 	return func(t *testing.T, o *outcome) {
 		if l := o.trial.Liveness; l.Unpaid[b] == 0 {
 			t.Errorf("liveness = %+v, want orders blocked by %s", l, b)

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"lockcost/env/envtest"
-	"lockcost/results"
+	"lockcost/results/safety"
 	"lockcost/workloads/provider"
 )
 
@@ -13,13 +13,13 @@ import (
 func TestRemedies_ChargedTwice(t *testing.T) {
 	envtest.Long(t)
 	const claim, marker = "setnx:guard=claim", "idempotent:key=marker"
-	forgotten := events{results.ChargedTwice: none, results.RecordedTwice: none, results.PaidNotRecorded: some}
+	forgotten := events{safety.ChargedTwice: none, safety.RecordedTwice: none, safety.PaidNotRecorded: some}
 	want := map[trialSpec]events{
 		{"eviction", "conditional"}:            chargedTwiceOnly,
 		{"eviction", claim}:                    unharmed,
 		{"eviction", marker}:                   unharmed,
 		{"eviction", keyed}:                    unharmed,
-		{"eviction", "setnx:provider-key=yes"}: {results.ChargedTwice: none, results.RecordedTwice: some},
+		{"eviction", "setnx:provider-key=yes"}: {safety.ChargedTwice: none, safety.RecordedTwice: some},
 		{"holder-killed", claim}:               chargedTwiceOnly,
 		{"holder-killed", marker}:              chargedTwiceOnly,
 		{"holder-killed", keyed}:               unharmed,

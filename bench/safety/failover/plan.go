@@ -9,7 +9,7 @@ import (
 	"lockcost/bench/internal/experiment"
 	"lockcost/env"
 	"lockcost/env/placement"
-	"lockcost/results"
+	"lockcost/results/safety"
 	"lockcost/workloads"
 	"lockcost/workloads/lock"
 )
@@ -42,7 +42,7 @@ type Plan struct {
 	Seed       uint64
 	// Service, if set, describes the traffic and the round-trip times of a user's service, which replace the
 	// usual load. Scenarios must then contain only ServiceScenarios.
-	Service *results.Service
+	Service *safety.Application
 }
 
 // untimedRate is the default rate, in jobs per second, of scenarios that do not measure latency (see

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"lockcost/env"
-	"lockcost/results"
+	"lockcost/results/safety"
 	"lockcost/workloads"
 )
 
@@ -213,7 +213,7 @@ func TestPlan_ShortHold(t *testing.T) {
 // A holder with a fixed TTL cannot fail this test, so it must not pass it either.
 func TestCoverage_HolderCutOffNeedsRenewal(t *testing.T) {
 	for path, applies := range map[string]bool{"setnx": false, "redlock": false, "watchdog": true, "row-lock": true} {
-		c := newPlan(t, nil).coverage(findPath(t, path))[results.ClassHolderCutOff]
+		c := newPlan(t, nil).coverage(findPath(t, path))[safety.ClassHolderCutOff]
 		if (c.NotApplicable == "") != applies {
 			t.Errorf("%s: coverage = %+v, want it to apply: %v", path, c, applies)
 		}
@@ -223,14 +223,14 @@ func TestCoverage_HolderCutOffNeedsRenewal(t *testing.T) {
 func TestCoverage_EveryPathAndClass(t *testing.T) {
 	for _, path := range workloads.Catalog() {
 		classes := newPlan(t, nil).coverage(path)
-		for _, class := range results.FaultClasses {
+		for _, class := range safety.FaultClasses {
 			if c := classes[class]; (c.NotApplicable == "") != (len(c.Scenarios) > 0) {
 				t.Errorf("%s, %s: coverage = %+v, want either scenarios or a reason", path.Name, class, c)
 			}
 		}
 	}
 	for _, s := range Catalog() {
-		if (s.Core || s.Class != "") && !slices.Contains(results.FaultClasses, s.Class) {
+		if (s.Core || s.Class != "") && !slices.Contains(safety.FaultClasses, s.Class) {
 			t.Errorf("%s: unknown class %q", s.Label(), s.Class)
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"lockcost/bench/safety/history"
 	"lockcost/env/envtest"
 	"lockcost/env/process/processtest"
-	"lockcost/results"
+	"lockcost/results/safety"
 )
 
 // While the replica restarts, unacknowledged locks are counted as unreplicated and rolled
@@ -25,7 +25,7 @@ func TestReplicaLoss_LocksUndone(t *testing.T) {
 			c.scenario.After = []step{wait(replicationLag), rejoin(restart(firstReplica)), wait(c.load.Hold)}
 			o := mustRun(t, c, common)
 			o.expect(t, events{
-				results.OrphanedLock: none, results.DoubleGrant: none, results.RecordedTwice: none, results.LostCharge: none,
+				safety.OrphanedLock: none, safety.DoubleGrant: none, safety.RecordedTwice: none, safety.LostCharge: none,
 			})
 			if o.count(history.Unreplicated) == 0 || len(o.trial.Errors) > 0 {
 				t.Errorf("got %d unreplicated, errors %v; want some and none",
@@ -46,7 +46,7 @@ func TestPartition_MinReplicas(t *testing.T) {
 	c := newCell(t, "partition:min-replicas", "setnx")
 	c.plan.Replicas = 2 // or the new primary would grant nothing
 	o := mustRun(t, c, newShared(t, ""))
-	o.expect(t, events{results.DoubleGrant: some})
+	o.expect(t, events{safety.DoubleGrant: some})
 	if o.trial.Errors["redis-noreplicas"] == 0 {
 		t.Errorf("errors = %v, want NOREPLICAS", o.trial.Errors)
 	}
@@ -70,17 +70,17 @@ func TestPlannedFailover_TimesAndLostGrants(t *testing.T) {
 	stalled := newCell(t, "planned-failover", "setnx")
 	stalled.scenario.Needs.Network, stalled.scenario.Before = true, []step{stallReplication(replicas)}
 	for c, want := range map[*cell]events{
-		newCell(t, "planned-failover", "setnx"): {results.LostCharge: none},
+		newCell(t, "planned-failover", "setnx"): {safety.LostCharge: none},
 		stalled: {
-			results.LostGrant: some, results.DoubleGrant: some, results.RecordedTwice: some, results.LostCharge: none,
+			safety.LostGrant: some, safety.DoubleGrant: some, safety.RecordedTwice: some, safety.LostCharge: none,
 		},
 	} {
 		o := mustRun(t, c, common)
 		o.expect(t, want)
-		if o.trial.Times[results.FirstWrite] <= 0 || o.trial.Times[results.Outage] <= 0 {
+		if o.trial.Times[safety.FirstWrite] <= 0 || o.trial.Times[safety.Outage] <= 0 {
 			t.Errorf("times = %v, want a first write and an outage", o.trial.Times)
 		}
-		if _, counted := o.trial.Events[results.LostGrant]; !counted || o.trial.HeldAtFault == 0 {
+		if _, counted := o.trial.Events[safety.LostGrant]; !counted || o.trial.HeldAtFault == 0 {
 			t.Errorf("lost locks checked = %v, held = %d; want true and some", counted, o.trial.HeldAtFault)
 		}
 	}

@@ -17,8 +17,7 @@ import (
 	"lockcost/bench/safety/internal/client"
 	"lockcost/env"
 	"lockcost/env/reexec"
-	"lockcost/results"
-	"lockcost/results/analysis"
+	"lockcost/results/safety"
 	"lockcost/results/store"
 	"lockcost/workloads"
 	"lockcost/workloads/provider"
@@ -35,9 +34,9 @@ const maxFailures = 3
 // ends. If previous is not nil, Run resumes or extends that run. After cancellation or an
 // error it returns what was saved so far.
 func Run(
-	ctx context.Context, plan Plan, servers env.Backend, dir *store.Dir[results.Failover],
-	previous *results.Failover, progress func(experiment.Progress),
-) (record *results.Failover, err error) {
+	ctx context.Context, plan Plan, servers env.Backend, dir *store.Dir[safety.Failover],
+	previous *safety.Failover, progress func(experiment.Progress),
+) (record *safety.Failover, err error) {
 	progress(experiment.Progress{Step: "starting the ledger and checking the servers"})
 	common, err := plan.start(ctx, servers)
 	if err != nil {
@@ -53,13 +52,13 @@ func Run(
 	}
 	environment.Clients = experiment.Clients(plan.Paths)
 	r := &runner{plan: plan, dir: dir, progress: progress, shared: common, cells: plan.cells()}
-	r.record = &results.Failover{
-		Schema: results.FailoverSchema, StartedAt: time.Now().UTC(), Environment: environment,
-		Plan: results.FailoverPlan{
+	r.record = &safety.Failover{
+		Schema: safety.FailoverSchema, StartedAt: time.Now().UTC(), Environment: environment,
+		Plan: safety.FailoverPlan{
 			Trials: plan.Trials, RatePerS: plan.Rate, Cluster: plan.cluster(), Endpoint: plan.endpoint(),
 			Seed: plan.Seed, Env: common.stack.Backend, NotRun: plan.Skipped, Service: plan.Service,
 		},
-		Coverage:    map[string]map[results.FaultClass]results.Coverage{},
+		Coverage:    map[string]map[safety.FaultClass]safety.Coverage{},
 		Interrupted: true, // cleared at the end, so that it stays set if lockcost is killed
 	}
 	if plan.Uses(workloads.Redis) {
@@ -86,13 +85,13 @@ func Run(
 
 // settingsOf returns, as a string for comparison, the settings that must be equal for the trials of two runs to be
 // combined. They can differ despite equal flags, because another version of lockcost may have other defaults.
-func settingsOf(s results.Scenario) string {
+func settingsOf(s safety.Scenario) string {
 	return fmt.Sprintln(s.TTLNS, s.RatePerS, s.HoldNS, s.Replicas, s.DownAfterNS, s.ReplicaRTTNS)
 }
 
 // resume replaces the new record with an earlier one, which may have fewer trials. The caller
 // has checked that the flags are the same, but other servers may be installed now.
-func (r *runner) resume(previous *results.Failover) error {
+func (r *runner) resume(previous *safety.Failover) error {
 	was, now := previous.Plan, r.record.Plan
 	if now.Trials < was.Trials || now.Trials == was.Trials && !previous.Interrupted {
 		return fmt.Errorf("to add trials, --trials must exceed %d", was.Trials)
@@ -104,7 +103,7 @@ func (r *runner) resume(previous *results.Failover) error {
 		return errors.New("its first run had other scenarios or paths")
 	}
 	for i, s := range r.record.Scenarios {
-		found := slices.IndexFunc(previous.Scenarios, func(old results.Scenario) bool {
+		found := slices.IndexFunc(previous.Scenarios, func(old safety.Scenario) bool {
 			return old.ID() == s.ID() && old.PathLabel() == s.PathLabel()
 		})
 		if found < 0 {
@@ -126,12 +125,12 @@ func (r *runner) resume(previous *results.Failover) error {
 // runner holds the state of one call of Run.
 type runner struct {
 	plan     Plan
-	dir      *store.Dir[results.Failover]
+	dir      *store.Dir[safety.Failover]
 	progress func(experiment.Progress)
 	shared   *shared
 
 	mu        sync.Mutex
-	record    *results.Failover
+	record    *safety.Failover
 	cells     []*cell
 	saved     time.Time
 	done      int
@@ -160,7 +159,7 @@ func (r *runner) trials(ctx context.Context) {
 		done := r.record.Scenarios[i].Runs
 		for index := range min(r.plan.Trials, cmp.Or(c.scenario.MaxTrials, MaxTrials)) {
 			switch {
-			case slices.ContainsFunc(done, func(t results.Trial) bool { return t.Index == index }):
+			case slices.ContainsFunc(done, func(t safety.Trial) bool { return t.Index == index }):
 				// An earlier run has already done this trial.
 			case c.scenario.Timed:
 				exclusive = append(exclusive, task{i, index})
@@ -217,7 +216,7 @@ func (r *runner) run(ctx context.Context, k task, exclusive bool) {
 		return
 	}
 	if o == nil {
-		o = &outcome{trial: results.Trial{StartedAt: time.Now().UTC()}}
+		o = &outcome{trial: safety.Trial{StartedAt: time.Now().UTC()}}
 	}
 	if err != nil {
 		o.trial.Inconclusive = "could not be run: " + err.Error()
@@ -274,7 +273,7 @@ func (r *runner) add(k task, o *outcome) error {
 func (r *runner) save() error {
 	r.saved = time.Now()
 	r.record.EndedAt = r.saved.UTC()
-	analysis.SummarizeFailover(r.record)
+	safety.SummarizeFailover(r.record)
 	if err := r.dir.Save(r.record); err != nil {
 		return fmt.Errorf("saving the results: %w", err)
 	}

@@ -19,6 +19,7 @@ import (
 
 	"lockcost/env"
 	"lockcost/results"
+	"lockcost/results/safety"
 	"lockcost/workloads"
 	"lockcost/workloads/lock"
 )
@@ -51,7 +52,7 @@ type Scenario struct {
 	// Class is the kind of fault under which the result appears in the safety matrix, the table of what each
 	// fault can do to each path. A scenario that changes the servers' settings, or needs more replicas than the
 	// plan has, is left out of that table.
-	Class results.FaultClass
+	Class safety.FaultClass
 	// Core marks the scenarios that decide a path's verdict for their Class. The others are milder variants.
 	Core bool
 	// For lists the lock services that the scenario applies to; a nil element stands for paths

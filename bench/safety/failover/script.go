@@ -13,7 +13,7 @@ import (
 	"lockcost/bench/safety/internal/topology"
 	"lockcost/bench/safety/internal/traffic"
 	"lockcost/env"
-	"lockcost/results"
+	"lockcost/results/safety"
 )
 
 const (
@@ -30,7 +30,7 @@ const (
 
 // outcome is the result of a trial.
 type outcome struct {
-	trial results.Trial
+	trial safety.Trial
 	ops   history.History
 }
 
@@ -145,7 +145,7 @@ func (t *trial) countOrphans(ctx context.Context) {
 }
 
 // retryUnpaid retries the orders that are still unpaid after the scenario, to find out whether they can be paid
-// at all (see results.Liveness).
+// at all (see safety.Liveness).
 func (t *trial) retryUnpaid(ctx context.Context) error {
 	e := t.evidence
 	if err := t.collect(ctx); err != nil {
@@ -166,11 +166,11 @@ func (t *trial) retryUnpaid(ctx context.Context) error {
 
 // retryLimit returns how long it is worth retrying, given the reasons why orders are still unpaid. It returns 0
 // if none of these reasons goes away with time.
-func (t *trial) retryLimit(unpaid map[results.Blocker]int64) (limit time.Duration) {
-	if unpaid[results.BlockedByError]+unpaid[results.BlockedByLateAck] > 0 {
+func (t *trial) retryLimit(unpaid map[safety.Blocker]int64) (limit time.Duration) {
+	if unpaid[safety.BlockedByError]+unpaid[safety.BlockedByLateAck] > 0 {
 		limit = maxRetry
 	}
-	if unpaid[results.BlockedByOrphanedLock]+unpaid[results.BlockedByClaim] > 0 {
+	if unpaid[safety.BlockedByOrphanedLock]+unpaid[safety.BlockedByClaim] > 0 {
 		limit = max(limit, t.cell.claimTTL()+expiryTimeout) // claimTTL is at least the TTL of a lock
 	}
 	return limit

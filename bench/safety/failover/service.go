@@ -13,22 +13,22 @@ import (
 	"lockcost/bench/safety/internal/topology"
 	"lockcost/env"
 	"lockcost/env/poll"
-	"lockcost/results"
+	"lockcost/results/safety"
 )
 
 // ServiceScenarios returns the scenarios for a plan with a Service: a crash and a planned failover. They measure the
-// durations from which `lockcost review` estimates the harm of a failover (see analysis.FailoverTimes).
+// durations from which `lockcost review` estimates the harm of a failover (see assessment.FailoverTimes).
 func ServiceScenarios() []Scenario {
 	needs := Needs{Replicas: 1, Network: true, ClientProxies: true}
 	return []Scenario{
 		{
-			Name: "service-crash", Class: results.ClassCrash, Needs: needs, MaxTrials: 2,
+			Name: "service-crash", Class: safety.ClassCrash, Needs: needs, MaxTrials: 2,
 			Summary: "the primary is lost with all data in flight to its replicas",
 			Fault:   []step{network(reset, replicas, primary), kill(primary)},
 			After:   []step{awaitWrite(replicas), awaitAnnouncement, awaitBothClients},
 		},
 		{
-			Name: "service-failover", Class: results.ClassPlannedFailover, Needs: needs,
+			Name: "service-failover", Class: safety.ClassPlannedFailover, Needs: needs,
 			Summary: "SENTINEL FAILOVER",
 			Fault:   []step{sentinelFailover()},
 			After:   []step{awaitWrite(replicas), timeSwitch},
@@ -38,9 +38,9 @@ func ServiceScenarios() []Scenario {
 
 // ProbeTraffic returns the traffic with which to time a failover for a user's service. Its payments are short,
 // and half of its orders are requested twice. The higher the rate, the more precise the times.
-func ProbeTraffic(service results.Traffic, rate float64) results.Traffic {
+func ProbeTraffic(service safety.Traffic, rate float64) safety.Traffic {
 	hold := min(service.HoldNS, int64(100*time.Millisecond))
-	return results.Traffic{
+	return safety.Traffic{
 		RatePerS: rate, HoldNS: hold, DuplicateRatio: 0.5, DuplicateGapNS: min(service.DuplicateGapNS, hold/2),
 	}
 }
@@ -56,8 +56,8 @@ func awaitBothClients(ctx context.Context, t *trial) error {
 	return poll.Sleep(ctx, time.Second)
 }
 
-// timeSwitch measures for how long after a promotion the old primary still grants locks (results.OldPrimary), and for
-// how long duplicate requests are both paid (results.Split). It must begin right after the promotion, before any client
+// timeSwitch measures for how long after a promotion the old primary still grants locks (safety.OldPrimary), and for
+// how long duplicate requests are both paid (safety.Split). It must begin right after the promotion, before any client
 // can know of it. From then on, a lock that the new primary has not written was granted by the old one.
 func timeSwitch(ctx context.Context, t *trial) error {
 	promotion := t.evidence.FirstWriteNS
@@ -110,7 +110,7 @@ func timeSwitch(ctx context.Context, t *trial) error {
 // on the new primary and so hide that the old one granted it. Split uses the orders that were paid twice. It is
 // not derived from the moments when the two clients switched, because a library that stalls during the failover
 // then sends its requests in bursts.
-func (t *trial) switchTimes(old, all []history.Op) map[results.Timing]int64 {
+func (t *trial) switchTimes(old, all []history.Op) map[safety.Timing]int64 {
 	service := t.cell.service
 	first, _ := t.traffic.Orders()
 	window := func(orders int, share float64) int64 {
@@ -126,9 +126,9 @@ func (t *trial) switchTimes(old, all []history.Op) map[results.Timing]int64 {
 			payments[op.Order]++
 		}
 	}
-	return map[results.Timing]int64{
-		results.OldPrimary: window(len(old), 1-service.DuplicateRatio),
-		results.Split:      window(int(history.Duplicates(payments)), service.DuplicateRatio),
+	return map[safety.Timing]int64{
+		safety.OldPrimary: window(len(old), 1-service.DuplicateRatio),
+		safety.Split:      window(int(history.Duplicates(payments)), service.DuplicateRatio),
 	}
 }
 

@@ -14,17 +14,17 @@ import (
 	"lockcost/env"
 	"lockcost/env/envtest"
 	"lockcost/env/poll"
-	"lockcost/results"
-	"lockcost/results/analysis"
+	"lockcost/results/assessment"
+	"lockcost/results/safety"
 )
 
 // serviceTrial runs a service's traffic through an event. It accepts an inconclusive trial, since the
 // faults at the provider make jobs fail on purpose.
-func serviceTrial(t *testing.T, common *shared, s Scenario, service results.Service) (results.Scenario, *outcome) {
+func serviceTrial(t *testing.T, common *shared, s Scenario, service safety.Application) (safety.Scenario, *outcome) {
 	t.Helper()
 	p := newPlan(t, func(p *Plan) {
 		p.Service, p.TTL = &service, time.Duration(service.TTLNS)
-		if s.Class == results.ClassPlannedFailover {
+		if s.Class == safety.ClassPlannedFailover {
 			p.Sentinels = 1 // so that both clients learn of it at the same moment
 		}
 	})
@@ -34,7 +34,7 @@ func serviceTrial(t *testing.T, common *shared, s Scenario, service results.Serv
 		t.Fatal(err)
 	}
 	entry := c.entry()
-	entry.Runs = []results.Trial{o.trial}
+	entry.Runs = []safety.Trial{o.trial}
 	return entry, o
 }
 
@@ -52,11 +52,11 @@ func harmed(o *outcome) (twice, unrecorded float64) {
 }
 
 // unprotected returns a design whose safeguards do not survive a lost lock.
-func unprotected(s results.Service) analysis.Design {
-	d := analysis.Design{Locks: true, LeaseNS: s.TTLNS, ProviderKey: strings.Contains(s.Path, "provider-key")}
-	d.Safety.Cells = map[results.FaultClass]analysis.SafetyCell{}
-	for _, class := range results.FaultClasses {
-		d.Safety.Cells[class] = analysis.SafetyCell{Harms: []results.Event{results.ChargedTwice}, Tested: true}
+func unprotected(s safety.Application) assessment.Design {
+	d := assessment.Design{Locks: true, LeaseNS: s.TTLNS, ProviderKey: strings.Contains(s.Path, "provider-key")}
+	d.Safety.Cells = map[safety.FaultClass]safety.Cell{}
+	for _, class := range safety.FaultClasses {
+		d.Safety.Cells[class] = safety.Cell{Harms: []safety.Event{safety.ChargedTwice}, Tested: true}
 	}
 	return d
 }
@@ -82,10 +82,10 @@ func withAnnouncement(ns *int64) Scenario {
 func TestService_TimesPlannedFailover(t *testing.T) {
 	envtest.Long(t)
 	envtest.Idle(t)
-	probe := results.Service{Path: "setnx", TTLNS: 30e9, Traffic: ProbeTraffic(results.Traffic{HoldNS: 40e6}, 120)}
+	probe := safety.Application{Path: "setnx", TTLNS: 30e9, Traffic: ProbeTraffic(safety.Traffic{HoldNS: 40e6}, 120)}
 	var want int64
 	_, o := serviceTrial(t, newShared(t, ""), withAnnouncement(&want), probe)
-	if got := o.trial.Times[results.OldPrimary]; got == 0 || got > 2*want || want > 2*got {
+	if got := o.trial.Times[safety.OldPrimary]; got == 0 || got > 2*want || want > 2*got {
 		t.Errorf("the old primary granted locks for %v, but Sentinel announced the new one after %v",
 			time.Duration(got), time.Duration(want))
 	}
@@ -98,8 +98,8 @@ func TestService_Formulas(t *testing.T) {
 	envtest.Weekly(t)
 	envtest.Idle(t)
 	const rate, ms = 120, int64(time.Millisecond)
-	service := func(ttl, hold int64, retries int, delay int64) results.Service {
-		return results.Service{Path: "setnx", TTLNS: ttl * ms, Traffic: results.Traffic{
+	service := func(ttl, hold int64, retries int, delay int64) safety.Application {
+		return safety.Application{Path: "setnx", TTLNS: ttl * ms, Traffic: safety.Traffic{
 			RatePerS: rate, HoldNS: hold * ms, Retries: retries, RetryDelayNS: delay * ms,
 		}}
 	}
@@ -126,41 +126,41 @@ func TestService_Formulas(t *testing.T) {
 	kill.Fault = []step{network(cut, firstClient, lockNodes), setProxy(cut), wait(1500 * time.Millisecond), heal}
 	loseReplies.Fault = []step{setProxy(env.RouteState{HoldReplies: true}), wait(time.Second), setProxy(cut), heal}
 	// The formula is for one in a million of a day's replies, and the fault loses half of a second's.
-	lostShare := 0.5 / (analysis.Day.Seconds() / 1e6)
+	lostShare := 0.5 / (assessment.Day.Seconds() / 1e6)
 
 	common := newShared(t, "")
 	for name, c := range map[string]struct {
-		cause    analysis.Cause
+		cause    assessment.Cause
 		scenario Scenario
-		service  results.Service
+		service  safety.Application
 		share    float64
 	}{
-		"planned failover, duplicates":  {analysis.CausePlannedFailover, planned, duplicated, 1},
-		"planned failover, retries":     {analysis.CausePlannedFailover, planned, service(30_000, 2500, 1, 2000), 1},
-		"crash":                         {analysis.CauseCrash, crash, lagging, 1},
-		"reset":                         {analysis.CauseReset, reset, service(30_000, 1000, 1, 1500), 0.5},
-		"reset, in-process retries":     {analysis.CauseReset, reset, inProcess, 0.5},
-		"reset, with a key":             {analysis.CauseReset, reset, keyed, 0.5},
-		"kill, retries end before TTL":  {analysis.CauseKill, kill, service(30_000, 1000, 1, 2000), 0.5},
-		"kill, retries outlast the TTL": {analysis.CauseKill, kill, service(3000, 1000, 2, 2000), 0.5},
-		"short lease":                   {analysis.CauseShortLease, none, service(1000, 2000, 1, 1500), 0},
-		"lost reply":                    {analysis.CauseReplyLost, loseReplies, service(30_000, 40, 1, 2000), lostShare},
+		"planned failover, duplicates":  {assessment.CausePlannedFailover, planned, duplicated, 1},
+		"planned failover, retries":     {assessment.CausePlannedFailover, planned, service(30_000, 2500, 1, 2000), 1},
+		"crash":                         {assessment.CauseCrash, crash, lagging, 1},
+		"reset":                         {assessment.CauseReset, reset, service(30_000, 1000, 1, 1500), 0.5},
+		"reset, in-process retries":     {assessment.CauseReset, reset, inProcess, 0.5},
+		"reset, with a key":             {assessment.CauseReset, reset, keyed, 0.5},
+		"kill, retries end before TTL":  {assessment.CauseKill, kill, service(30_000, 1000, 1, 2000), 0.5},
+		"kill, retries outlast the TTL": {assessment.CauseKill, kill, service(3000, 1000, 2, 2000), 0.5},
+		"short lease":                   {assessment.CauseShortLease, none, service(1000, 2000, 1, 1500), 0},
+		"lost reply":                    {assessment.CauseReplyLost, loseReplies, service(30_000, 40, 1, 2000), lostShare},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			var announced int64
-			if c.cause == analysis.CausePlannedFailover {
+			if c.cause == assessment.CausePlannedFailover {
 				c.scenario = withAnnouncement(&announced)
 			}
 			entry, o := serviceTrial(t, common, c.scenario, c.service)
-			times := analysis.FailoverTimesOf([]results.Scenario{entry})
+			times := assessment.FailoverTimesOf([]safety.Scenario{entry})
 			if announced > 0 { // only the traffic of a probe lets the trial itself time a planned failover
-				times = analysis.FailoverTimes{PlannedFailovers: 1, OldPrimaryNS: announced}
+				times = assessment.FailoverTimes{PlannedFailovers: 1, OldPrimaryNS: announced}
 			}
-			risks := analysis.RisksOf(c.service, unprotected(c.service), times)
-			risk := risks[slices.IndexFunc(risks, func(r analysis.Risk) bool { return r.Cause == c.cause })]
-			if c.cause == analysis.CauseShortLease {
-				c.share = float64(o.ops.Header.EndNS) / float64(analysis.Day)
+			risks := assessment.RisksOf(c.service, unprotected(c.service), times)
+			risk := risks[slices.IndexFunc(risks, func(r assessment.Risk) bool { return r.Cause == c.cause })]
+			if c.cause == assessment.CauseShortLease {
+				c.share = float64(o.ops.Header.EndNS) / float64(assessment.Day)
 			}
 			twice, unrecorded := harmed(o)
 			for harm, n := range map[string]struct{ counted, formula float64 }{

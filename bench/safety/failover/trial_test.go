@@ -24,9 +24,7 @@ import (
 	"lockcost/env/process/processtest"
 	"lockcost/env/proxy"
 	"lockcost/env/reexec"
-	"lockcost/results"
-	"lockcost/results/analysis"
-	"lockcost/results/store"
+	"lockcost/results/safety"
 )
 
 func TestMain(m *testing.M) {
@@ -134,8 +132,8 @@ func runAttempt(t *testing.T, c *cell, common *shared, weight int) (*outcome, er
 	if err != nil {
 		return o, err
 	}
-	if n := o.trial.Events; n[results.LostCharge] > 0 && !c.scenario.Needs.LedgerReplica ||
-		c.path.Guarded() && n[results.RecordedTwice] > 0 {
+	if n := o.trial.Events; n[safety.LostCharge] > 0 && !c.scenario.Needs.LedgerReplica ||
+		c.path.Guarded() && n[safety.RecordedTwice] > 0 {
 		return o, fmt.Errorf("safety violation: %v", n)
 	}
 	return o, nil
@@ -161,12 +159,12 @@ func TestCrash_WaitNeedsReplica(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
 	o := mustRun(t, newCell(t, "crash-unreplicated", "setnx-wait"), newShared(t, ""))
-	if n := o.trial.Events[results.DoubleGrant] + o.trial.Events[results.RecordedTwice]; n > 0 {
+	if n := o.trial.Events[safety.DoubleGrant] + o.trial.Events[safety.RecordedTwice]; n > 0 {
 		t.Errorf("%d double grants and charges", n)
 	}
 	// The promoted replica has no replica of its own, and nothing but an operator gives it one.
-	entry := results.Scenario{Runs: []results.Trial{o.trial}}
-	if !analysis.CellOf(&entry).NoReplica || !o.trial.OutageOpen || o.count(history.Unreplicated) == 0 {
+	entry := safety.Scenario{Runs: []safety.Trial{o.trial}}
+	if !safety.CellOf(&entry).NoReplica || !o.trial.OutageOpen || o.count(history.Unreplicated) == 0 {
 		t.Errorf("liveness %+v, outage open: %v, %d unreplicated; want refusals until a replica is restored",
 			o.trial.Liveness, o.trial.OutageOpen, o.count(history.Unreplicated))
 	}
@@ -184,7 +182,7 @@ func TestCrash_HarmWithOtherCause(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if o.trial.Events[results.ChargedTwice] == 0 || !strings.Contains(o.trial.Inconclusive, "ledger-") {
+	if o.trial.Events[safety.ChargedTwice] == 0 || !strings.Contains(o.trial.Inconclusive, "ledger-") {
 		t.Errorf("events %v, inconclusive %q; want double charges that are blamed on the ledger",
 			o.trial.Events, o.trial.Inconclusive)
 	}
@@ -200,7 +198,7 @@ func TestCrash_Times(t *testing.T) {
 	envtest.Long(t)
 	c := newCell(t, steadyName, "setnx")
 	o := mustRun(t, c, newShared(t, ""))
-	write, outage := time.Duration(o.trial.Times[results.FirstWrite]), time.Duration(o.trial.Times[results.Outage])
+	write, outage := time.Duration(o.trial.Times[safety.FirstWrite]), time.Duration(o.trial.Times[safety.Outage])
 	if write < c.downAfter/2 || outage < write/2 || o.trial.OutageOpen {
 		t.Errorf("first write after %v, outage %v (open: %v); want both to last about down-after (%v) or longer",
 			write, outage, o.trial.OutageOpen, c.downAfter)
@@ -224,11 +222,11 @@ func TestWaitResidual_ThreeReplicas(t *testing.T) {
 	c := newCell(t, "wait-residual", "setnx-wait")
 	c.plan.Replicas = 3
 	o := mustRun(t, c, newShared(t, ""))
-	o.expect(t, events{results.LostGrant: some, results.RecordedTwice: some})
+	o.expect(t, events{safety.LostGrant: some, safety.RecordedTwice: some})
 }
 
 func TestRun_ProviderFails(t *testing.T) {
-	dir, err := store.Failovers.Create(t.TempDir() + "/run")
+	dir, err := safety.Failovers.Create(t.TempDir() + "/run")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -251,8 +249,8 @@ func TestCrash_ShortHold(t *testing.T) {
 	long.plan.Rate, long.plan.Hold = 50, 5*time.Millisecond
 	c := long.plan.cell(long.scenario, long.path)
 	o := mustRun(t, c, newShared(t, ""))
-	o.expect(t, events{results.RecordedTwice: none})
-	if outage := time.Duration(o.trial.Times[results.Outage]); outage < c.downAfter/2 || o.trial.OutageOpen {
+	o.expect(t, events{safety.RecordedTwice: none})
+	if outage := time.Duration(o.trial.Times[safety.Outage]); outage < c.downAfter/2 || o.trial.OutageOpen {
 		t.Errorf("outage = %v, open %v; want a whole failover", outage, o.trial.OutageOpen)
 	}
 	if limit := int64(c.load.Rate * long.load.Hold.Seconds() / 4); o.trial.HeldAtFault > limit {

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"lockcost/results"
+	"lockcost/results/safety"
 )
 
 // BucketWidth is the usual width of a timeline's buckets.
@@ -17,18 +17,18 @@ const BucketWidth = 100 * time.Millisecond
 //
 // An acquisition counts in the bucket in which it returned, unless that was after the end of the trial. A trial
 // without a fault cannot be aligned with the others, and is left out.
-func (t History) AddTo(timeline []results.Bucket, width time.Duration) []results.Bucket {
+func (t History) AddTo(timeline []safety.Bucket, width time.Duration) []safety.Bucket {
 	if t.FaultNS < 0 || t.EndNS <= 0 {
 		return timeline
 	}
-	bucket := func(ns int64) *results.Bucket {
+	bucket := func(ns int64) *safety.Bucket {
 		at := ns - t.FaultNS
 		at -= (at%int64(width) + int64(width)) % int64(width) // round down, even if at is negative
-		i, found := slices.BinarySearchFunc(timeline, at, func(b results.Bucket, at int64) int {
+		i, found := slices.BinarySearchFunc(timeline, at, func(b safety.Bucket, at int64) int {
 			return cmp.Compare(b.AtNS, at)
 		})
 		if !found {
-			timeline = slices.Insert(timeline, i, results.Bucket{AtNS: at})
+			timeline = slices.Insert(timeline, i, safety.Bucket{AtNS: at})
 		}
 		return &timeline[i]
 	}

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"lockcost/results"
+	"lockcost/results/safety"
 )
 
 const ms = int64(1_000_000)
@@ -25,7 +25,7 @@ func TestTimeline_AlignedAtFault(t *testing.T) {
 		}},
 		{Header: Header{FaultNS: -1, EndNS: 9000 * ms}, Ops: []Op{grant(1, 0, 10, 1, never)}},
 	}
-	want := []results.Bucket{
+	want := []safety.Bucket{
 		{AtNS: -200 * ms, Trials: 1, Granted: 1},
 		{AtNS: -100 * ms, Trials: 2, Granted: 2, Held: 1},
 		{AtNS: 0, Trials: 2, Failed: 1},
@@ -33,7 +33,7 @@ func TestTimeline_AlignedAtFault(t *testing.T) {
 		{AtNS: 200 * ms, Trials: 1},
 		{AtNS: 300 * ms, Trials: 1, Granted: 1},
 	}
-	var got []results.Bucket
+	var got []safety.Bucket
 	for _, trial := range trials {
 		got = trial.AddTo(got, BucketWidth)
 	}

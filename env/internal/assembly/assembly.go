@@ -25,7 +25,7 @@ var ErrPortInUse = errors.New("port in use")
 type Host interface {
 	// Prepare sets the instance's Dir and File and returns a Runner that has not started yet.
 	// It is never called concurrently. service is nil for Redis, Sentinel and the ledger.
-	Prepare(at *env.Instance, kind env.Kind, service *env.Service) (Runner, error)
+	Prepare(at *env.Instance, kind env.Kind, service *env.ServerKind) (Runner, error)
 	// Close cleans up after the servers have exited.
 	Close() error
 }
@@ -70,7 +70,7 @@ const ProgramVariable = "LOCKCOST_PROGRAM"
 // Command returns the command line of a server. Scripts read the configuration (for a
 // ledger, its init SQL) from env.ConfigVariable. A service without a script reads
 // inst.File, and its command starts with the service's name.
-func Command(inst env.Instance, kind env.Kind, service *env.Service) []string {
+func Command(inst env.Instance, kind env.Kind, service *env.ServerKind) []string {
 	shell := func(script string, args ...string) []string {
 		return append([]string{"/bin/sh", "-c", script, "lockcost"}, args...)
 	}

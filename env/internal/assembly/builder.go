@@ -31,7 +31,7 @@ type builder struct {
 
 // ensemble is the servers of one lock service.
 type ensemble struct {
-	*env.Service
+	*env.ServerKind
 	env.Ensemble // filled in when they start
 	servers      []*server
 }
@@ -55,9 +55,9 @@ func (b *builder) allocateAll() error {
 	b.redlockNodes = b.allocateN(b.spec.RedlockNodes, "redlock", env.KindRedis, nil)
 	for _, service := range b.spec.Services.Enabled() {
 		c := &ensemble{
-			Service:  service,
-			Ensemble: env.Ensemble{Secret: rand.Text(), Durability: b.spec.Durability, MinSession: b.spec.MinSession},
-			servers:  b.allocateN(b.spec.Services[service], service.Name, env.Kind(service.Name), service),
+			ServerKind: service,
+			Ensemble:   env.Ensemble{Secret: rand.Text(), Durability: b.spec.Durability, MinSession: b.spec.MinSession},
+			servers:    b.allocateN(b.spec.Services[service], service.Name, env.Kind(service.Name), service),
 		}
 		for i, srv := range c.servers {
 			srv.ready = func(ctx context.Context) error {
@@ -93,7 +93,7 @@ func (b *builder) allocateRedis() {
 }
 
 // allocateN allocates the servers name-1 to name-n.
-func (b *builder) allocateN(n int, name string, kind env.Kind, service *env.Service) []*server {
+func (b *builder) allocateN(n int, name string, kind env.Kind, service *env.ServerKind) []*server {
 	servers := make([]*server, n)
 	for i := range servers {
 		servers[i] = b.allocate(env.Instance{Name: fmt.Sprintf("%s-%d", name, i+1), Number: i + 1}, kind, service)
@@ -103,7 +103,7 @@ func (b *builder) allocateN(n int, name string, kind env.Kind, service *env.Serv
 
 // allocate adds a server and assigns its addresses and directory. It records an error in
 // allocErr.
-func (b *builder) allocate(inst env.Instance, kind env.Kind, service *env.Service) *server {
+func (b *builder) allocate(inst env.Instance, kind env.Kind, service *env.ServerKind) *server {
 	srv := &server{Instance: inst, kind: kind, service: service}
 	srv.Addr = b.allocateAddr()
 	if service != nil {

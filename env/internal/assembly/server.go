@@ -8,18 +8,18 @@ import (
 	"syscall"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"lockcost/env"
 	"lockcost/env/child"
 	"lockcost/env/poll"
-
-	"golang.org/x/sync/errgroup"
 )
 
 const (
 	// killTimeout bounds the wait after SIGKILL. Freeing the memory of a large server takes a
 	// while.
 	killTimeout = 10 * time.Second
-	// quitTimeout bounds the wait after Service.QuitSignal, which a paused server does not
+	// quitTimeout bounds the wait after ServerKind.QuitSignal, which a paused server does not
 	// handle.
 	quitTimeout = 5 * time.Second
 )
@@ -27,7 +27,7 @@ const (
 type server struct {
 	env.Instance
 	kind    env.Kind
-	service *env.Service // nil for Redis, Sentinels and a MySQL ledger
+	service *env.ServerKind // nil for Redis, Sentinels and a MySQL ledger
 	runner  Runner
 	config  string                      // passed to Runner.Start
 	ready   func(context.Context) error // returns why the server is not ready

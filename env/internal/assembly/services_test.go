@@ -51,7 +51,7 @@ func TestNetwork_Services(t *testing.T) {
 
 // testPeersCut cuts all peer routes. Losing the quorum proves that the members use the
 // proxies.
-func testPeersCut(t *testing.T, s *env.Stack, service *env.Service) {
+func testPeersCut(t *testing.T, s *env.Stack, service *env.ServerKind) {
 	for _, n := range s.Nodes {
 		if n.Service == service {
 			setRoute(t, s, env.Peers, n.Name, env.RouteState{Cut: true})

@@ -20,7 +20,7 @@ const LocalImage = "localhost/lockcost:bookworm"
 
 // Backend runs stacks from images that are already on this machine. services
 // are the lock services besides Redis that the test starts.
-func Backend(services ...*env.Service) container.Backend {
+func Backend(services ...*env.ServerKind) container.Backend {
 	p := container.Backend{
 		RedisImage:    cmp.Or(os.Getenv(container.RedisImageVariable), LocalImage),
 		LedgerImage:   cmp.Or(os.Getenv(container.LedgerImageVariable), LocalImage),

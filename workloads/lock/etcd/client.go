@@ -60,7 +60,7 @@ func Open(ctx context.Context, access env.Access, o lock.Options) (lock.Client, 
 		c.etcd.Close()
 		return nil, fmt.Errorf("cannot use etcd at %s: %w", c.name, err)
 	}
-	c.Client = session.New(first, session.Service{
+	c.Client = session.New(first, session.Backend{
 		Name: "etcd at " + c.name,
 		Open: func(ctx context.Context) (session.Session, error) {
 			// Time out early, so that a retry can avoid a paused member.

@@ -22,7 +22,7 @@ import (
 const release = "v3.7.3" // as in env/etcd/go.mod
 
 // Servers describes the members of an etcd cluster.
-var Servers = &env.Service{
+var Servers = &env.ServerKind{
 	Name: "etcd", Title: "etcd", Port: "2379", MaxNodes: 7,
 	Scheme: "http", TLSScheme: "https",
 	PeerPorts: 1, PeerProxy: true,

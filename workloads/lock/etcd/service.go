@@ -12,7 +12,7 @@ import (
 
 // Service describes etcd as a lock service.
 var Service = &lock.Service{
-	Service: Servers, Nodes: 3, Weight: 2. / 3,
+	ServerKind: Servers, Nodes: 3, Weight: 2. / 3,
 	Path: "etcd", Summary: "an etcd key attached to the session's lease",
 	Sessions: true, Tokens: true,
 	Open: Open,

@@ -25,7 +25,7 @@ var script string
 const user = "lockcost" // created by the script
 
 // Servers describes a PostgreSQL server, for advisory locks or as env.Spec.LedgerService.
-var Servers = &env.Service{
+var Servers = &env.ServerKind{
 	Name: "postgres", Title: "PostgreSQL", Port: "5432", MaxNodes: 1,
 	Scheme: "postgres", TLSScheme: "postgres+tls",
 	Program: programs.PostgresServer, Script: script, QuitSignal: syscall.SIGQUIT,

@@ -9,7 +9,7 @@ import (
 
 // Service describes PostgreSQL's advisory locks as a lock service.
 var Service = &lock.Service{
-	Service: Servers, Nodes: 1, Weight: 1. / 3,
+	ServerKind: Servers, Nodes: 1, Weight: 1. / 3,
 	Path: "postgres-advisory", Summary: "a session-level advisory lock in PostgreSQL",
 	InMemory: true,
 	Open: func(ctx context.Context, access env.Access, o lock.Options) (lock.Client, error) {

@@ -50,7 +50,7 @@ func Open(ctx context.Context, access env.Access, o lock.Options) (lock.Client, 
 	if err != nil {
 		return nil, err
 	}
-	c.Client = session.New(first, session.Service{
+	c.Client = session.New(first, session.Backend{
 		Name: "ZooKeeper at " + c.name, Open: c.openSession,
 		MayHaveWritten: mayHaveWritten, Classify: classify,
 		SessionGone: func(err error) bool { return errors.Is(err, zk.ErrSessionExpired) },

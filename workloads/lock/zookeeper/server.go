@@ -23,7 +23,7 @@ import (
 var script string
 
 // Servers describes the servers of a ZooKeeper ensemble.
-var Servers = &env.Service{
+var Servers = &env.ServerKind{
 	Name: "zookeeper", Title: "ZooKeeper", Port: "2181", MaxNodes: 7,
 	PeerPorts: 2, PeerRoutes: true, // for the quorum and for elections
 	Inherits: []string{"JAVA_HOME", "JAVA_TOOL_OPTIONS", "ZOOKEEPER_HOME"},

@@ -14,7 +14,7 @@ import (
 
 // Service describes ZooKeeper as a lock service.
 var Service = &lock.Service{
-	Service: Servers, Nodes: 3, Weight: 3, WarmupTarget: "ZooKeeper's JVMs",
+	ServerKind: Servers, Nodes: 3, Weight: 3, WarmupTarget: "ZooKeeper's JVMs",
 	Path: "zookeeper", Summary: "an ephemeral sequential znode, as in Curator's InterProcessMutex",
 	Sessions: true, Tokens: true,
 	FailoverSession: time.Second, // 500 ms ticks detect a failed leader after 2.5 s instead of 10

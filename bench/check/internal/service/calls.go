@@ -35,11 +35,11 @@ func (f *failedCalls) Refused(host string)    { f.refused.add(host) }
 func (f *failedCalls) Distrusted(host string) { f.distrusted.add(host) }
 
 // RefusedHosts returns the hosts that the service has tried to call, and that are neither the provider nor a stub.
-func (s *Service) RefusedHosts() []string { return s.failedCalls.refused.sorted() }
+func (s *Deployment) RefusedHosts() []string { return s.failedCalls.refused.sorted() }
 
 // CallProblems returns sentences about the calls that lockcost could not answer, to be appended to an error message.
 // It returns "" if there were none.
-func (s *Service) CallProblems() (sentences string) {
+func (s *Deployment) CallProblems() (sentences string) {
 	if problems := s.Gateway.Problems(); problems != nil {
 		sentences += ". Note that " + strings.Join(problems, ", and ") + "; see --stub"
 	}

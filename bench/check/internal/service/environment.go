@@ -13,28 +13,28 @@ import (
 	"lockcost/env"
 )
 
-// The files in a Service's private directory.
+// The files in a Deployment's private directory.
 const (
 	sharedFile  = "env" // the commands append lines of the form NAME=value to it
 	composeFile = "compose.yaml"
 )
 
 // variables returns what lockcost tells a command that uses a network, and the port of an instance. id may be "".
-func (s *Service) variables(n *network, in *Instance, id string) map[string]string {
+func (s *Deployment) variables(n *network, in *Instance, id string) map[string]string {
 	all := maps.Clone(n.addresses)
 	all["PORT"], all["ID"], all["LOCKCOST_WEBHOOK_SECRET"] = in.port, id, provider.WebhookSecret
 	return all
 }
 
 // containerVariables returns the variables that an instance needs even in a container.
-func (s *Service) containerVariables(n *network, in *Instance, id string) map[string]string {
+func (s *Deployment) containerVariables(n *network, in *Instance, id string) map[string]string {
 	all := s.variables(n, in, id)
 	maps.Copy(all, n.https.Variables())
 	return all
 }
 
 // environ returns the whole environment of a command, given lockcost's variables and its Compose project.
-func (s *Service) environ(variables map[string]string, p project) []string {
+func (s *Deployment) environ(variables map[string]string, p project) []string {
 	all := s.shared()
 	all["PATH"] = cmp.Or(all["PATH"], s.path)
 	for name := range all {
@@ -52,7 +52,7 @@ func (s *Service) environ(variables map[string]string, p project) []string {
 var assignment = regexp.MustCompile(`^([A-Za-z_]\w*)=(.*)$`)
 
 // shared returns the variables that the commands have written to $LOCKCOST_ENV_FILE so far.
-func (s *Service) shared() map[string]string {
+func (s *Deployment) shared() map[string]string {
 	text, _ := os.ReadFile(filepath.Join(s.private, sharedFile)) // it exists once a command has written to it
 	if err := provider.RefuseLiveKey("$LOCKCOST_ENV_FILE", string(text)); err != nil {
 		s.fail(&OutputError{Message: err.Error(), Usage: true})

@@ -25,7 +25,7 @@ import (
 type Instance struct {
 	Name string // A or B
 
-	service   *Service
+	service   *Deployment
 	network   *network
 	port      string
 	output    child.Tail
@@ -42,7 +42,7 @@ type Instance struct {
 	startup     *startup // of the last start
 }
 
-func (s *Service) newInstance(name string, stack *env.Stack) (_ *Instance, err error) {
+func (s *Deployment) newInstance(name string, stack *env.Stack) (_ *Instance, err error) {
 	in := &Instance{Name: name, service: s, output: child.Tail{Size: tailSize}}
 	if in.network, err = s.newNetwork(stack, in); err != nil {
 		return nil, err
@@ -60,7 +60,7 @@ func (s *Service) newInstance(name string, stack *env.Stack) (_ *Instance, err e
 }
 
 // createLog creates a file for the output of a command, in the user's directory for logs if there is one.
-func (s *Service) createLog(name string) (file *os.File, err error) {
+func (s *Deployment) createLog(name string) (file *os.File, err error) {
 	dir := cmp.Or(s.Logs, s.private)
 	if err = os.MkdirAll(dir, 0o777); err == nil {
 		file, err = os.Create(filepath.Join(dir, name+".log"))

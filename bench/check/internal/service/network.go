@@ -15,7 +15,7 @@ type network struct {
 	addresses map[string]string // those of the proxies, as environment variables
 }
 
-func (s *Service) newNetwork(stack *env.Stack, in *Instance) (*network, error) {
+func (s *Deployment) newNetwork(stack *env.Stack, in *Instance) (*network, error) {
 	n, i := new(network), interceptor{s, in}
 	s.networks = append(s.networks, n) // so that Close closes it even after an error
 	redis, err := n.proxyRedis(stack.Redis, i, s.Redis.Track)

@@ -81,7 +81,7 @@ func (all parts) exited() (commands []string) {
 }
 
 // NameExits adds the processes that a ready instance has lost to the output of an *OutputError. It returns err.
-func (s *Service) NameExits(err error) error {
+func (s *Deployment) NameExits(err error) error {
 	failed, ok := errors.AsType[*OutputError](err)
 	for _, in := range []*Instance{s.A, s.B} {
 		command := cmp.Or(in.lost, in.helper)
@@ -118,7 +118,7 @@ func (in *Instance) Death() string {
 
 // DirectCalls returns the addresses of other machines to which the instances have an HTTPS connection. Such a call has
 // bypassed the proxy. One whose connection is already closed is not seen.
-func (s *Service) DirectCalls() []string {
+func (s *Deployment) DirectCalls() []string {
 	addresses := map[string]bool{}
 	for _, in := range []*Instance{s.A, s.B} {
 		if !in.process.running() {

@@ -37,8 +37,8 @@ type Observer interface {
 	Expired(trace.Key)
 }
 
-// Service is the user's service, with everything that it talks to.
-type Service struct {
+// Deployment is the user's service, with everything that it talks to.
+type Deployment struct {
 	Description
 	A, B    *Instance
 	Redis   *replicaset.Set
@@ -62,8 +62,8 @@ type Service struct {
 
 // New sets up everything that the instances talk to, but does not start them. It calls fail if the service sends
 // something that lockcost does not understand.
-func New(d Description, stack *env.Stack, fail func(error)) (_ *Service, err error) {
-	s := &Service{Description: d, path: programs.Path(), fail: fail}
+func New(d Description, stack *env.Stack, fail func(error)) (_ *Deployment, err error) {
+	s := &Deployment{Description: d, path: programs.Path(), fail: fail}
 	s.Redis = replicaset.New(stack, s.expired, s.redirect)
 	defer func() {
 		if err != nil {
@@ -102,7 +102,7 @@ func New(d Description, stack *env.Stack, fail func(error)) (_ *Service, err err
 }
 
 // makePrivateDir creates a directory that is removed even if this process is killed, because it may hold tokens.
-func (s *Service) makePrivateDir() error {
+func (s *Deployment) makePrivateDir() error {
 	temp, err := filepath.Abs(os.TempDir()) // the commands run in another directory
 	if err != nil {
 		return err
@@ -115,32 +115,32 @@ func (s *Service) makePrivateDir() error {
 }
 
 // Observe sends all further steps to o. If o is nil, they pass unobserved.
-func (s *Service) Observe(o Observer) { s.observer.Store(&o) }
+func (s *Deployment) Observe(o Observer) { s.observer.Store(&o) }
 
-func (s *Service) currentObserver() Observer {
+func (s *Deployment) currentObserver() Observer {
 	if o := s.observer.Load(); o != nil {
 		return *o
 	}
 	return nil
 }
 
-func (s *Service) expired(k trace.Key) {
+func (s *Deployment) expired(k trace.Key) {
 	if o := s.currentObserver(); o != nil {
 		o.Expired(k)
 	}
 }
 
-func (s *Service) redirect(primary string) {
+func (s *Deployment) redirect(primary string) {
 	for _, n := range s.networks {
 		n.endpoint.Redirect(primary)
 	}
 }
 
 // OutsideSteps returns how many steps the commands outside the instances have made, such as one that enqueues a job.
-func (s *Service) OutsideSteps() int64 { return s.outsideSteps.Load() }
+func (s *Deployment) OutsideSteps() int64 { return s.outsideSteps.Load() }
 
 // Other returns the instance that is not the given one.
-func (s *Service) Other(in *Instance) *Instance {
+func (s *Deployment) Other(in *Instance) *Instance {
 	if in == s.A {
 		return s.B
 	}
@@ -148,7 +148,7 @@ func (s *Service) Other(in *Instance) *Instance {
 }
 
 // SetUp runs the user's setup command, if there is one, and waits for the user's stubs.
-func (s *Service) SetUp(ctx context.Context) error {
+func (s *Deployment) SetUp(ctx context.Context) error {
 	if s.Setup != "" {
 		if err := s.runSetup(ctx); err != nil {
 			return err
@@ -161,7 +161,7 @@ func (s *Service) SetUp(ctx context.Context) error {
 }
 
 // runSetup does not send the command's HTTPS calls to the proxy, because it may have to download something.
-func (s *Service) runSetup(ctx context.Context) error {
+func (s *Deployment) runSetup(ctx context.Context) error {
 	ctx, cancel := withTimeout(ctx, "--start-timeout", s.StartTimeout)
 	defer cancel()
 	log, err := s.createLog("setup") // unlike a pipe, a file stays writable for the processes in the background
@@ -186,7 +186,7 @@ func (s *Service) runSetup(ctx context.Context) error {
 }
 
 // run runs a command that is expected to finish within the timeout. Its $PORT is that of the instance.
-func (s *Service) run(ctx context.Context, in *Instance, flag, command, id string) (stdout string, err error) {
+func (s *Deployment) run(ctx context.Context, in *Instance, flag, command, id string) (stdout string, err error) {
 	if command == "" {
 		return "", nil
 	}
@@ -202,7 +202,7 @@ var (
 
 // CreateThing has an instance create the thing that requests act on, and returns its ID. The user's command gets a new
 // number in $ID. That is the ID if the command uses it, or prints nothing.
-func (s *Service) CreateThing(ctx context.Context, in *Instance) (id string, err error) {
+func (s *Deployment) CreateThing(ctx context.Context, in *Instance) (id string, err error) {
 	s.things++
 	s.Gateway.BeginThing(s.things)
 	number := strconv.Itoa(s.things)
@@ -218,15 +218,15 @@ func (s *Service) CreateThing(ctx context.Context, in *Instance) (id string, err
 }
 
 // Thing returns the number of the latest thing, from 1.
-func (s *Service) Thing() int { return s.things }
+func (s *Deployment) Thing() int { return s.things }
 
 // ReadState returns what the user's state command prints, or "" if there is none.
-func (s *Service) ReadState(ctx context.Context, in *Instance, id string) (string, error) {
+func (s *Deployment) ReadState(ctx context.Context, in *Instance, id string) (string, error) {
 	return s.run(ctx, in, "--state", s.State, id)
 }
 
 // Close stops the instances and everything that they talk to.
-func (s *Service) Close() {
+func (s *Deployment) Close() {
 	for _, in := range []*Instance{s.A, s.B} {
 		if in != nil {
 			in.close()
@@ -250,7 +250,7 @@ func (s *Service) Close() {
 
 // interceptor passes the steps of an instance to the service's observer.
 type interceptor struct {
-	service  *Service
+	service  *Deployment
 	instance *Instance // nil for the commands outside the instances, whose steps do not count
 }
 

@@ -14,7 +14,7 @@ import (
 
 // Runner keeps the instances of a service ready, and begins one trial at a time.
 type Runner struct {
-	Service *service.Service
+	Service *service.Deployment
 	A, B    *service.Instance
 	Profile verdict.Profile // package learn fills it in
 	Deaths  []string        // how the instances have died by themselves, and were then started again
@@ -26,7 +26,7 @@ type Runner struct {
 }
 
 // NewRunner returns a Runner for a service whose instances have not been started yet.
-func NewRunner(s *service.Service) *Runner {
+func NewRunner(s *service.Deployment) *Runner {
 	type set = map[*service.Instance]bool
 	return &Runner{Service: s, A: s.A, B: s.B, stale: set{}, listens: set{}, standby: set{}, tookOver: set{}}
 }

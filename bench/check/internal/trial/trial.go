@@ -18,7 +18,7 @@ import (
 // Trial is one run of a schedule, on a thing of its own. Only one trial runs at a time, so all steps belong to it.
 type Trial struct {
 	Runner  *Runner
-	Service *service.Service
+	Service *service.Deployment
 	A, B    *service.Instance
 	Profile verdict.Profile // a copy, because the proxies may still use a trial when the Runner has moved on
 	ID      string          // of the thing

@@ -13,8 +13,8 @@ import (
 
 	"lockcost/bench/load"
 	"lockcost/env/poll"
-	"lockcost/results"
-	"lockcost/results/analysis"
+	"lockcost/results/latency"
+	"lockcost/results/latency/analysis"
 	"lockcost/workloads/ledger"
 )
 
@@ -50,7 +50,7 @@ func (h *HotKeys) Now() time.Duration { return time.Since(h.epoch) }
 
 // Record computes the contention for the hot keys from h.Turns, and stores it in run. Call it once, after the
 // schedule has ended.
-func (h *HotKeys) Record(run *results.Run, r *load.Recording) {
+func (h *HotKeys) Record(run *latency.Run, r *load.Recording) {
 	// Drop the turns of the jobs that never started.
 	turns := slices.DeleteFunc(h.Turns, func(t analysis.Turn) bool { return t.Ended == 0 })
 	start := r.WindowStart.Sub(h.epoch)
@@ -180,7 +180,7 @@ const CleanupTimeout = 30 * time.Second
 // Audit counts three kinds of wrong data in the ledger: orders with more than one charge, lost updates of
 // accounts, and missing charges. To find the last, it compares the number of charged orders with done, the
 // number of jobs that reported success in the measured window. It runs even if ctx is canceled.
-func (d *Dataset) Audit(ctx context.Context, done int64) (wrong map[results.AnomalyKind]int64, err error) {
+func (d *Dataset) Audit(ctx context.Context, done int64) (wrong map[latency.AnomalyKind]int64, err error) {
 	if d.tables == nil {
 		return nil, nil
 	}
@@ -192,11 +192,11 @@ func (d *Dataset) Audit(ctx context.Context, done int64) (wrong map[results.Anom
 		return nil, err
 	}
 	d.charged = found.Orders
-	wrong = map[results.AnomalyKind]int64{
-		results.DuplicateCharge: found.Duplicated, results.MissingCharge: max(done-found.Orders, 0),
+	wrong = map[latency.AnomalyKind]int64{
+		latency.DuplicateCharge: found.Duplicated, latency.MissingCharge: max(done-found.Orders, 0),
 	}
 	if d.Hot != nil {
-		wrong[results.LostUpdate], err = d.tables.LostUpdates(ctx, d.Hot.FirstAccount, d.Hot.keys)
+		wrong[latency.LostUpdate], err = d.tables.LostUpdates(ctx, d.Hot.FirstAccount, d.Hot.keys)
 	}
 	return wrong, err
 }

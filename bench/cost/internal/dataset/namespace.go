@@ -9,8 +9,8 @@ import (
 
 	"lockcost/bench/load"
 	"lockcost/env"
-	"lockcost/results"
-	"lockcost/results/analysis"
+	"lockcost/results/latency"
+	"lockcost/results/latency/analysis"
 	"lockcost/workloads"
 )
 
@@ -57,7 +57,7 @@ func NewNamespace(ctx context.Context, stack *env.Stack, o Options) (*Namespace,
 
 // Allocate reserves new keys and orders for a schedule. Drivers that share a namespace
 // get the same keys by calling it in the same order.
-func (n *Namespace) Allocate(schedule load.Plan, effect results.Effect) *Dataset {
+func (n *Namespace) Allocate(schedule load.Plan, effect latency.Effect) *Dataset {
 	number := len(n.datasets)
 	d := &Dataset{
 		Plan: schedule, TTL: n.options.TTL, Slots: load.Slots(schedule),
@@ -65,7 +65,7 @@ func (n *Namespace) Allocate(schedule load.Plan, effect results.Effect) *Dataset
 		persistent: slices.ContainsFunc(n.options.Paths, func(p workloads.Path) bool { return p.Client() != nil }),
 	}
 	n.datasets = append(n.datasets, d)
-	if effect == results.EffectCharge {
+	if effect == latency.EffectCharge {
 		d.tables, d.firstOrder, d.orders = n.Tables, n.nextOrder, d.Slots
 		n.nextOrder += d.orders
 	}
@@ -96,7 +96,7 @@ func (n *Namespace) locks(yield func(string) bool) {
 // CheckLedger checks whether the ledger has failed over, and if so adds that to n.Incidents. It then audits the
 // earlier schedules again and returns the charges that they have lost, because the promoted replica may have
 // lagged by more than one schedule.
-func (n *Namespace) CheckLedger(ctx context.Context) (lost []results.Anomaly, err error) {
+func (n *Namespace) CheckLedger(ctx context.Context) (lost []latency.Anomaly, err error) {
 	incidents := n.LedgerFailover(ctx)
 	n.Incidents = append(n.Incidents, incidents...)
 	for _, d := range n.datasets {
@@ -107,8 +107,8 @@ func (n *Namespace) CheckLedger(ctx context.Context) (lost []results.Anomaly, er
 		if err != nil {
 			return lost, err
 		}
-		if count := wrong[results.MissingCharge]; count > 0 {
-			lost = append(lost, results.Anomaly{Kind: results.MissingCharge, Count: count, Paths: d.Paths})
+		if count := wrong[latency.MissingCharge]; count > 0 {
+			lost = append(lost, latency.Anomaly{Kind: latency.MissingCharge, Count: count, Paths: d.Paths})
 		}
 	}
 	return lost, nil

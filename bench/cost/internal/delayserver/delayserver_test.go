@@ -16,9 +16,10 @@ import (
 	"lockcost/env/process/processtest"
 	"lockcost/env/programs"
 	"lockcost/env/reexec"
-	"lockcost/plots/text"
+	"lockcost/plots/latencytext"
 	"lockcost/results"
-	"lockcost/results/analysis"
+	"lockcost/results/latency"
+	"lockcost/results/latency/analysis"
 	"lockcost/workloads/lock"
 	"lockcost/workloads/lock/redis"
 )
@@ -42,7 +43,7 @@ func TestLoad_Resolves100Microseconds(t *testing.T) {
 
 func testLoadResolves100Microseconds(t *testing.T, times *envtest.Times) {
 	plan := load.Plan{Rate: 1000, Duration: 400 * time.Millisecond, Warmup: 20 * time.Millisecond, Timeout: time.Second}
-	paths := []results.Path{{Path: "fast"}, {Path: "slower"}}
+	paths := []latency.Path{{Path: "fast"}, {Path: "slower"}}
 	for i, delay := range []time.Duration{200 * time.Microsecond, 300 * time.Microsecond} {
 		server, err := Start(t.Context(), placement.Current().Pin(), delay)
 		if err != nil {
@@ -51,15 +52,18 @@ func testLoadResolves100Microseconds(t *testing.T, times *envtest.Times) {
 		defer server.Close()
 		for round := range 9 {
 			spans := drive(t, plan, server.Locker()).Recorded
-			paths[i].Runs = append(paths[i].Runs, results.Run{Round: round, Verdict: results.Valid, Spans: spans})
+			paths[i].Runs = append(paths[i].Runs, latency.Run{
+				Round: round, Spans: spans,
+				Judgment: latency.Judgment{Verdict: latency.Valid},
+			})
 		}
 	}
 	if err := analysis.Summarize(paths); err != nil {
 		t.Fatal(err)
 	}
-	cost := paths[1].Cost[results.SpanAcquire][results.P50]
+	cost := paths[1].Cost[latency.SpanAcquire][results.P50]
 	if !cost.Resolved() || cost.DiffNS < 50_000 || cost.DiffNS > 200_000 {
-		times.Errorf("P50 difference = %s, want about 100 µs", text.Cost(cost))
+		times.Errorf("P50 difference = %s, want about 100 µs", latencytext.Cost(cost))
 	}
 }
 
@@ -98,7 +102,7 @@ func BenchmarkPing(b *testing.B) {
 func drive(t testing.TB, plan load.Plan, locker lock.Locker) *load.Recording {
 	t.Helper()
 	plan.Workers = connections
-	plan.Stages = []results.SpanName{results.SpanAcquireService}
+	plan.Stages = []latency.SpanName{latency.SpanAcquireService}
 	recording, err := load.Run(t.Context(), plan, load.Operation(func(ctx context.Context, o *load.Op) error {
 		_, err := locker.TryLock(ctx, "", time.Second)
 		o.End(0)

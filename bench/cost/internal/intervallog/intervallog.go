@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"lockcost/bench/load"
-	"lockcost/results"
 	"lockcost/results/hlog"
+	"lockcost/results/latency"
 )
 
 const (
@@ -42,7 +42,7 @@ type entry struct {
 
 // Open returns a Writer with a log in dir for each path, or nil if dir is "". window is the measured time of
 // all paths together.
-func Open(dir string, paths []results.Path, round int, window time.Duration) (*Writer, error) {
+func Open(dir string, paths []latency.Path, round int, window time.Duration) (*Writer, error) {
 	if dir == "" {
 		return nil, nil
 	}
@@ -73,7 +73,7 @@ func (w *Writer) Add(in load.Interval) error {
 	if w == nil || in.Completed+in.Expired == 0 && in.Length == 0 {
 		return nil
 	}
-	next := hlog.Entry{Start: in.Start, Length: in.Length, Samples: map[results.SpanName][]int64{}}
+	next := hlog.Entry{Start: in.Start, Length: in.Length, Samples: map[latency.SpanName][]int64{}}
 	for name, samples := range in.Samples {
 		next.Samples[name] = slices.Clone(samples)
 	}

@@ -11,13 +11,13 @@ import (
 
 	"lockcost/bench/load"
 	"lockcost/env/envtest"
-	"lockcost/results"
 	"lockcost/results/hlog"
+	"lockcost/results/latency"
 )
 
 func mustOpenLogs(t *testing.T, dir string, window time.Duration) *Writer {
 	t.Helper()
-	w, err := Open(dir, []results.Path{{Path: "setnx"}}, 0, window)
+	w, err := Open(dir, []latency.Path{{Path: "setnx"}}, 0, window)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -30,7 +30,7 @@ func addSecond(w *Writer, second int) error {
 	defer clear(samples)
 	return w.Add(load.Interval{
 		WindowStart: time.Unix(1e9, 0), Start: time.Duration(second) * time.Second, Length: time.Second,
-		Completed: 10, Samples: map[results.SpanName][]int64{results.SpanJob: samples},
+		Completed: 10, Samples: map[latency.SpanName][]int64{latency.SpanJob: samples},
 	})
 }
 
@@ -45,13 +45,13 @@ func TestWriter_WritesEveryInterval(t *testing.T) {
 			}
 		}
 		// The long window has overfilled the backlog, so some of it must be written by now.
-		if _, err := hlog.Read(results.Path{Path: "setnx"}, dir); (err == nil) != (window > maxUnlogged) {
+		if _, err := hlog.Read(latency.Path{Path: "setnx"}, dir); (err == nil) != (window > maxUnlogged) {
 			t.Errorf("reading the log during a window of %v: got error %v", window, err)
 		}
 		if err := w.Close(); err != nil {
 			t.Fatal(err)
 		}
-		intervals, err := hlog.Read(results.Path{Path: "setnx"}, dir)
+		intervals, err := hlog.Read(latency.Path{Path: "setnx"}, dir)
 		h := hlog.Pool(intervals, func(hlog.Interval) bool { return true })
 		if n := int64(seconds); err != nil || h.Count() != 10*n || h.Span().MinNS != 1000 || h.Span().MaxNS != 1000*n {
 			t.Errorf("got %d operations of %d to %d ns, %v; want %d of 1000 to %d",

@@ -10,8 +10,8 @@ import (
 
 	"lockcost/bench/cost/internal/dataset"
 	"lockcost/bench/load"
-	"lockcost/results"
-	"lockcost/results/analysis"
+	"lockcost/results/latency"
+	"lockcost/results/latency/analysis"
 	"lockcost/workloads"
 	"lockcost/workloads/clients"
 	"lockcost/workloads/ledger"
@@ -22,10 +22,10 @@ import (
 )
 
 // Stages are the parts of an operation that are timed.
-var Stages = []results.SpanName{
-	stageAcquire: results.SpanAcquireService, stageEffect: results.SpanEffect, stageRelease: results.SpanRelease,
-	stageWait: results.SpanWait, stageClientCall: results.SpanClientCall,
-	stageClientIPC: results.SpanClientIPC, stageClientPlain: results.SpanClientPlain,
+var Stages = []latency.SpanName{
+	stageAcquire: latency.SpanAcquireService, stageEffect: latency.SpanEffect, stageRelease: latency.SpanRelease,
+	stageWait: latency.SpanWait, stageClientCall: latency.SpanClientCall,
+	stageClientIPC: latency.SpanClientIPC, stageClientPlain: latency.SpanClientPlain,
 }
 
 // Indexes of the stages.

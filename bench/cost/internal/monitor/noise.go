@@ -10,7 +10,7 @@ import (
 	"lockcost/env"
 	"lockcost/env/placement"
 	"lockcost/env/usage"
-	"lockcost/results"
+	"lockcost/results/latency"
 )
 
 // RepeatEnv is the name of an environment variable. If its value is "off", WatchNoise reports no noise.
@@ -19,14 +19,14 @@ const RepeatEnv = "LOCKCOST_REPEAT"
 // WatchNoise starts watching what else this machine does. The caller must end that with the returned function, which
 // takes the time for which the driver was paused meanwhile. synced says whether a server syncs to disk in every job.
 func WatchNoise(ctx context.Context, stack *env.Stack, synced bool,
-) (end func(driverPaused time.Duration) results.Noise) {
+) (end func(driverPaused time.Duration) latency.Noise) {
 	if os.Getenv(RepeatEnv) == "off" {
-		return func(time.Duration) results.Noise { return results.Noise{} }
+		return func(time.Duration) latency.Noise { return latency.Noise{} }
 	}
 	start := time.Now()
-	driverOnly := func(paused time.Duration) results.Noise {
+	driverOnly := func(paused time.Duration) latency.Noise {
 		window := time.Since(start)
-		return results.Noise{
+		return latency.Noise{
 			WindowNS: int64(window), DriverPauseRatio: paused.Seconds() / window.Seconds(), OthersHidden: stack.Owned,
 		}
 	}
@@ -47,7 +47,7 @@ func WatchNoise(ctx context.Context, stack *env.Stack, synced bool,
 	}
 	start = time.Now()
 	before := usage.ReadMachine(cpus, servers)
-	return func(paused time.Duration) results.Noise {
+	return func(paused time.Duration) latency.Noise {
 		noise, after := driverOnly(paused), usage.ReadMachine(cpus, servers)
 		serversPaused := pauses.Stop()
 		noise.CPUs, noise.OthersHidden = len(cpus), !after.Complete

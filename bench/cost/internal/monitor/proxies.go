@@ -6,18 +6,19 @@ import (
 
 	"lockcost/env"
 	"lockcost/results"
+	"lockcost/results/latency"
 )
 
 // WatchProxies probes the proxies until stop is called, which adds the measured RTTs to
 // the runs and checks that no traffic bypassed a proxy.
-func WatchProxies(ctx context.Context, stack *env.Stack) (stop func(context.Context, []results.Run) error, err error) {
+func WatchProxies(ctx context.Context, stack *env.Stack) (stop func(context.Context, []latency.Run) error, err error) {
 	if stack.Delayer == nil {
-		return func(context.Context, []results.Run) error { return nil }, nil
+		return func(context.Context, []latency.Run) error { return nil }, nil
 	}
 	if err := stack.Delayer.StartWatch(ctx); err != nil {
 		return nil, fmt.Errorf("probing the proxies: %w", err)
 	}
-	return func(ctx context.Context, runs []results.Run) error {
+	return func(ctx context.Context, runs []latency.Run) error {
 		fault := stack.Delayer.Check(ctx)
 		replica, client, err := stack.Delayer.StopWatch(ctx)
 		for i := range runs {
@@ -47,7 +48,7 @@ func toMeasuredRTT(t env.RTT) *results.MeasuredRTT {
 }
 
 // warn adds a warning to the run, unless it is empty.
-func warn(run *results.Run, warning string) {
+func warn(run *latency.Run, warning string) {
 	if warning != "" {
 		run.Warnings = append(run.Warnings, warning)
 	}

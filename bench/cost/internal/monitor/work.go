@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"lockcost/env/usage"
-	"lockcost/results"
+	"lockcost/results/latency"
 	"lockcost/workloads"
 )
 
@@ -13,10 +13,10 @@ import (
 // returned function reads the counters again, and stores the increase per operation in a run. It needs the
 // number of drivers, because the servers' counters include the operations of all of them.
 func CountWork(ctx context.Context, meter *usage.Meter, session *workloads.Session) (
-	end func(ctx context.Context, run *results.Run, operations int64, drivers int),
+	end func(ctx context.Context, run *latency.Run, operations int64, drivers int),
 ) {
 	before, first := meter.Read(ctx), session.RoundTrips()
-	return func(ctx context.Context, run *results.Run, operations int64, drivers int) {
+	return func(ctx context.Context, run *latency.Run, operations int64, drivers int) {
 		if operations == 0 {
 			return
 		}
@@ -27,7 +27,7 @@ func CountWork(ctx context.Context, meter *usage.Meter, session *workloads.Sessi
 			return new(float64(*to-*from) / float64(operations))
 		}
 		last := session.RoundTrips()
-		work := results.Work{
+		work := latency.Work{
 			RedisRoundTrips: perOp(first.Redis, last.Redis), LedgerRoundTrips: perOp(first.Ledger, last.Ledger),
 			LockRequests: perOp(first.Lock, last.Lock),
 		}

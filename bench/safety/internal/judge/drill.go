@@ -11,6 +11,7 @@ import (
 	"lockcost/bench/safety/history"
 	"lockcost/results"
 	"lockcost/results/hlog"
+	"lockcost/results/safety"
 )
 
 // Tally counts the results of one path in a drill. It is given one contest at a time, in which one client
@@ -110,7 +111,7 @@ func (t *Tally) BaselineError() error {
 }
 
 // DrillHeader returns the header of a path's history.
-func DrillHeader(d *results.Drill, path string) history.Header {
+func DrillHeader(d *safety.Drill, path string) history.Header {
 	return history.Header{
 		Scenario: "drill", Path: path, StartedAt: d.StartedAt, TTLNS: d.Plan.TTLNS,
 		FaultNS: d.TriggerNS, RecoveryNS: cmp.Or(d.RecoveredNS, d.EndNS), EndNS: d.EndNS,
@@ -119,11 +120,11 @@ func DrillHeader(d *results.Drill, path string) history.Header {
 
 // Result returns the path's result. It lacks the counts that have to be read from the servers: orders that were
 // charged or recorded twice, lost charges, and orphaned locks.
-func (t *Tally) Result(d *results.Drill, path string) results.DrillPath {
-	p := results.DrillPath{
+func (t *Tally) Result(d *safety.Drill, path string) safety.DrillPath {
+	p := safety.DrillPath{
 		Path: path, Requests: t.Granted + t.Failed, Granted: t.Granted, Unverified: t.unverified,
-		Events: map[results.Event]int64{results.LostGrant: t.Lost, results.DoubleGrant: t.doubleGrants},
-		Errors: map[string]int64{}, History: results.DrillHistoryName(path),
+		Events: map[safety.Event]int64{safety.LostGrant: t.Lost, safety.DoubleGrant: t.doubleGrants},
+		Errors: map[string]int64{}, History: safety.DrillHistoryName(path),
 	}
 	maps.Copy(p.Errors, t.errors)
 
@@ -158,7 +159,7 @@ func (t *Tally) Result(d *results.Drill, path string) results.DrillPath {
 		}
 	}
 	// A partial bucket at either end would look like a drop in throughput.
-	p.Timeline = slices.DeleteFunc(p.Timeline, func(b results.Bucket) bool {
+	p.Timeline = slices.DeleteFunc(p.Timeline, func(b safety.Bucket) bool {
 		return d.TriggerNS+b.AtNS < d.BucketNS || d.TriggerNS+b.AtNS+d.BucketNS > d.EndNS
 	})
 	return p
@@ -167,7 +168,7 @@ func (t *Tally) Result(d *results.Drill, path string) results.DrillPath {
 // phases returns the latency of the grants that were requested before the fault, and of those requested after
 // the recovery. The latencies do not suffer from coordinated omission, because a request that cannot start in
 // time is dropped and counted separately.
-func (t *Tally) phases(h history.Header) map[results.Phase]results.Span {
+func (t *Tally) phases(h history.Header) map[safety.Phase]results.Span {
 	before, after := hlog.NewHistogram(), hlog.NewHistogram()
 	for _, s := range t.samples {
 		switch {
@@ -178,7 +179,7 @@ func (t *Tally) phases(h history.Header) map[results.Phase]results.Span {
 			after.Record(s.returnedNS - s.invokedNS)
 		}
 	}
-	return map[results.Phase]results.Span{results.Before: before.Span(), results.After: after.Span()}
+	return map[safety.Phase]results.Span{safety.Before: before.Span(), safety.After: after.Span()}
 }
 
 // heldAt reports whether the lock was held on the shard of c at the time when its old primary was last seen.
@@ -187,7 +188,7 @@ func (s sample) heldAt(c results.PrimaryChange) bool {
 }
 
 // DrillInconclusive returns the reasons why a drill without anomalies would prove nothing.
-func DrillInconclusive(d *results.Drill) []string {
+func DrillInconclusive(d *safety.Drill) []string {
 	reasons := []string{}
 	if d.Interrupted {
 		reasons = append(reasons, "the drill was interrupted")

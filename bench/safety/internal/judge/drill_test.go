@@ -5,6 +5,7 @@ import (
 
 	"lockcost/bench/safety/history"
 	"lockcost/results"
+	"lockcost/results/safety"
 )
 
 // Two shards get a request every 10 ns, held for 50 ns. Shard 1 is down from 200 to 500.
@@ -22,32 +23,32 @@ func TestTally_OnlyFailedShardCounts(t *testing.T) {
 			tally.Add([]history.Op{holder, attempt(ns+40, history.Held)}, shard)
 		}
 	}
-	p := tally.Result(&results.Drill{
+	p := tally.Result(&safety.Drill{
 		TriggerNS: 100, RecoveredNS: 600, EndNS: 1000, BucketNS: 100,
 		Changes: []results.PrimaryChange{{Shard: 1, LastSeenNS: 195}},
 	}, "setnx")
 	if p.AtRisk != 5 || p.OutageNS != 300 || !p.OrphansExpired {
 		t.Errorf("got %d at risk, outage %d, orphans expired %v; want 5, 300, true", p.AtRisk, p.OutageNS, p.OrphansExpired)
 	}
-	if before, after := p.Phases[results.Before].Count, p.Phases[results.After].Count; before != 20 || after != 80 {
+	if before, after := p.Phases[safety.Before].Count, p.Phases[safety.After].Count; before != 20 || after != 80 {
 		t.Errorf("got %d grants before the trigger and %d after the recovery, want 20 and 80", before, after)
 	}
 }
 
 func TestDrillInconclusive(t *testing.T) {
-	for name, change := range map[string]func(*results.Drill){
-		"interrupted":     func(d *results.Drill) { d.Interrupted = true },
-		"not triggered":   func(d *results.Drill) { d.TriggerNS = -1 },
-		"no failover":     func(d *results.Drill) { d.Changes = nil },
-		"restart":         func(d *results.Drill) { d.Changes[0].Restart = true },
-		"no recovery":     func(d *results.Drill) { d.RecoveredNS = 0 },
-		"nothing at risk": func(d *results.Drill) { d.Paths[1].AtRisk = 0 },
-		"locks elsewhere": func(d *results.Drill) { d.Paths[1].Unseen = true },
-		"unverified lock": func(d *results.Drill) { d.Paths[1].Unverified = 1 },
+	for name, change := range map[string]func(*safety.Drill){
+		"interrupted":     func(d *safety.Drill) { d.Interrupted = true },
+		"not triggered":   func(d *safety.Drill) { d.TriggerNS = -1 },
+		"no failover":     func(d *safety.Drill) { d.Changes = nil },
+		"restart":         func(d *safety.Drill) { d.Changes[0].Restart = true },
+		"no recovery":     func(d *safety.Drill) { d.RecoveredNS = 0 },
+		"nothing at risk": func(d *safety.Drill) { d.Paths[1].AtRisk = 0 },
+		"locks elsewhere": func(d *safety.Drill) { d.Paths[1].Unseen = true },
+		"unverified lock": func(d *safety.Drill) { d.Paths[1].Unverified = 1 },
 	} {
-		d := &results.Drill{
+		d := &safety.Drill{
 			Observable: true, RecoveredNS: 1, Changes: []results.PrimaryChange{{}},
-			Paths: []results.DrillPath{{AtRisk: 1}, {AtRisk: 1}},
+			Paths: []safety.DrillPath{{AtRisk: 1}, {AtRisk: 1}},
 		}
 		if got := DrillInconclusive(d); len(got) != 0 {
 			t.Fatalf("clean drill: got %q, want no reason", got)

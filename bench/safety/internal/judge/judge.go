@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"lockcost/bench/safety/history"
-	"lockcost/results"
+	"lockcost/results/safety"
 )
 
 // NoFault is the value of Evidence.FaultNS until the fault is injected.
@@ -49,7 +49,7 @@ type Evidence struct {
 	RetryLimit time.Duration // how long unpaid orders were retried; 0 if the trial ended before that
 	NoReplica  bool          // after the retries, the primary had no replica but needed one to grant locks
 
-	Trial results.Trial // the parts of the result that the scenario's steps set directly
+	Trial safety.Trial // the parts of the result that the scenario's steps set directly
 }
 
 // Notef records something unexpected that leaves the trial conclusive.
@@ -59,10 +59,10 @@ func (e *Evidence) Notef(format string, args ...any) {
 
 // Trial returns the result of a trial. Retries count only for liveness, payments and charges, so that
 // they do not inflate the other counts.
-func Trial(e *Evidence) results.Trial {
+func Trial(e *Evidence) safety.Trial {
 	ops := history.WithoutRetries(e.Ops)
 	r := e.Trial
-	r.Times = map[results.Timing]int64{}
+	r.Times = map[safety.Timing]int64{}
 	maps.Copy(r.Times, e.Trial.Times)
 	r.Granted = history.Count(ops, history.Granted)
 	r.Errors = history.Errors(ops)
@@ -73,10 +73,10 @@ func Trial(e *Evidence) results.Trial {
 	}
 	r.Liveness = Liveness(e)
 	if r.Liveness != nil {
-		r.NoGrants = r.Liveness.Unpaid[results.BlockedByNoReplica] > 0
-		r.Events[results.PaidNotRecorded], r.Events[results.Stuck] = unrecorded(e)
+		r.NoGrants = r.Liveness.Unpaid[safety.BlockedByNoReplica] > 0
+		r.Events[safety.PaidNotRecorded], r.Events[safety.Stuck] = unrecorded(e)
 		if r.NoGrants {
-			r.Events[results.Stuck] = 0
+			r.Events[safety.Stuck] = 0
 		}
 	}
 	if e.FaultNS == NoFault || !e.Locks {
@@ -84,10 +84,10 @@ func Trial(e *Evidence) results.Trial {
 	}
 	r.HeldAtFault = history.HeldAt(ops, e.FaultNS)
 	if e.Load && e.FirstWriteNS > 0 {
-		r.Times[results.FirstWrite] = e.FirstWriteNS - e.FaultNS
+		r.Times[safety.FirstWrite] = e.FirstWriteNS - e.FaultNS
 	}
 	if ns, open, ok := history.LongestOutage(ops, e.FaultNS, e.EndNS); ok && e.Load {
-		r.Times[results.Outage], r.OutageOpen = ns, open
+		r.Times[safety.Outage], r.OutageOpen = ns, open
 		r.NoGrants = r.NoGrants || !e.ShortHold && ns > int64(e.Hold)
 	}
 	if r.NoGrants && !r.WrongData() {
@@ -98,26 +98,26 @@ func Trial(e *Evidence) results.Trial {
 
 // anomalies counts the anomalies of each kind. Kinds that cannot happen to the path, or that were not checked,
 // have no entry in the result.
-func anomalies(e *Evidence, ops []history.Op) map[results.Event]int64 {
-	events := map[results.Event]int64{
-		results.ChargedTwice:   history.Duplicates(e.Payments),
-		results.RecordedTwice:  history.Duplicates(e.Charges),
-		results.LostCharge:     history.LostCharges(e.Ops, e.Charges),
-		results.FalseRejection: history.FalseRejections(ops),
+func anomalies(e *Evidence, ops []history.Op) map[safety.Event]int64 {
+	events := map[safety.Event]int64{
+		safety.ChargedTwice:   history.Duplicates(e.Payments),
+		safety.RecordedTwice:  history.Duplicates(e.Charges),
+		safety.LostCharge:     history.LostCharges(e.Ops, e.Charges),
+		safety.FalseRejection: history.FalseRejections(ops),
 	}
 	if e.Locks {
 		overlap := history.Overlaps(ops)
-		events[results.DoubleGrant] = overlap.DoubleGrants
-		events[results.OutlivedLease] = overlap.OutlivedLeases
+		events[safety.DoubleGrant] = overlap.DoubleGrants
+		events[safety.OutlivedLease] = overlap.OutlivedLeases
 	}
 	if slices.ContainsFunc(ops, func(op history.Op) bool { return op.Token != 0 }) {
-		events[results.RepeatedToken] = history.RepeatedTokens(ops)
+		events[safety.RepeatedToken] = history.RepeatedTokens(ops)
 	}
 	if e.Lost != nil {
-		events[results.LostGrant] = int64(len(e.Lost))
+		events[safety.LostGrant] = int64(len(e.Lost))
 	}
 	if e.Orphans != nil {
-		events[results.OrphanedLock] = *e.Orphans
+		events[safety.OrphanedLock] = *e.Orphans
 	}
 	return events
 }
@@ -159,7 +159,7 @@ func unrecorded(e *Evidence) (paid, unpaid int64) {
 
 // Liveness counts the orders that are still unpaid after the retries, by the reason why their last retry
 // failed. It returns nil if the trial ended before the retries.
-func Liveness(e *Evidence) *results.Liveness {
+func Liveness(e *Evidence) *safety.Liveness {
 	if e.RetryLimit == 0 {
 		return nil
 	}
@@ -173,29 +173,29 @@ func Liveness(e *Evidence) *results.Liveness {
 			counter = max(counter, op.Token)
 		}
 	}
-	l := &results.Liveness{RetryNS: int64(e.RetryLimit), Unpaid: map[results.Blocker]int64{}}
+	l := &safety.Liveness{RetryNS: int64(e.RetryLimit), Unpaid: map[safety.Blocker]int64{}}
 	for order, op := range last {
 		switch {
 		case e.Charges[order] > 0:
 		case op.Acquire.Result == history.Held:
-			l.Unpaid[results.BlockedByOrphanedLock]++
+			l.Unpaid[safety.BlockedByOrphanedLock]++
 		case op.Acquire.Result != history.Granted && e.NoReplica:
-			l.Unpaid[results.BlockedByNoReplica]++
+			l.Unpaid[safety.BlockedByNoReplica]++
 		case op.Acquire.Result == history.Unreplicated:
-			l.Unpaid[results.BlockedByLateAck]++
+			l.Unpaid[safety.BlockedByLateAck]++
 		case op.Acquire.Result != history.Granted:
-			l.Unpaid[results.BlockedByError]++
+			l.Unpaid[safety.BlockedByError]++
 		case op.Read.Result == history.Claimed:
-			l.Unpaid[results.BlockedByClaim]++
+			l.Unpaid[safety.BlockedByClaim]++
 		case op.Read.Result == history.Stale && fence[order] > counter:
-			l.Unpaid[results.BlockedByStaleToken]++
+			l.Unpaid[safety.BlockedByStaleToken]++
 		default:
-			l.Unpaid[results.BlockedByError]++
+			l.Unpaid[safety.BlockedByError]++
 		}
 	}
-	if l.Unpaid[results.BlockedByNoReplica] > 0 { // with no replica, the expiry of an orphaned lock would not help
-		l.Unpaid[results.BlockedByNoReplica] += l.Unpaid[results.BlockedByOrphanedLock]
-		delete(l.Unpaid, results.BlockedByOrphanedLock)
+	if l.Unpaid[safety.BlockedByNoReplica] > 0 { // with no replica, the expiry of an orphaned lock would not help
+		l.Unpaid[safety.BlockedByNoReplica] += l.Unpaid[safety.BlockedByOrphanedLock]
+		delete(l.Unpaid, safety.BlockedByOrphanedLock)
 	}
 	return l
 }

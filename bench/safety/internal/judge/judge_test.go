@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"lockcost/bench/safety/history"
-	"lockcost/results"
+	"lockcost/results/safety"
 )
 
 // attempt requests the lock of order 1.
@@ -47,8 +47,8 @@ func TestTrial_Harms(t *testing.T) {
 	e.Payments = map[int64]int64{0: 1, 1: 2, 2: 3, 3: 1, 4: 1}
 	e.Charges = map[int64]int64{0: 1, 1: 1, 2: 2}
 	got := Trial(e).Events
-	for harm, want := range map[results.Event]int64{
-		results.ChargedTwice: 2, results.RecordedTwice: 1, results.PaidNotRecorded: 2, results.Stuck: 1,
+	for harm, want := range map[safety.Event]int64{
+		safety.ChargedTwice: 2, safety.RecordedTwice: 1, safety.PaidNotRecorded: 2, safety.Stuck: 1,
 	} {
 		if got[harm] != want {
 			t.Errorf("%s = %d, want %d", harm, got[harm], want)
@@ -88,9 +88,9 @@ func TestLiveness_Blockers(t *testing.T) {
 			retry(5, history.Granted, history.Claimed, 0),
 		},
 	})
-	want := &results.Liveness{RetryNS: 1, Unpaid: map[results.Blocker]int64{
-		results.BlockedByStaleToken: 1, results.BlockedByOrphanedLock: 1, results.BlockedByLateAck: 1,
-		results.BlockedByClaim: 1,
+	want := &safety.Liveness{RetryNS: 1, Unpaid: map[safety.Blocker]int64{
+		safety.BlockedByStaleToken: 1, safety.BlockedByOrphanedLock: 1, safety.BlockedByLateAck: 1,
+		safety.BlockedByClaim: 1,
 	}}
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("liveness = %+v, want %+v", got, want)
@@ -104,7 +104,7 @@ func TestTrial_NoReplicaIsNotStuck(t *testing.T) {
 		{Order: 2, Retry: true, Acquire: history.Step{Result: history.Held}},
 	}
 	got := Trial(e)
-	if !got.NoGrants || got.Events[results.Stuck] != 0 || got.Liveness.Unpaid[results.BlockedByNoReplica] != 2 {
+	if !got.NoGrants || got.Events[safety.Stuck] != 0 || got.Liveness.Unpaid[safety.BlockedByNoReplica] != 2 {
 		t.Errorf("got %+v with %+v, want no grants and two orders that wait for a replica", got, got.Liveness)
 	}
 }

@@ -9,17 +9,17 @@ import (
 	"lockcost/bench/load"
 	"lockcost/bench/safety/history"
 	"lockcost/env/poll"
-	"lockcost/results"
+	"lockcost/results/safety"
 )
 
-// Service is a load that imitates the traffic of a user's service. Unlike a Schedule, it does not time its
+// Imitation is a load that imitates the traffic of a user's service. Unlike a Schedule, it does not time its
 // requests so that they expose a lost lock.
-type Service struct{ results.Traffic }
+type Imitation struct{ safety.Traffic }
 
 // Orders returns how many orders the load can use.
-func (s *Service) Orders() int64 { return int64(s.RatePerS*maxServiceDuration.Seconds()) + 2 }
+func (s *Imitation) Orders() int64 { return int64(s.RatePerS*maxServiceDuration.Seconds()) + 2 }
 
-// maxServiceDuration is how long a Service load can run. It is long enough for a failover with Sentinel's
+// maxServiceDuration is how long an Imitation can run. It is long enough for a failover with Sentinel's
 // default down-after of 30 s.
 const maxServiceDuration = 2 * time.Minute
 
@@ -29,11 +29,11 @@ const maxServiceDuration = 2 * time.Minute
 func among(n int64, share, step float64) bool { return math.Mod(float64(n)*step, 1) < share }
 
 // Duplicated reports whether the n-th order is requested twice.
-func (s *Service) Duplicated(n int64) bool { return among(n, s.DuplicateRatio, math.Sqrt2) }
+func (s *Imitation) Duplicated(n int64) bool { return among(n, s.DuplicateRatio, math.Sqrt2) }
 
 // StartService starts new orders until stop is called. stop waits for their duplicates and
 // retries too, and returns how many orders could not start in time.
-func (t *Traffic) StartService(ctx context.Context, s *Service) (stop func() (expired int64, err error)) {
+func (t *Traffic) StartService(ctx context.Context, s *Imitation) (stop func() (expired int64, err error)) {
 	plan := load.Plan{
 		Rate: s.RatePerS, Duration: maxServiceDuration, Workers: 64, Timeout: time.Second,
 		Sleep: true, NoStallDetection: true,
@@ -51,7 +51,7 @@ func (t *Traffic) StartService(ctx context.Context, s *Service) (stop func() (ex
 }
 
 // serve sends all requests for the n-th order. A repeated request goes to the other client.
-func (t *Traffic) serve(ctx context.Context, s *Service, n int64) {
+func (t *Traffic) serve(ctx context.Context, s *Imitation, n int64) {
 	latency := time.Duration(s.HoldNS)
 	if among(n, s.SlowRatio, math.Phi) {
 		latency = time.Duration(s.SlowHoldNS)

@@ -65,7 +65,7 @@ func (e *failingEntry) Undo(context.Context) error {
 
 // An entry is retried until it is gone or its session ends, and does not block the others.
 func TestUndo_Retries(t *testing.T) {
-	c := &Client{Service: Service{SessionGone: func(error) bool { return false }}, undoing: make(chan struct{}, 1)}
+	c := &Client{Backend: Backend{SessionGone: func(error) bool { return false }}, undoing: make(chan struct{}, 1)}
 	life := NewLifetime(time.Now(), time.Hour)
 	stuck, slow, late := &failingEntry{life: life, failures: math.MaxInt}, &failingEntry{life: life, failures: 2},
 		&failingEntry{life: life}

@@ -13,8 +13,8 @@ import (
 
 var errSessionGone = errors.New("session expired on the server")
 
-// Service is a lock service with sessions.
-type Service struct {
+// Backend is a lock service with sessions.
+type Backend struct {
 	Name string // for messages, such as "etcd at 10.0.0.5:2379"
 	// Open opens another session.
 	Open func(ctx context.Context) (Session, error)
@@ -30,7 +30,7 @@ type Service struct {
 // Client takes locks with one session at a time. It opens another when the
 // session ends.
 type Client struct {
-	Service
+	Backend
 	*manager
 	entries atomic.Uint64
 	undoing chan struct{} // semaphore that limits concurrent rollbacks
@@ -39,8 +39,8 @@ type Client struct {
 var _ lock.Queuer = (*Client)(nil)
 
 // New returns a client whose first session is already open.
-func New(first Session, s Service) *Client {
-	return &Client{Service: s, manager: startManager(first, s.Open), undoing: make(chan struct{}, maxUndos)}
+func New(first Session, s Backend) *Client {
+	return &Client{Backend: s, manager: startManager(first, s.Open), undoing: make(chan struct{}, maxUndos)}
 }
 
 // TryLock makes one attempt. It ignores the ttl, because the lock ends with the

@@ -109,7 +109,7 @@ func startService(t *testing.T, spec env.Spec, service *lock.Service) *fixture {
 	envtest.Long(t)
 	spec.NoRedis, spec.Durability = true, env.Relaxed
 	if spec.Services == nil {
-		spec.Services = env.Services{service.Service: 3}
+		spec.Services = env.Services{service.ServerKind: 3}
 	}
 	stack := processtest.Start(t, spec)
 	return &fixture{Stack: stack, service: service, servers: stack.Services[service.Name].Addrs}
@@ -127,7 +127,7 @@ func (s *fixture) connect(ctx context.Context, servers []string, session time.Du
 func (s *fixture) awaitLeader(t *testing.T) (leader string) {
 	t.Helper()
 	envtest.Eventually(t, "leader election", func() error {
-		leader = envtest.Leader(t, s.Stack, s.service.Service)
+		leader = envtest.Leader(t, s.Stack, s.service.ServerKind)
 		if leader == "" {
 			return env.ErrNoLeader
 		}
@@ -205,7 +205,7 @@ func (s *fixture) openProxied(t *testing.T, session time.Duration) client {
 func (s *fixture) nodes() []string {
 	var names []string
 	for _, n := range s.Nodes {
-		if n.Service == s.service.Service {
+		if n.Service == s.service.ServerKind {
 			names = append(names, n.Name)
 		}
 	}

@@ -1,0 +1,68 @@
+package latencytext
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/dustin/go-humanize/english"
+
+	"lockcost/plots/text"
+	"lockcost/results"
+	"lockcost/results/latency"
+	"lockcost/results/latency/analysis"
+	"lockcost/results/units"
+)
+
+// answer returns the sentence that says what each path adds to the acquire's P99 on the first network, or to its P50
+// if the machine stayed disturbed. It returns "" if no such cost has a confidence interval.
+func answer(r *latency.Record) string {
+	groups := slices.DeleteFunc(metricGroups(r), func(g metricGroup) bool { return len(g.Subjects()) < 2 })
+	if len(groups) == 0 {
+		return ""
+	}
+	g, at := groups[0], results.P99
+	if g.Baseline().Disturbed() {
+		at = results.P50
+	}
+	var costs, unknown []string
+	for _, p := range g.Subjects()[1:] {
+		if cost := p.Cost[g.metric][at]; cost.Interval != nil && Comparable(g.Comparison, p, g.metric) {
+			costs = append(costs, p.Name()+" adds "+Cost(cost))
+		} else if analysis.ProblemOf(*p, g.metric) == nil { // a problem has a sentence of its own
+			unknown = append(unknown, p.Name())
+		}
+	}
+	if costs == nil {
+		return ""
+	}
+	costs[0] += fmt.Sprintf(" to the %s %s of %s", g.metric, at.Title(), g.Baseline().Name())
+	sentence := fmt.Sprintf("At %s/s%s, %s.", units.Rate(g.RatePerS), networkPhrase(r, g.Network),
+		english.OxfordWordSeries(costs, "and"))
+	if unknown != nil {
+		sentence += " The cost of " + text.List(unknown, "and") + " is unknown."
+	}
+	return sentence
+}
+
+// networkPhrase tells a network from the others of a record in few words, which begin with a space. It returns "" if
+// there are no others.
+func networkPhrase(r *latency.Record, n results.Network) string {
+	tables, plain := latency.Tables(r.Paths), results.Network{}
+	switch {
+	case len(tables) == 1:
+		return ""
+	case n == plain:
+		return " on " + Network(r.Plan, plain)
+	case len(tables) == 2 && (tables[0].Job.Network == plain || tables[1].Job.Network == plain):
+		return " with the injected RTT"
+	}
+	return " with an " + Network(latency.Plan{}, n)
+}
+
+// clause returns a verb with its objects, or "" if there are none.
+func clause(verb string, objects []string) string {
+	if len(objects) == 0 {
+		return ""
+	}
+	return verb + " " + text.List(objects, "and")
+}

@@ -1,0 +1,116 @@
+package latencytext
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"lockcost/plots/text"
+	"lockcost/results/latency"
+	"lockcost/results/latency/analysis"
+	"lockcost/results/stats"
+	"lockcost/results/units"
+)
+
+// Notes returns the paragraphs below the summary table. Only an overload comes before the answer. They say only what
+// may change the reader's decision, and leave the rest to WriteDetails.
+func Notes(r *latency.Record) []string {
+	if r.Plan.Keys > 0 {
+		return text.NonEmpty(slices.Concat(problemNotes(r), sloNotes(r), Warnings(r), text.Clients(r.Environment),
+			hotKeyNotes(r)))
+	}
+	return text.NonEmpty(slices.Concat(problemNotes(r), []string{answer(r)}, sloNotes(r), Warnings(r),
+		text.Clients(r.Environment),
+		[]string{text.JoinNonEmpty(" ", extraWork(r), ledgerHint(r), legend(r))}))
+}
+
+// ledgerHint says which cost is hidden because there was no ledger, or because it did not sync.
+func ledgerHint(r *latency.Record) string {
+	switch {
+	case r.Plan.Effect != latency.EffectCharge:
+		return "There was no ledger, so only the locks were measured."
+	case r.Plan.LedgerSync || r.Plan.External() || ledgerCommits(r.Paths) != "not synced":
+		return ""
+	}
+	return "Use --ledger-sync to include fsync."
+}
+
+// extraWork returns a sentence that lists the round trips and commits that each path adds to the baseline. They
+// are the same on every network, and unlike the latencies they carry over to any other system.
+func extraWork(r *latency.Record) string {
+	tables := latency.Tables(r.Paths)
+	if len(tables) == 0 {
+		return ""
+	}
+	c := tables[0].Job
+	var clauses []string
+	for _, p := range c.Subjects() {
+		if extra := ExtraWork(*p, *c.Baseline()); extra != "" {
+			clauses = append(clauses, p.Name()+" "+extra)
+		}
+	}
+	if clauses == nil {
+		return ""
+	}
+	sentence := "In each job, " + text.List(clauses, "and") + "."
+	if r.Plan.External() && c.Effect == latency.EffectCharge {
+		sentence += " Commits are not counted on your ledger."
+	}
+	return sentence
+}
+
+// ExtraWork describes the round trips and commits by which a job of p differs from one of base, such as "adds 1
+// ledger round trip and 1 commit". It returns "" if no difference was counted.
+func ExtraWork(p, base latency.Path) string {
+	var more, fewer []string
+	add := func(noun string, n, baseline *float64) {
+		if n == nil || baseline == nil {
+			return
+		}
+		if extra := int(math.Round(*n - *baseline)); extra > 0 {
+			more = append(more, units.Count(extra, noun))
+		} else if extra < 0 {
+			fewer = append(fewer, units.Count(-extra, noun))
+		}
+	}
+	a, b := analysis.WorkOf(p), analysis.WorkOf(base)
+	add("Redis round trip", a.RedisRoundTrips, b.RedisRoundTrips)
+	add("replica round trip", a.ReplicaRoundTrips, b.ReplicaRoundTrips)
+	add("ledger round trip", a.LedgerRoundTrips, b.LedgerRoundTrips)
+	add("commit", a.Commits, b.Commits)
+	return text.JoinNonEmpty(" but ", clause("adds", more), clause("saves", fewer))
+}
+
+// ledgerCommits returns how the ledger made its commits, such as "synced" or "not synced", or "" without a ledger.
+func ledgerCommits(paths []latency.Path) string {
+	for _, p := range paths {
+		if p.Durability != nil && p.Durability.Ledger != "" {
+			return p.Durability.Ledger
+		}
+	}
+	return ""
+}
+
+// legend explains the notation that the table uses.
+func legend(r *latency.Record) string {
+	var cells []string
+	for _, g := range metricGroups(r) {
+		for _, p := range g.Paths {
+			cells = append(cells, g.row(p)...)
+		}
+	}
+	table := strings.Join(cells, " ")
+	explain := func(sentence string, marks ...string) string {
+		if slices.ContainsFunc(marks, func(mark string) bool { return strings.Contains(table, mark) }) {
+			return sentence
+		}
+		return ""
+	}
+	return text.JoinNonEmpty(" ",
+		explain("ping takes no lock.", "ping"),
+		explain(`Ranges and "less than" are 95 % confidence intervals.`, "(", "less than"),
+		explain(fmt.Sprintf("It takes %d valid rounds to resolve a difference.", stats.MinRounds), "unresolved"),
+		explain("≥ marks a lower bound, due to timeouts or a growing backlog.", "≥"),
+		explain("≤ marks a value that a stall of the load generator may have raised.", "≤"))
+}

@@ -1,0 +1,183 @@
+package latencytext
+
+import (
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"lockcost/plots/text"
+	"lockcost/results"
+	"lockcost/results/latency"
+	"lockcost/results/latency/analysis"
+	"lockcost/results/units"
+)
+
+// WriteDetails writes the tables and notes that follow the summary of a summarized record.
+func WriteDetails(w io.Writer, r *latency.Record) error {
+	sections := []text.Section{runHeader(r)}
+	for _, c := range latency.Comparisons(r.Paths) {
+		sections = append(sections,
+			text.Section{Lead: []string{"== " + Conditions(r.Plan, c.Conditions)}},
+			latencies(c, "Acquire latency", latency.SpanAcquire), latencies(c, "WAIT alone", latency.SpanWait),
+			latencies(c, "Job latency", latency.SpanJob), outcomes(c), disturbedRounds(c))
+	}
+	return text.Write(w, append(sections, work(r), text.Section{Title: "Not run", Notes: r.Plan.NotRun},
+		text.Section{Title: "Notes", Notes: notes(r)}))
+}
+
+const timeLayout = "2006-01-02 15:04 UTC"
+
+func runHeader(r *latency.Record) text.Section {
+	plan := r.Plan
+	lead := []string{fmt.Sprintf("%s: %s arrivals for %v per path and round",
+		r.StartedAt.UTC().Format(timeLayout), plan.Arrivals, time.Duration(plan.DurationNS))}
+	if plan.JobDurationNS > 0 {
+		lead[0] += fmt.Sprintf(", or at least %v for the job alone", time.Duration(plan.JobDurationNS))
+	}
+	if drivers := plan.Distribution(); drivers != "" {
+		lead = append(lead, "Distributed: "+drivers)
+	}
+	lead = append(lead, text.JoinNonEmpty("; ", r.Environment.Topology, r.Environment.TLS,
+		Durability(r.Plan, r.Environment, r.Paths)))
+	if r.Interrupted {
+		lead = append(lead, "INTERRUPTED: partial results.")
+	}
+	return text.Section{Lead: lead}
+}
+
+// contention describes the settings that make operations wait for each other's locks, as a suffix for a headline.
+func contention(plan latency.Plan) string {
+	text := ""
+	add := func(set bool, format string, value any) {
+		if set {
+			text += fmt.Sprintf(format, value)
+		}
+	}
+	add(plan.Keys > 0, "; %s", units.Count(plan.Keys, "hot key"))
+	add(plan.Keys > 0 && plan.HotShare < 1, " for %s of the jobs", units.Percent(plan.HotShare))
+	add(plan.HoldNS > 0, "; each payment takes %v", time.Duration(plan.HoldNS))
+	add(plan.AcquireTimeoutNS > 0, "; acquire timeout %v", time.Duration(plan.AcquireTimeoutNS))
+	return text
+}
+
+// Durability describes the servers' fsync settings, or returns "" if they are unknown.
+func Durability(plan latency.Plan, e results.Environment, paths []latency.Path) string {
+	var parts []string
+	if level := plan.Durability; level != "" {
+		parts = append(parts, "durability "+level)
+	}
+	if commits := ledgerCommits(paths); commits != "" {
+		parts = append(parts, text.JoinNonEmpty(", ", "ledger commits "+commits, commitWait(e)))
+	}
+	return strings.Join(parts, ", ")
+}
+
+// latencies returns a table of one span, with a row for each path and percentile.
+func latencies(c latency.Comparison, title string, span latency.SpanName) text.Section {
+	rows := [][]string{{"path", "", "all rounds", "typical round", "intended start", "added, in ms"}}
+	if c.Discarded() > 0 {
+		rows[0] = slices.Replace(rows[0], 2, 3, "kept rounds", "all rounds")
+	}
+	for _, p := range c.Paths {
+		name := p.Name()
+		for _, at := range []results.Percentile{results.P50, results.P99, results.P999} {
+			l, ok := p.Summary[span][at]
+			if !ok || !p.Measures(span) {
+				continue
+			}
+			pooled, typical, intended := Latency(l), text.Absent, text.Absent
+			if l.TypicalNS > 0 {
+				typical = units.Duration(l.TypicalNS)
+			}
+			if span.Intended() != span {
+				intended = Latency(p.Summary[span.Intended()][at])
+			}
+			row := []string{name, at.Title(), pooled, typical, intended, QuoteCost(p.Cost[span][at]).Cell()}
+			if c.Discarded() > 0 {
+				row = slices.Insert(row, 3, units.Duration(l.WithDiscardedNS))
+			}
+			rows = append(rows, row)
+			name = ""
+		}
+	}
+	return text.Section{Title: title, Rows: rows}
+}
+
+func outcomes(c latency.Comparison) text.Section {
+	rows := [][]string{{"path", "operations", "granted", "held", "errors", "excluded"}}
+	for _, p := range c.Paths {
+		o := analysis.CountOutcomes(p)
+		rows = append(rows, []string{
+			p.Name(), units.Int(o.Offered), units.Int(o.Granted), units.Int(o.Held), units.Int(o.Errors), units.Int(o.Excluded),
+		})
+	}
+	return text.Section{Title: "Outcomes", Rows: rows}
+}
+
+// work lists the round trips and commits of each path's job. The network does not change them, so
+// each path has one row.
+func work(r *latency.Record) text.Section {
+	count := func(n *float64) string {
+		if n == nil {
+			return text.Absent
+		}
+		return fmt.Sprintf("%.0f", *n)
+	}
+	rows := [][]string{{"path", "lock is in", "Redis round trips", "replica round trips", "ledger round trips", "commits"}}
+	for _, p := range r.Paths {
+		listed := slices.ContainsFunc(rows, func(row []string) bool { return row[0] == p.Name() })
+		if listed || p.Control || p.Effect != r.Plan.Effect {
+			continue
+		}
+		w := analysis.WorkOf(p)
+		rows = append(rows, []string{p.Name(), p.Durability.String(), count(w.RedisRoundTrips), count(w.ReplicaRoundTrips),
+			count(w.LedgerRoundTrips), count(w.Commits)})
+	}
+	return text.Section{Title: "Work per operation", Rows: rows}
+}
+
+// notes lists the verdicts, warnings and caveats of a record.
+func notes(r *latency.Record) (notes []string) {
+	for _, p := range r.Paths {
+		notes = append(notes, findings(p)...)
+		o := analysis.CountOutcomes(&p)
+		if o.Errors > 0 {
+			notes = append(notes, fmt.Sprintf("Errors of %s: %s.", p.Label(), o.Kinds()))
+		}
+		if p.JobQueued && analysis.Queued(p) {
+			notes = append(notes, fmt.Sprintf("The job of %s at %s/s is not shown, because %s.",
+				p.Label(), units.Rate(p.RatePerS), explainQueue(p)))
+		}
+	}
+	notes = text.NonEmpty(append(notes, lowerRateNote(r)))
+	notes = append(notes, "“Intended start” measures from the time at which a job was due, as wrk2 does. It "+
+		"includes the load generator's lag and stalls, and every sample of the rounds that count.")
+	return append(append(notes, text.SingleHostNote(r.Plan.Env)...), r.Environment.Notes...)
+}
+
+// findings returns the first verdict or warning of each kind that a path's runs had, with the
+// number of those runs. The kind is the text before the colon.
+func findings(p latency.Path) (notes []string) {
+	var kinds []string
+	byKind := map[string][]string{}
+	for _, run := range p.Runs {
+		found := slices.Concat(run.Failovers, run.Warnings)
+		if len(run.Reasons) > 0 && !run.Interrupted && run.Disturbance == "" {
+			found = append(found, string(run.Verdict)+": "+explainVerdict(run, latency.SpanJob))
+		}
+		for _, finding := range found {
+			kind, _, _ := strings.Cut(finding, ":")
+			if byKind[kind] == nil {
+				kinds = append(kinds, kind)
+			}
+			byKind[kind] = append(byKind[kind], strings.TrimSuffix(finding, "."))
+		}
+	}
+	for _, kind := range kinds {
+		all := byKind[kind]
+		notes = append(notes, fmt.Sprintf("%s, in %s: %s.", p.Label(), units.Count(len(all), "run"), all[0]))
+	}
+	return notes
+}

@@ -1,0 +1,110 @@
+package latencytext
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"lockcost/plots/text"
+	"lockcost/results"
+	"lockcost/results/latency"
+	"lockcost/results/stats"
+	"lockcost/results/units"
+)
+
+// sloNotes returns the verdicts on the SLOs of a record, the worst first.
+func sloNotes(r *latency.Record) []string {
+	return slices.Concat(SLOVerdicts(r, latency.SLOMissed), SLOVerdicts(r, latency.SLOInconclusive),
+		SLOVerdicts(r, latency.SLOMet))
+}
+
+// SLOVerdicts returns a paragraph for each SLO that has the outcome for any path of a record, and for each doubt.
+func SLOVerdicts(r *latency.Record, outcome latency.SLOOutcome) (verdicts []string) {
+	checks := slices.DeleteFunc(slices.Clone(r.SLOChecks), func(c latency.SLOCheck) bool { return c.Outcome != outcome })
+	for len(checks) > 0 {
+		first := checks[0]
+		var paths []string
+		checks = slices.DeleteFunc(checks, func(c latency.SLOCheck) bool {
+			alike := c.SLO == first.SLO && c.Doubt == first.Doubt
+			if alike && c.Doubt != latency.DoubtNotRun {
+				paths = append(paths, checkedPath(r, c))
+			}
+			return alike
+		})
+		preposition := "by"
+		if outcome == latency.SLOInconclusive {
+			preposition = "for"
+		}
+		verdict := text.JoinNonEmpty(" ", "The SLO", first.SLO.String(), "is", string(outcome),
+			clause(preposition, paths)) + "."
+		verdicts = append(verdicts, text.JoinNonEmpty(" ", verdict, whatDecides(first)))
+	}
+	return verdicts
+}
+
+// checkedPath names the path of a check, with the evidence unless it has met the SLO.
+func checkedPath(r *latency.Record, c latency.SLOCheck) string {
+	name := c.Path
+	if len(r.Plan.Networks) <= 1 && !r.Plan.LedgerSync {
+		name, _, _ = strings.Cut(name, "@")
+	}
+	if len(r.Plan.Utilizations) > 1 {
+		name += " at " + units.Rate(c.RatePerS) + "/s"
+	}
+	if c.Outcome == latency.SLOMet {
+		return name
+	}
+	return name + " (" + sloEvidence(c) + ")"
+}
+
+// sloEvidence gives the percentile that a check has compared with its limit.
+func sloEvidence(c latency.SLOCheck) string {
+	failed := units.Percent(c.FailedRatio) + " failed"
+	value := fmt.Sprintf("%s %s ms", c.SLO.Percentile.Title(), units.Millis(c.ValueNS, 3))
+	if c.FailedRatio > 0 {
+		value += " if the " + units.Percent(c.FailedRatio) + " that failed count as the slowest"
+	}
+	switch {
+	case c.Outcome == latency.SLOMissed && c.ValueNS <= c.SLO.LimitNS:
+		return "its queue grows without a limit"
+	case c.ValueNS == 0:
+		return "too few samples"
+	case c.ValueNS == latency.Never:
+		return failed
+	case c.Doubt != latency.DoubtInterval:
+		return value
+	case c.Interval.HighNS == latency.Never:
+		return value + "; more may fail"
+	}
+	return value + ", up to " + units.MillisUp(c.Interval.HighNS)
+}
+
+// whatDecides says why a check is inconclusive, and what would decide it. It returns "" for any other check.
+func whatDecides(c latency.SLOCheck) string {
+	switch c.Doubt {
+	case latency.DoubtNotRun:
+		return "Not every path was measured; list those that can be in --paths."
+	case latency.DoubtSamples:
+		return fmt.Sprintf("It takes %s samples to decide; raise --duration.",
+			units.Int(results.MinSamples(c.SLO.Percentile)))
+	case latency.DoubtRounds:
+		return fmt.Sprintf("Fewer than %d rounds were valid; more --rounds or an idle machine would decide.",
+			stats.MinRounds)
+	case latency.DoubtInterval:
+		return "The limit is within the confidence interval, which four times the --rounds would about halve."
+	case latency.DoubtNoise:
+		return "Other work on this machine can explain the slow operations; a run without it would decide."
+	case latency.DoubtDriver:
+		return "The load generator itself can explain the slow operations; a run with more CPU time for it would decide."
+	case latency.DoubtBacklog:
+		return "A queue had formed, and may grow; a longer --duration would decide."
+	case latency.DoubtStall:
+		return "A server stalled outside the measured rounds; a longer --duration would show how often it does."
+	case latency.DoubtHeadroom:
+		return "Jobs queued because the servers share this machine; a run on your own servers would decide."
+	case latency.DoubtRate:
+		return fmt.Sprintf("It is met at %s/s; a run on servers that sustain the whole --rate would decide.",
+			units.Rate(c.RatePerS))
+	}
+	return ""
+}

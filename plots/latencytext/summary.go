@@ -1,0 +1,212 @@
+// Package latencytext puts the record of a run or a sweep into words and tables. Start at WriteSummary.
+package latencytext
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"lockcost/plots/text"
+	"lockcost/results"
+	"lockcost/results/latency"
+	"lockcost/results/latency/analysis"
+	"lockcost/results/units"
+)
+
+// WriteSummary writes the latencies and costs of a summarized record, with what a reader must know to
+// trust them. The summary of make plots fits in 100 columns.
+func WriteSummary(w io.Writer, r *latency.Record) error {
+	var lines []string
+	for _, lead := range anomalySection(r.Anomalies, r.Environment).Lead {
+		lines = append(append(lines, text.Wrap("", "  ", lead)...), "")
+	}
+	lines = append(append(lines, text.Wrap("", "", Headline(r))...), "")
+	if r.Plan.Keys > 0 {
+		lines = append(lines, hotKeyTables(r)...)
+	} else {
+		lines = slices.Concat(lines, summaryTable(r), clientTable(r))
+	}
+	lines = append(lines, "")
+	for _, note := range Notes(r) {
+		lines = append(lines, text.Wrap("", "  ", note)...)
+	}
+	_, err := fmt.Fprintln(w, strings.Join(lines, "\n"))
+	return err
+}
+
+// servers names the Redis and the ledger of a record.
+func servers(r *latency.Record) string {
+	var parts []string
+	seen := map[results.Role]bool{}
+	for _, s := range r.Environment.Servers {
+		version, _, _ := strings.Cut(strings.ReplaceAll(s.Version, "-", " "), " ")
+		role := results.RoleOf(s.Name)
+		switch {
+		case seen[role]:
+		case role == results.RolePrimary:
+			parts = append(parts, s.Kind+" "+cmp.Or(version, "(version unknown)")+replication(r))
+		case role == results.RoleLedger:
+			ledger := s.Kind + " " + version
+			if commits := ledgerCommits(r.Paths); commits != "" {
+				ledger += ", commits " + commits
+			}
+			parts = append(parts, text.JoinNonEmpty(", ", ledger, commitWait(r.Environment)))
+		}
+		seen[role] = true
+	}
+	return strings.Join(parts, " · ")
+}
+
+// Headline names what all comparisons of a record share: servers, rounds and CPUs.
+func Headline(r *latency.Record) string {
+	parts := []string{servers(r)}
+	rounds := r.Plan.Rounds
+	for _, c := range latency.Comparisons(r.Paths) {
+		if !c.Superseded() {
+			rounds = min(rounds, c.Rounds())
+		}
+	}
+	planned := units.Count(r.Plan.Rounds, "round")
+	if rounds < r.Plan.Rounds {
+		planned = fmt.Sprintf("%d of %s", rounds, planned)
+	}
+	if r.Plan.CallsProvider {
+		parts = append(parts, "every job calls the payment provider")
+	}
+	parts = append(parts, r.Environment.TLS, planned+contention(r.Plan), pools(r.Plan), r.Plan.Distribution())
+	if r.Environment.CPUs > 0 {
+		parts = append(parts, units.Count(r.Environment.CPUs, "CPU"))
+	}
+	return text.JoinNonEmpty(" · ", parts...)
+}
+
+// replication describes the topology, as a suffix to the Redis version.
+func replication(r *latency.Record) string {
+	shards, replicas := r.Environment.ClusterShards, r.Plan.Replicas
+	switch {
+	case shards > 0 && replicas == nil:
+		return fmt.Sprintf(" Cluster, %s, replicas unknown", units.Count(shards, "shard"))
+	case shards > 0:
+		return fmt.Sprintf(" Cluster, %s with %s each", units.Count(shards, "shard"), units.Count(*replicas, "replica"))
+	case replicas == nil:
+		return ", role and replicas unknown"
+	}
+	return " with " + units.Count(*replicas, "replica")
+}
+
+// A metricGroup is a part of the summary's table: one metric of the paths of one comparison.
+type metricGroup struct {
+	latency.Comparison
+	metric latency.SpanName
+}
+
+// metricGroups returns the acquire, the job and the job with synced commits of each network, as far as they were
+// measured. Only the acquire has the control.
+func metricGroups(r *latency.Record) (groups []metricGroup) {
+	for _, t := range latency.Tables(r.Paths) {
+		for _, g := range []metricGroup{
+			{t.Acquire, latency.SpanAcquire}, {t.Job, latency.SpanJob}, {t.Synced, latency.SpanJob},
+		} {
+			g.Paths = slices.DeleteFunc(slices.Clone(g.Paths), func(p *latency.Path) bool {
+				return !p.Measures(g.metric) || p.Control && g.metric == latency.SpanJob
+			})
+			if len(g.Paths) > 0 {
+				groups = append(groups, g)
+			}
+		}
+	}
+	return groups
+}
+
+func (g metricGroup) heading(plan latency.Plan) string {
+	heading := fmt.Sprintf("%s at %s/s, %s", g.metric, units.Rate(g.RatePerS), Network(plan, g.Network))
+	if g.LedgerSync {
+		heading += ", commits synced"
+	} else if g.RatePerS < plan.RatePerS {
+		heading += fmt.Sprintf(" (jobs queued at %s/s)", units.Rate(plan.RatePerS))
+	}
+	return heading
+}
+
+// row returns the name of a path, its P50 and P99, what it adds to them, and the share of its operations that failed.
+func (g metricGroup) row(p *latency.Path) []string {
+	var levels, costs [2]string
+	for i, at := range []results.Percentile{results.P50, results.P99} {
+		if g.LedgerSync && at.InTail() { // that tail is the disk's, and the rounds are too short for it
+			break
+		}
+		levels[i] = QuoteLatency(p.Summary[g.metric][at]).Cell()
+		if p.Cost != nil {
+			costs[i] = QuoteAdded(g.Comparison, p, g.metric, at).Cell()
+		}
+	}
+	return []string{p.Name(), levels[0], levels[1], costs[0], costs[1], units.Percent(analysis.FailedRatio(*p, g.metric))}
+}
+
+// Comparable reports whether neither a path nor the baseline of its comparison has a problem in a metric.
+func Comparable(c latency.Comparison, p *latency.Path, metric latency.SpanName) bool {
+	return analysis.ProblemOf(*p, metric) == nil && analysis.ProblemOf(*c.Baseline(), metric) == nil
+}
+
+// QuoteAdded quotes what a path adds to a percentile of the baseline. If they are not Comparable, a word says why.
+func QuoteAdded(c latency.Comparison, p *latency.Path, metric latency.SpanName, at results.Percentile) Quote {
+	switch problem := analysis.ProblemOf(*p, metric); {
+	case problem != nil:
+		return Quote{Value: ProblemWord(problem)}
+	case !Comparable(c, p, metric):
+		return Quote{Value: "inconclusive"}
+	}
+	return QuoteCost(p.Cost[metric][at])
+}
+
+// summaryTable returns the metricGroups as one table. It has columns for the costs only if paths are compared.
+func summaryTable(r *latency.Record) []string {
+	columns := func(row []string) []string {
+		if slices.ContainsFunc(r.Paths, func(p latency.Path) bool { return p.Cost != nil }) {
+			return row
+		}
+		return slices.Delete(row, 3, 5)
+	}
+	var groups []rowGroup
+	for _, g := range metricGroups(r) {
+		group := rowGroup{heading: g.heading(r.Plan)}
+		for _, p := range g.Paths {
+			group.rows = append(group.rows, columns(g.row(p)))
+		}
+		groups = append(groups, group)
+	}
+	header := columns([]string{"in ms", "P50", "P99", "added to P50", "added to P99", "failed"})
+	return pathTable([][]string{header}, groups)
+}
+
+// clientTable returns a table that splits the acquire latency of each lock library into its parts. It returns nil
+// if no path uses a library.
+func clientTable(r *latency.Record) []string {
+	rows := [][]string{{"lock client, P50", "lock call", "plain SET", "IPC (included above; twice in a job)"}}
+	for _, p := range r.Paths {
+		if !p.IsClient() || !p.Measures(latency.SpanAcquire) {
+			continue
+		}
+		row := []string{p.Label()}
+		for _, span := range []latency.SpanName{latency.SpanClientCall, latency.SpanClientPlain, latency.SpanClientIPC} {
+			row = append(row, Latency(p.Summary[span][results.P50]))
+		}
+		rows = append(rows, row)
+	}
+	if len(rows) == 1 {
+		return nil
+	}
+	return append([]string{""}, text.Columns(rows)...)
+}
+
+// BaselineName names the path that the others are compared with.
+func BaselineName(r *latency.Record) string {
+	for _, c := range latency.Comparisons(r.Paths) {
+		if base := c.Baseline(); base != nil {
+			return base.Name()
+		}
+	}
+	return "baseline"
+}

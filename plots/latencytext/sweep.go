@@ -1,0 +1,357 @@
+package latencytext
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"math"
+	"slices"
+
+	"lockcost/plots/text"
+	"lockcost/results/latency"
+	"lockcost/results/latency/analysis"
+	"lockcost/results/units"
+)
+
+// Sweep puts the Capacity of a summarized sweep into tables and sentences. It does not need the record's Paths.
+type Sweep struct {
+	*latency.Record
+	Names map[string]string // what to call some of the paths instead of their names; may be nil
+}
+
+// Name returns what a path is called.
+func (s Sweep) Name(path string) string { return cmp.Or(s.Names[path], path) }
+
+// WriteSweep writes the table and the findings of a summarized sweep. The details are its formulas and every step.
+func WriteSweep(w io.Writer, r *latency.Record, details bool) error {
+	s := Sweep{Record: r}
+	header := text.Section{Lead: s.Conditions()}
+	if r.Interrupted {
+		header.Lead = append(header.Lead, "INTERRUPTED: partial results; the same command with --out resumes the sweep.")
+	}
+	sections := []text.Section{anomalySection(r.Anomalies, r.Environment), header}
+	sections = append(sections, s.Sections()...)
+	sections = append(sections,
+		text.Section{Lead: text.NonEmpty(slices.Concat([]string{s.Affordable(), s.BreaksFirst()}, s.Lag()))},
+		text.Section{Lead: text.NonEmpty(slices.Concat([]string{s.Legend() + " --details has the formulas."}, s.Caveats(),
+			[]string{abortedNote(r), failoverNote(r), heldUpNote(r), notRunNote(r.Plan), unavailableNote(r.Environment)}))})
+	if details {
+		sections = append(sections, s.Formulas(), s.steps(),
+			text.Section{
+				Title: "Notes", Notes: text.NonEmpty(slices.Concat([]string{Repeated(r)}, r.Plan.NotRun, r.Environment.Notes)),
+			})
+	}
+	return text.Write(w, sections)
+}
+
+// Sections returns the tables for a terminal. One that is too wide is split in two.
+func (s Sweep) Sections() (sections []text.Section) {
+	for _, series := range s.Series() {
+		title := s.Title(series)
+		tables := []Table{s.Table(series)}
+		if !text.FitsTerminal(tables[0].lines()) {
+			tables = []Table{s.limits(series), s.needs(series)}
+		}
+		for _, table := range tables {
+			sections, title = append(sections, text.Section{Title: title, Rows: table.lines()}), ""
+		}
+	}
+	return sections
+}
+
+// Title tells a series from the other one. It is "" if the sweep has only one.
+func (s Sweep) Title(series latency.Series) string {
+	switch {
+	case len(s.Series()) < 2:
+		return ""
+	case series == latency.SeriesJob:
+		return "The whole job"
+	}
+	return "The lock alone"
+}
+
+// Series returns those of the lock and the job that the sweep has taken to their limits.
+func (s Sweep) Series() (all []latency.Series) {
+	for _, series := range []latency.Series{latency.SeriesLock, latency.SeriesJob} {
+		measured := slices.ContainsFunc(s.Capacity, func(c latency.Capacity) bool { return len(c.Ladder(series)) > 0 })
+		if measured && len(analysis.SLOsOf(series, s.Plan.Sweep.SLOs)) > 0 {
+			all = append(all, series)
+		}
+	}
+	return all
+}
+
+// SLO returns the SLO whose percentile the table and the figure of one of s.Series show.
+func (s Sweep) SLO(series latency.Series) latency.SLO {
+	return analysis.SLOsOf(series, s.Plan.Sweep.SLOs)[0]
+}
+
+// SLOs lists the SLOs that were checked.
+func (s Sweep) SLOs() string {
+	var slos []string
+	for _, slo := range s.Plan.Sweep.SLOs {
+		if slo.Span == latency.SpanAcquire || s.Plan.External() {
+			slos = append(slos, slo.Title())
+		}
+	}
+	return text.List(slos, "and")
+}
+
+// Conditions returns three lines, which name the SLOs and the load, the network, and the servers.
+func (s Sweep) Conditions() []string {
+	arrivals := "random arrivals"
+	if s.Plan.Arrivals == "constant" {
+		arrivals = "evenly spaced arrivals"
+	}
+	return []string{
+		text.JoinNonEmpty(" · ", "SLO: "+s.SLOs(), pools(s.Plan), arrivals+contention(s.Plan)),
+		"Network: " + Network(s.Plan, s.Plan.Networks[0]),
+		text.JoinNonEmpty(" · ", servers(s.Record), s.Environment.TLS,
+			"test machine with "+units.Count(s.Environment.CPUs, "CPU")),
+	}
+}
+
+// pools describes the instances and their pools, or returns "" if the user has named neither.
+func pools(plan latency.Plan) string {
+	switch instances := units.Count(plan.Instances, "instance"); {
+	case plan.Instances > 1 && plan.Pool > 0:
+		return instances + " with " + units.Count(plan.Pool, "connection") + " each"
+	case plan.Instances > 1:
+		return instances
+	case plan.Pool > 0:
+		return "a pool of " + units.Count(plan.Pool, "connection")
+	}
+	return ""
+}
+
+// A Table has a row for each path of a sweep. Each heading has two lines.
+type Table struct {
+	Headings [][2]string
+	Rows     [][]string
+}
+
+func (t Table) lines() [][]string {
+	if len(t.Headings) < 2 {
+		return nil
+	}
+	var first, second []string
+	for _, heading := range t.Headings {
+		first, second = append(first, heading[0]), append(second, heading[1])
+	}
+	return append([][]string{first, second}, t.Rows...)
+}
+
+// addColumn adds a column to a table, unless all of its cells are absent.
+func (s Sweep) addColumn(t *Table, above, below string, cell func(latency.Capacity) string) {
+	if t.Rows == nil {
+		t.Headings = [][2]string{{}}
+		for _, c := range s.Capacity {
+			t.Rows = append(t.Rows, []string{s.Name(c.Name)})
+		}
+	}
+	if slices.ContainsFunc(s.Capacity, func(c latency.Capacity) bool { return cell(c) != text.Absent }) {
+		t.Headings = append(t.Headings, [2]string{above, below})
+		for i, c := range s.Capacity {
+			t.Rows[i] = append(t.Rows[i], cell(c))
+		}
+	}
+}
+
+// Table returns the verdicts, the limits and the needs of the paths, for one of s.Series.
+func (s Sweep) Table(series latency.Series) Table {
+	t, needs := s.limits(series), s.needs(series)
+	t.Headings = append(t.Headings, needs.Headings[1:]...)
+	for i, row := range needs.Rows {
+		t.Rows[i] = append(t.Rows[i], row[1:]...)
+	}
+	return t
+}
+
+func (s Sweep) limits(series latency.Series) (t Table) {
+	slo := s.SLO(series)
+	heading := slo.Percentile.Title() + " at"
+	if series == latency.SeriesJob {
+		heading = string(slo.Span) + " " + heading
+	}
+	for _, rate := range s.Plan.Sweep.RatesPerS {
+		s.addColumn(&t, heading, perSecond(rate), func(c latency.Capacity) string {
+			if step := c.Ladder(series).At(rate); step.RatePerS == rate {
+				return stepCell(step, slo)
+			} else if step.RatePerS > 0 {
+				return "not tried"
+			}
+			return text.Absent
+		})
+	}
+	s.addColumn(&t, "meets the", "SLO up to", func(c latency.Capacity) string { return Limit(c.Ladder(series)) })
+	s.addColumn(&t, "", "limited by", func(c latency.Capacity) string { return LimitedBy(c.Ladder(series)) })
+	return t
+}
+
+// needs returns what to provision. With two series, the lock's table has Redis and the job's the database.
+func (s Sweep) needs(series latency.Series) (t Table) {
+	add := func(above, below string, value func(latency.Capacity) float64, format func(float64) string) {
+		s.addColumn(&t, above, below, func(c latency.Capacity) string {
+			if value(c) == 0 {
+				return text.Absent
+			}
+			return format(value(c))
+		})
+	}
+	all := s.Series()
+	if series == all[0] {
+		add("Redis", "CPU", func(c latency.Capacity) float64 { return c.RedisCPURatio },
+			func(ratio float64) string { return fmt.Sprintf("%.0f %%", max(100*ratio, 1)) })
+		add("pool", "needed*", func(c latency.Capacity) float64 { return float64(c.PoolNeeded) }, units.Rate)
+	}
+	if series == all[len(all)-1] {
+		add("commits", "per s*", func(c latency.Capacity) float64 { return c.CommitsPerS }, units.Rate)
+		add("busy DB", "conns*", func(c latency.Capacity) float64 { return c.LedgerConnections },
+			func(n float64) string {
+				if s.Plan.External() {
+					return units.Rounded(n)
+				}
+				return "≥" + units.Rate(max(math.Floor(n), math.Floor(10*min(n, 1))/10))
+			})
+	}
+	return t
+}
+
+func perSecond(rate float64) string { return units.Rate(rate) + "/s" }
+
+// Overloaded is the cell for a rate that a path does not sustain.
+const Overloaded = "overloaded"
+
+// stepCell gives a step's percentile and verdict. It names the percentile if another SLO than the usual one decides.
+func stepCell(step latency.Step, usual latency.SLO) string {
+	value := units.Millis(step.ValueNS, 3) + " ms"
+	switch {
+	case step.Bottleneck.Local() || step.ValueNS == 0 && !step.Overloaded: // the latency is not the path's
+		return string(analysis.OutcomeOf(step))
+	case step.Overloaded: // the latency grows with the length of a round
+		return Overloaded
+	case step.ValueNS == latency.Never:
+		value = units.Percent(step.FailedRatio) + " fail,"
+	case step.SLO != usual || step.Span != usual.Span:
+		value = fmt.Sprintf("%s %s %s", step.Span, step.SLO.Percentile.Title(), value)
+	}
+	return value + " " + string(step.Outcome)
+}
+
+// Limit formats the highest rate of a ladder that has met the SLO. That has ≥ in front unless the path's own limit was
+// found.
+func Limit(l latency.Ladder) string {
+	met, beyond := l.Limit()
+	switch found := beyond < len(l) && !l[beyond].Bottleneck.Local(); {
+	case len(l) == 0:
+		return text.Absent
+	case met < 0 && found:
+		return "<" + perSecond(l[beyond].RatePerS)
+	case met < 0:
+		return "unknown"
+	case found:
+		return perSecond(l[met].RatePerS)
+	}
+	return "≥" + perSecond(l[met].RatePerS)
+}
+
+// LimitedBy names what has ended a ladder.
+func LimitedBy(l latency.Ladder) string {
+	switch _, beyond := l.Limit(); {
+	case len(l) == 0:
+		return text.Absent
+	case beyond < len(l):
+		return cause(l[beyond].Bottleneck)
+	}
+	return "not reached"
+}
+
+func cause(b latency.Bottleneck) string {
+	switch b {
+	case latency.BottleneckDriver, latency.BottleneckNoise, latency.BottleneckMachine:
+		return "test machine"
+	case latency.BottleneckBudget:
+		return "lockcost's pool"
+	case latency.BottleneckPool:
+		return "the pool"
+	case latency.BottleneckLockCPU:
+		return "Redis's CPU"
+	case latency.BottleneckLock:
+		return "the lock server"
+	case latency.BottleneckReplica:
+		return "the replica"
+	case latency.BottleneckLedger, latency.BottleneckLedgerCPU:
+		return "the database"
+	case latency.BottleneckStalls:
+		return "latency spikes"
+	case latency.BottleneckLatency:
+		return "round-trip time"
+	}
+	return string(b)
+}
+
+// Legend explains the columns that say what to provision.
+func (s Sweep) Legend() string {
+	cpu := "the primary's share of one core"
+	if s.Plan.External() {
+		cpu += ", with its other clients"
+	}
+	return fmt.Sprintf("The needs are for %s. The CPU is %s, the pool is for each instance, and the busy DB "+
+		"connections are the mean for all together. * marks a computed value.", perSecond(s.Plan.Sweep.Peak()), cpu)
+}
+
+// Formulas shows how the computed values follow from the measured ones.
+func (s Sweep) Formulas() text.Section {
+	peak, instances := s.Plan.Sweep.Peak(), max(s.Plan.Instances, 1)
+	product := func(result float64, divisor int) string {
+		if result == 0 {
+			return text.Absent
+		}
+		formula := fmt.Sprintf("%s × %s ms", perSecond(peak), units.Millis(int64(1e9*result*float64(divisor)/peak), 3))
+		if divisor > 1 {
+			formula += fmt.Sprintf(" ÷ %d", divisor)
+		}
+		return fmt.Sprintf("%s = %.2f", formula, result)
+	}
+	section := text.Section{
+		Title: "How the needs are computed",
+		Rows:  [][]string{{"", "busy connections to Redis", "busy connections to the DB", "commits per job"}},
+		Notes: []string{
+			"The mean number of busy connections is the rate times the measured time for which a job uses one (Little's " +
+				"law). For Redis, it is divided by the number of instances. For a database on the test machine, " +
+				"the time is that of the fastest job, which has not waited for a CPU.",
+			"The pool needed is the smallest in which at most 1 % of randomly arriving jobs wait for a connection, or " +
+				"fewer for an SLO above P99 (Erlang C). If the given pool is smaller and has met the SLO, it is that one. " +
+				"It has no room for other commands or for a lagging replica.",
+			"WAIT keeps its connection for as long as the replica lags. The pools run out when that brings the busy " +
+				"connections up to their size. Without a replica, each WAIT takes its whole timeout.",
+		},
+	}
+	for _, c := range s.Capacity {
+		section.Rows = append(section.Rows, []string{
+			s.Name(c.Name), product(c.BusyConnections, instances), product(c.LedgerConnections, 1), fmt.Sprint(c.Commits),
+		})
+	}
+	return section
+}
+
+// steps lists every step that was measured.
+func (s Sweep) steps() text.Section {
+	rows := [][]string{{"path", "series", "rate", "replica RTT", "latency", "failed", "SLO", "bottleneck"}}
+	for _, c := range s.Capacity {
+		for _, series := range []latency.Series{latency.SeriesLock, latency.SeriesJob, latency.SeriesLag} {
+			if series != latency.SeriesJob && c.LockOf != c.Name {
+				continue
+			}
+			for _, step := range c.Ladder(series) {
+				measured := latency.Latency{ValueNS: step.LatencyNS, LowNS: step.LatencyNS, LowerBound: step.Overloaded}
+				measured.Samples = min(step.LatencyNS, 1)
+				rows = append(rows, []string{
+					c.Name, string(series), perSecond(step.RatePerS), units.Lease(step.ReplicaRTTNS), Latency(measured),
+					units.Percent(step.FailedRatio), string(analysis.OutcomeOf(step)), string(step.Bottleneck),
+				})
+			}
+		}
+	}
+	return text.Section{Title: "Every step, with the percentile of the SLO", Rows: rows}
+}

@@ -1,0 +1,80 @@
+package latencytext
+
+import (
+	"io"
+	"strings"
+	"testing"
+	"unicode/utf8"
+
+	"lockcost/plots/text"
+	"lockcost/results/latency"
+	"lockcost/results/latency/analysis"
+	"lockcost/results/resultstest"
+)
+
+// degrade gives r everything that the details warn about.
+func degrade(t *testing.T, r *latency.Record) *latency.Record {
+	t.Helper()
+	r.Interrupted = true
+	r.Paths = append(r.Paths, resultstest.FailingPath())
+	r.Plan.NotRun = []string{"waitaof: this Redis has no WAITAOF"}
+	bad := &r.Paths[2].Runs[1]
+	bad.Verdict, bad.Reasons = latency.Invalid, []latency.Reason{latency.ReasonDriverStalls}
+	bad.Driver.Excluded, bad.Warnings = 300, []string{"drift: it went up"}
+	if err := analysis.Summarize(r.Paths); err != nil {
+		t.Fatal(err)
+	}
+	return r
+}
+
+// The references change with every measurement, so the golden files are made from synthetic
+// records.
+func TestWrite_ReferenceWidth(t *testing.T) {
+	run := func() *latency.Record { return resultstest.Reference[latency.Record](t, "charge/run.json") }
+	sweep := resultstest.Sweep()
+	if err := analysis.SummarizeRecord(sweep); err != nil {
+		t.Fatal(err)
+	}
+	for name, write := range map[string]func(io.Writer) error{
+		"summary": func(w io.Writer) error { return WriteSummary(w, run()) },
+		"run":     func(w io.Writer) error { return WriteDetails(w, degrade(t, run())) },
+		"sweep":   func(w io.Writer) error { return WriteSweep(w, sweep, true) },
+		"nothing": func(w io.Writer) error { return WriteDetails(w, &latency.Record{}) },
+	} {
+		var out strings.Builder
+		if err := write(&out); err != nil {
+			t.Fatal(err)
+		}
+		for line := range strings.Lines(out.String()) {
+			if n := utf8.RuneCountInString(strings.TrimSuffix(line, "\n")); n > text.Width || strings.HasSuffix(line, " \n") {
+				t.Errorf("%s: got %d columns, want at most %d and no trailing space: %q", name, n, text.Width, line)
+			}
+		}
+	}
+}
+
+func TestWriteDetails_Golden(t *testing.T) {
+	r := fourPaths()
+	r.Plan.Arrivals, r.Plan.DurationNS = "constant", 5e8
+	eachPath(r, func(p *latency.Path) {
+		p.Network.LedgerRTTNS = 1e6
+		p.Durability = &latency.Durability{Ledger: "not synced"}
+	})
+	var out strings.Builder
+	if err := WriteDetails(&out, degrade(t, r)); err != nil {
+		t.Fatal(err)
+	}
+	resultstest.Golden(t, "details.txt", out.String())
+}
+
+func TestWriteSweep_Golden(t *testing.T) {
+	sweep := resultstest.Sweep()
+	if err := analysis.SummarizeRecord(sweep); err != nil {
+		t.Fatal(err)
+	}
+	var out strings.Builder
+	if err := WriteSweep(&out, sweep, true); err != nil {
+		t.Fatal(err)
+	}
+	resultstest.Golden(t, "sweep.txt", out.String())
+}

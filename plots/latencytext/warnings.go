@@ -1,0 +1,246 @@
+package latencytext
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"lockcost/plots/text"
+	"lockcost/results"
+	"lockcost/results/latency"
+	"lockcost/results/latency/analysis"
+	"lockcost/results/units"
+)
+
+// Warnings returns a sentence for each thing that disturbed or limits the numbers of a summarized record.
+func Warnings(r *latency.Record) []string {
+	var paths []*latency.Path
+	for _, c := range latency.Comparisons(r.Paths) {
+		paths = append(paths, c.Subjects()...)
+	}
+	var stalls, lowerRate string
+	if r.Plan.Keys == 0 { // a long wait for a hot key is not a stall
+		stalls = stallNote(r)
+	}
+	if r.Plan.External() { // otherwise the lower rate says nothing about the user's servers
+		lowerRate = lowerRateNote(r)
+	}
+	return text.NonEmpty([]string{
+		errorNote(paths), abortedNote(r), failoverNote(r), lowerRate,
+		utilizationNote(r, paths), rttNote(paths), stalls, heldUpNote(r),
+		cmp.Or(Disturbed(r), Excluded(r)), discardedNote(r),
+		notRunNote(r.Plan), unavailableNote(r.Environment), releaseNote(r),
+		strings.Join(serverNotes(r.Environment), " "),
+	})
+}
+
+func errorNote(paths []*latency.Path) string {
+	all := analysis.CountOutcomes(paths...)
+	if all.Errors == 0 {
+		return ""
+	}
+	return fmt.Sprintf("Errors: %s. The percentiles include all that did not fail at once.", all.Kinds())
+}
+
+func abortedNote(r *latency.Record) string {
+	for _, p := range r.Paths {
+		for _, run := range p.Runs {
+			if run.Aborted == "" {
+				continue
+			}
+			outcome := "was repeated"
+			if r.Interrupted {
+				outcome = "is repeated on resume"
+			}
+			return fmt.Sprintf("Round %d was aborted and %s: %s.", run.Round+1, outcome, run.Aborted)
+		}
+	}
+	return ""
+}
+
+func failoverNote(r *latency.Record) string {
+	for _, p := range r.Paths {
+		for _, run := range p.Runs {
+			if len(run.Failovers) > 0 {
+				return fmt.Sprintf("Failover in round %d: %s.", run.Round+1, run.Failovers[0])
+			}
+		}
+	}
+	return ""
+}
+
+// LowerRate says why the job was measured below the planned rate, or returns "". It ignores the
+// measurement with synced commits, which always has its own rate.
+func LowerRate(r *latency.Record) string {
+	i := slices.IndexFunc(r.Paths, func(p latency.Path) bool {
+		return p.RatePerS < r.Plan.RatePerS && !p.LedgerSync && !p.Control
+	})
+	switch {
+	case i < 0:
+		return ""
+	case r.Paths[i].NeedsHeadroom:
+		return fmt.Sprintf("%s jobs/s leave no headroom on this machine", units.Rate(r.Plan.RatePerS))
+	}
+	return fmt.Sprintf("the ledger did not sustain %s jobs/s", units.Rate(r.Plan.RatePerS))
+}
+
+func lowerRateNote(r *latency.Record) string {
+	if reason := LowerRate(r); reason != "" {
+		return "The job was measured at a lower rate because " + reason + "."
+	}
+	return ""
+}
+
+// utilizationNote warns if the lock servers were busy enough for acquires to queue for their CPUs. Jobs that queue
+// at the ledger are reported by analysis.Queued instead.
+func utilizationNote(r *latency.Record, paths []*latency.Path) string {
+	const busy = 0.7
+	cpus, highest := float64(len(r.Environment.Placement.ServerCPUs)), 0.0
+	for _, p := range paths {
+		if !p.NeedsHeadroom {
+			highest = max(highest, analysis.ServerCPUs(*p))
+		}
+	}
+	if cpus == 0 || highest < busy*cpus {
+		return ""
+	}
+	return fmt.Sprintf("The servers used up to %.0f %% of their CPU time, so latencies and costs include queueing.",
+		100*min(highest/cpus, 1))
+}
+
+// rttNote warns of a proxy that missed its RTT in most rounds.
+func rttNote(paths []*latency.Path) string {
+	for _, p := range paths {
+		var warnings []string
+		for _, run := range p.Runs {
+			warnings = append(warnings, cmp.Or(run.ReplicaRTT.Warning(results.ReplicaRTT),
+				run.ClientRTT.Warning(results.ClientRTT)))
+		}
+		warnings = text.NonEmpty(warnings)
+		if 2*len(warnings) > len(p.Runs) {
+			return "The injected delay missed its target in most rounds; " + warnings[0] + "."
+		}
+	}
+	return ""
+}
+
+// notablePause is longer than the delays that any shared machine has now and then.
+const notablePause = 50 * time.Millisecond
+
+// stallNote reports the stalls of the acquire. It reports those of the job too, unless they are just the same
+// stalls. It blames a server only for a stall that this machine's noise cannot explain, and otherwise only
+// names the operation that took longest.
+func stallNote(r *latency.Record) string {
+	var stalls, outliers []string
+	var example string
+	var reportedNS int64
+	subject, caveat := "A server", ""
+	for _, span := range latency.Metrics {
+		s := analysis.FindStalls(r.Paths, span)
+		// The ledger runs at a low priority, so its short pauses matter only if they raise a P99.
+		notable := span == latency.SpanAcquire || s.LongestNS > int64(notablePause) || s.Worst != nil
+		if notable && s.LongestNS > 2*reportedNS {
+			reportedNS = s.LongestNS
+			switch {
+			case s.Ambiguous:
+				subject, caveat = "Something", "The whole machine was held up in the same round, "+
+					"perhaps because a server forked, grew or wrote to disk."
+			case s.OthersHidden:
+				subject, caveat = "Something", "It may have been a process that lockcost cannot see from here."
+			}
+			stalls = append(stalls, fmt.Sprintf("during the %s, for at least %s", span, units.Duration(s.LongestNS)))
+		} else if o := s.Slowest; o.NS > max(2*reportedNS, o.MedianNS+int64(notablePause)) {
+			reportedNS = o.NS
+			outliers = append(outliers, fmt.Sprintf("%s of %s took %s (%s times its P50)",
+				span, o.Path.Name(), units.Duration(o.NS), units.Int(o.NS/o.MedianNS)))
+		}
+		if s.Worst == nil || example != "" || Disturbed(r) != "" {
+			continue
+		}
+		if p99 := s.Worst.Summary[span][results.P99]; reportedNS > 0 && p99.TypicalNS > 0 &&
+			2*p99.TypicalNS < p99.ValueNS {
+			example = fmt.Sprintf("The %s P99 of %s is %s, but only %s in a typical round.",
+				span, s.Worst.Name(), Latency(p99), units.Duration(p99.TypicalNS))
+		}
+	}
+	var sentences []string
+	if stalls != nil {
+		sentences = append(sentences, subject+" stalled "+strings.Join(stalls, ", and ")+".", caveat)
+	}
+	if outliers != nil {
+		sentences = append(sentences, "One "+strings.Join(outliers, ", and one ")+".")
+	}
+	return text.JoinNonEmpty(" ", append(sentences, example)...)
+}
+
+func heldUpNote(r *latency.Record) string {
+	var longest time.Duration
+	for _, p := range r.Paths {
+		longest = max(longest, analysis.HeldUp(p))
+	}
+	if longest == 0 {
+		return ""
+	}
+	return "A server or this machine kept lockcost waiting for " + units.Duration(int64(longest)) +
+		" between two rounds, which is in no percentile."
+}
+
+// notableRatio is the share of samples that can decide a P99.
+const notableRatio = 0.01
+
+// Excluded says how many samples are missing from the percentiles because of driver stalls. It returns "" if they
+// are too few to decide a P99.
+func Excluded(r *latency.Record) string {
+	highest := 0.0
+	for _, p := range r.Paths {
+		o := analysis.CountOutcomes(&p)
+		highest = max(highest, o.Ratio(o.Excluded))
+	}
+	if highest <= notableRatio || r.Plan.Keys > 0 { // no sample of a hot key is excluded
+		return ""
+	}
+	return fmt.Sprintf("The percentiles exclude up to %s of the samples, because the load generator stalled.",
+		units.Percent(highest))
+}
+
+func notRunNote(plan latency.Plan) string {
+	const maxReasons = 3
+	switch n := len(plan.NotRun); {
+	case n == 0:
+		return ""
+	case n > maxReasons:
+		return fmt.Sprintf("Not run: %s; --details says why.", units.Count(n, "path"))
+	}
+	return "Not run: " + strings.Join(plan.NotRun, ". ") + "."
+}
+
+// releaseNote says which locks were released without a script.
+func releaseNote(r *latency.Record) string {
+	e := r.Environment
+	switch {
+	case e.ReleaseCommand == "":
+		return ""
+	case slices.ContainsFunc(e.Unavailable, func(u results.UnavailableCommand) bool { return u.Command == "EVAL" }):
+		return "The locks were released with " + e.ReleaseCommand + " instead of a script."
+	}
+	return "On this server, release=command is " + e.ReleaseCommand + "."
+}
+
+// unavailableNote names the commands that Redis lacks, grouped by reason.
+func unavailableNote(e results.Environment) string {
+	commands := map[string][]string{}
+	for _, u := range e.Unavailable {
+		commands[u.Reason] = append(commands[u.Reason], u.Command)
+	}
+	var parts []string
+	for _, reason := range slices.Sorted(maps.Keys(commands)) {
+		parts = append(parts, fmt.Sprintf("%s (%s)", strings.Join(commands[reason], ", "), reason))
+	}
+	if parts == nil {
+		return ""
+	}
+	return "This endpoint lacks " + strings.Join(parts, "; ") + "."
+}

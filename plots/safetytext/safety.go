@@ -1,0 +1,151 @@
+package safetytext
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"lockcost/plots/text"
+	"lockcost/results/safety"
+)
+
+// Texts of the safety matrix, besides the titles of the harms.
+const (
+	bothTwice     = "charged and recorded twice"
+	bothTwiceMark = "charged twice*" // in a terminal
+	noGrants      = "no grants"
+	noReplica     = "no lock until a replica is restored"
+	noReplicaMark = "needs an operator" // in a terminal
+	inconclusive  = "inconclusive"
+	noHarm        = "no harm"
+	notApplicable = "does not apply"
+	notTested     = "not tested"
+	orWorse       = " or worse"
+)
+
+// SafetyTitle is the title of the safety matrix.
+const SafetyTitle = "The worst that each fault did to an order"
+
+// Cell returns the text of a cell: its worst harm.
+func Cell(c safety.Cell) string {
+	switch {
+	case c.Has(safety.ChargedTwice) && c.Has(safety.RecordedTwice):
+		return bothTwice
+	case c.Harms != nil && (c.Tested || c.Has(safety.ChargedTwice)):
+		return c.Harms[0].Title()
+	case c.Harms != nil:
+		return c.Harms[0].Title() + orWorse
+	case c.Tested && c.NoReplica:
+		return noReplica
+	case c.Tested && c.NoGrants:
+		return noGrants
+	case c.Tested:
+		return noHarm
+	case c.NotApplicable != "":
+		return notApplicable
+	case c.Inconclusive:
+		return inconclusive
+	}
+	return notTested
+}
+
+// Classes returns the fault classes that can happen to any of the paths.
+func Classes(matrix []safety.Row) []safety.FaultClass {
+	return slices.DeleteFunc(slices.Clone(safety.FaultClasses), func(class safety.FaultClass) bool {
+		return !slices.ContainsFunc(matrix, func(s safety.Row) bool { return s.Cells[class].NotApplicable == "" })
+	})
+}
+
+// Rows returns the matrix with a header, a row for each fault class, and a column for
+// each path.
+func Rows(matrix []safety.Row) [][]string {
+	rows := [][]string{{"fault"}}
+	for _, s := range matrix {
+		rows[0] = append(rows[0], text.Code(s.Path))
+	}
+	for _, class := range Classes(matrix) {
+		row := []string{class.Title()}
+		for _, s := range matrix {
+			cell := Cell(s.Cells[class])
+			if s.Cells[class].Has(safety.ChargedTwice) {
+				cell = text.Bold(cell)
+			}
+			row = append(row, cell)
+		}
+		rows = append(rows, row)
+	}
+	return rows
+}
+
+// Legend explains the texts that occur in the matrix, and warns of harms that no cell shows.
+func Legend(matrix []safety.Row) []string {
+	cells := strings.Join(slices.Concat(Rows(matrix)[1:]...), "\n")
+	var terms []string
+	for _, term := range [][2]string{
+		{"charged", "“Charged” refers to the payment provider."},
+		{"recorded", "“Recorded” refers to the ledger."},
+		{safety.Stuck.Title(), "“Stuck” means that retries cannot pay the order."},
+		{noGrants, "“No grants” means no harm, but no locks during the fault."},
+		{orWorse, "“Or worse” means that some scenarios have no conclusive trial."},
+		{inconclusive, "“Inconclusive” means that the trials do not show what the fault does."},
+		{notTested, "“Not tested” means that a scenario is missing; failover --scenario core runs all that are needed."},
+	} {
+		if strings.Contains(cells, term[0]) {
+			terms = append(terms, term[1])
+		}
+	}
+	legend := text.NonEmpty([]string{strings.Join(terms, " ")})
+	for _, s := range matrix {
+		for _, class := range safety.FaultClasses {
+			if u := s.Cells[class].Unattributed; u != nil {
+				legend = append(legend, fmt.Sprintf("%s, %s: %s", s.Path, class.Title(), Unattributed(*u)))
+			}
+		}
+	}
+	return legend
+}
+
+// Unattributed describes a harm that no cell shows, with its reason.
+func Unattributed(u safety.UnattributedHarm) string {
+	return fmt.Sprintf("orders were %s in an inconclusive trial: %s.", u.Harm.Title(), u.Reason)
+}
+
+// Compact returns the matrix with its legend, in tables that fit a terminal.
+func Compact(matrix []safety.Row) (tables []text.Section) {
+	if len(matrix) == 0 {
+		return nil
+	}
+	legend := Legend(matrix)
+	cells := slices.Concat(Rows(matrix)...)
+	if slices.Contains(cells, text.Bold(bothTwice)) {
+		legend[0] = "* Also recorded twice. " + legend[0]
+	}
+	if slices.Contains(cells, noReplica) {
+		legend = append(legend, "“Needs an operator” means no harm, but "+noReplica+".")
+	}
+	for len(matrix) > 0 {
+		n := len(matrix)
+		for n > 1 && !text.FitsTerminal(compactRows(matrix[:n])) {
+			n--
+		}
+		tables = append(tables, text.Section{Rows: compactRows(matrix[:n])})
+		matrix = matrix[n:]
+	}
+	tables[0].Title, tables[len(tables)-1].Notes = SafetyTitle, legend
+	return tables
+}
+
+func compactRows(matrix []safety.Row) [][]string {
+	rows := Rows(matrix)
+	for _, row := range rows {
+		for i, cell := range row {
+			switch cell {
+			case text.Bold(bothTwice):
+				row[i] = bothTwiceMark
+			case noReplica:
+				row[i] = noReplicaMark
+			}
+		}
+	}
+	return rows
+}

@@ -1,0 +1,187 @@
+package analysis
+
+import (
+	"errors"
+	"slices"
+
+	"lockcost/results"
+	"lockcost/results/latency"
+	"lockcost/results/stats"
+)
+
+// SummarizeRecord is Summarize for the paths of a record. For a sweep, it also computes Capacity, and the SLOChecks at
+// the user's rates.
+func SummarizeRecord(r *latency.Record) error {
+	sweep := r.Plan.Sweep
+	if err := Summarize(r.Paths); err != nil || sweep == nil {
+		return err
+	}
+	if len(sweep.RatesPerS) == 0 || len(sweep.SLOs) == 0 || len(r.Plan.Networks) != 1 {
+		return errors.New("the sweep lacks its rates, its SLO or its network")
+	}
+	r.Capacity, r.SLOChecks = nil, nil
+	for _, path := range sweep.Paths {
+		c := CapacityOf(r, path)
+		r.Capacity = append(r.Capacity, c)
+		for _, step := range slices.Concat(c.Lock, c.Job) {
+			if step.Path = path.Name; slices.Contains(sweep.RatesPerS, step.RatePerS) {
+				r.SLOChecks = append(r.SLOChecks, step.SLOCheck)
+			}
+		}
+	}
+	return nil
+}
+
+// CapacityOf returns what a sweep has found so far for one of its paths.
+func CapacityOf(r *latency.Record, path latency.SweptPath) latency.Capacity {
+	c := latency.Capacity{
+		SweptPath: path, Lock: LadderOf(r, path.LockOf, latency.SeriesLock),
+		Job: LadderOf(r, path.Name, latency.SeriesJob), Lag: LadderOf(r, path.LockOf, latency.SeriesLag),
+	}
+	for i := range c.Lag {
+		// No WAIT is faster than the replica, even if the timeouts that follow have overwhelmed the driver.
+		if s := &c.Lag[i]; path.WaitsForReplicas && s.ReplicaRTTNS >= min(s.SLO.LimitNS, r.Plan.WaitTimeoutNS) {
+			s.Outcome, s.Doubt, s.Bottleneck = latency.SLOMissed, latency.NoDoubt, latency.BottleneckReplica
+		}
+	}
+	if len(c.Lag) > 0 {
+		c.Lag = slices.Insert(c.Lag, 0, c.Lock.At(c.Lag[0].RatePerS))
+	}
+	peak := r.Plan.Sweep.Peak()
+	jobs := entriesOf(r, path.Name, latency.SeriesJob)
+	if len(c.Lock) > 0 {
+		provisionLock(&c, entriesOf(r, path.LockOf, latency.SeriesLock), c.Lock, r.Plan)
+	} else if len(jobs) > 0 {
+		provisionLock(&c, jobs, c.Job, r.Plan)
+	}
+	if jobs = append(jobs, entriesOf(r, path.Name, latency.SeriesWork)...); len(jobs) > 0 {
+		c.CommitsPerS = peak * float64(path.Commits)
+		c.LedgerConnections = peak * ledgerUse(jobs[Sustained(c.Job, peak)], r.Plan)
+	}
+	return c
+}
+
+// Sustained returns the index of the highest step up to a rate that has met the SLO within the ladder's limit, or 0 if
+// none has.
+func Sustained(l latency.Ladder, ratePerS float64) int {
+	if above := slices.IndexFunc(l, func(s latency.Step) bool { return s.RatePerS > ratePerS }); above >= 0 {
+		l = l[:above]
+	}
+	met, _ := l.Limit()
+	return max(met, 0)
+}
+
+// Verdict returns the worst outcome of a path at some rates, and the first step that has it. The outcome is "" if the
+// path has no steps.
+func Verdict(c latency.Capacity, ratesPerS []float64) (outcome latency.SLOOutcome, decisive latency.Step) {
+	for _, rate := range ratesPerS {
+		for _, ladder := range []latency.Ladder{c.Lock, c.Job} {
+			if step := ladder.At(rate); len(ladder) > 0 && worse(OutcomeOf(step), outcome) {
+				outcome, decisive = OutcomeOf(step), step
+			}
+		}
+	}
+	return outcome, decisive
+}
+
+// OutcomeOf returns what a step says about the path. If lockcost or its machine was the limit, it says nothing.
+func OutcomeOf(s latency.Step) latency.SLOOutcome {
+	switch {
+	case s.Bottleneck.Local() || s.Outcome == "":
+		return latency.SLOInconclusive
+	case s.Bottleneck != "" && s.Overloaded:
+		return latency.SLOMissed
+	}
+	return s.Outcome
+}
+
+// mayWait returns the share of the operations that may wait for a connection without affecting any SLO.
+func mayWait(plan latency.Plan) float64 {
+	ratio := 0.01
+	for _, slo := range plan.Sweep.SLOs {
+		ratio = min(ratio, 1-slo.Percentile.Quantile())
+	}
+	return ratio
+}
+
+// provisionLock computes what a lock needs at the highest of the user's rates, from a ladder and its entries.
+func provisionLock(c *latency.Capacity, entries []latency.Path, ladder latency.Ladder, plan latency.Plan) {
+	peak, instances := plan.Sweep.Peak(), float64(max(plan.Instances, 1))
+	for i, p := range entries {
+		// The CPU time of an operation falls as the rate rises, so it must not be taken from another rate.
+		sustained := !ladder[i].Overloaded && ladder[i].FailedRatio <= MaxErrorRatio
+		if p.RatePerS == peak && sustained && c.Redis != "" {
+			c.RedisCPURatio = peak / 1e9 * medianOf(p, func(run latency.Run) (busiest float64) {
+				for node, ns := range run.CPUNS {
+					if results.RoleOf(node) == c.Redis {
+						busiest = max(busiest, ns)
+					}
+				}
+				return busiest
+			})
+		}
+	}
+	p, step := entries[Sustained(ladder, peak)], ladder[Sustained(ladder, peak)]
+	use, pools := lockUse(p), float64(p.Runs[0].Driver.PoolSize)
+	slowMachine := step.Bottleneck.Local() || step.Outcome == latency.SLOInconclusive && step.ValueNS > step.SLO.LimitNS
+	if use == 0 || pools == 0 || slowMachine {
+		return
+	}
+	c.BusyConnections = peak * use / instances
+	c.PoolNeeded = PoolFor(c.BusyConnections, mayWait(plan))
+	if step.RatePerS == peak && OutcomeOf(step) == latency.SLOMet {
+		c.PoolNeeded = min(c.PoolNeeded, int(pools/instances))
+	}
+	if !c.WaitsForReplicas {
+		return
+	}
+	c.BusyWithoutReplica = peak * float64(plan.WaitTimeoutNS) / 1e9 / instances
+	// Each millisecond of lag keeps a connection busy for a millisecond longer.
+	runOut := p.ReplicaRTTNS + stats.Round(1e9*(pools/peak-use))
+	if (plan.Pool > 0 || p.Options["pool"] != "") && runOut < plan.WaitTimeoutNS {
+		c.PoolsRunOutNS = max(runOut, 1)
+	}
+}
+
+// lockUse returns for how many seconds a job keeps a connection to its lock busy.
+func lockUse(p latency.Path) float64 {
+	return medianOf(p, func(run latency.Run) float64 { return float64(run.Driver.MeanUseNS) / 1e9 })
+}
+
+// ledgerUse returns for how many seconds a job keeps a connection to the ledger busy. If the ledger shares this machine
+// or is overloaded, the mean would mostly be a queue, so it takes the fastest job. It returns 0 if this machine was too
+// busy even for that.
+func ledgerUse(p latency.Path, plan latency.Plan) float64 {
+	if !plan.External() {
+		if p.Runs = filter(p.Runs, func(run latency.Run) bool { return !backlogged(run) }); p.Runs == nil {
+			return 0
+		}
+	}
+	var paying int64 // SpanEffect does not include the payment
+	holds := func(s latency.SweptPath) bool { return s.Name == p.Name() && s.HoldsTransaction }
+	if slices.ContainsFunc(plan.Sweep.Paths, holds) {
+		paying = plan.HoldNS
+	}
+	return medianOf(p, func(run latency.Run) float64 {
+		ns := run.Spans[latency.SpanEffect].MeanNS
+		if !plan.External() || backlogged(run) {
+			ns = run.Spans[latency.SpanEffect].MinNS
+		}
+		return float64(ns+paying) / 1e9
+	})
+}
+
+// PoolFor returns the smallest pool for which at most the share mayWait, above 0, of randomly arriving operations have
+// to wait, if they keep a mean number of connections busy. This is the Erlang C formula, computed by the recurrence for
+// Erlang B (Cooper, "Introduction to Queueing Theory", 1981, chapter 3).
+func PoolFor(busy, mayWait float64) int {
+	const largest = 1 << 20
+	size := 1.0
+	for blocked := 1.0; size < largest; size++ {
+		blocked = busy * blocked / (size + busy*blocked)
+		if size > busy && size*blocked/(size-busy*(1-blocked)) <= mayWait {
+			break
+		}
+	}
+	return int(size)
+}

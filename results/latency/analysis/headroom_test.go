@@ -1,0 +1,92 @@
+package analysis
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"lockcost/results"
+	"lockcost/results/hlog"
+	"lockcost/results/latency"
+	"lockcost/results/resultstest"
+)
+
+// ledgerPath returns a path whose jobs make five round trips of 1 ms to a ledger that serves them in
+// 500 µs. In each round, all jobs but one queue for the given time, in microseconds.
+func ledgerPath(name string, waits ...int64) latency.Path {
+	const fastest = 5500 * time.Microsecond
+	p := resultstest.Path(name)
+	p.NeedsHeadroom, p.LedgerRTTNS = true, int64(time.Millisecond)
+	for round, us := range waits {
+		run := resultstest.Run(round, append(slices.Repeat([]int64{int64(fastest) + us*1000}, 499), int64(fastest))...)
+		h, _, _ := hlog.MergeRuns([]latency.Run{run}, latency.SpanJob)
+		run.Spans[latency.SpanEffect] = hlog.Record(latency.SpanEffect, h, h)
+		run.Work.LedgerRoundTrips = new(5.0)
+		p.Runs = append(p.Runs, run)
+	}
+	return p
+}
+
+func TestQueued(t *testing.T) {
+	calm := ledgerPath("setnx", 300, 300, 300, 300, 300, 300, 300, 300)
+	busy := ledgerPath("setnx-wait", 300, 4000, 300, 4000, 300, 4000, 300, 300)
+	usersServers := busy
+	usersServers.NeedsHeadroom = false
+	for name, c := range map[string]struct {
+		base, remedy latency.Path
+		withheld     bool
+	}{
+		"calm":                 {calm, ledgerPath("setnx-wait", 700, 700, 700, 700, 700, 700, 700, 700), false},
+		"stalls in two rounds": {calm, ledgerPath("setnx-wait", 300, 300e3, 300, 300e3, 300, 300, 300, 300), false},
+		"remedy queues":        {calm, busy, true},
+		"baseline queues":      {busy, calm, true},
+		"the user's servers":   {calm, usersServers, false},
+	} {
+		r := &latency.Record{Plan: latency.Plan{
+			Load: latency.Load{RatePerS: 1000},
+		}, Paths: []latency.Path{c.base, c.remedy}}
+		if err := Summarize(r.Paths); err != nil {
+			t.Fatal(err)
+		}
+		costs, problems := r.Paths[1].Cost, Problems(r.Paths)
+		queued := problems != nil && problems[0].Kind == NoHeadroom
+		if (costs[latency.SpanJob] == nil) != c.withheld || queued != c.withheld {
+			t.Errorf("%s: job costs %v and problems %v, want withheld = %v", name, costs[latency.SpanJob], problems, c.withheld)
+		}
+		if costs[latency.SpanAcquire] == nil {
+			t.Errorf("%s: the acquire has no cost", name)
+		}
+		checks := CheckSLOs(r, []latency.SLO{{Span: latency.SpanJob, Percentile: results.P50, LimitNS: 1e9}})
+		if slices.ContainsFunc(checks, func(c latency.SLOCheck) bool { return c.Outcome != latency.SLOMet }) != c.withheld {
+			t.Errorf("%s: SLO checks %v, want one that is not met = %v", name, checks, c.withheld)
+		}
+	}
+}
+
+// The injected RTTs are most of a job's time at the ledger, and must not hide a queue.
+func TestNearLimit(t *testing.T) {
+	for wait, want := range map[int64]bool{300: false, 700: true} {
+		p := ledgerPath("setnx", wait)
+		p.Solo, p.Runs = &p.Runs[0], nil
+		if got := NearLimit(p); got != want {
+			t.Errorf("a wait of %d µs for a service time of %v: NearLimit = %v, want %v", wait, ServiceTime(p), got, want)
+		}
+	}
+}
+
+func TestCheckSLO_LoweredJob(t *testing.T) {
+	acquire, job := steady("setnx", 100), steady("setnx", 100)
+	acquire.Effect, job.RatePerS, job.JobOnly = latency.EffectNone, 500, true
+	r := &latency.Record{Plan: latency.Plan{Load: latency.Load{RatePerS: 1000}}, Paths: []latency.Path{acquire, job}}
+	if err := Summarize(r.Paths); err != nil {
+		t.Fatal(err)
+	}
+	for span, want := range map[latency.SpanName]latency.SLOOutcome{
+		latency.SpanAcquire: latency.SLOMet, latency.SpanJob: latency.SLOInconclusive,
+	} {
+		checks := CheckSLOs(r, []latency.SLO{{Span: span, Percentile: results.P99, LimitNS: 1e9}})
+		if len(checks) != 1 || checks[0].Outcome != want {
+			t.Errorf("%s: got %v, want one check with outcome %s", span, checks, want)
+		}
+	}
+}

@@ -1,0 +1,189 @@
+package analysis
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"lockcost/results"
+	"lockcost/results/hlog"
+	"lockcost/results/latency"
+	"lockcost/results/stats"
+)
+
+// LadderOf checks the entries of one path and series of a sweep against the SLOs, in the order of their rate and lag.
+func LadderOf(r *latency.Record, name string, series latency.Series) (ladder latency.Ladder) {
+	entries := entriesOf(r, name, series)
+	for _, p := range entries {
+		step := StepOf(p, r.Plan.Sweep.SLOs)
+		if series != latency.SeriesLag {
+			step.Bottleneck = attribute(step, p, entries[0], r.Plan)
+		}
+		if n := len(ladder); n > 0 && ladder[n-1].Bottleneck == latency.BottleneckNoise {
+			ladder[n-1].Bottleneck = "" // the ladder has got past it
+		}
+		ladder = append(ladder, step)
+	}
+	return ladder
+}
+
+// entriesOf returns the entries of one path and series that have been measured, in the order of their rate and lag.
+func entriesOf(r *latency.Record, name string, series latency.Series) (entries []latency.Path) {
+	for _, p := range r.Paths {
+		if p.Series == series && p.Name() == name && len(p.Runs) > 0 {
+			entries = append(entries, p)
+		}
+	}
+	slices.SortFunc(entries, func(a, b latency.Path) int {
+		return cmp.Or(cmp.Compare(a.RatePerS, b.RatePerS), cmp.Compare(a.ReplicaRTTNS, b.ReplicaRTTNS))
+	})
+	return entries
+}
+
+// SLOsOf returns the SLOs that apply to a series. For whole jobs, those of the job come first.
+func SLOsOf(series latency.Series, slos []latency.SLO) []latency.SLO {
+	of := func(span latency.SpanName) []latency.SLO {
+		return slices.DeleteFunc(slices.Clone(slos), func(slo latency.SLO) bool { return slo.Span != span })
+	}
+	if series == latency.SeriesJob {
+		return append(of(latency.SpanJob), of(latency.SpanAcquire)...)
+	}
+	return of(latency.SpanAcquire)
+}
+
+// worse reports whether an outcome is worse than another. Any is worse than none.
+func worse(a, b latency.SLOOutcome) bool {
+	order := []latency.SLOOutcome{latency.SLOMet, latency.SLOInconclusive, latency.SLOMissed}
+	return slices.Index(order, a) > slices.Index(order, b)
+}
+
+// StepOf checks an entry of a sweep with CheckSLO, and names the bottleneck if its load was too high.
+func StepOf(p latency.Path, slos []latency.SLO) latency.Step {
+	s := latency.Step{ReplicaRTTNS: p.ReplicaRTTNS, Disturbed: p.Disturbed()}
+	for i, slo := range SLOsOf(p.Series, slos) {
+		check := CheckSLO(p, slo)
+		if worse(check.Outcome, s.Outcome) {
+			s.SLOCheck = check
+		}
+		if i == 0 && check.ValueNS > 0 {
+			s.LatencyNS = sloTail(p.Usable(), check.Span, asObserved).Pooled(slo.Percentile.Quantile())
+		}
+	}
+	// The acquire can be fast at a rate that the rest of the job does not sustain.
+	s.Overloaded = mostRounds(p, func(run latency.Run) bool { return backlogged(run) && !excused(run, latency.SpanJob) })
+	switch lasting := TooSlow(p, s.SLOCheck); {
+	case s.Outcome != latency.SLOMissed && !lasting, s.Outcome == latency.SLOMet && !s.Overloaded:
+	case s.Doubt == latency.DoubtNoise:
+		s.Bottleneck = latency.BottleneckNoise
+	case s.Doubt == latency.DoubtDriver:
+		s.Bottleneck = latency.BottleneckDriver
+	case s.Doubt == latency.DoubtHeadroom:
+		s.Bottleneck = latency.BottleneckMachine
+	default:
+		s.Bottleneck = commonBottleneck(filter(p.Runs, func(run latency.Run) bool { return slow(run, s.SLOCheck) }))
+		mostlyFast := 2*Typical(p.Runs, s.Span, results.P50) < s.SLO.LimitNS && s.FailedRatio == 0
+		if mostlyFast && (!lasting || s.Bottleneck == latency.BottleneckLatency) {
+			s.Bottleneck = latency.BottleneckStalls
+		}
+	}
+	return s
+}
+
+func asObserved(run latency.Run, span latency.SpanName) []stats.Bucket {
+	observed, _, _ := hlog.Buckets(run, span)
+	return observed
+}
+
+// TooSlow reports whether most rounds of a path were above the limit of a check, or did not sustain the rate. Unlike a
+// pooled percentile, that cannot be the work of a single stall.
+func TooSlow(p latency.Path, c latency.SLOCheck) bool {
+	return mostRounds(p, func(run latency.Run) bool { return slow(run, c) })
+}
+
+func slow(run latency.Run, c latency.SLOCheck) bool {
+	return run.Verdict == latency.Invalid || backlogged(run) || above(c, []latency.Run{run}, asMeasured)
+}
+
+// backlogged reports whether the jobs of a run ended more slowly than they arrived. In a short round, a brief pause
+// just before its end is enough for ReasonBacklog, so the queue must have grown by more than such a pause explains.
+func backlogged(run latency.Run) bool {
+	const briefPause = 10 * time.Millisecond
+	grew := float64(run.Driver.InFlightAtEnd-run.Driver.InFlightAtStart) > run.RatePerS*briefPause.Seconds()
+	return slices.ContainsFunc(run.Reasons, func(r latency.Reason) bool {
+		return r == latency.ReasonBacklog && grew || r == latency.ReasonTimeouts || r == latency.ReasonPoolTooSmall
+	})
+}
+
+// mostRounds reports whether at least two thirds of a path's rounds match.
+func mostRounds(p latency.Path, match func(latency.Run) bool) bool {
+	return len(p.Runs) > 0 && 3*len(filter(p.Runs, match)) >= 2*len(p.Runs)
+}
+
+// commonBottleneck returns the bottleneck that most of the runs have.
+func commonBottleneck(runs []latency.Run) latency.Bottleneck {
+	common, count := latency.BottleneckLatency, map[latency.Bottleneck]int{}
+	for _, run := range runs {
+		b := bottleneck(run, latency.SpanJob)
+		if b != latency.BottleneckPool && sharedCPUsBusy(run) {
+			b = latency.BottleneckMachine
+		}
+		if count[b]++; count[b] > count[common] {
+			common = b
+		}
+	}
+	return common
+}
+
+// attribute refines the bottleneck of an entry by comparing it with the lowest step of its ladder. A slow server fills
+// any pool, so a pool is to blame only if it would be short even at the speed of that step.
+func attribute(s latency.Step, p, lowest latency.Path, plan latency.Plan) latency.Bottleneck {
+	const crowded = 0.7 // the utilization from which a large pool begins to have a queue
+	b, stats := s.Bottleneck, p.Runs[0].Driver
+	if b == latency.BottleneckLedger && p.RatePerS*ledgerUse(lowest, plan) > crowded*float64(stats.LedgerPoolSize) {
+		return latency.BottleneckBudget
+	}
+	unproven := []latency.Bottleneck{
+		latency.BottleneckPool, latency.BottleneckLock, latency.BottleneckLatency, latency.BottleneckStalls,
+	}
+	instances, busy := max(plan.Instances, 1), p.RatePerS*lockUse(lowest)
+	exhausted := b.Local() && s.Overloaded && p.RatePerS > lowest.RatePerS && !lowest.Disturbed() &&
+		stats.PoolSize > 0 && busy > float64(stats.PoolSize)
+	if !slices.Contains(unproven, b) && !exhausted {
+		return b
+	}
+	short := stats.PoolSize/instances < PoolFor(busy/float64(instances), mayWait(plan))
+	switch pool := poolTooSmall(p) || exhausted || short && waitedForPool(p, s); {
+	case pool && plan.Pool == 0 && p.Options["pool"] == "":
+		return latency.BottleneckBudget
+	case pool:
+		return latency.BottleneckPool
+	case !plan.External() && (p.RatePerS > lowest.RatePerS || b == latency.BottleneckStalls):
+		return latency.BottleneckMachine // nothing of the service has run out, and its servers share their CPUs here
+	case b == latency.BottleneckPool:
+		return latency.BottleneckLock
+	}
+	return b
+}
+
+// waitedForPool reports whether the wait for a connection accounts for at least half of the time by which a step has
+// exceeded its SLO. That wait is in the tail long before it shows in a mean.
+func waitedForPool(p latency.Path, s latency.Step) bool {
+	tail := func(span latency.SpanName) float64 {
+		return medianOf(p, func(run latency.Run) float64 {
+			if ns, ok := run.Spans[span].At(s.SLO.Percentile); ok {
+				return float64(ns)
+			}
+			return float64(run.Spans[span].MaxNS)
+		})
+	}
+	return 2*tail(latency.SpanPoolWait) > max(tail(s.Span)-float64(s.SLO.LimitNS), 0)
+}
+
+// medianOf returns the median of a value over the rounds of a path, which must have some.
+func medianOf(p latency.Path, value func(latency.Run) float64) float64 {
+	var values []float64
+	for _, run := range p.Runs {
+		values = append(values, value(run))
+	}
+	return stats.Median(values)
+}

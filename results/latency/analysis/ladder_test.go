@@ -1,0 +1,176 @@
+package analysis
+
+import (
+	"math"
+	"math/rand/v2"
+	"slices"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
+
+	"lockcost/results"
+	"lockcost/results/latency"
+	"lockcost/results/resultstest"
+)
+
+var p99of5ms = latency.SLO{Span: latency.SpanAcquire, Percentile: results.P99, LimitNS: 5e6}
+
+func summarizedSweep(t *testing.T, change func(*latency.Record)) []latency.Capacity {
+	t.Helper()
+	r := resultstest.Sweep()
+	change(r)
+	if err := SummarizeRecord(r); err != nil {
+		t.Fatal(err)
+	}
+	return r.Capacity
+}
+
+func TestCapacity_Limits(t *testing.T) {
+	const plain, wait = 0, 1
+	eachRun := func(entry int, change func(*latency.Run)) func(*latency.Record) {
+		return func(r *latency.Record) {
+			for i := range r.Paths[entry].Runs {
+				change(&r.Paths[entry].Runs[i])
+			}
+		}
+	}
+	for name, c := range map[string]struct {
+		change func(*latency.Record)
+		path   int
+		rate   float64
+		want   latency.Bottleneck
+	}{
+		"a shared CPU": {func(*latency.Record) {}, plain, 8000, latency.BottleneckMachine},
+		"a whole CPU": {
+			eachRun(3, func(r *latency.Run) { r.CPUNS["primary"] = 95e3 }), plain, 8000, latency.BottleneckLockCPU,
+		},
+		"noise": {eachRun(3, func(r *latency.Run) {
+			*r = noisyRun(r.Round, 8e6, busyLoop)
+			r.Disturbance = latency.OtherProcesses
+		}), plain, 8000, latency.BottleneckNoise},
+		"the driver": {
+			eachRun(3, func(r *latency.Run) { r.Verdict = latency.Invalid }), plain, 8000, latency.BottleneckDriver,
+		},
+		"an inconclusive step": {func(r *latency.Record) {
+			r.Paths[2].Runs[0] = resultstest.Run(0, append(repeat(480, 100e3), repeat(20, 9e6)...)...)
+		}, plain, 3000, latency.BottleneckMachine},
+		"the user's pool": {func(*latency.Record) {}, wait, 4000, latency.BottleneckPool},
+		"lockcost's pool": {func(r *latency.Record) { r.Plan.Pool = 0 }, wait, 4000, latency.BottleneckBudget},
+		"a pool for which only the tail waits": {eachRun(7, func(r *latency.Run) {
+			r.Spans[latency.SpanPoolWait] = results.Span{MeanNS: 1e5, P99NS: new(int64(9e6))}
+		}), wait, 4000, latency.BottleneckPool},
+		"a pool that a slow server has filled": {
+			eachRun(7, func(r *latency.Run) { r.Driver.PoolSize = 600 }), wait, 4000, latency.BottleneckMachine,
+		},
+	} {
+		l := summarizedSweep(t, c.change)[c.path].Lock
+		if met, beyond := l.Limit(); l[met].RatePerS != c.rate || l[beyond].Bottleneck != c.want {
+			t.Errorf("%s: got %v/s and %q, want %v/s and %q", name, l[met].RatePerS, l[beyond].Bottleneck, c.rate, c.want)
+		}
+	}
+}
+
+func TestCapacity_Needs(t *testing.T) {
+	got := summarizedSweep(t, func(r *latency.Record) { r.Plan.HoldNS = 40e6 })[1]
+	got.SweptPath, got.Lock, got.Lag = latency.SweptPath{}, nil, nil
+	want := latency.Capacity{
+		RedisCPURatio: 0.18, BusyConnections: 1, PoolNeeded: 2, PoolsRunOutNS: 3.5e6, BusyWithoutReplica: 50,
+		CommitsPerS: 3000, LedgerConnections: 12,
+	}
+	if diff := cmp.Diff(want, got, cmpopts.EquateApprox(1e-9, 0)); diff != "" {
+		t.Errorf("(-want +got):\n%s", diff)
+	}
+	got = summarizedSweep(t, func(r *latency.Record) {
+		r.Plan.HoldNS, r.Plan.Sweep.Paths[1].HoldsTransaction, r.Plan.Sweep.RatesPerS = 40e6, true, []float64{5000}
+	})[1]
+	if got.PoolNeeded != 6 || math.Round(got.LedgerConnections) != 220 {
+		t.Errorf("at 5000/s with an open transaction: got a pool of %d and %v busy connections, want 6 and 220",
+			got.PoolNeeded, got.LedgerConnections)
+	}
+}
+
+// The advised pool is the smallest in which at most 1 % of the jobs of a simulated queue wait.
+func TestPoolFor(t *testing.T) {
+	waiting := func(busy float64, size int) (ratio float64) {
+		const jobs = 200_000
+		random, freeAt, now := rand.New(rand.NewPCG(1, 2)), make([]float64, size), 0.0
+		for range jobs {
+			now += random.ExpFloat64() / busy
+			first := slices.Index(freeAt, slices.Min(freeAt))
+			if freeAt[first] > now {
+				ratio += 1.0 / jobs
+			}
+			freeAt[first] = max(freeAt[first], now) + random.ExpFloat64()
+		}
+		return ratio
+	}
+	for _, busy := range []float64{0.05, 1, 5, 10} {
+		size := PoolFor(busy, 0.01)
+		if enough, fewer := waiting(busy, size), waiting(busy, size-1); enough > 0.01 || fewer <= 0.01 {
+			t.Errorf("PoolFor(%v) = %d, with which %.4f wait, and %.4f with one less", busy, size, enough, fewer)
+		}
+	}
+}
+
+func TestBottleneck(t *testing.T) {
+	cpu := func(primary, ledger float64) map[string]float64 {
+		return map[string]float64{"primary": primary, "ledger": ledger}
+	}
+	slowEffect := map[latency.SpanName]results.Span{latency.SpanEffect: {MeanNS: 1e8}}
+	for want, run := range map[latency.Bottleneck]latency.Run{
+		latency.BottleneckLedgerCPU: {Usage: latency.Usage{CPUNS: cpu(200e3, 750e3)}},
+		latency.BottleneckLockCPU:   {Usage: latency.Usage{CPUNS: cpu(900e3, 0)}},
+		latency.BottleneckLedger: {
+			Usage:    latency.Usage{CPUNS: cpu(100e3, 200e3)},
+			Judgment: latency.Judgment{Verdict: latency.Saturated},
+			Spans:    slowEffect,
+		},
+		latency.BottleneckPool: {
+			Judgment: latency.Judgment{Verdict: latency.Saturated, Reasons: []latency.Reason{latency.ReasonPoolWait}},
+		},
+		latency.BottleneckLock: {
+			Judgment: latency.Judgment{Verdict: latency.Saturated, Reasons: []latency.Reason{latency.ReasonPoolWait}},
+			Driver:   latency.DriverStats{MinUseNS: 1e5, MeanUseNS: 1e8},
+		},
+		latency.BottleneckReplica: {
+			Judgment: latency.Judgment{
+				Verdict: latency.Saturated,
+				Reasons: []latency.Reason{latency.ReasonPoolWait, latency.ReasonUnreplicated},
+			},
+		},
+		latency.BottleneckDriver: {Judgment: latency.Judgment{Verdict: latency.Invalid}},
+		latency.BottleneckErrors: {
+			Judgment: latency.Judgment{Verdict: latency.Failing, Reasons: []latency.Reason{latency.ReasonErrors}},
+		},
+		latency.BottleneckLatency: {Usage: latency.Usage{CPUNS: cpu(100e3, 200e3)}},
+	} {
+		run.RatePerS, run.ServerCPUs = 1000, 1
+		if got := bottleneck(run, latency.SpanJob); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestStepOf_MetOnlyAfterExclusions(t *testing.T) {
+	p := resultstest.Path("setnx", repeat(6, 3350)...)
+	p.Runs[0].Driver.Excluded = 35
+	p.Runs[0].Spans[latency.SpanAcquireIntended] = resultstest.Path("setnx", 40_000).Runs[0].Spans[latency.SpanAcquire]
+	if got := StepOf(p, []latency.SLO{p99of5ms}); got.Doubt != latency.DoubtDriver {
+		t.Errorf("got %+v, want a step that the driver has left inconclusive", got)
+	}
+}
+
+func TestStepOf_BriefPauseIsNoOverload(t *testing.T) {
+	for inFlight, want := range map[int64]bool{3: false, 50: true} {
+		p := resultstest.Path("setnx", 1700, 1700, 1700)
+		for i := range p.Runs {
+			run := &p.Runs[i]
+			run.Verdict, run.Reasons = latency.Saturated, []latency.Reason{latency.ReasonBacklog}
+			run.Driver.InFlightAtEnd = inFlight
+		}
+		if got := StepOf(p, []latency.SLO{p99of5ms}); got.Overloaded != want || (got.Bottleneck != "") != want {
+			t.Errorf("with %d ms of arrivals left: got %+v, want overloaded = %v", inFlight, got, want)
+		}
+	}
+}

@@ -1,0 +1,124 @@
+package analysis
+
+import (
+	"slices"
+	"testing"
+
+	"lockcost/results"
+	"lockcost/results/latency"
+	"lockcost/results/resultstest"
+)
+
+var busyLoop = latency.Noise{WindowNS: 2e9, CPUs: 2, OtherProcessesRatio: 0.4}
+
+func repeat(n int, ns int64) []int64 { return slices.Repeat([]int64{ns}, n) }
+
+func TestCheckSLOs(t *testing.T) {
+	// Each edit changes a record with ten rounds of 500 operations that take 1 ms.
+	type edit = func(*latency.Record)
+	rounds := func(n int, change func(*latency.Run)) edit {
+		return func(r *latency.Record) {
+			for i := range n {
+				change(&r.Paths[0].Runs[i])
+			}
+		}
+	}
+	slow := func(n int, ns int64) func(*latency.Run) {
+		return func(r *latency.Run) { *r = resultstest.Run(r.Round, append(repeat(500-n, 1e6), repeat(n, ns)...)...) }
+	}
+	waitTimeouts := func(n, late int) func(*latency.Run) {
+		return func(r *latency.Run) {
+			*r = resultstest.WithWaitTimeouts(n, r.Round, append(repeat(500-n-late, 1e6), repeat(late, 50e6)...)...)
+		}
+	}
+	saturated := func(reason latency.Reason) edit {
+		return rounds(10, func(r *latency.Run) { r.Verdict, r.Reasons = latency.Saturated, []latency.Reason{reason} })
+	}
+	noise := func(n latency.Noise) edit {
+		return rounds(10, func(r *latency.Run) { r.Noise, r.Disturbance = n, latency.OtherProcesses })
+	}
+	rejections := rounds(9, func(r *latency.Run) { r.Errors = map[string]int64{"redis-oom": 5} })
+	lowerRate := func(r *latency.Record) { r.Paths[0].RatePerS = 500 }
+	const met, missed, open = latency.SLOMet, latency.SLOMissed, latency.SLOInconclusive
+	for _, c := range []struct {
+		name, slo string
+		edits     []edit
+		want      latency.SLOOutcome
+		doubt     latency.Doubt
+	}{
+		{"at the limit", "p99=1ms", nil, met, ""},
+		{"above the limit", "p99=999us", nil, missed, ""},
+		{"any percentile is met", "p95=5ms", []edit{rounds(10, slow(15, 9e6))}, met, ""},
+		{"any percentile is missed", "p97.5=5ms", []edit{rounds(10, slow(15, 9e6))}, missed, ""},
+		{"the interval includes the limit", "p99=3ms", []edit{rounds(2, slow(20, 4e6))}, open, latency.DoubtInterval},
+		{"also if all rounds are alike", "p99=3ms", []edit{rounds(10, slow(5, 4e6))}, open, latency.DoubtInterval},
+		{"0.8 % time out and as many are late", "p99=30ms", []edit{rounds(2, waitTimeouts(20, 20))}, missed, ""},
+		{"a timeout is slower than any limit", "p99=1h", []edit{rounds(10, waitTimeouts(6, 0))}, missed, ""},
+		{"but it counts only once", "p99=30ms", []edit{rounds(10, waitTimeouts(3, 0))}, met, ""},
+		{"failures that the percentile allows", "p90=5ms", []edit{rounds(10, waitTimeouts(10, 0))}, met, ""},
+		{"0.9 % fail at once", "p99.9=1s", []edit{rejections}, missed, ""},
+		{"too few samples", "p99.99=1s", nil, open, latency.DoubtSamples},
+		{"too few rounds", "p99=1s", []edit{func(r *latency.Record) {
+			r.Paths[0].Runs = r.Paths[0].Runs[:5]
+		}}, open, latency.DoubtRounds},
+		{"met at a reduced rate", "p99=1s", []edit{lowerRate}, open, latency.DoubtRate},
+		{"missed at a reduced rate", "job:p99=1us", []edit{lowerRate}, missed, ""},
+		{"a stall between two rounds", "p99=1s", []edit{rounds(2, func(r *latency.Run) {
+			r.UnloadedNS = []int64{25e9, 1e7}[r.Round]
+		})}, open, latency.DoubtStall},
+		{"a stall in the solo run", "p99=5ms", []edit{func(r *latency.Record) {
+			r.Paths[0].Solo = new(noisyRun(0, 180e6, latency.Noise{}))
+		}}, open, latency.DoubtStall},
+		{"a backlog", "p99=1s", []edit{saturated(latency.ReasonBacklog)}, open, latency.DoubtBacklog},
+
+		{"noise explains slow operations", "p99=5ms", []edit{rounds(10, slow(50, 9e6)), noise(busyLoop)},
+			open, latency.DoubtNoise},
+		{"but not longer ones than it lasts", "p99=5ms", []edit{
+			rounds(10, slow(50, 300e6)), noise(latency.Noise{WindowNS: 2e9, CPUs: 2, OtherProcessesRatio: 0.02}),
+		}, missed, ""},
+		{"nor the fastest", "p99=500us", []edit{noise(busyLoop)}, missed, ""},
+		{"nor errors", "p99.9=1s", []edit{rejections, noise(busyLoop)}, missed, ""},
+		{"nor that no lock is granted", "p99=1s", []edit{rounds(10, waitTimeouts(500, 0)), noise(busyLoop)}, missed, ""},
+		{"nor a pool that is too small", "p99=1s", []edit{saturated(latency.ReasonPoolTooSmall), noise(busyLoop)},
+			missed, ""},
+		{"failures in a discarded round", "p99=5ms", []edit{func(r *latency.Record) {
+			r.Paths[0].Discarded = []latency.Run{resultstest.WithWaitTimeouts(100, 10, repeat(400, 1e6)...)}
+		}}, open, latency.DoubtNoise},
+
+		{"above only with driver stalls", "p99=900us", []edit{func(r *latency.Record) {
+			editSpans(r.Paths[0], latency.SpanAcquire, func(s *results.Span) {
+				s.AdjustedHistogram = resultstest.Run(0, repeat(500, 800e3)...).Spans[latency.SpanAcquire].Histogram
+			})
+		}}, open, latency.DoubtDriver},
+		{"met only after exclusions", "p99=5ms", []edit{rounds(10, func(r *latency.Run) {
+			r.Driver.Excluded = 35
+			r.Spans[latency.SpanAcquireIntended] = noisyRun(0, 9e6, latency.Noise{}).Spans[latency.SpanAcquire]
+		})}, open, latency.DoubtDriver},
+		{"no valid round", "p99=1s", []edit{rounds(10, func(r *latency.Run) {
+			r.Verdict = latency.Invalid
+		})}, open, latency.DoubtDriver},
+		{"skipped", "p99=1s", []edit{func(r *latency.Record) {
+			r.Plan.NotRun = []string{"path setnx-wait: no replica"}
+		}}, open, latency.DoubtNotRun},
+		{"only the control", "p99=1s", []edit{func(r *latency.Record) {
+			r.Paths[0].Control = true
+		}}, open, latency.DoubtNotRun},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			slo, err := latency.ParseSLO(c.slo)
+			if err != nil {
+				t.Fatal(err)
+			}
+			record := &latency.Record{Plan: latency.Plan{
+				Load: latency.Load{RatePerS: 1000},
+			}, Paths: []latency.Path{steady("setnx", 1000)}}
+			for _, edit := range c.edits {
+				edit(record)
+			}
+			checks := CheckSLOs(record, []latency.SLO{slo})
+			if got := checks[len(checks)-1]; got.Outcome != c.want || got.Doubt != c.doubt {
+				t.Errorf("got %+v, want %s %s", got, c.want, c.doubt)
+			}
+		})
+	}
+}

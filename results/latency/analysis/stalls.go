@@ -1,0 +1,94 @@
+package analysis
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"lockcost/results"
+	"lockcost/results/hlog"
+	"lockcost/results/latency"
+)
+
+const (
+	// stallFactor is how many times a path's normal P99 an operation must take to count
+	// as stalled.
+	stallFactor = 2
+	// maxNormalTail limits what counts as the normal P99 to this multiple of the P50. The limit matters if every
+	// round has a stall, so that no round shows the normal P99.
+	maxNormalTail = 10
+)
+
+// Stalls describes the stalls in one metric.
+type Stalls struct {
+	// LongestNS is the longest stall of a server, minus the driver stalls that overlapped it. It is 0 if the machine's
+	// noise can explain every delay.
+	LongestNS int64
+	// OthersHidden is set if processes that lockcost could not see may have caused that stall.
+	OthersHidden bool
+	// Ambiguous is set if noise can explain that stall, but the servers' own work may have caused the noise.
+	Ambiguous bool
+	// Slowest is the longest of the operations that took far longer than is normal for their path, whatever the
+	// cause was. Its Path is nil if there is none.
+	Slowest Outlier
+	// Worst is the path whose P99 the stalls raised most. It is nil if they did not double the P99 of any path.
+	Worst *latency.Path
+}
+
+// An Outlier is an operation that took far longer than the median of its path.
+type Outlier struct {
+	Path         *latency.Path
+	NS, MedianNS int64 // without the stalls of the driver
+}
+
+// FindStalls finds the stalls of summarized paths. It ignores the rounds in which the machine was disturbed, and the
+// measurement with synced commits, whose tail is that of the disk.
+func FindStalls(paths []latency.Path, span latency.SpanName) (found Stalls) {
+	worst := float64(stallFactor)
+	for _, p := range paths {
+		p := undisturbed(p)
+		p99, median := p.Summary[span][results.P99], p.Summary[span][results.P50].ValueNS
+		normal := min(maxNormalTail*median, cmp.Or(p99.TypicalNS, maxNormalTail*median))
+		if !p.Measures(span) || p.LedgerSync || normal == 0 {
+			continue
+		}
+		for _, run := range p.Usable() {
+			_, adjusted, _ := hlog.Buckets(run, span) // summarizing p has checked the histograms
+			if adjusted == nil {
+				continue
+			}
+			longest := adjusted[len(adjusted)-1].NS
+			if longest > max(stallFactor*normal, maxNormalTail*median, found.Slowest.NS) && !p.Control {
+				found.Slowest = Outlier{&p, longest, median}
+			}
+			if stalled(run) && longest > max(stallFactor*normal, median+int64(delaySlack), found.LongestNS) {
+				found.LongestNS = longest
+				found.OthersHidden, found.Ambiguous = run.OthersHidden, !delayedBeyond(run, run.Noise)
+			}
+		}
+		if factor := float64(p99.LowNS) / float64(normal); factor > worst && !p.Control {
+			worst, found.Worst = factor, &p
+		}
+	}
+	return found
+}
+
+// HeldUp returns for how long a server stalled between two rounds of a path, or 0 if none did for long. No load is
+// sent while lockcost waits to begin a round, so such a stall has no samples however long it lasts.
+func HeldUp(p latency.Path) time.Duration {
+	const shortest = 500 * time.Millisecond
+	var times []time.Duration
+	for _, run := range p.AllRuns() {
+		if run.UnloadedNS > 0 {
+			times = append(times, time.Duration(run.UnloadedNS))
+		}
+	}
+	if len(times) == 0 {
+		return 0
+	}
+	usual := slices.Min(times)
+	if extra := slices.Max(times) - usual; extra > max(shortest, stallFactor*usual) {
+		return extra
+	}
+	return 0
+}

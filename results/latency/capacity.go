@@ -1,0 +1,114 @@
+package latency
+
+import (
+	"slices"
+
+	"lockcost/results"
+)
+
+// Sweep is the part of a Plan that only a sweep has. A sweep is a run at several rates, in which each path is measured
+// alone.
+type Sweep struct {
+	RatesPerS   []float64   `json:"rates_per_s"` // the user's rates, in ascending order
+	MaxRatePerS float64     `json:"max_rate_per_s"`
+	SLOs        []SLO       `json:"slos"`
+	Paths       []SweptPath `json:"paths"`
+}
+
+// Peak returns the highest of the user's rates, per second.
+func (s Sweep) Peak() float64 { return slices.Max(s.RatesPerS) }
+
+// SweptPath describes one path of a sweep.
+type SweptPath struct {
+	Name string `json:"name"` // see Path.Name
+	// LockOf names the first path that takes the same lock, which may be this one. Only that path's lock is measured,
+	// so that chance cannot give one lock two limits. It is "" if the path cannot run without the ledger.
+	LockOf           string       `json:"lock_of,omitempty"`
+	Redis            results.Role `json:"redis_role,omitempty"` // of the servers that grant its locks; "" if not Redis
+	WaitsForReplicas bool         `json:"waits_for_replicas,omitempty"`
+	HoldsTransaction bool         `json:"holds_transaction,omitempty"` // a connection to the ledger is busy while it pays
+	Commits          int          `json:"commits_per_job"`
+}
+
+// Series says why a sweep has measured a Path.
+type Series string
+
+// The series.
+const (
+	SeriesLock Series = "lock" // the lock alone, at rising rates
+	SeriesJob  Series = "job"  // the whole job at rising rates, on the user's servers
+	SeriesWork Series = "work" // the whole job at one low rate, on lockcost's servers
+	SeriesLag  Series = "lag"  // the lock alone, with a replica that is more and more delayed
+)
+
+// Capacity is what a sweep has found for one path. analysis.SummarizeRecord computes it.
+type Capacity struct {
+	SweptPath
+	Lock Ladder `json:"lock,omitempty"`
+	Job  Ladder `json:"job,omitempty"`
+	Lag  Ladder `json:"lag,omitempty"` // begins with the step of Lock that has the same rate
+
+	// The remaining fields say what to provision for Sweep.Peak. Each is 0 if it is unknown.
+
+	// RedisCPURatio is the measured share of one CPU that the busiest primary used. On the user's servers it includes the
+	// work for other clients.
+	RedisCPURatio float64 `json:"redis_cpu_ratio"`
+	// BusyConnections is the mean number of connections to the lock that one instance uses, by Little's law. With a pool
+	// of PoolNeeded, too few operations wait for a connection to affect the SLO's percentile. If a smaller pool has met
+	// the SLO, it is the size of that.
+	BusyConnections float64 `json:"busy_connections"`
+	PoolNeeded      int     `json:"pool_needed"`
+	// PoolsRunOutNS is the lag of the replica, computed as an RTT, from which every connection of the pools is busy. It
+	// is 0 if WAIT times out before that.
+	PoolsRunOutNS int64 `json:"pools_run_out_ns"`
+	// BusyWithoutReplica is what BusyConnections would be if every WAIT timed out.
+	BusyWithoutReplica float64 `json:"busy_connections_without_replica"`
+	CommitsPerS        float64 `json:"commits_per_s"`
+	LedgerConnections  float64 `json:"busy_ledger_connections"` // the mean, for all instances together
+}
+
+// Ladder returns the steps of a series.
+func (c Capacity) Ladder(s Series) Ladder {
+	return map[Series]Ladder{SeriesLock: c.Lock, SeriesJob: c.Job, SeriesLag: c.Lag}[s]
+}
+
+// A Ladder is a list of steps in the order of rising rate or lag.
+type Ladder []Step
+
+// Step is the result of one path at one rate and one lag.
+type Step struct {
+	// SLOCheck is the check with the worst outcome, or the first of several such checks.
+	SLOCheck
+	ReplicaRTTNS int64 `json:"replica_rtt_ns"`
+	// LatencyNS is the percentile of the first SLO. Unlike ValueNS, it counts a failed operation with the time that it
+	// took. It is 0 with too few samples.
+	LatencyNS int64 `json:"latency_ns"`
+	// Overloaded is set if most rounds fell behind, so that a longer run would be slower.
+	Overloaded bool `json:"overloaded,omitempty"`
+	Disturbed  bool `json:"disturbed,omitempty"` // see Path.Disturbed
+	// Bottleneck is set if the step is beyond the path's limit, or beyond what this machine can measure.
+	Bottleneck Bottleneck `json:"bottleneck,omitempty"`
+}
+
+// Limit returns the index of the first step that has a bottleneck, or len(l), and that of the last step before it that
+// has met the SLO, or -1. Any steps between them were too close to call.
+func (l Ladder) Limit() (met, beyond int) {
+	for met = -1; beyond < len(l) && l[beyond].Bottleneck == ""; beyond++ {
+		if l[beyond].Outcome == SLOMet {
+			met = beyond
+		}
+	}
+	return met, beyond
+}
+
+// At returns the step at a rate. If the ladder has ended below that rate, it returns the step that ended it. The result
+// is the zero Step if there is neither.
+func (l Ladder) At(ratePerS float64) Step {
+	if i := slices.IndexFunc(l, func(s Step) bool { return s.RatePerS == ratePerS }); i >= 0 {
+		return l[i]
+	}
+	if _, beyond := l.Limit(); beyond < len(l) && l[beyond].RatePerS < ratePerS {
+		return l[beyond]
+	}
+	return Step{}
+}

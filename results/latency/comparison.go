@@ -1,0 +1,165 @@
+package latency
+
+import (
+	"math"
+	"slices"
+
+	"lockcost/results"
+	"lockcost/results/stats"
+)
+
+// Conditions are what two paths must have in common to be compared.
+type Conditions struct {
+	RatePerS float64 `json:"rate_per_s"` // offered, by all drivers together
+	Effect   Effect  `json:"effect"`
+	results.Network
+	// LedgerSync is set if the paths were measured a second time on the same network, with a ledger that syncs
+	// each commit to disk. That measurement has its own rate, and reports only the latency of the whole job.
+	LedgerSync bool `json:"ledger_sync,omitempty"`
+}
+
+// suffix returns the end of a label, such as @ledger=1ms,synced.
+func (c Conditions) suffix() string {
+	switch network := c.Network.Suffix(); {
+	case !c.LedgerSync:
+		return network
+	case network == "":
+		return "@synced"
+	default:
+		return network + ",synced"
+	}
+}
+
+// Comparison is a set of paths that were measured in the same rounds, under the same conditions. Costs and
+// rankings are computed only between the paths of one Comparison.
+type Comparison struct {
+	Conditions
+	Paths []*Path // including the control
+}
+
+// Comparisons groups paths by their conditions, in order of first appearance. The
+// result points into paths.
+func Comparisons(paths []Path) []Comparison {
+	var all []Comparison
+	for i := range paths {
+		p := &paths[i]
+		at := slices.IndexFunc(all, func(c Comparison) bool { return c.Conditions == p.Conditions })
+		if at < 0 || p.Series != "" {
+			at = len(all)
+			all = append(all, Comparison{Conditions: p.Conditions})
+		}
+		all[at].Paths = append(all[at].Paths, p)
+	}
+	return all
+}
+
+// Baseline returns the path that the others are compared with, which is the first that is not a control (see
+// Path.Control). It returns nil if there is none.
+func (c Comparison) Baseline() *Path {
+	for _, p := range c.Paths {
+		if !p.Control {
+			return p
+		}
+	}
+	return nil
+}
+
+// Subjects returns the paths without the control.
+func (c Comparison) Subjects() []*Path {
+	return slices.DeleteFunc(slices.Clone(c.Paths), func(p *Path) bool { return p.Control })
+}
+
+// Superseded reports whether a later comparison replaces all results of this one (see Path.JobQueued).
+func (c Comparison) Superseded() bool {
+	return c.Paths[0].JobQueued && !slices.ContainsFunc(c.Paths, func(p *Path) bool { return p.Measures(SpanAcquire) })
+}
+
+// Rounds returns how many rounds every path has completed, without the discarded ones.
+func (c Comparison) Rounds() int { return c.complete(func(p *Path) []Run { return p.Runs }) }
+
+// Discarded returns how many complete rounds were discarded because the machine was disturbed.
+func (c Comparison) Discarded() int { return c.complete(func(p *Path) []Run { return p.Discarded }) }
+
+// complete returns the lowest number of runs of any path that were not interrupted.
+func (c Comparison) complete(runsOf func(*Path) []Run) int {
+	rounds := math.MaxInt
+	for _, p := range c.Paths {
+		n := 0
+		for _, run := range runsOf(p) {
+			if !run.Interrupted {
+				n++
+			}
+		}
+		rounds = min(rounds, n)
+	}
+	return rounds
+}
+
+// Latency is a percentile of all operations of a path, read from the merged
+// histogram of its runs. Times are in nanoseconds.
+type Latency struct {
+	ValueNS int64 `json:"value_ns"`
+	// LowNS is the same percentile after subtracting from each operation the time for which the driver itself was
+	// stalled. Without such stalls it equals ValueNS.
+	LowNS int64 `json:"low_ns"`
+	// TypicalNS is the median of the rounds' own percentiles, or 0 if a round has too
+	// few samples. It ignores stalls that hit fewer than half of the rounds.
+	TypicalNS int64 `json:"typical_round_ns,omitempty"`
+	// WithDiscardedNS is the percentile if the discarded rounds count too, or 0 if there are none.
+	WithDiscardedNS int64 `json:"with_discarded_ns,omitempty"`
+	Samples         int64 `json:"samples"`
+	// LowerBound is set if the true value is higher, because operations timed out or a
+	// backlog kept growing.
+	LowerBound bool `json:"lower_bound,omitempty"`
+	// Interval is the 95 % confidence interval of a P99 or a P99.9 of one of the Metrics. It is nil with fewer than
+	// MinRounds.
+	Interval *stats.Interval `json:"interval,omitempty"`
+}
+
+// Bound tells how a measured value relates to the true one.
+type Bound string
+
+// The bounds.
+const (
+	Exact      Bound = ""
+	LowerBound Bound = "lower" // operations timed out or a backlog kept growing
+	UpperBound Bound = "upper" // driver stalls may account for over a tenth of the value
+)
+
+// Bound returns whether ValueNS is exact or only a bound.
+func (l Latency) Bound() Bound {
+	switch {
+	case l.LowerBound:
+		return LowerBound
+	case 10*(l.ValueNS-l.LowNS) > l.ValueNS && l.Interval == nil: // an interval includes LowNS
+		return UpperBound
+	}
+	return Exact
+}
+
+// Cost is how much a path's percentile exceeds that of the baseline, in nanoseconds. In the tail (see
+// Percentile.InTail), DiffNS is the difference between the percentiles of all operations. Below that, it is the
+// difference in a typical round: the interquartile mean of the differences in each round.
+type Cost struct {
+	Rounds int   `json:"rounds"`
+	DiffNS int64 `json:"diff_ns"`
+	// Interval is the 95 % confidence interval of DiffNS. It is nil with fewer than MinRounds.
+	Interval *stats.Interval `json:"interval"`
+}
+
+// ResolutionNS is the smallest difference that can be relied on. Paths that send the same commands can differ by
+// nearly as much.
+const ResolutionNS = 10_000
+
+// Resolved reports whether the cost is at least ResolutionNS, and has a confidence interval that excludes zero.
+// An unresolved cost is not the same as no cost.
+func (c Cost) Resolved() bool {
+	return c.Interval != nil && (c.Interval.LowNS > 0 || c.Interval.HighNS < 0) && max(c.DiffNS, -c.DiffNS) >= ResolutionNS
+}
+
+// BoundNS returns a duration that the cost is below. That is the upper end of its confidence interval, which it must
+// have, but at least ResolutionNS and half of the interval's width. An upper end that is near zero by chance would
+// make an uncertain cost look exact.
+func (c Cost) BoundNS() int64 {
+	return max(c.Interval.HighNS, (c.Interval.HighNS-c.Interval.LowNS)/2, ResolutionNS)
+}

@@ -1,0 +1,69 @@
+package merge
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"lockcost/results/hlog"
+	"lockcost/results/latency"
+)
+
+// mergeLogs merges the drivers' interval logs of path i. Intervals align because all
+// drivers start at the same time.
+func (d Drivers) mergeLogs(i int) (sum []hlog.Interval, err error) {
+	type second struct {
+		run     int
+		startNS int64
+		span    latency.SpanName
+	}
+	position := map[second]int{}
+	for n, driver := range d {
+		path := driver.Paths[i]
+		intervals, err := hlog.Read(path, driver.dir)
+		if err == nil {
+			err = checkComplete(path, intervals)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("driver %d, %s: %w", n+1, driver.dir, err)
+		}
+		for _, i := range intervals {
+			key := second{i.Round, i.StartNS, i.Span}
+			if at, found := position[key]; found {
+				sum[at].Samples.Merge(i.Samples)
+				sum[at].LengthNS = max(sum[at].LengthNS, i.LengthNS)
+				continue
+			}
+			position[key] = len(sum)
+			sum = append(sum, i)
+		}
+	}
+	slices.SortStableFunc(sum, func(a, b hlog.Interval) int { return cmp.Compare(a.StartNS, b.StartNS) })
+	return sum, nil
+}
+
+// checkComplete returns an error if the log lacks samples that the record has.
+func checkComplete(p latency.Path, intervals []hlog.Interval) error {
+	for _, run := range p.Runs {
+		for name, span := range run.Spans {
+			n := hlog.Pool(intervals, func(i hlog.Interval) bool { return i.Round == run.Round && i.Span == name }).Count()
+			if n != span.Count {
+				return fmt.Errorf("%s has %d of %d samples of %s in run %d: the log is incomplete, copy it again",
+					p.FileName(), n, span.Count, name, run.Round)
+			}
+		}
+	}
+	return nil
+}
+
+// writeLog appends a run to the path's log in dir.
+func writeLog(dir string, p latency.Path, run latency.Run, intervals []hlog.Interval) error {
+	log := hlog.RunLog{Dir: dir, File: p.FileName(), Round: run.Round, Conditions: p.Conditions, Start: run.StartedAt}
+	if err := log.Open(); err != nil {
+		return err
+	}
+	if err := log.WriteIntervals(intervals); err != nil {
+		return err
+	}
+	return log.Sync()
+}

@@ -1,0 +1,109 @@
+// Package merge combines the records of a distributed run.
+package merge
+
+import (
+	"os"
+	"slices"
+
+	"lockcost/results"
+	"lockcost/results/hlog"
+	"lockcost/results/latency"
+	"lockcost/results/latency/analysis"
+	"lockcost/results/store"
+)
+
+// Merge sums the drivers' counts and histograms and saves the result in dst, as if one driver had generated the
+// load.
+//
+// The record is marked as interrupted if rounds are missing. If it fails, Merge removes the logs that it wrote.
+func (d Drivers) Merge(dst *store.Dir[latency.Record]) (_ *latency.Record, err error) {
+	first := d[0].Record
+	defer func() {
+		for _, p := range first.Paths {
+			if err != nil {
+				_ = os.Remove(dst.Path(p.FileName()))
+			}
+		}
+	}()
+	merged := &latency.Record{Schema: latency.Schema, StartedAt: first.StartedAt, EndedAt: first.EndedAt,
+		Driver: first.Driver, Plan: first.Plan, Environment: d.environment()}
+	merged.Plan.Driver = 0
+	merged.Plan.Workers *= len(d)
+	for _, r := range d {
+		merged.Anomalies = append(merged.Anomalies, r.Anomalies...)
+		if r.StartedAt.Before(merged.StartedAt) {
+			merged.StartedAt = r.StartedAt
+		}
+		if r.EndedAt.After(merged.EndedAt) {
+			merged.EndedAt = r.EndedAt
+		}
+	}
+	for i := range first.Paths {
+		path, err := d.mergePath(i, merged, dst.Name())
+		if err != nil {
+			return nil, err
+		}
+		merged.Paths = append(merged.Paths, path)
+		merged.Interrupted = merged.Interrupted || len(path.Runs) < merged.Plan.Rounds
+	}
+	// The drivers do not repeat a round, but a disturbed one can still be left out.
+	for _, c := range latency.Comparisons(merged.Paths) {
+		analysis.SelectRounds(c, merged.Plan.Rounds)
+	}
+	if err := analysis.Summarize(merged.Paths); err != nil {
+		return nil, err
+	}
+	return merged, dst.Save(merged)
+}
+
+// mergePath merges the runs of path i and writes its interval log into dir.
+func (d Drivers) mergePath(i int, merged *latency.Record, dir string) (latency.Path, error) {
+	path := d[0].Paths[i]
+	if len(path.Runs) == 0 { // the run has ended before this path's turn, so it may have no log
+		return path, nil
+	}
+	log, err := d.mergeLogs(i)
+	if err != nil {
+		return path, err
+	}
+	path.Runs = nil
+	for n := range d[0].Paths[i].Runs {
+		runs := make([]latency.Run, len(d))
+		for j, r := range d {
+			runs[j] = r.Paths[i].Runs[n]
+		}
+		intervals := slices.DeleteFunc(slices.Clone(log), func(i hlog.Interval) bool { return i.Round != runs[0].Round })
+		run, err := mergeRuns(runs, intervals)
+		if err != nil {
+			return path, err
+		}
+		classify(&run, runs, path, merged.Plan)
+		if err := writeLog(dir, path, run, intervals); err != nil {
+			return path, err
+		}
+		path.Runs = append(path.Runs, run)
+	}
+	return path, nil
+}
+
+// environment returns the environment of the first driver, with the notes, incidents and reports of all.
+func (d Drivers) environment() results.Environment {
+	e := d[0].Environment
+	e.Notes, e.Incidents, e.Reports = nil, nil, nil
+	for _, r := range d {
+		e.Incidents = appendNew(e.Incidents, r.Environment.Incidents)
+		e.Reports.Merge(r.Environment.Reports...)
+		e.Notes = appendNew(e.Notes, r.Environment.Notes)
+	}
+	return e
+}
+
+// appendNew appends those of the values that list does not have yet.
+func appendNew(list, values []string) []string {
+	for _, value := range values {
+		if !slices.Contains(list, value) {
+			list = append(list, value)
+		}
+	}
+	return list
+}

@@ -1,0 +1,104 @@
+package merge
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+
+	"lockcost/results"
+	"lockcost/results/hlog"
+	"lockcost/results/latency"
+)
+
+// mergeRuns adds up the runs that the drivers made of one path in one round. It does not set the verdict. log
+// holds the merged intervals of those runs.
+func mergeRuns(runs []latency.Run, log []hlog.Interval) (latency.Run, error) {
+	sum := latency.Run{
+		Round: runs[0].Round, Interleaved: 1, StartedAt: runs[0].StartedAt,
+		Spans:    map[latency.SpanName]results.Span{},
+		Counts:   latency.Counts{Errors: map[string]int64{}},
+		Judgment: latency.Judgment{Failovers: runs[0].Failovers},
+		Usage:    latency.Usage{CPUNS: runs[0].CPUNS, Work: runs[0].Work},
+	}
+	for i, run := range runs {
+		if run.StartedAt.Before(sum.StartedAt) {
+			sum.StartedAt = run.StartedAt
+		}
+		sum.Offered += run.Offered
+		sum.Completed += run.Completed
+		sum.Expired += run.Expired
+		sum.TimedOut += run.TimedOut
+		sum.FailedAfterAcquire += run.FailedAfterAcquire
+		sum.TimedOutAfterAcquire += run.TimedOutAfterAcquire
+		sum.Granted += run.Granted
+		sum.Held += run.Held
+		sum.Unreplicated += run.Unreplicated
+		sum.RatePerS += run.RatePerS
+		sum.AchievedPerS += run.AchievedPerS
+		if run.DriverPauseRatio >= sum.DriverPauseRatio { // with the user's servers, no other noise is known
+			sum.Noise = run.Noise
+		}
+		sum.AuditFailure = cmp.Or(sum.AuditFailure, run.AuditFailure)
+		for kind, n := range run.Errors {
+			sum.Errors[kind] += n
+		}
+		for _, warning := range run.Warnings {
+			sum.Warnings = append(sum.Warnings, fmt.Sprintf("%s (driver %d)", warning, i+1))
+		}
+		mergeDriverStats(&sum.Driver, run.Driver)
+	}
+	for _, first := range log {
+		name := first.Span
+		if _, done := sum.Spans[name]; done {
+			continue
+		}
+		_, adjusted, err := hlog.MergeRuns(runs, name)
+		if err != nil {
+			return sum, err
+		}
+		pooled := hlog.Pool(log, func(i hlog.Interval) bool { return i.Span == name })
+		sum.Spans[name] = mergeSpan(runs, name, pooled, adjusted)
+	}
+	return sum, nil
+}
+
+// mergeSpan reads the percentiles from the pooled samples. It takes minimum,
+// maximum, mean and bounds from the records, because the logs do not have them
+// exactly.
+func mergeSpan(runs []latency.Run, name latency.SpanName, pooled, adjusted *hlog.Histogram) results.Span {
+	sum := hlog.Record(name, pooled, adjusted)
+	sum.MinNS, sum.MaxNS = math.MaxInt64, 0
+	total := 0.0
+	for _, run := range runs {
+		if span, ok := run.Spans[name]; ok {
+			sum.MinNS = min(sum.MinNS, span.MinNS)
+			sum.MaxNS = max(sum.MaxNS, span.MaxNS)
+			total += float64(span.MeanNS) * float64(span.Count)
+			if t := span.TimedOutNS; t > 0 && (sum.TimedOutNS == 0 || t < sum.TimedOutNS) {
+				sum.TimedOutNS = t
+			}
+		}
+	}
+	sum.MeanNS = int64(math.Round(total / float64(sum.Count)))
+	return sum
+}
+
+// mergeDriverStats adds the counters of o to in. Of the other statistics, it keeps the more extreme value.
+func mergeDriverStats(in *latency.DriverStats, o latency.DriverStats) {
+	in.Workers += o.Workers
+	in.Queued += o.Queued
+	in.Excluded += o.Excluded
+	in.InFlightAtStart += o.InFlightAtStart
+	in.InFlightAtEnd += o.InFlightAtEnd
+	in.AcquiringAtEnd += o.AcquiringAtEnd
+	in.LateAtEnd += o.LateAtEnd
+	in.PoolSize += o.PoolSize
+	in.LedgerPoolSize += o.LedgerPoolSize
+	in.PoolWaitNS += o.PoolWaitNS
+	in.LedgerPoolWaitNS += o.LedgerPoolWaitNS
+	in.MinUseNS, in.MeanUseNS = min(cmp.Or(in.MinUseNS, o.MinUseNS), o.MinUseNS), max(in.MeanUseNS, o.MeanUseNS)
+	in.Stalls += o.Stalls
+	in.StallMaxNS = max(in.StallMaxNS, o.StallMaxNS)
+	in.CPUBusyRatio = max(in.CPUBusyRatio, o.CPUBusyRatio)
+	in.Overflow += o.Overflow
+}

@@ -1,0 +1,152 @@
+// Package latency defines the record of a run or a sweep. Package analysis derives its percentiles, costs and verdicts,
+// runstore saves it, and merge combines the records of several drivers.
+//
+// The records use three words of their own:
+//
+//   - A span is a timed part of an operation, such as the acquire or the whole job. Spans may
+//     contain each other, as they do in a trace.
+//   - A hop is a link to which lockcost can add an RTT: from the client to the lock service, from
+//     the primary to its replicas, or from the client to the ledger.
+//   - A solo run is one in which a path has the servers to itself, instead of taking turns with others.
+package latency
+
+import (
+	"encoding/json"
+	"reflect"
+	"strings"
+	"time"
+
+	"lockcost/results"
+)
+
+// Schema names the layout of run.json. It gets a new number when a change breaks
+// existing readers.
+const Schema = "lockcost/run/v8"
+
+// Record is the content of run.json: the record of one `lockcost run` or `lockcost sweep`. All times
+// are in nanoseconds.
+type Record struct {
+	Schema      string              `json:"schema"`
+	StartedAt   time.Time           `json:"started_at"`
+	EndedAt     time.Time           `json:"ended_at"`
+	Interrupted bool                `json:"interrupted"`
+	Arguments   []string            `json:"arguments,omitempty"` // the command-line flags, for resuming, without secrets
+	Environment results.Environment `json:"environment"`
+	Driver      Driver              `json:"driver"`
+	Plan        Plan                `json:"plan"`
+	Anomalies   []Anomaly           `json:"anomalies,omitempty"`  // including those of solo runs and invalid runs
+	SLOChecks   []SLOCheck          `json:"slo_checks,omitempty"` // for each SLO and path, once the run is complete
+	Capacity    []Capacity          `json:"capacity,omitempty"`   // for each path of a sweep
+	CutShort    string              `json:"cut_short,omitempty"`  // why a sweep could not climb to a limit
+	Paths       []Path              `json:"paths"`
+}
+
+// Driver records whether the driver, which is the process that generates the load, busy-polled or slept while
+// waiting. The driver tries both against a server with a known delay, and picks the mode that measures that delay
+// more accurately.
+type Driver struct {
+	Spins bool `json:"spins"` // busy-polls instead of sleeping
+}
+
+// Effect describes what is done under the lock. Only paths with the same effect are compared, because
+// a CPU that the ledger keeps busy responds faster than an idle one.
+type Effect string
+
+const (
+	EffectCharge Effect = "charge" // the protected job: read the order, charge it if unpaid
+	EffectNone   Effect = "none"   // acquire and release only
+)
+
+// Plan is the configuration of a run, with defaults filled in.
+type Plan struct {
+	Paths  []string `json:"paths"` // controls first
+	Effect Effect   `json:"effect"`
+	Load
+	Locking
+	Stack
+	Share
+	// NotRun lists the skipped paths, each with the reason.
+	NotRun []string `json:"not_run,omitempty"`
+	// Instances is the number of clients that share the load, and Pool the number of connections of each. They are 0
+	// for a single client, and if lockcost chose the size.
+	Instances int    `json:"instances,omitempty"`
+	Pool      int    `json:"pool,omitempty"`
+	Sweep     *Sweep `json:"sweep,omitempty"` // nil for a run at one rate
+}
+
+// Load says when the operations of a run start.
+type Load struct {
+	RatePerS      float64 `json:"rate_per_s"`
+	DurationNS    int64   `json:"duration_ns"`               // measured time of each path in a round
+	JobDurationNS int64   `json:"job_duration_ns,omitempty"` // if set, its minimum in job-only rounds
+	WarmupNS      int64   `json:"warmup_ns"`                 // load before the measured window
+	SliceNS       int64   `json:"slice_ns"`                  // shortest turn of a path within a round
+	Rounds        int     `json:"rounds"`                    // number of rounds on each network
+	Arrivals      string  `json:"arrivals"`                  // constant or poisson
+	Workers       int     `json:"workers"`                   // maximum number of operations in flight
+	OpTimeoutNS   int64   `json:"op_timeout_ns"`
+	Seed          uint64  `json:"seed"`
+}
+
+// Locking says which locks the jobs take, and how.
+type Locking struct {
+	TTLNS         int64 `json:"ttl_ns"`
+	HoldNS        int64 `json:"hold_ns"`
+	CallsProvider bool  `json:"calls_provider,omitempty"` // every job makes an HTTP call that takes HoldNS
+	// Keys is the number of hot keys, and HotShare the share of the jobs that go to them. If Utilizations is set,
+	// RatePerS is 0, and the paths are instead measured at the rates that give the keys these utilizations (see
+	// HotKey.Utilization).
+	Keys             int       `json:"keys"`
+	HotShare         float64   `json:"hot_share_ratio,omitempty"`
+	Utilizations     []float64 `json:"utilizations_ratio,omitempty"`
+	AcquireTimeoutNS int64     `json:"acquire_timeout_ns"`
+	WaitReplicas     int       `json:"wait_replicas"`
+	WaitTimeoutNS    int64     `json:"wait_timeout_ns"`
+}
+
+// Stack describes the servers, and the networks between them.
+type Stack struct {
+	Networks   []results.Network `json:"networks"`
+	LedgerSync bool              `json:"ledger_sync,omitempty"` // the first network is repeated with synced commits
+	// ClientDelay says what added the client's RTT: "timer", "proxy", or "" if there is none.
+	ClientDelay string `json:"client_delay,omitempty"`
+	Env         string `json:"env"`
+	Replicas    *int   `json:"replicas"` // nil if the server does not report them
+	Sentinels   int    `json:"sentinels"`
+	Durability  string `json:"durability"` // relaxed or strict; "": the servers' own defaults
+}
+
+// Share is the part of one driver in a run.
+type Share struct {
+	// In a distributed run, several drivers share the load, and RatePerS is their total rate. Driver is the number of
+	// the one that wrote this record, from 1, or 0 in a merged record. RunID is random, and the same for all of them.
+	Driver  int    `json:"driver,omitempty"`
+	Drivers int    `json:"drivers,omitempty"`
+	RunID   string `json:"run_id,omitempty"`
+}
+
+// External reports whether the servers are the user's, and were not started by lockcost.
+func (p Plan) External() bool { return p.Env == results.ExternalEnv }
+
+// Settings returns the JSON encoding of each field of the plan, by its key.
+func (p Plan) Settings() map[string]string {
+	settings := map[string]string{}
+	for _, field := range reflect.VisibleFields(reflect.TypeFor[Plan]()) {
+		if field.Anonymous {
+			continue
+		}
+		value := reflect.ValueOf(p).FieldByIndex(field.Index)
+		key, _, _ := strings.Cut(field.Tag.Get("json"), ",")
+		text, _ := json.Marshal(value.Interface()) // an unencodable record fails when it is saved
+		settings[key] = string(text)
+	}
+	return settings
+}
+
+// Title returns "whole job" or "lock alone".
+func (e Effect) Title() string {
+	if e == EffectCharge {
+		return "whole job"
+	}
+	return "lock alone"
+}

@@ -1,0 +1,243 @@
+package latency
+
+import (
+	"slices"
+	"time"
+
+	"lockcost/results"
+)
+
+// Run holds the measurements of one path in one round. The paths of a round take turns in short time slices, and a
+// Run covers all the slices of its path. Each run uses new keys and new connections.
+//
+//	Offered   = Completed + Expired
+//	Completed = Granted + Held + Unreplicated + the sum of Errors
+type Run struct {
+	Round       int       `json:"round"`       // from 0
+	Interleaved int       `json:"interleaved"` // paths sharing the schedule; 1 if solo
+	StartedAt   time.Time `json:"started_at"`
+	Interrupted bool      `json:"interrupted"`
+	Aborted     string    `json:"aborted,omitempty"` // the error that interrupted it, such as a dead server
+	Judgment
+	Counts
+	RatePerS     float64                   `json:"rate_per_s"`     // planned, for the drivers that made this run
+	AchievedPerS float64                   `json:"achieved_per_s"` // completions within the window
+	Spans        map[SpanName]results.Span `json:"spans"`
+	Driver       DriverStats               `json:"driver_stats"`
+	// UnloadedNS is how long it took to connect to the user's servers before the load, and to await the last replies
+	// and audit the ledger after it. It is 0 with hot keys.
+	UnloadedNS int64 `json:"unloaded_ns,omitempty"`
+	Noise
+	// Disturbance is set if the round was discarded, or if it counts although the machine was disturbed.
+	Disturbance Disturbance `json:"disturbance,omitempty"`
+	Proxies
+	Usage
+	Contention *Contention `json:"contention,omitempty"` // only with hot keys
+}
+
+// Judgment says how far the measurements of a run can be trusted.
+type Judgment struct {
+	// Verdict judges the whole job, and AcquireVerdict the acquire alone: see VerdictOf.
+	Verdict        Verdict  `json:"verdict"`
+	Reasons        []Reason `json:"reasons,omitempty"`
+	AcquireVerdict Verdict  `json:"acquire_verdict,omitempty"`
+	AcquireReasons []Reason `json:"acquire_reasons,omitempty"`
+	VerdictDrivers []int    `json:"verdict_drivers,omitempty"` // of a merged run: those with that Verdict
+	Warnings       []string `json:"warnings,omitempty"`        // do not affect the verdict
+	Failovers      []string `json:"failovers,omitempty"`       // changes of primary
+	AuditFailure   string   `json:"audit_failure,omitempty"`   // why the ledger could not be audited
+}
+
+// Counts says how the operations of a run have ended.
+type Counts struct {
+	Offered      int64            `json:"offered"`
+	Completed    int64            `json:"completed"`
+	Expired      int64            `json:"expired"` // not started within the operation timeout
+	Granted      int64            `json:"granted"`
+	Held         int64            `json:"held"`
+	Unreplicated int64            `json:"unreplicated"`
+	Errors       map[string]int64 `json:"errors"`
+	TimedOut     int64            `json:"timed_out,omitempty"` // those of Errors that were timeouts
+	// The parts of Errors and TimedOut that come from operations that already held the lock.
+	FailedAfterAcquire   int64 `json:"failed_after_acquire,omitempty"`
+	TimedOutAfterAcquire int64 `json:"timed_out_after_acquire,omitempty"`
+}
+
+// Proxies is what the proxies that add an RTT have seen of a run.
+type Proxies struct {
+	// The measured RTTs, if a proxy was used. ProxyFault says that some
+	// traffic bypassed its proxy, which makes the run invalid.
+	ReplicaRTT *results.MeasuredRTT `json:"replica_rtt,omitempty"`
+	ClientRTT  *results.MeasuredRTT `json:"client_rtt,omitempty"`
+	ProxyFault string               `json:"proxy_fault,omitempty"`
+}
+
+// Usage is what the operations of a run have asked of the servers.
+type Usage struct {
+	// CPUNS is the mean CPU time that an operation took on each server. If several paths were interleaved, CPUNS
+	// is nil and Work is zero.
+	CPUNS      map[string]float64 `json:"cpu_ns_per_op,omitempty"`
+	Work       Work               `json:"work_per_op,omitzero"`
+	ServerCPUs int                `json:"server_cpus,omitempty"` // how many the servers shared; 0 if unknown
+}
+
+// Work is the mean number of round trips and commits of an operation. A count is nil if it
+// is unknown.
+type Work struct {
+	RedisRoundTrips *float64 `json:"redis_round_trips"` // counted by the client
+	// LockRequests takes the place of RedisRoundTrips for other kinds of locks. The client counts the requests,
+	// except with a lock library, for which the Redis primaries count them.
+	LockRequests      *float64 `json:"lock_requests,omitempty"`
+	ReplicaRoundTrips *float64 `json:"replica_round_trips"` // calls of WAIT or WAITAOF, counted by the primaries
+	LedgerRoundTrips  *float64 `json:"ledger_round_trips"`  // counted by the client
+	Commits           *float64 `json:"commits"`             // counted by the ledger, if lockcost started it
+}
+
+// SpanName names a measured part of an operation.
+type SpanName string
+
+// The spans. Acquire and job count from the start of the operation, or from its intended
+// start time if it had to wait for a worker, which avoids coordinated omission. They include
+// the operations that waited in vain, such as those whose WAIT timed out.
+const (
+	SpanAcquire        SpanName = "acquire"
+	SpanAcquireService SpanName = "acquire_service" // the acquire, always from the actual start
+	SpanWait           SpanName = "wait"            // part of acquire_service: WAIT alone, if it has its own round trip
+	SpanEffect         SpanName = "effect"
+	SpanRelease        SpanName = "release"
+	SpanJob            SpanName = "job"
+	SpanLag            SpanName = "lag"       // start delay caused by the driver
+	SpanQueueing       SpanName = "queueing"  // start delay because all workers were busy
+	SpanPoolWait       SpanName = "pool_wait" // all operations: waiting for a client connection
+	SpanRefused        SpanName = "refused"   // latency of the operations that failed at once
+	SpanExcluded       SpanName = "excluded"  // latency in the catch-up burst after a driver stall
+	// Acquire and job from the intended start time, with nothing excluded, as wrk2
+	// measures them. They include the driver's own lag and stalls.
+	SpanAcquireIntended SpanName = "acquire_intended"
+	SpanJobIntended     SpanName = "job_intended"
+
+	// The samples of acquire and job that belong to operations that failed.
+	SpanAcquireFailed SpanName = "acquire_failed"
+	SpanJobFailed     SpanName = "job_failed"
+
+	// Only for lock clients in other languages.
+	SpanClientCall  SpanName = "client_call"  // part of acquire_service: the library's own call
+	SpanClientIPC   SpanName = "client_ipc"   // the round trip to the client's process
+	SpanClientPlain SpanName = "client_plain" // a plain write through the library's connection, without a lock
+)
+
+// MinWait is how long an error or a refusal must have taken to count as a wait. Faster ones are only in SpanRefused,
+// because a server that rejects everything would otherwise look fast. A timeout always counts as a wait.
+const MinWait = 10 * time.Millisecond
+
+// InAcquire reports whether the span ends with the acquire or earlier.
+func (s SpanName) InAcquire() bool {
+	return !slices.Contains([]SpanName{SpanEffect, SpanRelease, SpanJob, SpanJobIntended, SpanJobFailed}, s)
+}
+
+// Intended returns the counterpart of SpanAcquire or SpanJob that counts from the intended start time and excludes
+// no samples. For any other span it returns s.
+func (s SpanName) Intended() SpanName {
+	switch s {
+	case SpanAcquire:
+		return SpanAcquireIntended
+	case SpanJob:
+		return SpanJobIntended
+	}
+	return s
+}
+
+// Failed returns the span that repeats those samples of SpanAcquire, SpanJob or SpanKeyWait whose operations failed.
+func (s SpanName) Failed() SpanName { return s + "_failed" }
+
+// Metrics lists the latencies that the summary compares.
+var Metrics = []SpanName{SpanAcquire, SpanJob}
+
+// PooledSpans lists the spans whose samples are merged over all runs of a path to give Path.Summary.
+var PooledSpans = []SpanName{
+	SpanAcquire, SpanJob, SpanAcquireIntended, SpanJobIntended, SpanAcquireFailed, SpanJobFailed, SpanWait,
+	SpanClientCall, SpanClientIPC, SpanClientPlain, SpanKeyWait, SpanKeyWaitFailed, SpanIdealWait, SpanColdJob,
+}
+
+// DriverStats holds what the driver measured about itself during one run. Queued, Excluded and Overflow count only
+// this path's operations. The other fields cover all paths that were interleaved with it.
+type DriverStats struct {
+	Workers          int     `json:"workers"`             // maximum number of operations in flight
+	Queued           int64   `json:"queued"`              // operations that waited because all workers were busy
+	Excluded         int64   `json:"excluded"`            // started in a burst after a driver stall
+	InFlightAtStart  int64   `json:"in_flight_at_start"`  // operations in flight when the window began
+	InFlightAtEnd    int64   `json:"in_flight_at_end"`    // including overdue operations not yet started
+	AcquiringAtEnd   int64   `json:"acquiring_at_end"`    // those of InFlightAtEnd that had no lock yet
+	LateAtEnd        int64   `json:"late_at_end"`         // those of AcquiringAtEnd that only the driver delayed
+	PoolSize         int     `json:"pool_size"`           // connections of the lock client
+	LedgerPoolSize   int     `json:"ledger_pool_size"`    // connections to the ledger
+	PoolWaitNS       int64   `json:"pool_wait_ns"`        // total wait for lock client connections
+	LedgerPoolWaitNS int64   `json:"ledger_pool_wait_ns"` // total wait for ledger connections
+	Stalls           int64   `json:"driver_stalls"`
+	StallMaxNS       int64   `json:"driver_stall_max_ns"`
+	CPUBusyRatio     float64 `json:"cpu_busy_ratio"` // utilization of the driver's CPUs, 0 to 1, without polling
+	Overflow         int64   `json:"overflow"`       // samples outside the histograms' range
+	// The shortest and the mean time for which an acquire and its release together used a connection. They include the
+	// warm-up, whose first operations meet no queue.
+	MinUseNS  int64 `json:"min_connection_use_ns,omitempty"`
+	MeanUseNS int64 `json:"mean_connection_use_ns,omitempty"`
+}
+
+// Count is the number of runs of all paths.
+func (r *Record) Count() (n int) {
+	for _, p := range r.Paths {
+		n += len(p.Runs)
+	}
+	return n
+}
+
+// Failed counts the errors of all kinds.
+func (r Run) Failed() (n int64) {
+	for _, count := range r.Errors {
+		n += count
+	}
+	return n
+}
+
+// VerdictOf returns the verdict of a span, and its reasons. What goes wrong under the lock,
+// such as a stall of the ledger, does not count against the acquire.
+func (r Run) VerdictOf(span SpanName) (Verdict, []Reason) {
+	if span.InAcquire() && r.AcquireVerdict != "" {
+		return r.AcquireVerdict, r.AcquireReasons
+	}
+	return r.Verdict, r.Reasons
+}
+
+// FailedIn counts the errors that ended an operation before the end of a span, and the
+// timeouts among them.
+func (r Run) FailedIn(span SpanName) (failed, timedOut int64) {
+	if span.InAcquire() {
+		return r.Failed() - r.FailedAfterAcquire, r.TimedOut - r.TimedOutAfterAcquire
+	}
+	return r.Failed(), r.TimedOut
+}
+
+// Failures counts the operations that did not reach the end of a span, whatever the reason was, and all operations
+// that the span applies to.
+func (r Run) Failures(span SpanName) (failed, offered int64) {
+	if c := r.Contention; span == SpanKeyWait && c != nil {
+		return c.Jobs - c.Granted, c.Jobs
+	}
+	errors, _ := r.FailedIn(span)
+	return errors + r.Expired + r.Unreplicated + r.Held, r.Offered
+}
+
+// Usable returns the runs whose samples count. It leaves out invalid runs, and runs that were aborted and then
+// repeated.
+func (p Path) Usable() (runs []Run) {
+	for i, run := range p.Runs {
+		repeated := run.Aborted != "" && i < len(p.Runs)-1
+		if run.Verdict != Invalid && !repeated {
+			runs = append(runs, run)
+		}
+	}
+	return runs
+}
+
+// Censored counts the operations whose latency is unknown because they never started or timed out.
+func (r Run) Censored() int64 { return r.Expired + r.TimedOut }

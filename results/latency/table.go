@@ -1,0 +1,47 @@
+package latency
+
+import (
+	"slices"
+)
+
+// Table holds the results for one network as the reports show them, with a row for each path. It joins
+// up to three comparisons, which may differ in their rates. If the job was measured again, it has the last result.
+type Table struct {
+	// Acquire and Job are the same comparison, unless they were measured separately (see Path.JobOnly).
+	Acquire, Job Comparison
+	Synced       Comparison // the job with synced commits; it has no paths if that was not measured
+}
+
+// Tables groups the comparisons of a run without hot keys by their network.
+func Tables(paths []Path) (tables []Table) {
+	for _, c := range Comparisons(paths) {
+		i := slices.IndexFunc(tables, func(t Table) bool { return t.Job.Network == c.Network })
+		switch {
+		case i < 0:
+			tables = append(tables, Table{Acquire: c, Job: c})
+		case c.LedgerSync:
+			tables[i].Synced = c
+		default:
+			tables[i].Job = c
+		}
+	}
+	return tables
+}
+
+// Of returns the comparison that has a metric.
+func (t Table) Of(metric SpanName) Comparison {
+	if metric == SpanAcquire {
+		return t.Acquire
+	}
+	return t.Job
+}
+
+// Find returns the path with the given Name, or nil if the comparison lacks it.
+func (c Comparison) Find(name string) *Path {
+	for _, p := range c.Paths {
+		if p.Name() == name {
+			return p
+		}
+	}
+	return nil
+}
