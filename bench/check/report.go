@@ -160,7 +160,11 @@ func (s *search) changes() []report.Change {
 				c.Harm, c.Timeline = r.Reason, timeline
 			}
 		}
-		if r.LeftUndone && !strings.HasSuffix(c.Advice, unlessSwept) {
+		advice, swept := strings.CutSuffix(c.Advice, unlessSwept)
+		if c.Advice = advice; len(r.Remedy.Advice) > len(advice) { // this schedule has shown more that must change
+			c.Advice = r.Remedy.Advice
+		}
+		if swept || r.LeftUndone {
 			c.Advice += unlessSwept
 		}
 		addOnce(&c.Findings, findingNames(r)[0])

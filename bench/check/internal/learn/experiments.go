@@ -56,7 +56,7 @@ func (l *learner) probeLock(ctx context.Context, c service.Command, lock verdict
 		if err := t.LoseClaims(ctx); err != nil { // an outer lock would keep the second request from this key
 			return false, err
 		}
-		_ = t.AwaitStop(ctx, t.Send(l.Service.Other(b.Holder()), c), trial.SilentAfter) // finish reports a service that hangs
+		_ = t.AwaitStop(ctx, t.Send(l.Service.Other(b.Holder()), c), trial.SilentAfter) // Finish reports a service that hangs
 		keepsOut = verdict.KeepsOut(lock, t.Run())
 	}
 	return keepsOut, t.Finish(ctx, 0)

@@ -136,32 +136,36 @@ func (l *learner) learnMissedIdleSteps(ctx context.Context, a, b *trace.Run) err
 }
 
 // learnHiddenWrites looks for a write of a request that cannot be told from those of the idle service, and so gets no
-// faults. A heartbeat can fall into a few requests by chance, but not into all of many.
+// faults. Such a write comes during each of many requests, and more often at their instance than at the other one.
 func (l *learner) learnHiddenWrites(ctx context.Context, c service.Command, run trace.Run) error {
-	const requests = 10
-	hidden := l.surplusWrites(run.Log)
-	for n := 1; n < requests && hidden.Any(); n++ {
-		runs, err := l.serial(ctx, l.A, c)
+	const requests = 12
+	suspects, surplus := backgroundWrites(run.Log).At(l.A.Name), map[string]int{}
+	for n, in := 0, l.B; n < requests && suspects.Any(); n, in = n+1, l.Service.Other(in) {
+		runs, err := l.serial(ctx, in, c)
 		if err != nil {
 			return err
 		}
-		hidden = l.surplusWrites(runs[0].Log).Where(func(e trace.Event) bool { return hidden.Like(e.Shape).Any() })
+		writes := backgroundWrites(runs[0].Log)
+		suspects = suspects.Where(func(e trace.Event) bool { return writes.At(in.Name).Like(e.Shape).Any() })
+		for _, e := range writes {
+			if e.Instance == in.Name {
+				surplus[e.Shape]++
+			} else {
+				surplus[e.Shape]--
+			}
+		}
 	}
-	if hidden.Any() {
+	if hidden := suspects.Where(func(e trace.Event) bool { return surplus[e.Shape] >= requests/2 }); hidden.Any() {
 		l.Profile.Problem = "each request makes a write that cannot be told from one of the idle service. Turn off the " +
 			"job that also sends " + hidden[0].Step.Text
 	}
 	return nil
 }
 
-// surplusWrites returns the writes in the background that have come during the first request of a log, at more than
-// twice the rate at which the idle service makes them.
-func (l *learner) surplusWrites(log trace.Log) trace.Log {
-	sent, answer := log.Of(trace.Sent)[0], log.Of(trace.Answered)[0]
-	writes := log.After(sent.Index).Before(answer.Index).At(sent.Instance).Where(trace.Event.Background)
-	return writes.Where(func(e trace.Event) bool {
-		return e.Modified() && time.Duration(len(writes.Like(e.Shape)))*l.Profile.Idle[e.Shape].Period > 2*(answer.At-sent.At)
-	})
+// backgroundWrites returns the writes in the background that have come during the first request of a log.
+func backgroundWrites(log trace.Log) trace.Log {
+	during := log.After(log.Of(trace.Sent)[0].Index).Before(log.Of(trace.Answered)[0].Index)
+	return during.Where(func(e trace.Event) bool { return e.Background() && e.Modified() && !e.Step.Blocking })
 }
 
 // learnStateSteps reads the states of two new things, and keeps the steps that have come both times.

@@ -87,10 +87,10 @@ func LockLost(k Known) Plan {
 }
 
 // lockedElsewhere reports whether the request may hold a lock in the database on another connection than that of the
-// step. It does not notice if that connection ends.
+// step. The request would not notice if that connection ended.
 func (k Known) lockedElsewhere(s Schedule) bool {
 	return slices.ContainsFunc(k.before(s), func(step verdict.Step) bool {
-		return step.Event.Step.Kind == trace.Query && step.Event.Step.Connection != s.At.Event.Step.Connection
+		return step.Event.Step.MayLock() && step.Event.Step.Connection != s.At.Event.Step.Connection
 	})
 }
 
@@ -202,10 +202,10 @@ func SlowStep(k Known) (p Plan) {
 // there is none.
 func (k Known) lockTimeout(s Schedule) (longest time.Duration) {
 	for _, step := range k.before(s) {
-		if sent := step.Event.Step; sent.Kind == trace.Query {
+		if sent := step.Event.Step; sent.MayLock() {
 			longest = max(longest, clientTimeout)
 			for _, value := range sent.Values {
-				wait, _ := time.ParseDuration(value + "s")
+				wait, _ := time.ParseDuration(strings.Trim(value, "'") + "s")
 				if wait <= verdict.Patience && strings.Contains(strings.ToUpper(sent.Operation), "GET_LOCK") {
 					longest = max(longest, wait)
 				}
@@ -244,7 +244,7 @@ func (k Known) mayHaveHiddenLease(s Schedule) bool {
 	claims := func(step verdict.Step) bool {
 		leased := slices.ContainsFunc(step.Event.Reply.Changes, func(c trace.Change) bool { return c.TTL > 0 })
 		sent := step.Event.Step
-		return sent.Kind == trace.Query || step.Event.MayPersist() && sent.Server != trace.Provider && !leased
+		return sent.MayLock() || step.Event.MayPersist() && sent.Server != trace.Provider && !leased
 	}
 	gotIn := func(r Result) bool {
 		return r.First == s.First && r.At.Position == s.At.Position && r.Run.Doubt == "" &&

@@ -31,12 +31,13 @@ func playBurst(ctx context.Context, t *trial.Trial, s plan.Schedule) error {
 	for {
 		refused := -1
 		err := t.Await(ctx, "a request of the burst was not answered", func() bool {
+			ended := !slices.ContainsFunc(callers, func(r *trial.Request) bool { return !r.Answered() })
 			for i, r := range callers {
 				if r.Answered() && r.Err() != nil && attempts[i] < burstAttempts {
 					refused = i
 				}
 			}
-			return refused >= 0 || !slices.ContainsFunc(callers, func(r *trial.Request) bool { return !r.Answered() })
+			return refused >= 0 || ended
 		})
 		if err != nil || refused < 0 {
 			return err

@@ -43,8 +43,7 @@ func overtake(ctx context.Context, t *trial.Trial, s plan.Schedule, b *trial.Bre
 	// A job that stays in the queue counts as kept out, but only if a worker was there to take it.
 	if death := r.Instance.Death(); death != "" && !t.ServedBy(r.Instance) {
 		return trial.Unplannedf("%s, so no second worker has met the first. "+
-			"If it exits by design, run it in a loop in --start",
-			death)
+			"If it exits by design, run it in a loop in --start", death)
 	}
 	if second == nil {
 		return tryAgain(ctx, t, s, r, trial.SilentAfter)
@@ -63,8 +62,11 @@ func overtake(ctx context.Context, t *trial.Trial, s plan.Schedule, b *trial.Bre
 // tryAgain repeats the second request while the first is still held, if it has been kept out. On its way out, it may
 // have removed what has kept it out.
 func tryAgain(ctx context.Context, t *trial.Trial, s plan.Schedule, r *trial.Request, silence time.Duration) error {
+	if !r.Answered() {
+		return nil
+	}
 	gotIn := t.Log().Steps().By(r.Number).Like(s.At.Shape).Any()
-	keptOut := r.Answered() && (r.Err() != nil || !t.Service.Repeatable && !gotIn && !t.Profile.Asynchronous)
+	keptOut := r.Err() != nil || !t.Service.Repeatable && !gotIn && !t.Profile.Asynchronous
 	if !keptOut {
 		return nil
 	}
@@ -119,7 +121,7 @@ func endLockSessions(ctx context.Context, t *trial.Trial, b *trial.Breakpoint) e
 	t.Runner.MarkStale(in)
 	held := log.Of(trace.Held).Last().Step.Connection
 	for _, e := range log.Steps() {
-		if e.Step.Kind == trace.Query && e.Step.Connection != held && in.Disconnect(e.Step) {
+		if e.Step.MayLock() && e.Step.Connection != held && in.Disconnect(e.Step) {
 			t.Record(trace.Event{Kind: trace.Disconnected, Instance: in.Name, Text: units.Shorten(e.Step.Text, 50)})
 		}
 	}

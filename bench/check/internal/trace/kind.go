@@ -45,7 +45,7 @@ var traits = map[EventKind]Traits{
 	Blocked:      {Interrupts: true},
 	Expired:      {Text: "KEY expires", RemovesKey: true},
 	Lost:         {Text: "KEY is lost", Cause: "lock-lost", RemovesKey: true},
-	Disconnected: {Text: "loses the connection on which it has sent ", Cause: "lock-lost", Interrupts: true},
+	Disconnected: {Text: "loses the connection on which it has sent ", Cause: "lock-lost"},
 	FailedOver:   {Text: "The new primary does not have KEY", RemovesKey: true},
 	LeaseEnded:   {Text: "KEY expires before the next retry", RemovesKey: true},
 	LeftOver:     {Text: "No request is running, but KEY still exists"},

@@ -50,6 +50,13 @@ type Step struct {
 	Connection  int64 // tells the connections to Redis and the database apart; 0 for a call to the provider
 }
 
+var changesRows = regexp.MustCompile(`(?i)^(INSERT|UPDATE|DELETE|REPLACE|MERGE|WITH)\b`)
+
+// MayLock reports whether the step is a statement that may take a lock, other than by changing a row.
+func (s Step) MayLock() bool {
+	return s.Kind == Query || s.Server == Database && s.Kind == Write && !changesRows.MatchString(s.Operation)
+}
+
 // Shape identifies the step between runs. id is the ID of the thing that the request acts on.
 func (s Step) Shape(id string) string { return s.Operation + " " + Pattern(s.Key, id) }
 

@@ -66,7 +66,7 @@ func (t *Trial) skipUntil(ctx context.Context, at time.Duration) error {
 func (t *Trial) Outwait(ctx context.Context, waitsFor func(trace.LiveKey) bool) (bool, error) {
 	keys := t.expiring()
 	i := slices.IndexFunc(keys, func(k trace.LiveKey) bool {
-		return waitsFor(k) && (k.TTL < verdict.MaxLease || t.Profile.Counts(t.Log(), k.Name))
+		return waitsFor(k) && (k.TTL < verdict.MaxLease || t.Profile.LimitsRate(t.Log(), k.Name))
 	})
 	if i < 0 || t.Log().Of(trace.KeptAlive).Any() {
 		return false, nil
@@ -77,7 +77,10 @@ func (t *Trial) Outwait(ctx context.Context, waitsFor func(trace.LiveKey) bool) 
 // NoteLeftLock logs a lock that a request could have released but has not, and whether its lease is still being
 // renewed. Finding that out takes a part of the lease, so once the answer has been no, it is not asked again.
 func (t *Trial) NoteLeftLock(ctx context.Context) {
-	const longest = 11 * time.Second // Redisson renews every 10 s
+	const longest = 11 * time.Second    // Redisson renews every 10 s
+	if t.Log().Of(trace.HungUp).Any() { // no answer shows that the request has ended
+		t.Wait(ctx, SilentAfter, func() bool { return t.leftLocks() == nil })
+	}
 	locks := slices.DeleteFunc(t.leftLocks(), func(k trace.LiveKey) bool { return k.TTL == 0 })
 	prevented := t.Log().To(trace.Redis).Interrupted() || t.Log().Of(trace.Killed, trace.Promoted).Any()
 	if len(locks) == 0 || prevented || !t.A.Running() || !t.B.Running() {

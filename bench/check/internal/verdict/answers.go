@@ -68,8 +68,8 @@ func resultUnknown(log trace.Log, sent trace.Event) bool {
 // Refusals returns the Sent event of each request whose caller was told that it had failed, and would now ask again.
 // There is at most one for each of the user's two requests. A caller does not ask again if it has hung up or walked
 // away from 3-D Secure, or if its request is repeatable and might count twice. The closing request is an exception to
-// the latter, because no fault strikes it. A job runs again while interrupted work is
-// unfinished, whatever its exit status was.
+// the latter, because no fault strikes it. A job runs again while interrupted work is unfinished, whatever its exit
+// status was.
 func (p *Profile) Refusals(run trace.Run) (refused trace.Log) {
 	if run.Log.With(provider.Challenged).Any() {
 		return nil
@@ -98,8 +98,11 @@ func (p *Profile) Refusals(run trace.Run) (refused trace.Log) {
 // wronglyRefused reports whether a caller is still refused, although no serial run with this outcome refuses it. No
 // serial run has as many attempts as a burst, so the service may rightly limit those.
 func (p *Profile) wronglyRefused(run trace.Run) bool {
+	if run.Log.Of(trace.Burst).Any() && p.examine(run).stuckLock().Name == "" {
+		return false
+	}
 	matches := p.matches(run)
-	return !run.Log.Of(trace.Burst).Any() && slices.ContainsFunc(p.Refusals(run), func(sent trace.Event) bool {
+	return slices.ContainsFunc(p.Refusals(run), func(sent trace.Event) bool {
 		c := sent.Command
 		return !slices.ContainsFunc(matches, func(s Serial) bool {
 			return s.Done[c] < s.Sent[c] || !p.Repeatable && s.Sent[c] > 0 && p.refusesRepetition(c)

@@ -50,7 +50,8 @@ var (
 			"running. Clean up after an error only if this request has made the claim.")
 	errorAfterCommit = bug("error-after-commit",
 		"The work is committed, but a later step fails and the service answers with an error. A caller that believes it "+
-			"will ask again, or give up. After the commit, answer with success, and leave the rest to an outbox or a retry.")
+			"will ask again, or give up. After the commit, answer with success, and leave the rest to an outbox or a retry. "+
+			"Then check again, because this error can hide a lost update.")
 	noLock = bug("no-lock",
 		"Nothing keeps a second request out between the read and the write, and no lock was seen in Redis. Lock the "+
 			"row with SELECT … FOR UPDATE, or let a unique key or a conditional UPDATE refuse the second write. "+

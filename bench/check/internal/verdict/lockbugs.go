@@ -164,7 +164,7 @@ func (e evidence) acknowledgedBusy() (none report.Cause) {
 	own := e.Log.By(sent.Request)
 	tried := own.Steps().Where(func(s trace.Event) bool { return e.onLock(s.Step) })
 	answer := own.Of(trace.Answered).Last()
-	met := tried.Any() || own.Steps().Where(func(s trace.Event) bool { return s.Step.Kind == trace.Query }).Any()
+	met := tried.Any() || own.Steps().Where(func(s trace.Event) bool { return s.Step.MayLock() }).Any()
 	if answer.Done && met && !tried.Where(holds).Any() && sent.Request > 0 &&
 		e.Log.After(answer.Index).Of(trace.Killed).Any() {
 		return busyTakenForDone

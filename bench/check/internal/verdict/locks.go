@@ -102,8 +102,13 @@ func (p *Profile) RefusedByLock(log trace.Log, request int) bool {
 	return last.RedisNoOp() && p.TriedToLock(log, last.Step.Key)
 }
 
-// Counts reports whether a key is a counter with a TTL, as a rate limit has one, and not a lock.
-func (p *Profile) Counts(log trace.Log, key string) bool {
+// LimitsRate reports whether a key counts attempts, and is not what keeps a request from being done twice.
+func (p *Profile) LimitsRate(log trace.Log, key string) bool {
+	return p.counts(log, key) && !p.refusesRepetition(0) && !p.refusesRepetition(1)
+}
+
+// counts reports whether a key is a counter with a TTL, as a rate limit has one, and not a lock.
+func (p *Profile) counts(log trace.Log, key string) bool {
 	all := tenures(log, func(_ trace.Event, c trace.Change) bool { return c.Name == key })
 	return !p.TriedToLock(log, key) && slices.ContainsFunc(all, func(t tenure) bool {
 		return t.lease > 0 && slices.Contains([]string{"incrby", "hincrby", "zadd"}, t.event)

@@ -35,8 +35,8 @@ var (
 			"conditional UPDATE, in one transaction with its effects. No claim or marker may keep a retry from these steps."}
 	oneRefund = Remedy{"one-refund",
 		"Put the ID of your own record into the refund's metadata. Before each call, list the payment's refunds, and " +
-			"make the call only if none has that ID. Send the ID and a number from 1 as the idempotency key, and go on to the " +
-			"next number only after status 500. Record the refund with a conditional UPDATE."}
+			"make the call only if none has that ID. Send ID-1 as the idempotency key, and go on to ID-2 and further " +
+			"only after status 500. Record the refund with a conditional UPDATE."}
 	unknown   = Remedy{"unknown", "The steps do not show which change would prevent this."}
 	storedKey = Remedy{"stored-key",
 		"Store an idempotency key with the order before the call, and replace it only after a decline. After any other " +
@@ -99,7 +99,7 @@ func (e evidence) databaseRemedy(harm string, cause report.Cause) Remedy {
 		remedy.Advice += " Remove the key in Redis that marks the work as done, since it keeps a retry out."
 	}
 	if len(separate) > 1 {
-		remedy.Advice += " These writes lack a common transaction: " + strings.Join(separate, "; ")
+		remedy.Advice += " These writes lack a common transaction: " + strings.Join(separate, "; ") + "."
 	}
 	return remedy
 }

@@ -216,8 +216,9 @@ func (p *Profile) final(harm string) bool {
 // was done or retried must take part in them, and any other may.
 func (p *Profile) candidates(run trace.Run) (candidates []Serial) {
 	least, most := p.answers(run).done, SerialOf(run).Sent
+	limited := run.Log.Of(trace.Burst).Any() && least != [2]int{} // the burst may have used up the other's attempts
 	for _, sent := range run.Log.Of(trace.Sent) {
-		if sent.Retry && !p.Repeatable {
+		if sent.Retry && !p.Repeatable && !limited {
 			least[sent.Command] = 1
 		}
 	}
@@ -351,5 +352,5 @@ func (p *Profile) Arrived(run trace.Run, request int) bool {
 		steps[first:].To(trace.Database).Any() {
 		return true
 	}
-	return steps.Any() && !p.Counts(run.Log, last)
+	return steps.Any() && !p.counts(run.Log, last)
 }
