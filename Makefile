@@ -69,7 +69,7 @@ failover: build ## anomalies of each path under faults (30 min)
 CAPACITY_FLAGS ?= --rate 1000,3000 --instances 6 --pool 10 --replica-rtt 1.5ms --slo p99=10ms
 
 # With a missed SLO, the exit status is 4. The figures are drawn first.
-capacity: build ## limits and needs of each path, with figures (3 min; CAPACITY_FLAGS='--config service.yaml')
+capacity: build ## limits and needs of each path, with figures (4 min; CAPACITY_FLAGS='--config service.yaml')
 	$(BIN) sweep --env process --out $(RUN) $(CAPACITY_FLAGS) $(if $(QUICK),--duration 200ms); status=$$?; \
 		case $$status in 0|3|4) $(BIN) plot $(RUN) --out $(PLOTS) > /dev/null || exit;; esac; \
 		(exit $$status) $(OR_INCONCLUSIVE)

@@ -21,7 +21,7 @@ var (
 func safetyPage(r *safety.Failover) chart.Page {
 	matrix := safety.Matrix(r)
 	if len(matrix) == 0 {
-		return failoverPage(r, safetytext.SafetyTitle, "No trial has finished.", chart.Panels{})
+		return failoverPage(r, safetytext.MatrixTitle, "No trial has finished.", chart.Panels{})
 	}
 	classes := safetytext.Classes(matrix)
 	var grid chart.Grid
@@ -35,7 +35,7 @@ func safetyPage(r *safety.Failover) chart.Page {
 		}
 		grid.Rows = append(grid.Rows, row)
 	}
-	page := failoverPage(r, safetytext.SafetyTitle,
+	page := failoverPage(r, safetytext.MatrixTitle,
 		"The faults are scripted: a cell shows what can happen, not how often.", grid)
 	if legend := safetytext.Legend(matrix); len(legend) > 0 {
 		page.Notes = []string{strings.Join(legend, " ")}

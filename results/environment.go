@@ -39,7 +39,7 @@ type Environment struct {
 	// Unavailable lists the optional commands that the Redis endpoint lacks.
 	Unavailable []UnavailableCommand `json:"unavailable_commands,omitempty"`
 	// ClusterShards is the number of primaries of a Redis Cluster, and 0 for other topologies.
-	// Plan.Replicas then counts the replicas of one shard.
+	// latency.Plan.Replicas then counts the replicas of one shard.
 	ClusterShards int      `json:"cluster_shards,omitempty"`
 	Notes         []string `json:"notes,omitempty"` // caveats
 	// Reports holds what the user's servers said about themselves during a run or a sweep.

@@ -6,7 +6,7 @@ import (
 	"lockcost/workloads"
 )
 
-// Package results must not import workloads, so it classifies paths by name. The two must
+// Package latency must not import workloads, so it classifies paths by name. The two must
 // agree.
 func TestToPath_MatchesCatalog(t *testing.T) {
 	for _, path := range workloads.Catalog() {

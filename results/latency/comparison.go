@@ -112,7 +112,7 @@ type Latency struct {
 	// backlog kept growing.
 	LowerBound bool `json:"lower_bound,omitempty"`
 	// Interval is the 95 % confidence interval of a P99 or a P99.9 of one of the Metrics. It is nil with fewer than
-	// MinRounds.
+	// stats.MinRounds.
 	Interval *stats.Interval `json:"interval,omitempty"`
 }
 
@@ -143,7 +143,7 @@ func (l Latency) Bound() Bound {
 type Cost struct {
 	Rounds int   `json:"rounds"`
 	DiffNS int64 `json:"diff_ns"`
-	// Interval is the 95 % confidence interval of DiffNS. It is nil with fewer than MinRounds.
+	// Interval is the 95 % confidence interval of DiffNS. It is nil with fewer than stats.MinRounds.
 	Interval *stats.Interval `json:"interval"`
 }
 

@@ -109,3 +109,15 @@ func (p Path) FileName() string { return results.SafeName(p.Name()) + results.Lo
 
 // Name returns the path's name with its options, without the network.
 func (p Path) Name() string { return results.PathName(p.Path, p.Options) }
+
+// Usable returns the runs whose samples count. It leaves out invalid runs, and runs that were aborted and then
+// repeated.
+func (p Path) Usable() (runs []Run) {
+	for i, run := range p.Runs {
+		repeated := run.Aborted != "" && i < len(p.Runs)-1
+		if run.Verdict != Invalid && !repeated {
+			runs = append(runs, run)
+		}
+	}
+	return runs
+}

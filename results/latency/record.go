@@ -150,3 +150,11 @@ func (e Effect) Title() string {
 	}
 	return "lock alone"
 }
+
+// Count is the number of runs of all paths.
+func (r *Record) Count() (n int) {
+	for _, p := range r.Paths {
+		n += len(p.Runs)
+	}
+	return n
+}

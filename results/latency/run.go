@@ -183,14 +183,6 @@ type DriverStats struct {
 	MeanUseNS int64 `json:"mean_connection_use_ns,omitempty"`
 }
 
-// Count is the number of runs of all paths.
-func (r *Record) Count() (n int) {
-	for _, p := range r.Paths {
-		n += len(p.Runs)
-	}
-	return n
-}
-
 // Failed counts the errors of all kinds.
 func (r Run) Failed() (n int64) {
 	for _, count := range r.Errors {
@@ -225,18 +217,6 @@ func (r Run) Failures(span SpanName) (failed, offered int64) {
 	}
 	errors, _ := r.FailedIn(span)
 	return errors + r.Expired + r.Unreplicated + r.Held, r.Offered
-}
-
-// Usable returns the runs whose samples count. It leaves out invalid runs, and runs that were aborted and then
-// repeated.
-func (p Path) Usable() (runs []Run) {
-	for i, run := range p.Runs {
-		repeated := run.Aborted != "" && i < len(p.Runs)-1
-		if run.Verdict != Invalid && !repeated {
-			runs = append(runs, run)
-		}
-	}
-	return runs
 }
 
 // Censored counts the operations whose latency is unknown because they never started or timed out.

@@ -112,7 +112,7 @@ type SLOCheck struct {
 	Outcome  SLOOutcome `json:"outcome"`
 	Doubt    Doubt      `json:"doubt,omitempty"`
 	// ValueNS is the SLO's percentile if each failed operation counts as Never, or 0 with too few samples. Interval is
-	// its 95 % confidence interval, or nil with fewer than MinRounds.
+	// its 95 % confidence interval, or nil with fewer than stats.MinRounds.
 	ValueNS     int64           `json:"value_ns"`
 	Interval    *stats.Interval `json:"interval,omitempty"`
 	FailedRatio float64         `json:"failed_ratio"`

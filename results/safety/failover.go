@@ -10,14 +10,14 @@ import (
 // FailoverSchema is the schema of failover.json.
 const FailoverSchema = "lockcost/failover/v4"
 
-// Failover is the record of fault injection trials. safety.SummarizeFailover derives the
+// Failover is the record of fault injection trials. SummarizeFailover derives the
 // totals and timings from the raw trials.
 type Failover struct {
 	Schema      string              `json:"schema"`
 	StartedAt   time.Time           `json:"started_at"`
 	EndedAt     time.Time           `json:"ended_at"`
 	Interrupted bool                `json:"interrupted"`
-	Arguments   []string            `json:"arguments,omitempty"` // see Record.Arguments
+	Arguments   []string            `json:"arguments,omitempty"` // see latency.Record.Arguments
 	Environment results.Environment `json:"environment"`
 	Plan        FailoverPlan        `json:"plan"`
 	Scenarios   []Scenario          `json:"scenarios"`
@@ -108,7 +108,7 @@ const (
 	Split      Timing = "split"       // duplicate requests, sent without delay, that led to a second payment
 )
 
-// Timings lists the timings in the order of the tables.
+// Timings lists the timings that are summarized, in the order of the tables.
 var Timings = []Timing{FirstWrite, Outage}
 
 // Bucket is 100 ms of a scenario's timeline, summed over its trials.
@@ -154,7 +154,6 @@ type Trial struct {
 type Median struct {
 	N        int   `json:"n"` // number of trials
 	MedianNS int64 `json:"median_ns"`
-	// LowerBound means that the slowest operations are missing, because they timed
-	// out or never started.
+	// LowerBound means that trials ended during the outage, so that the median may be higher.
 	LowerBound bool `json:"lower_bound,omitempty"`
 }

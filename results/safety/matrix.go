@@ -8,13 +8,13 @@ import (
 // Cell is the result of one path in one fault class. The zero value means
 // "not tested".
 type Cell struct {
-	Harms    []Event `json:"harms,omitempty"`     // those of safety.Harms that happened, the worst first
-	NoGrants bool    `json:"no_grants,omitempty"` // set if every trial of a scenario had safety.Trial.NoGrants
+	Harms    []Event `json:"harms,omitempty"`     // those of Harms that happened, the worst first
+	NoGrants bool    `json:"no_grants,omitempty"` // set if every trial of a scenario had Trial.NoGrants
 	LostLock bool    `json:"lost_lock,omitempty"` // the servers lost a lock, or granted it twice
 	// NoReplica means that the path granted nothing afterwards, and would not until an operator
 	// restores a replica.
 	NoReplica bool `json:"no_replica,omitempty"`
-	// Tested means that every core scenario of the class (see safety.Coverage) has a conclusive trial. Otherwise
+	// Tested means that every core scenario of the class (see Coverage) has a conclusive trial. Otherwise
 	// a harm may have been missed.
 	Tested        bool   `json:"tested"`
 	NotApplicable string `json:"not_applicable,omitempty"` // why the fault cannot affect the path

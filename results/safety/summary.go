@@ -46,7 +46,7 @@ func summarizeTimes(s *Scenario, conclusive []Trial) {
 		}
 		if len(values) > 0 {
 			median := stats.Median(values)
-			s.Times[timing] = Median{N: len(values), MedianNS: stats.Round(median), LowerBound: stats.Median(longest) > median}
+			s.Times[timing] = Median{N: len(values), MedianNS: stats.Nearest(median), LowerBound: stats.Median(longest) > median}
 		}
 	}
 }

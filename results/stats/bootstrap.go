@@ -17,6 +17,9 @@ import (
 // resamples is high because each end of an interval rests on about a two-hundredth of them.
 const resamples = 10_000
 
+// A Bucket counts the samples that a histogram cannot tell from NS nanoseconds.
+type Bucket struct{ NS, Count int64 }
+
 // Tail holds the samples of some rounds for computing high percentiles of their resamples.
 type Tail struct {
 	buckets []roundBucket // the slowest first
@@ -55,7 +58,7 @@ func (t Tail) count(weights []int64) (total int64) {
 // Quantile returns the pooled quantile q if each round counts as often as its weight says, or 0 without samples.
 func (t Tail) Quantile(q float64, weights []int64) int64 {
 	total := t.count(weights)
-	slower := total - max(1, Round(q*float64(total))) // the rank that HdrHistogram uses
+	slower := total - max(1, Nearest(q*float64(total))) // the rank that HdrHistogram uses
 	for _, b := range t.buckets {
 		if slower -= weights[b.round] * b.Count; slower < 0 && total > 0 {
 			return b.NS
@@ -108,6 +111,3 @@ func Bootstrap(n int, statistic func(weights []int64) int64) Interval {
 	outside := int(resamples * distuv.UnitNormal.CDF(t*math.Sqrt(float64(n)/float64(n-1))))
 	return Interval{LowNS: values[outside], HighNS: values[resamples-1-outside]}
 }
-
-// A Bucket counts the samples that a histogram cannot tell from NS nanoseconds.
-type Bucket struct{ NS, Count int64 }

@@ -42,5 +42,5 @@ func TrimmedMean(values []float64) (mean, margin float64) {
 // TrimCount returns how many of n values TrimmedMean ignores on each side.
 func TrimCount(n int) int { return n / 4 }
 
-// Round returns the nearest integer.
-func Round(x float64) int64 { return int64(math.Round(x)) }
+// Nearest returns the nearest integer.
+func Nearest(x float64) int64 { return int64(math.Round(x)) }

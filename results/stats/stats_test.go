@@ -41,7 +41,7 @@ func TestInterval_Coverage(t *testing.T) {
 		drift float64 // the standard deviation between rounds; that within a round is 1
 	}{{0.5, 1}, {0.99, 0}, {0.99, 0.3}} {
 		rng, misses := rand.New(rand.NewPCG(5, 6)), 0
-		lognormal := func(z float64) int64 { return Round(1e6 * math.Exp(z/4)) }
+		lognormal := func(z float64) int64 { return Nearest(1e6 * math.Exp(z/4)) }
 		truth := lognormal(distuv.Normal{Sigma: math.Hypot(1, c.drift)}.Quantile(c.q))
 		for range trials {
 			rounds := make([][]Bucket, MinRounds)

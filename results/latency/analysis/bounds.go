@@ -55,5 +55,5 @@ func Typical(runs []latency.Run, span latency.SpanName, p results.Percentile) in
 	if len(values) == 0 {
 		return 0
 	}
-	return stats.Round(stats.Median(values))
+	return stats.Nearest(stats.Median(values))
 }

@@ -137,7 +137,7 @@ func provisionLock(c *latency.Capacity, entries []latency.Path, ladder latency.L
 	}
 	c.BusyWithoutReplica = peak * float64(plan.WaitTimeoutNS) / 1e9 / instances
 	// Each millisecond of lag keeps a connection busy for a millisecond longer.
-	runOut := p.ReplicaRTTNS + stats.Round(1e9*(pools/peak-use))
+	runOut := p.ReplicaRTTNS + stats.Nearest(1e9*(pools/peak-use))
 	if (plan.Pool > 0 || p.Options["pool"] != "") && runOut < plan.WaitTimeoutNS {
 		c.PoolsRunOutNS = max(runOut, 1)
 	}

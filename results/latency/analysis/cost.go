@@ -87,8 +87,8 @@ func typicalCost(runs, base []latency.Run, span latency.SpanName, at results.Per
 		return latency.Cost{}
 	}
 	margin := max(lowMargin, highMargin)
-	interval := stats.Interval{LowNS: stats.Round(low - margin), HighNS: stats.Round(high + margin)}
-	return newCost(len(lows), faster, stats.Round((low+high)/2), interval)
+	interval := stats.Interval{LowNS: stats.Nearest(low - margin), HighNS: stats.Nearest(high + margin)}
+	return newCost(len(lows), faster, stats.Nearest((low+high)/2), interval)
 }
 
 // pooledCost returns the difference between the pooled percentiles of paired runs. A typical round would not do for the

@@ -41,13 +41,13 @@ func hotKeyOf(p latency.Path) *latency.HotKey {
 		}
 	}
 	h := &latency.HotKey{
-		LimitPerS: per(1e9, stats.Round(serviceNS)), GoodputPerS: per(1e9*float64(c.Completed), c.WindowNS),
+		LimitPerS: per(1e9, stats.Nearest(serviceNS)), GoodputPerS: per(1e9*float64(c.Completed), c.WindowNS),
 		Utilization: serviceNS * per(float64(c.Jobs), c.WindowNS) / float64(c.Keys),
 		Busy:        per(float64(c.ServiceNS), c.WindowNS) / float64(c.Keys),
 
 		Wait: p.Summary[latency.SpanKeyWait], Ideal: p.Summary[latency.SpanIdealWait], Cold: p.Summary[latency.SpanColdJob],
 
-		HandOverNS:  stats.Round(per(handOverNS, int64(handOvers))),
+		HandOverNS:  stats.Nearest(per(handOverNS, int64(handOvers))),
 		GaveUpRatio: per(float64(c.GaveUp), c.Jobs), OvertakenRatio: per(float64(c.Overtaken), c.Waiters),
 		Requests: per(requests, c.Granted), Payments: per(float64(c.Payments), c.Granted),
 		Disturbed: p.Disturbed(),

@@ -112,7 +112,7 @@ func Busy(run latency.Run) bool {
 func undisturbed(p latency.Path) latency.Path {
 	if p.Disturbed() {
 		p.Runs = slices.DeleteFunc(slices.Clone(p.Runs), func(r latency.Run) bool { return r.Disturbance != "" })
-		p.Summary, _ = pool(p) // summarizing p has checked the histograms
+		p.Summary, _ = percentilesOf(p) // summarizing p has checked the histograms
 		p.HotKey = hotKeyOf(p)
 	}
 	return p

@@ -30,7 +30,7 @@ func Summarize(paths []latency.Path) error {
 // SummarizeComparison is Summarize for the paths of one comparison.
 func SummarizeComparison(c latency.Comparison) (err error) {
 	for _, p := range c.Paths {
-		if p.Summary, err = pool(*p); err != nil {
+		if p.Summary, err = percentilesOf(*p); err != nil {
 			return fmt.Errorf("%s: %w", p.Label(), err)
 		}
 		p.Cost, p.HotKey = nil, hotKeyOf(*p)
@@ -46,9 +46,9 @@ func SummarizeComparison(c latency.Comparison) (err error) {
 	return nil
 }
 
-// pool reads the percentiles from the merged histograms of the runs. A median of the
+// percentilesOf reads the percentiles from the merged histograms of the runs. A median of the
 // runs' percentiles would hide every stall that hits fewer than half of them.
-func pool(path latency.Path) (map[latency.SpanName]map[results.Percentile]latency.Latency, error) {
+func percentilesOf(path latency.Path) (map[latency.SpanName]map[results.Percentile]latency.Latency, error) {
 	runs := path.Usable()
 	summary := map[latency.SpanName]map[results.Percentile]latency.Latency{}
 	for _, span := range latency.PooledSpans {

@@ -189,7 +189,7 @@ func TestSummarize_DriverStallsWidenInterval(t *testing.T) {
 	})
 	costs := summarized(t, steady("setnx", 100), fencing)[1].Cost[latency.SpanAcquire]
 	in := costs[results.P99].Interval
-	if stats.Round(float64(in.LowNS)/1e3) != -10 || stats.Round(float64(in.HighNS)/1e3) != 50 ||
+	if stats.Nearest(float64(in.LowNS)/1e3) != -10 || stats.Nearest(float64(in.HighNS)/1e3) != 50 ||
 		!costs[results.P50].Resolved() {
 		t.Errorf("P99 cost in %v ns, want -10 to 50 µs and a resolved P50", in)
 	}

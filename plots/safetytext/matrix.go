@@ -23,8 +23,8 @@ const (
 	orWorse       = " or worse"
 )
 
-// SafetyTitle is the title of the safety matrix.
-const SafetyTitle = "The worst that each fault did to an order"
+// MatrixTitle is the title of the safety matrix.
+const MatrixTitle = "The worst that each fault did to an order"
 
 // Cell returns the text of a cell: its worst harm.
 func Cell(c safety.Cell) string {
@@ -131,7 +131,7 @@ func Compact(matrix []safety.Row) (tables []text.Section) {
 		tables = append(tables, text.Section{Rows: compactRows(matrix[:n])})
 		matrix = matrix[n:]
 	}
-	tables[0].Title, tables[len(tables)-1].Notes = SafetyTitle, legend
+	tables[0].Title, tables[len(tables)-1].Notes = MatrixTitle, legend
 	return tables
 }
 
