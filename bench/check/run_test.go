@@ -269,6 +269,20 @@ func TestRun_Bugs(t *testing.T) {
 	}
 }
 
+// A job sends the statements of the request, or of its webhook, for other orders.
+func TestRun_UnrelatedJob(t *testing.T) {
+	envtest.Long(t)
+	t.Parallel()
+	for _, test := range []struct{ traits, fault, want string }{
+		{"short-lease", "slow-step", "lease-ended/charged-twice no-key"},
+		{"key webhook leaves-to-webhook", "webhook-twice", "webhook-twice/done-twice"},
+	} {
+		p := shop(t, test.traits, test.fault)
+		unrelated("job")(&p)
+		expect(t, p, test.want)
+	}
+}
+
 // The bug needs both requests held, so the reduction of a long request's races must keep its schedule.
 func TestRun_LongRequest(t *testing.T) {
 	envtest.Long(t)

@@ -276,15 +276,16 @@ func idleSteps(run trace.Run, from int, end time.Duration) map[string]verdict.Id
 		if !recurs {
 			step.Period = 0
 		}
-		step.Keys = idleKeys(log.Steps().Like(shape), from)
-		step.Values, step.Shared = idleValues(run, shape, log[from].At+jitter)
+		if step.Values, step.Shared = idleValues(run, shape, log[from].At+jitter); !step.Shared {
+			step.Keys = idleKeys(log.Steps().Like(shape), from)
+		}
 		steps[shape] = step
 	}
 	return steps
 }
 
-// idleValues returns the values that all steps with one shape have had since the service was idle, if the request has
-// sent such a step with others. A periodic job may call the same function for another thing.
+// idleValues returns the values that all steps with one shape have had since the service was idle, if a request may
+// send such a step with others. A periodic job may call the same function for another thing.
 func idleValues(run trace.Run, shape string, idleSince time.Duration) (values []string, shared bool) {
 	steps := run.Log.Steps().Like(shape)
 	idle := steps.Where(func(e trace.Event) bool { return e.At >= min(idleSince, steps.Last().At) })
@@ -294,7 +295,9 @@ func idleValues(run trace.Run, shape string, idleSince time.Duration) (values []
 		}
 	}
 	differs := func(e trace.Event) bool { return verdict.IdleStep{Values: values}.Differs(run, e) }
-	if !steps.Where(differs).Any() || idle.Where(differs).Any() {
+	// The other request and the webhooks have not run yet, and may make any write to the database too.
+	writes := idle.To(trace.Database).Where(func(e trace.Event) bool { return e.Wrote() || e.Durable() }).Any()
+	if !writes && !steps.Where(differs).Any() || idle.Where(differs).Any() {
 		return nil, false
 	}
 	return values, true

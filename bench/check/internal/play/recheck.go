@@ -68,7 +68,7 @@ const raiseSettle = "If the service was still working, raise --settle above its 
 func withLateCalls(r *trial.Runner, run trace.Run) trace.Run {
 	for _, call := range r.Service.Gateway.LateCalls(run.Thing) {
 		run.Log = append(slices.Clip(run.Log), trace.Event{
-			Kind: trace.Executed, Index: len(run.Log), At: run.Log.Last().At, Request: -1,
+			Kind: trace.Executed, Index: len(run.Log), At: run.Log.Last().At, Request: trace.NoRequest,
 			Step: trace.Step{Server: trace.Provider, Text: "A later call"}, Reply: trace.Reply{Call: call},
 		})
 	}

@@ -21,7 +21,7 @@ func Provider(gateway *provider.Gateway, i Interceptor, fault func(trace.Step) p
 		}
 		step := trace.Step{
 			Server: trace.Provider, Kind: trace.Read, Operation: r.Method, Key: r.Target(),
-			Text: oneLine(r.Method + " " + r.Target()),
+			Values: []string{r.Target()}, Text: oneLine(r.Method + " " + r.Target()),
 		}
 		if r.Writes() {
 			step.Kind = trace.Write

@@ -189,6 +189,11 @@ func redisStep(name string, args []string) *trace.Step {
 	} else if len(args) > 0 && !strings.HasPrefix(name, "WAIT") {
 		s.Key = args[0]
 	}
+	const longestName = 100 // a longer argument is a script or a document, which may contain any number
+	s.Values = slices.DeleteFunc(slices.Clone(args), func(arg string) bool { return len(arg) > longestName })
+	if slices.Contains(scripts, name) { // a client may send either the script or its hash
+		s.Values = slices.DeleteFunc(s.Values, func(arg string) bool { return arg == args[0] })
+	}
 	s.Blocking = slices.Contains(blocking, name) || strings.HasPrefix(name, "XREAD") && hasOption(args, "BLOCK")
 	s.Conditional = name == "SETNX" || name == "MSETNX"
 	if name == "SET" && len(args) > 2 && hasOption(args[2:], "NX") {
@@ -250,7 +255,7 @@ func hasOption(args []string, option string) bool {
 func redisTransaction(queued []trace.Step) *trace.Step {
 	s := &trace.Step{Server: trace.Redis, Kind: trace.Write, Operation: "MULTI", Text: "MULTI"}
 	for _, command := range queued {
-		s.Key = cmp.Or(s.Key, command.Key)
+		s.Key, s.Values = cmp.Or(s.Key, command.Key), append(s.Values, command.Key)
 		s.Conditional = s.Conditional || command.Conditional && command.Key == s.Key
 		s.Operation += "; " + command.Operation
 		s.Text += "; " + command.Text

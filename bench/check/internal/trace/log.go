@@ -11,6 +11,9 @@ import (
 // delivery of webhooks, or the user's reconciling command.
 const FollowUp = 2
 
+// NoRequest is the Request of an event that belongs to none.
+const NoRequest = -1
+
 // Event is an entry of a Log.
 type Event struct {
 	Kind     EventKind

@@ -41,7 +41,7 @@ type Step struct {
 	// Operation is the part of the step that is the same in every run, such as a statement without its values.
 	Operation string
 	Key       string   // the first key of a Redis command, or the URL path of a call
-	Values    []string // the literals and parameters of a statement, or those of the transaction that it ends
+	Values    []string // its arguments, literals and parameters, and those of the transaction that it ends
 	Tables    []string // the tables of a statement
 	Concludes []string // for a Commit or a Rollback, the operations that have locked or written in its transaction
 	Blocking  bool     // it waits for data, as BRPOP does

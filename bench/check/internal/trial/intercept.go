@@ -119,6 +119,9 @@ func (x *exchange) Executed(reply trace.Reply) {
 		t.logLastPoll(x)
 		t.append(*e)
 	case e.Modified():
+		if e.Step.Server != trace.Redis { // there it may be the renewal of a request's lease
+			e.Request = trace.NoRequest
+		}
 		t.append(*e)
 	case isIdle && !idle.Shared && e.Step.Server == trace.Database:
 		t.lastPoll[x.instance] = pollerRead{*e, time.Now()}
@@ -168,7 +171,9 @@ func (t *Trial) ProviderFault(step trace.Step) provider.Fault {
 func (t *Trial) Called(step trace.Step, reply trace.Reply) {
 	if reply.Call.Outcome != "" {
 		step.Text = "The customer sends " + step.Text
-		t.Record(trace.Event{Kind: trace.Executed, Request: -1, Step: step, Reply: reply, Owner: trace.Background})
+		t.Record(trace.Event{
+			Kind: trace.Executed, Request: trace.NoRequest, Step: step, Reply: reply, Owner: trace.Background,
+		})
 	}
 }
 

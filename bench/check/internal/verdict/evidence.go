@@ -30,7 +30,7 @@ func (p *Profile) examine(run trace.Run) evidence {
 		}
 	}
 	for _, step := range run.Log {
-		if p.Acquires(step.Shape) {
+		if p.Acquires(step.Shape) && !step.Background() {
 			e.lockKeys[step.Step.Key] = true
 		}
 	}
@@ -255,17 +255,16 @@ func (e evidence) key(harm string) (none report.Cause) {
 func (e evidence) guard(harm string, main report.Cause) (none report.Cause) {
 	sent := e.Log.Of(trace.Sent)
 	concurrent := len(sent) > 1 && !sent[1].Retry && !sent[1].Closing
-	usesDatabase := slices.ContainsFunc(e.Steps[0], func(s Step) bool { return s.Event.Step.Server == trace.Database })
 	switch {
 	case main.Kind != report.CauseLimit || main == hangUp || main == keysExpired || main == markerLost:
 		return none
 	case main == providerError && harm != notPaid:
 		return none
-	case harm == chargedTwice || harm == refundedTwice || harm == wrongAmount || harm == holdLeftOpen:
+	case slices.Contains([]string{chargedTwice, refundedTwice, wrongAmount, holdLeftOpen}, harm):
 		return none
 	case harm == notPaid && e.Log.Where(trace.Event.Refunded).Any():
 		return onlyPaymentRefunded
-	case e.Repeatable || !usesDatabase:
+	case e.Repeatable || !e.usesDatabase():
 		return none
 	case harm == notPaid || harm == notRefunded:
 		return recordedWithoutPayment
@@ -275,4 +274,12 @@ func (e evidence) guard(harm string, main report.Cause) (none report.Cause) {
 		return noConditionalWrite
 	}
 	return notResumed
+}
+
+// usesDatabase reports whether the requests use the database for more than a log of their attempts.
+func (e evidence) usesDatabase() bool {
+	return slices.ContainsFunc(e.allSteps(), func(s Step) bool {
+		logs := e.Repeated[s.Shape] && strings.HasPrefix(strings.ToUpper(s.Shape), "INSERT")
+		return s.Event.Step.Server == trace.Database && !logs
+	})
 }

@@ -63,7 +63,7 @@ type IdleStep struct {
 	Modifies bool          // it changes data even without a request
 	// Keys lists the keys with which the step is idle, if a request sends it with others. Otherwise it is nil.
 	Keys []string
-	// Shared reports that a request has sent the step too, with other values. Values are those that the idle service
+	// Shared reports that a request may send the step too, with other values. Values are those that the idle service
 	// always sends.
 	Shared bool
 	Values []string
@@ -77,7 +77,7 @@ func (s IdleStep) includes(run trace.Run, e trace.Event) bool {
 // Differs reports whether a step with the shape of s names the thing of its run, or comes during a request and lacks a
 // value that the idle service always sends.
 func (s IdleStep) Differs(run trace.Run, e trace.Event) bool {
-	values := append([]string{e.Step.Key}, e.Step.Values...)
+	values := slices.Clone(e.Step.Values)
 	for _, always := range s.Values {
 		if i := slices.Index(values, always); i >= 0 {
 			values = slices.Delete(values, i, i+1)
@@ -86,5 +86,8 @@ func (s IdleStep) Differs(run trace.Run, e trace.Event) bool {
 		}
 	}
 	id := regexp.MustCompile(`(^|[^\pL\pN])` + regexp.QuoteMeta(strings.ToValidUTF8(run.ID, "")) + `($|[^\pL\pN])`)
-	return slices.ContainsFunc(values, id.MatchString)
+	return slices.ContainsFunc(values, func(v string) bool { return id.MatchString(notAnID.ReplaceAllString(v, "")) })
 }
+
+// notAnID matches the dates, times and fractions that a small ID can be a part of.
+var notAnID = regexp.MustCompile(`\b\d{4}-\d\d-\d\d([ T][\d:.+-]+)?|\b\d+\.\d+\b`)

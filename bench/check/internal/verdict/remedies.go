@@ -71,7 +71,7 @@ func (e evidence) remedy(harm string, causes []report.Cause) Remedy {
 		return oneRefund
 	case aboutMoney && (excess(harm) || e.Steps[trace.FollowUp] == nil):
 		return e.paymentRemedy()
-	case !slices.ContainsFunc(e.allSteps(), func(s Step) bool { return s.Event.Step.Server == trace.Database }):
+	case !e.usesDatabase():
 		if e.Log.Of(trace.Promoted).Any() || causes[0] == markerLost {
 			return inDatabase
 		}
