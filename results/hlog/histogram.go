@@ -219,7 +219,9 @@ func Buckets(run latency.Run, name latency.SpanName) (observed, adjusted []stats
 func (s *Samples) buckets() (all []stats.Bucket) {
 	s.packed.ForEachBucket(func(ns, count int64) bool {
 		// Like Quantile, give the upper edge of the bucket.
-		all = append(all, stats.Bucket{min(ns|(1<<max(0, bits.Len64(uint64(ns))-histogramBits)-1), s.maxNS), count})
+		all = append(all, stats.Bucket{
+			NS: min(ns|(1<<max(0, bits.Len64(uint64(ns))-histogramBits)-1), s.maxNS), Count: count,
+		})
 		return true
 	})
 	return all
