@@ -85,7 +85,7 @@ func TestWriteBench_Benchfmt(t *testing.T) {
 func TestWriteBench_Benchstat(t *testing.T) {
 	envtest.Long(t) // it builds benchstat
 	// The guide's command compares two runs on different networks, one of which has a saturated round.
-	args := []string{"tool", "-modfile=../../.ci/tools/go.mod", "benchstat", "-ignore", "/replica-rtt"}
+	args := []string{"tool", "-modfile=../../../.ci/tools/go.mod", "benchstat", "-ignore", "/replica-rtt"}
 	for i, verdict := range []latency.Verdict{latency.Valid, latency.Saturated} {
 		p := resultstest.Path("setnx-wait", slices.Repeat([]int64{int64(1+i) * 1000}, 6)...)
 		p.ReplicaRTTNS, p.Runs[0].Verdict = int64(i)*1e6, verdict
