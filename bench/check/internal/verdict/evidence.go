@@ -196,7 +196,7 @@ func (e evidence) race() report.Cause {
 // needsRedis finds a payment that was not recorded because Redis failed after it.
 func (e evidence) needsRedis() (none report.Cause) {
 	for _, blocked := range e.Log.Of(trace.Blocked).To(trace.Redis) {
-		own := e.Log.By(blocked.Request)
+		own := e.Log.By(blocked.Request).Where(func(s trace.Event) bool { return !e.Repeated[s.Shape] })
 		if paid := own.Before(blocked.Index).Where(trace.Event.MovedMoney); paid.Any() &&
 			!own.After(paid[0].Index).To(trace.Database).Where(trace.Event.Durable).Any() {
 			return recordNeedsRedis
