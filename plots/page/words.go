@@ -1,6 +1,7 @@
 package page
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"strconv"
@@ -15,7 +16,7 @@ import (
 	"lockcost/results/units"
 )
 
-// guards describes each guard to a reader who knows SQL.
+// guards describes the common guards to a reader who knows SQL.
 var guards = map[string]string{
 	"conditional":  "a conditional UPDATE (… WHERE NOT paid)",
 	"unique":       "a unique key on the charge",
@@ -27,10 +28,18 @@ var guards = map[string]string{
 	"row-lock":     "SELECT … FOR UPDATE",
 }
 
+// guardOf describes the guard of a design, or returns "" if it has none.
+func guardOf(d assessment.Design) string {
+	if d.Guard == "" || d.Guard == "none" {
+		return ""
+	}
+	return cmp.Or(guards[d.Guard], "the check “"+d.Guard+"” in the database")
+}
+
 // additions lists what a design has that base lacks.
 func additions(c, base assessment.Design) (parts []string) {
-	if c.Guard != base.Guard && guards[c.Guard] != "" {
-		parts = append(parts, guards[c.Guard])
+	if c.Guard != base.Guard && guardOf(c) != "" {
+		parts = append(parts, guardOf(c))
 	}
 	if c.ProviderKey && !base.ProviderKey {
 		parts = append(parts, "an idempotency key for the payment provider")
@@ -85,8 +94,8 @@ func quoteLatency(l latency.Latency) string {
 // changeTo describes what to add to today's service to get a design.
 func (r review) changeTo(c *assessment.Design) string {
 	change := text.List(additions(*c, r.Today), "and")
-	if c.Guard != r.Today.Guard && guards[r.Today.Guard] != "" {
-		change += ", in place of " + guards[r.Today.Guard]
+	if c.Guard != r.Today.Guard && guardOf(r.Today) != "" {
+		change += ", in place of " + guardOf(r.Today)
 	}
 	return change
 }

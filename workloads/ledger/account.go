@@ -10,7 +10,7 @@ import (
 // charge. Two jobs that overlap therefore lose an update, unless the guard stops one.
 //
 // Token, Version and RowLock protect the account's row instead of the order's. The other guards concern only the
-// order.
+// order. OnAccount panics if it does not know the type of g, since such jobs would never touch their account.
 func OnAccount(g Guard, account int64) Guard {
 	switch g := g.(type) {
 	case guard:
@@ -22,8 +22,10 @@ func OnAccount(g Guard, account int64) Guard {
 	case claimGuard:
 		g.account = account
 		return g
+	case nil:
+		return nil
 	}
-	return g
+	panic(fmt.Sprintf("ledger: OnAccount has no case for %T", g))
 }
 
 // SeedAccounts inserts n accounts with the IDs first, first+1, and so on.
