@@ -10,8 +10,8 @@ import (
 // maxSteal is the share of the CPU time that a hypervisor may take before it can explain a failed test.
 const maxSteal = 0.10
 
-// reportSteal says so if the test fails while the hypervisor takes much of the CPU time. .ci/test looks for this line,
-// and repeats no other test.
+// reportSteal logs the CPU steal if the test fails and the steal was above maxSteal. .ci/test repeats only the tests
+// that have logged this line.
 func reportSteal(t testing.TB) {
 	start, before := time.Now(), stealPerCPU()
 	t.Cleanup(func() {

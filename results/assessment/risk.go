@@ -157,8 +157,8 @@ func (k orderKind) lastAttempt(wait, limit time.Duration) (last time.Duration, o
 
 const forever = time.Duration(math.MaxInt64)
 
-// model has the inputs of the formulas.
-type model struct {
+// riskModel has the inputs of the formulas.
+type riskModel struct {
 	safety.Application
 	design Design
 	times  FailoverTimes
@@ -169,7 +169,7 @@ type model struct {
 // RisksOf applies the formulas to a design. Whether its safeguards survive a lost lock comes from
 // its Safety.
 func RisksOf(s safety.Application, d Design, times FailoverTimes) []Risk {
-	m := model{Application: s, design: d, times: times}
+	m := riskModel{Application: s, design: d, times: times}
 	if d.Locks {
 		m.wait, m.lease = time.Duration(s.AcquireTimeoutNS), time.Duration(d.LeaseNS)
 		if m.lease == 0 {
@@ -183,7 +183,7 @@ func RisksOf(s safety.Application, d Design, times FailoverTimes) []Risk {
 }
 
 // kill interrupts every payment that is under way, and leaves its lock until the lease ends.
-func (m model) kill() Risk {
+func (m riskModel) kill() Risk {
 	r := Risk{Cause: CauseKill, PerYear: m.KillsPerYear}
 	for _, k := range orderKinds(m.Application) {
 		if m.InProcessRetries { // they die with the instances
@@ -200,7 +200,7 @@ func (m model) kill() Risk {
 }
 
 // reset interrupts every payment that is under way, but its lock is released.
-func (m model) reset() Risk {
+func (m riskModel) reset() Risk {
 	r := Risk{Cause: CauseReset, PerYear: m.ResetsPerYear}
 	for _, k := range orderKinds(m.Application) {
 		m.interrupt(&r, m.afterFailure(k, 0), m.claim())
@@ -209,7 +209,7 @@ func (m model) reset() Risk {
 }
 
 // afterFailure adds the in-process retries of a request that fails at the given time of its payment.
-func (m model) afterFailure(k orderKind, at time.Duration) orderKind {
+func (m riskModel) afterFailure(k orderKind, at time.Duration) orderKind {
 	if m.InProcessRetries && m.Retries > 0 {
 		k.repeats = append(slices.Clip(k.repeats), at+time.Duration(int64(m.Retries)*m.RetryDelayNS))
 	}
@@ -217,7 +217,7 @@ func (m model) afterFailure(k orderKind, at time.Duration) orderKind {
 }
 
 // claim returns how long the ledger keeps other requests out after a payment has failed.
-func (m model) claim() time.Duration {
+func (m riskModel) claim() time.Duration {
 	if m.design.Guard == "claim" {
 		return time.Duration(m.TTLNS)
 	}
@@ -226,7 +226,7 @@ func (m model) claim() time.Duration {
 
 // interrupt adds the orders whose customers have paid, but whose jobs end without a record. No other
 // request gets through until blocked has passed.
-func (m model) interrupt(r *Risk, k orderKind, blocked time.Duration) {
+func (m riskModel) interrupt(r *Risk, k orderKind, blocked time.Duration) {
 	last, retried := k.lastAttempt(m.wait, forever)
 	switch {
 	case !retried || blocked > 0 && last <= blocked: // the lease began after the first request
@@ -242,7 +242,7 @@ func (m model) interrupt(r *Risk, k orderKind, blocked time.Duration) {
 }
 
 // lostReply interrupts a share of the payments at their end.
-func (m model) lostReply() Risk {
+func (m riskModel) lostReply() Risk {
 	r, share := Risk{Cause: CauseReplyLost}, 1e-6
 	if m.LostRepliesPerMillion > 0 {
 		r.PerYear, share = 365, m.LostRepliesPerMillion/1e6
@@ -259,7 +259,7 @@ func (m model) lostReply() Risk {
 }
 
 // plannedFailover harms an order that is locked on the old primary, and requested again on the new one.
-func (m model) plannedFailover() Risk {
+func (m riskModel) plannedFailover() Risk {
 	r := Risk{Cause: CausePlannedFailover, PerYear: m.PlannedFailoversPerYear}
 	if !m.harmedBy(&r, safety.ClassEviction) {
 		return r
@@ -275,7 +275,7 @@ func (m model) plannedFailover() Risk {
 
 // crash harms an order whose lock has not reached the replica, if it is requested again between the end
 // of the outage and the end of its payment.
-func (m model) crash() Risk {
+func (m riskModel) crash() Risk {
 	r := Risk{Cause: CauseCrash, PerYear: m.CrashesPerYear}
 	if !m.harmedBy(&r, safety.ClassEviction) {
 		return r
@@ -299,7 +299,7 @@ func (m model) crash() Risk {
 
 // shortLease harms every order that is requested again between the end of its lease and the end of its
 // payment.
-func (m model) shortLease() Risk {
+func (m riskModel) shortLease() Risk {
 	r := Risk{Cause: CauseShortLease, PerYear: 365}
 	if Outlasting(m.Application, m.design) == 0 || !m.harmedBy(&r, safety.ClassSlowHolder) {
 		return r
@@ -314,7 +314,7 @@ func (m model) shortLease() Risk {
 
 // harmedBy reports whether a second holder does harm, as seen in a fault that certainly has one. If that is
 // unknown, it marks the risk.
-func (m model) harmedBy(r *Risk, class safety.FaultClass) bool {
+func (m riskModel) harmedBy(r *Risk, class safety.FaultClass) bool {
 	cell := m.design.Safety.Cells[class]
 	// The trial's claim is fresh, but that of a slow payment may have expired.
 	expired := m.claim() > 0 && m.claim() < m.LongestHold() && !m.design.ProviderKey && !m.DatabaseOnly

@@ -15,12 +15,11 @@ type encoder struct{ zlib *zlib.Writer }
 
 // encode returns the samples as base64.
 func (e *encoder) encode(s *Samples) string {
-	const subBucketBits = 11 // 2048 sub-buckets give histogramDigits
-	var counts []byte        // by index; -n stands for n empty buckets
+	var counts []byte // by index; -n stands for n empty buckets
 	var next int64
 	s.packed.ForEachBucket(func(value, count int64) bool {
-		shift := max(bits.Len64(uint64(value))-subBucketBits, 0)
-		index := int64(shift)<<(subBucketBits-1) + value>>shift
+		shift := max(bits.Len64(uint64(value))-histogramBits, 0)
+		index := int64(shift)<<(histogramBits-1) + value>>shift
 		if index > next {
 			counts = binary.AppendVarint(counts, next-index)
 		}

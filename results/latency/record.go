@@ -116,13 +116,11 @@ type Stack struct {
 	Durability  string `json:"durability"` // relaxed or strict; "": the servers' own defaults
 }
 
-// Share is the part of one driver in a run.
+// Share is the part of one driver in a distributed run, and zero in any other. RatePerS is the rate of all drivers.
 type Share struct {
-	// In a distributed run, several drivers share the load, and RatePerS is their total rate. Driver is the number of
-	// the one that wrote this record, from 1, or 0 in a merged record. RunID is random, and the same for all of them.
-	Driver  int    `json:"driver,omitempty"`
+	Driver  int    `json:"driver,omitempty"` // the one that wrote this record, from 1; 0 in a merged record
 	Drivers int    `json:"drivers,omitempty"`
-	RunID   string `json:"run_id,omitempty"`
+	RunID   string `json:"run_id,omitempty"` // random, and the same for all drivers
 }
 
 // External reports whether the servers are the user's, and were not started by lockcost.

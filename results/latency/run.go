@@ -65,11 +65,10 @@ type Counts struct {
 
 // Proxies is what the proxies that add an RTT have seen of a run.
 type Proxies struct {
-	// The measured RTTs, if a proxy was used. ProxyFault says that some
-	// traffic bypassed its proxy, which makes the run invalid.
-	ReplicaRTT *results.MeasuredRTT `json:"replica_rtt,omitempty"`
-	ClientRTT  *results.MeasuredRTT `json:"client_rtt,omitempty"`
-	ProxyFault string               `json:"proxy_fault,omitempty"`
+	ReplicaRTT *results.MeasuredRTT `json:"replica_rtt,omitempty"` // nil without a proxy
+	ClientRTT  *results.MeasuredRTT `json:"client_rtt,omitempty"`  // nil without a proxy
+	// why the run is invalid, if traffic has bypassed a proxy
+	ProxyFault string `json:"proxy_fault,omitempty"`
 }
 
 // Usage is what the operations of a run have asked of the servers.

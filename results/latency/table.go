@@ -28,14 +28,6 @@ func Tables(paths []Path) (tables []Table) {
 	return tables
 }
 
-// Of returns the comparison that has a metric.
-func (t Table) Of(metric SpanName) Comparison {
-	if metric == SpanAcquire {
-		return t.Acquire
-	}
-	return t.Job
-}
-
 // Find returns the path with the given Name, or nil if the comparison lacks it.
 func (c Comparison) Find(name string) *Path {
 	for _, p := range c.Paths {

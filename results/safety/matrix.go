@@ -89,14 +89,14 @@ type Row struct {
 }
 
 // Untested returns the classes that apply to the path but were not fully tested.
-func (s Row) Untested() []FaultClass {
-	return s.Classes(func(c Cell) bool { return !c.Tested && c.NotApplicable == "" })
+func (r Row) Untested() []FaultClass {
+	return r.Classes(func(c Cell) bool { return !c.Tested && c.NotApplicable == "" })
 }
 
 // Classes returns the classes whose cell matches, in the order of the tables.
-func (s Row) Classes(match func(Cell) bool) (classes []FaultClass) {
+func (r Row) Classes(match func(Cell) bool) (classes []FaultClass) {
 	for _, class := range FaultClasses {
-		if match(s.Cells[class]) {
+		if match(r.Cells[class]) {
 			classes = append(classes, class)
 		}
 	}
@@ -104,16 +104,16 @@ func (s Row) Classes(match func(Cell) bool) (classes []FaultClass) {
 }
 
 // With returns the classes in which a harm happened.
-func (s Row) With(harm Event) []FaultClass {
-	return s.Classes(func(c Cell) bool { return c.Has(harm) })
+func (r Row) With(harm Event) []FaultClass {
+	return r.Classes(func(c Cell) bool { return c.Has(harm) })
 }
 
 // Harmless reports whether there are conclusive trials, none of the harms happened in any trial, and a
 // retry completed every order. It says nothing about the classes in Untested.
-func (s Row) Harmless(harms ...Event) bool {
-	return s.Trials > 0 && s.Incomplete == 0 &&
+func (r Row) Harmless(harms ...Event) bool {
+	return r.Trials > 0 && r.Incomplete == 0 &&
 		!slices.ContainsFunc(harms, func(harm Event) bool {
-			return s.With(harm) != nil || slices.Contains(s.Unattributed, harm)
+			return r.With(harm) != nil || slices.Contains(r.Unattributed, harm)
 		})
 }
 
@@ -167,17 +167,17 @@ func RowOf(path string, records ...*Failover) Row {
 	return row
 }
 
-func (s *Row) add(trial Trial) {
+func (r *Row) add(trial Trial) {
 	if trial.Inconclusive == "" {
-		s.Trials++
+		r.Trials++
 		for _, cause := range Blockers {
-			s.Incomplete += unpaid(trial, cause)
+			r.Incomplete += unpaid(trial, cause)
 		}
 		return
 	}
 	for _, harm := range Harms {
-		if trial.Events[harm] > 0 && !slices.Contains(s.Unattributed, harm) {
-			s.Unattributed = append(s.Unattributed, harm)
+		if trial.Events[harm] > 0 && !slices.Contains(r.Unattributed, harm) {
+			r.Unattributed = append(r.Unattributed, harm)
 		}
 	}
 }

@@ -127,7 +127,7 @@ type runner struct {
 	plan     Plan
 	dir      *store.Dir[safety.Failover]
 	progress func(experiment.Progress)
-	shared   *shared
+	shared   *sharedServers
 
 	mu        sync.Mutex
 	record    *safety.Failover

@@ -37,7 +37,7 @@ type outcome struct {
 // runConclusive runs a trial, and repeats it up to maxRepeats times while it is inconclusive. A busy machine or
 // a split vote of the Sentinels can cause that. An attempt that found wrong data is kept even if it is
 // inconclusive, except when the plan has a Service, because the counts of those trials are averaged.
-func (c *cell) runConclusive(ctx context.Context, common *shared, exclusive bool) (*outcome, error) {
+func (c *cell) runConclusive(ctx context.Context, common *sharedServers, exclusive bool) (*outcome, error) {
 	for repeats := 0; ; repeats++ {
 		o, err := c.run(ctx, common, exclusive)
 		if err != nil || o.trial.Inconclusive == "" || o.trial.WrongData() && c.service == nil || repeats == maxRepeats {
@@ -48,7 +48,7 @@ func (c *cell) runConclusive(ctx context.Context, common *shared, exclusive bool
 
 // run runs the cell once. After an error the outcome has what was observed until
 // then, or is nil if the trial did not begin.
-func (c *cell) run(ctx context.Context, common *shared, exclusive bool) (_ *outcome, err error) {
+func (c *cell) run(ctx context.Context, common *sharedServers, exclusive bool) (_ *outcome, err error) {
 	t := &trial{
 		cell: c, exclusive: exclusive, evidence: c.evidence(), gone: map[int64]bool{},
 		payments: common.payments, prefix: fmt.Sprintf("lockcost:%08x:%s", rand.Uint32(), c.hashTag()),

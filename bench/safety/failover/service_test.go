@@ -20,7 +20,9 @@ import (
 
 // serviceTrial runs a service's traffic through an event. It accepts an inconclusive trial, since the
 // faults at the provider make jobs fail on purpose.
-func serviceTrial(t *testing.T, common *shared, s Scenario, service safety.Application) (safety.Scenario, *outcome) {
+func serviceTrial(
+	t *testing.T, common *sharedServers, s Scenario, service safety.Application,
+) (safety.Scenario, *outcome) {
 	t.Helper()
 	p := newPlan(t, func(p *Plan) {
 		p.Service, p.TTL = &service, time.Duration(service.TTLNS)

@@ -34,7 +34,7 @@ func (p Plan) spec() env.Spec {
 
 // start starts what all trials share. If that fails and SkipUnsupported is set,
 // it tries each lock service separately and skips those that do not start.
-func (p *Plan) start(ctx context.Context, servers env.Backend) (*shared, error) {
+func (p *Plan) start(ctx context.Context, servers env.Backend) (*sharedServers, error) {
 	s, err := startShared(ctx, servers, p.spec())
 	if err == nil || !p.SkipUnsupported || ctx.Err() != nil {
 		return s, err
@@ -128,9 +128,9 @@ func checkPath(ctx context.Context, stack *env.Stack, path workloads.Path, setti
 	return path.Probe(ctx, stack, settings)
 }
 
-// shared is what all trials share: the ledger, the payment provider, and the way to start their
+// sharedServers holds the ledger and the payment provider of all trials, and the backend that starts their lock
 // servers. Each trial has its own orders.
-type shared struct {
+type sharedServers struct {
 	servers  env.Backend
 	stack    *env.Stack
 	tables   *ledger.Tables
@@ -140,12 +140,12 @@ type shared struct {
 }
 
 // startShared starts the servers of spec, and the payment provider, and creates the ledger's tables.
-func startShared(ctx context.Context, servers env.Backend, spec env.Spec) (*shared, error) {
+func startShared(ctx context.Context, servers env.Backend, spec env.Spec) (*sharedServers, error) {
 	stack, err := servers.Start(ctx, spec)
 	if err != nil {
 		return nil, err
 	}
-	s := &shared{servers: servers, stack: stack}
+	s := &sharedServers{servers: servers, stack: stack}
 	if s.tables, err = ledger.CreateTables(ctx, stack.Ledger, tablesPrefix); err == nil {
 		s.payments, err = provider.Start(ctx, provider.Options{CPUs: stack.Pinned})
 	}
@@ -156,7 +156,7 @@ func startShared(ctx context.Context, servers env.Backend, spec env.Spec) (*shar
 }
 
 // stopAllButLedger stops the other servers, since every trial starts its own.
-func (s *shared) stopAllButLedger() error {
+func (s *sharedServers) stopAllButLedger() error {
 	for _, n := range s.stack.Nodes {
 		if n.Kind == env.KindLedger {
 			continue
@@ -168,6 +168,6 @@ func (s *shared) stopAllButLedger() error {
 	return nil
 }
 
-func (s *shared) close() error {
+func (s *sharedServers) close() error {
 	return errors.Join(s.payments.Close(), s.tables.Close(), s.stack.Close())
 }

@@ -81,7 +81,7 @@ func (t *trial) startServers(ctx context.Context, servers env.Backend) (err erro
 	return err
 }
 
-func (t *trial) connectClients(ctx context.Context, common *shared) (err error) {
+func (t *trial) connectClients(ctx context.Context, common *sharedServers) (err error) {
 	c := t.cell
 	config := traffic.Config{
 		Path: c.path, Orders: c.orders(),
@@ -120,7 +120,7 @@ func (t *trial) connectClients(ctx context.Context, common *shared) (err error) 
 }
 
 // seed puts the trial's orders into its ledger, and returns each client's data source name.
-func (t *trial) seed(ctx context.Context, common *shared, first int64) (ledgers [2]string, err error) {
+func (t *trial) seed(ctx context.Context, common *sharedServers, first int64) (ledgers [2]string, err error) {
 	replica := t.stack.LedgerReplica
 	if replica == nil {
 		t.tables = common.tables

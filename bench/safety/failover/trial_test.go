@@ -95,7 +95,7 @@ func newCell(t *testing.T, scenario, path string) *cell {
 }
 
 // mustRun is runCell for the test's own goroutine.
-func mustRun(t *testing.T, c *cell, common *shared) *outcome {
+func mustRun(t *testing.T, c *cell, common *sharedServers) *outcome {
 	t.Helper()
 	o, err := runCell(t, c, common)
 	if err != nil {
@@ -106,7 +106,7 @@ func mustRun(t *testing.T, c *cell, common *shared) *outcome {
 
 // runCell repeats a trial until it is conclusive. The usual cause is overload, so each
 // attempt takes more slots, and the last ones run alone.
-func runCell(t *testing.T, c *cell, common *shared) (*outcome, error) {
+func runCell(t *testing.T, c *cell, common *sharedServers) (*outcome, error) {
 	for attempt := range maxAttempts {
 		o, err := runAttempt(t, c, common, c.weight()+attempt*parallelTrials/2)
 		if err != nil {
@@ -122,7 +122,7 @@ func runCell(t *testing.T, c *cell, common *shared) (*outcome, error) {
 
 // runAttempt runs one trial. The ledger's guarantees do not depend on timing, so violating
 // them is an error even in an inconclusive trial.
-func runAttempt(t *testing.T, c *cell, common *shared, weight int) (*outcome, error) {
+func runAttempt(t *testing.T, c *cell, common *sharedServers, weight int) (*outcome, error) {
 	slots := int64(min(weight, parallelTrials))
 	if err := trialSlots.Acquire(t.Context(), slots); err != nil {
 		return nil, err
@@ -140,7 +140,7 @@ func runAttempt(t *testing.T, c *cell, common *shared, weight int) (*outcome, er
 }
 
 // newShared starts a ledger for the test. Its trials run redisServer, or with "" the installed one.
-func newShared(t *testing.T, redisServer string) *shared {
+func newShared(t *testing.T, redisServer string) *sharedServers {
 	t.Helper()
 	common, err := startShared(t.Context(), process.Backend{RedisServer: redisServer}, env.Spec{Ledger: true})
 	processtest.SkipIfMissing(t, err)

@@ -16,7 +16,7 @@ const (
 	burstTime            = 10 * time.Second
 )
 
-// Burst gives each burst a step that its requests send at the same moment. The writes come first.
+// Burst returns schedules in which many requests send the same step at once, beginning with the steps that write.
 func Burst(k Known) (p Plan) {
 	if k.raceFails() {
 		return Plan{Obstacle: raceFails}

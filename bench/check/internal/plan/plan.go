@@ -33,7 +33,7 @@ func bothOrders(all []Schedule) []Schedule {
 	return all
 }
 
-// Repeat sends each request a second time.
+// Repeat returns schedules that send each request a second time.
 func Repeat(k Known) (p Plan) {
 	if k.Repeatable {
 		return Plan{Obstacle: "the request is repeatable"}
@@ -44,7 +44,7 @@ func Repeat(k Known) (p Plan) {
 	return p
 }
 
-// Race holds the first request before each step.
+// Race returns schedules that hold the first request before each step.
 func Race(k Known) Plan {
 	all := k.each(always)
 	for _, s := range slices.Clone(all) {
@@ -267,7 +267,7 @@ func (k Known) writesToRedis() bool {
 	return k.each(func(s Schedule) bool { return s.At.Event.Step.Server == trace.Redis && s.At.Event.Durable() }) != nil
 }
 
-// Failover picks one step under the lock.
+// Failover plans a failover at one step under the lock.
 func Failover(k Known) Plan {
 	if !k.writesToRedis() {
 		return Plan{Obstacle: "the request writes nothing to lockcost's Redis"}

@@ -35,7 +35,7 @@ type burst struct {
 
 // delayInBurst delays a step until the other requests of a burst send it too, or else for a random moment. The caller
 // must hold t.mu, which is unlocked meanwhile.
-func (t *Trial) delayInBurst(x *exchange) {
+func (t *Trial) delayInBurst(x *pendingStep) {
 	b := t.burst
 	if b == nil || x.event.Shape != b.shape && t.Profile.Count(x.event.Shape) > verdict.MaxRepetitions {
 		return

@@ -12,8 +12,8 @@ import (
 
 // This file has what the proxies call for each step of the service.
 
-// exchange is a step in progress.
-type exchange struct {
+// pendingStep is a step in progress.
+type pendingStep struct {
 	trial    *Trial
 	instance *service.Instance
 	event    trace.Event
@@ -34,7 +34,7 @@ func (t *Trial) Accept(in *service.Instance, server trace.Server) bool {
 func (t *Trial) Intercept(in *service.Instance, step trace.Step) proxy.Exchange {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	x := &exchange{trial: t, instance: in, before: trace.Run{ID: t.ID, Log: t.log}, event: trace.Event{
+	x := &pendingStep{trial: t, instance: in, before: trace.Run{ID: t.ID, Log: t.log}, event: trace.Event{
 		Index: len(t.log), Instance: in.Name, Request: t.attribute(in), Step: step, Shape: step.Shape(t.ID),
 		Notifiable:  t.Service.WebhooksFollow() && t.Service.Gateway.Events(provider.All) != nil,
 		DuringState: t.readsState.Load(),
@@ -52,7 +52,7 @@ func (t *Trial) Intercept(in *service.Instance, step trace.Step) proxy.Exchange 
 		x.sent = time.Now()
 		return x
 	}
-	t.inFlight = slices.DeleteFunc(t.inFlight, func(other *exchange) bool { return other == x })
+	t.inFlight = slices.DeleteFunc(t.inFlight, func(other *pendingStep) bool { return other == x })
 	if x.event.Kind = trace.Blocked; !x.event.Background() && !t.disruption.Dead {
 		t.append(x.event)
 	}
@@ -60,7 +60,7 @@ func (t *Trial) Intercept(in *service.Instance, step trace.Step) proxy.Exchange 
 }
 
 // stopAtBreakpoint holds a step if a breakpoint says so. The caller must hold t.mu.
-func (t *Trial) stopAtBreakpoint(x *exchange) {
+func (t *Trial) stopAtBreakpoint(x *pendingStep) {
 	if b := t.breakpointFor(x); b != nil && b.After {
 		x.hold = b
 	} else if b != nil {
@@ -70,7 +70,7 @@ func (t *Trial) stopAtBreakpoint(x *exchange) {
 
 // breakpointFor counts a step toward the breakpoints, and returns the one that it reaches, or nil. The caller must hold
 // t.mu.
-func (t *Trial) breakpointFor(x *exchange) *Breakpoint {
+func (t *Trial) breakpointFor(x *pendingStep) *Breakpoint {
 	for _, b := range t.breakpoints {
 		if b.Shape == x.event.Shape && b.Except != x.instance && b.Occurrence > 0 {
 			if b.Occurrence--; b.Occurrence == 0 {
@@ -82,7 +82,7 @@ func (t *Trial) breakpointFor(x *exchange) *Breakpoint {
 }
 
 // stop waits at a breakpoint. The caller must hold t.mu, which is unlocked meanwhile.
-func (x *exchange) stop(b *Breakpoint) {
+func (x *pendingStep) stop(b *Breakpoint) {
 	t := x.trial
 	b.instance, b.request, x.sent = x.instance, x.event.Request, time.Time{}
 	t.logLastPoll(x)
@@ -96,7 +96,7 @@ func (x *exchange) stop(b *Breakpoint) {
 }
 
 // Executed implements proxy.Exchange.
-func (x *exchange) Executed(reply trace.Reply) {
+func (x *pendingStep) Executed(reply trace.Reply) {
 	t, e := x.trial, &x.event
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -130,7 +130,7 @@ func (x *exchange) Executed(reply trace.Reply) {
 
 // logLastPoll adds an instance's latest idle query to the log if x follows it closely, and no request is running at
 // that instance. The query has then found the work that x belongs to. The caller must hold t.mu.
-func (t *Trial) logLastPoll(x *exchange) {
+func (t *Trial) logLastPoll(x *pendingStep) {
 	read := t.lastPoll[x.instance]
 	delete(t.lastPoll, x.instance)
 	if time.Since(read.time) < BlockedAfter && !t.log.Serving(x.instance.Name) {
@@ -140,14 +140,14 @@ func (t *Trial) logLastPoll(x *exchange) {
 }
 
 // Deliver implements proxy.Exchange.
-func (x *exchange) Deliver() bool {
+func (x *pendingStep) Deliver() bool {
 	t := x.trial
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if x.hold != nil {
 		x.stop(x.hold)
 	}
-	t.inFlight = slices.DeleteFunc(t.inFlight, func(other *exchange) bool { return other == x })
+	t.inFlight = slices.DeleteFunc(t.inFlight, func(other *pendingStep) bool { return other == x })
 	return !x.event.ReplyLost
 }
 

@@ -35,7 +35,7 @@ type Trial struct {
 	active      time.Time // of the latest event that is Busy
 	log         trace.Log
 	requests    []*Request
-	inFlight    []*exchange // without those in the background
+	inFlight    []*pendingStep // without those in the background
 	breakpoints []*Breakpoint
 	disruption  Disruption
 	burst       *burst                           // nil outside a burst

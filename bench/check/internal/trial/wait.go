@@ -54,7 +54,7 @@ func (t *Trial) Await(ctx context.Context, problem string, condition func() bool
 func (t *Trial) Quiet(d time.Duration) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	atServer := func(x *exchange) bool { return !x.sent.IsZero() }
+	atServer := func(x *pendingStep) bool { return !x.sent.IsZero() }
 	return time.Since(t.active) >= d && !slices.ContainsFunc(t.inFlight, atServer)
 }
 
@@ -180,7 +180,7 @@ func (t *Trial) AwaitStop(ctx context.Context, r *Request, silence time.Duration
 		if slices.ContainsFunc(t.breakpoints, func(b *Breakpoint) bool { return b.holds(r) }) {
 			return true
 		}
-		if i := slices.IndexFunc(t.inFlight, func(x *exchange) bool { return x.event.Request == r.Number }); i >= 0 {
+		if i := slices.IndexFunc(t.inFlight, func(x *pendingStep) bool { return x.event.Request == r.Number }); i >= 0 {
 			x, patience := t.inFlight[i], BlockedAfter
 			if x.event.Step.Kind == trace.Read { // it is more likely to be slow than to wait for a lock
 				patience = max(patience, silence)
@@ -223,7 +223,7 @@ func (t *Trial) Contend(ctx context.Context, in *service.Instance, c service.Com
 	// A queue may drop the job as a duplicate, or keep it until the first is done.
 	enqueued := t.Profile.Asynchronous && r.answered && r.err == nil && t.Service.OutsideSteps() > before
 	ignored := c.IsWebhook() && r.answered && r.err == nil // the service may have no use for these events
-	waits := slices.ContainsFunc(t.inFlight, func(x *exchange) bool { return x.event.Request == r.Number })
+	waits := slices.ContainsFunc(t.inFlight, func(x *pendingStep) bool { return x.event.Request == r.Number })
 	if !enqueued && !ignored && !waits && !t.Profile.Arrived(trace.Run{ID: t.ID, Log: t.log}, r.Number) {
 		return r, Unplannedf("the second request did not get to the lock or the data. If it has met a rate limit, raise " +
 			"that limit in --start. If it has met a lock in another Redis, use $LOCKCOST_REDIS")
