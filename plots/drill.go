@@ -15,7 +15,7 @@ func drillFigures(d *safety.Drill) []figure {
 		return nil
 	}
 	marks := drillMarks(d)
-	var panels []chart.Panel
+	var panels chart.Panels
 	for i, p := range d.Paths {
 		panel := chart.Panel{
 			Title: p.Path, MinHeight: 62,
@@ -34,7 +34,7 @@ func drillFigures(d *safety.Drill) []figure {
 	}
 	panels[len(panels)-1].X.Title = "seconds from the end of the baseline"
 	page := chart.Page{
-		Title: "Locks granted during the failover drill", Body: chart.Panels{Panels: panels},
+		Title: "Locks granted during the failover drill", Body: panels,
 		Caption: []string{text.JoinNonEmpty(" · ", safetytext.DrillConditions(d), d.Environment.Topology, d.Environment.TLS)},
 	}
 	if d.Unsafe() || len(d.Inconclusive) > 0 {

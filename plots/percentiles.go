@@ -27,7 +27,7 @@ const maxLines = 8
 // them repeats the control and the baseline.
 func (s *runPlotter) distribution(title string, metric latency.SpanName) chart.Page {
 	styles := stylesOf(s.record.Paths)
-	var panels []chart.Panel
+	var panels chart.Panels
 	end := 0.5
 	for _, c := range s.comparisons {
 		var shared, others []chart.Line
@@ -62,7 +62,7 @@ func (s *runPlotter) distribution(title string, metric latency.SpanName) chart.P
 		panels[i].Y = chart.Log("latency", chart.Duration, ys...)
 	}
 	return s.page(title, "If ping, which takes no lock, has the same tail, the lock is not its cause.",
-		chart.Panels{Panels: panels})
+		panels)
 }
 
 // curveOf returns the points of a distribution's curve, up to the highest quantile that has enough samples. The

@@ -10,7 +10,6 @@ import (
 	"lockcost/plots/latencytext"
 	"lockcost/plots/text"
 	"lockcost/results/latency"
-	"lockcost/results/latency/analysis"
 	"lockcost/results/units"
 )
 
@@ -32,15 +31,15 @@ const hollowNote = "A hollow dot missed the SLO or was inconclusive. Rates beyon
 
 func sweepFigures(r *latency.Record) []figure {
 	s := newSweepPlotter(latencytext.Sweep{Record: r})
-	page := func(title, note string, panels []chart.Panel) chart.Page {
+	page := func(title, note string, panels chart.Panels) chart.Page {
 		return chart.Page{
 			Title: strings.TrimSuffix(title, "."), Caption: s.Conditions(),
 			Notes:   []string{text.JoinNonEmpty(" ", note, s.Disturbed())},
 			Warning: text.JoinNonEmpty(". ", latencytext.Anomalies(r.Anomalies), interrupted(r.Interrupted)),
-			Body:    chart.Panels{Panels: panels},
+			Body:    panels,
 		}
 	}
-	var panels []chart.Panel
+	var panels chart.Panels
 	for _, series := range s.Series() {
 		panels = append(panels, s.ratePanel(series))
 	}
@@ -61,8 +60,8 @@ func sweepFigures(r *latency.Record) []figure {
 func RateSVG(sweep latencytext.Sweep) ([]byte, error) {
 	var body chart.Panels
 	if series := sweep.Series(); series != nil {
-		body.Panels = []chart.Panel{newSweepPlotter(sweep).ratePanel(series[0])}
-		body.Panels[0].MinHeight = 120
+		body = chart.Panels{newSweepPlotter(sweep).ratePanel(series[0])}
+		body[0].MinHeight = 120
 	}
 	return chart.Page{Body: body, Notes: []string{hollowNote}}.SVG()
 }
@@ -79,7 +78,7 @@ func (s sweepPlotter) line(c latency.Capacity, series latency.Series, x func(lat
 		if series != latency.SeriesLag && step.Bottleneck.Local() {
 			break
 		}
-		point := chart.Point{X: x(step), Y: float64(step.LatencyNS), Hollow: analysis.OutcomeOf(step) != latency.SLOMet}
+		point := chart.Point{X: x(step), Y: float64(step.LatencyNS), Hollow: step.Outcome != latency.SLOMet}
 		if step.LatencyNS == 0 {
 			point.Y = math.NaN()
 		}
@@ -129,7 +128,7 @@ func (s sweepPlotter) ratePanel(series latency.Series) chart.Panel {
 }
 
 // lagPanels returns the latency and the share of the locks granted, with the marks for one path that waits.
-func (s sweepPlotter) lagPanels(waiting latency.Capacity) []chart.Panel {
+func (s sweepPlotter) lagPanels(waiting latency.Capacity) chart.Panels {
 	const loopbackNS = 100e3 // a logarithmic axis has no place for an added RTT of 0
 	lag := func(step latency.Step) float64 { return max(float64(step.ReplicaRTTNS), loopbackNS) }
 	var latencies, shares []chart.Line
@@ -160,5 +159,5 @@ func (s sweepPlotter) lagPanels(waiting latency.Capacity) []chart.Panel {
 		below.Marks = append(below.Marks, chart.Mark{At: mark.At})
 	}
 	above.X.Title = ""
-	return []chart.Panel{above, below}
+	return chart.Panels{above, below}
 }

@@ -18,12 +18,12 @@ const timelineCaption = "Lines are means of all trials in 100 ms buckets, and ti
 func timelines(r *safety.Failover) (all []chart.Page) {
 	const perPage = 5
 	for _, part := range chunks(withTimelines(r), perPage) {
-		var panels []chart.Panel
+		var panels chart.Panels
 		for _, s := range part {
 			panels = append(panels, timelinePanel(s))
 		}
 		panels[len(panels)-1].X.Title = "seconds from the fault"
-		all = append(all, failoverPage(r, "Locks granted around the fault", timelineCaption, chart.Panels{Panels: panels}))
+		all = append(all, failoverPage(r, "Locks granted around the fault", timelineCaption, panels))
 	}
 	return numbered(all)
 }

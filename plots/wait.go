@@ -21,14 +21,14 @@ func (s *runPlotter) wait() chart.Page {
 			networks = append(networks, c.Conditions)
 		}
 	}
-	var panels []chart.Panel
+	var panels chart.Panels
 	for _, network := range networks {
 		panels = append(panels, s.waitPanel(network))
 	}
 	page := s.page("How long does a job wait for a hot key?",
 		"The ideal queue is FIFO with instant hand-over, and has the arrivals and hold times of "+
 			latencytext.BaselineName(s.record)+
-			". A hollow dot is a lower bound, because over 1 % of the jobs gave up.", chart.Panels{Panels: panels})
+			". A hollow dot is a lower bound, because over 1 % of the jobs gave up.", panels)
 	page.Notes = nil // no wait is excluded after a driver stall
 	if problems := latencytext.Problems(s.record); problems != "" {
 		page.Notes = []string{problems}

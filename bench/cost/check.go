@@ -22,9 +22,6 @@ const (
 	maxHotJobs = 5_000_000
 	// maxDerivedRate is the highest rate that may be derived from Plan.Utilizations.
 	maxDerivedRate = 2000
-	// shortHold is the longest Hold that may exceed the warm-up. With such a short hold, too few jobs are still
-	// running at the end of the window to be mistaken for a backlog.
-	shortHold = 100 * time.Millisecond
 	// The range of session TTLs that lock services grant by default.
 	minSessionTTL = 4 * time.Second
 	maxSessionTTL = 40 * time.Second
@@ -43,8 +40,6 @@ func (p Plan) Check() error {
 			"--ledger-sync: requires a path other than ping and null"),
 		experiment.CheckWait(p.Paths, p.LockSettings, "--op-timeout"),
 		experiment.ErrorIf(p.AcquireTimeout < 0, "--acquire-timeout %v: must not be negative", p.AcquireTimeout),
-		experiment.ErrorIf(p.Hold > p.Warmup && p.Hold > shortHold,
-			"--warmup %v: must be at least --hold %v, to reach a steady state", p.Warmup, p.Hold),
 		p.checkPathNeeds(),
 		p.checkNodes(),
 		p.checkNetworks(),

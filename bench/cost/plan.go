@@ -50,6 +50,9 @@ const (
 // Plan describes what to measure. Rates are per second.
 type Plan struct {
 	workloads.LockSettings
+	Deployment
+	HotKeys
+	JobRounds
 
 	Paths []workloads.Path // without ping, which is always measured as well
 	SLOs  []latency.SLO    // each path is checked against these
@@ -60,6 +63,36 @@ type Plan struct {
 	MaxRate float64
 	// Instances and Pool describe the service's connections to its lock: see workloads.Settings.
 	Instances, Pool int
+
+	Duration time.Duration // measured time of each path in a round
+	Warmup   time.Duration // before each schedule, unless Hold is longer
+	Rounds   int           // number of rounds on each network
+	Arrivals load.Arrivals
+	Workers  int    // maximum operations in flight; 0 derives it from the rate
+	Seed     uint64 // for the order of the paths and for Poisson arrivals
+	Hold     time.Duration
+
+	// SkipUnsupported skips paths that the servers cannot run, and lists them in the record.
+	// At least one path must remain.
+	SkipUnsupported bool
+	Skipped         []string // paths that the caller has already skipped, each with the reason
+	Share           Share    // this driver's part, if several drivers share the load
+}
+
+// HotKeys describes the locks that many jobs compete for.
+type HotKeys struct {
+	// Keys is the number of hot keys, each of which protects one account.
+	// HotShare is the share of the jobs, from 0 to 1, that pay from one of these accounts. Every other job has
+	// a key of its own.
+	Keys     int
+	HotShare float64
+	// Utilizations, if set, replaces Rate by one rate for each element. An element is the share of the time for
+	// which the first path should keep each hot key locked.
+	Utilizations []float64
+}
+
+// JobRounds says how the rounds that measure whole jobs differ from those of the acquire.
+type JobRounds struct {
 	// JobRate, if not 0, is the rate at which whole jobs are measured. If it is 0, they are measured at Rate,
 	// halved until the ledger can keep up. If the two rates differ, or if a busy ledger shares one CPU with
 	// Redis, the acquire is measured separately, at Rate and without the ledger.
@@ -69,23 +102,11 @@ type Plan struct {
 	JobDuration time.Duration
 	// OneRate omits the separate measurement of the acquire, which then runs at the same rate as the job. If
 	// the rate is lowered, the rounds become longer, so that each still has enough samples for a P99.
-	OneRate  bool
-	Duration time.Duration // measured time of each path in a round
-	Slice    time.Duration // minimum length of a path's turn
-	Warmup   time.Duration // before each schedule
-	Rounds   int           // number of rounds on each network
-	Arrivals load.Arrivals
-	Workers  int    // maximum operations in flight; 0 derives it from the rate
-	Seed     uint64 // for the order of the paths and for Poisson arrivals
-	Hold     time.Duration
-	// Keys is the number of hot keys, which are locks that many jobs compete for. Each protects one account.
-	// HotShare is the share of the jobs, from 0 to 1, that pay from one of these accounts. Every other job has
-	// a key of its own.
-	Keys     int
-	HotShare float64
-	// Utilizations, if set, replaces Rate by one rate for each element. An element is the share of the time for
-	// which the first path should keep each hot key locked.
-	Utilizations []float64
+	OneRate bool
+}
+
+// Deployment describes the servers, and the networks between them.
+type Deployment struct {
 	// These are the round-trip times to add. The i-th values form the i-th network. A list with a single value
 	// applies to all networks.
 	ReplicaRTTs, LedgerRTTs, ClientRTTs []time.Duration
@@ -101,19 +122,15 @@ type Plan struct {
 	// Nodes is how many servers to start for each lock service, by its name.
 	// Services that are missing here have their default number.
 	Nodes map[string]int
-	// SkipUnsupported skips paths that the servers cannot run, and lists them in the record.
-	// At least one path must remain.
-	SkipUnsupported bool
-	Skipped         []string // paths that the caller has already skipped, each with the reason
-	Share           Share    // this driver's part, if several drivers share the load
 }
 
 // DefaultPlan returns the defaults of `lockcost run`, without paths.
 func DefaultPlan() Plan {
 	return Plan{
-		Rate: 1000, Rounds: 20, HotShare: 1,
-		Duration: 500 * time.Millisecond, Slice: 50 * time.Millisecond, Warmup: 150 * time.Millisecond,
-		Arrivals: load.Constant, LockSettings: workloads.DefaultLockSettings(), Ledger: true,
+		Rate: 1000, Rounds: 20, Duration: 500 * time.Millisecond, Warmup: 150 * time.Millisecond,
+		Arrivals: load.Constant, LockSettings: workloads.DefaultLockSettings(),
+		HotKeys:    HotKeys{HotShare: 1},
+		Deployment: Deployment{Ledger: true},
 	}
 }
 
@@ -186,9 +203,13 @@ type Schedule struct {
 	LogDir      string        // "" for no interval logs
 }
 
+// warmup returns the duration of the unmeasured load before a schedule. The number of held locks is not steady before
+// the first job has ended.
+func (p Plan) warmup() time.Duration { return max(p.Warmup, p.Hold) }
+
 // load returns the load generator's plan for a schedule.
 func (p Plan) load(s Schedule) load.Plan {
-	warmup := p.Warmup + s.ExtraWarmup
+	warmup := p.warmup() + s.ExtraWarmup
 	if s.Hot {
 		warmup = max(warmup, s.Duration/10) // give the queues for the hot keys time to form
 	}
@@ -201,6 +222,8 @@ func (p Plan) load(s Schedule) load.Plan {
 }
 
 const (
+	// minSlice is the minimum length of a path's turn.
+	minSlice = 50 * time.Millisecond
 	// minSliceJobs is the minimum length of a slice, as a multiple of the duration of one job. It ensures that
 	// few operations overlap those of the previous path. It is also the minimum number of arrivals in a slice.
 	minSliceJobs = 10
@@ -215,7 +238,7 @@ func (p Plan) slice(c latency.Conditions) time.Duration {
 	if c.Effect == latency.EffectCharge {
 		job += maxLedgerRoundTrips * c.RTT(results.LedgerRTT)
 	}
-	return max(p.Slice, minSliceJobs*job, time.Duration(minSliceJobs*float64(time.Second)/c.RatePerS))
+	return max(minSlice, minSliceJobs*job, time.Duration(minSliceJobs*float64(time.Second)/c.RatePerS))
 }
 
 // Spec returns the servers that the plan's paths need.

@@ -168,7 +168,7 @@ func TestPlan_Duration(t *testing.T) {
 
 func TestPlan_DurationWithOneRate(t *testing.T) {
 	const ms = time.Millisecond
-	plan := Plan{Rate: 500, Duration: 1250 * ms, OneRate: true}
+	plan := Plan{Rate: 500, Duration: 1250 * ms, JobRounds: JobRounds{OneRate: true}}
 	for rate, want := range map[float64]time.Duration{500: 1250 * ms, 250: 2500 * ms, 125: 3125 * ms} {
 		entry := latency.Path{Conditions: latency.Conditions{RatePerS: rate}}
 		if got := plan.duration(latency.Comparisons([]latency.Path{entry})[0]); got != want {

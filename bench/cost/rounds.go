@@ -195,9 +195,9 @@ func abort(c latency.Comparison, err error) {
 func (p Plan) roundLength(c latency.Comparison) time.Duration {
 	paths, each := time.Duration(len(c.Paths)), p.duration(c)
 	if p.Share.Count > 0 { // each path has a schedule of its own
-		return paths * (startDelay + p.Warmup + each)
+		return paths * (startDelay + p.warmup() + each)
 	}
-	return p.Warmup + paths*each
+	return p.warmup() + paths*each
 }
 
 // progress estimates the rest of the run, given how many rounds each comparison has left.

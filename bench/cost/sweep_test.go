@@ -52,7 +52,7 @@ func TestSweep_RepeatsDisturbedRounds(t *testing.T) {
 	envtest.Disturb(t, runtime.NumCPU())
 	record := runSweep(t, plan, stack)
 	step, rounds := record.Capacity[0].Lock.At(500), len(record.Paths[0].AllRuns())
-	if rounds <= plan.Rounds || !step.Disturbed || analysis.OutcomeOf(step) == latency.SLOMissed {
+	if rounds <= plan.Rounds || !step.Disturbed || step.Outcome == latency.SLOMissed {
 		t.Errorf("got %d rounds and %+v, want a repeat, and a disturbed step that has not missed the SLO", rounds, step)
 	}
 }

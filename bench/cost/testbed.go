@@ -137,9 +137,6 @@ func (t *Testbed) describe(ctx context.Context) (err error) {
 	t.Environment.ReleaseCommand = t.releaseCommand
 	t.Environment.Clients = experiment.Clients(t.Paths)
 	t.Environment.Placement.RedisPriority = string(prioritizeRedis(t.stack))
-	if unguarded := t.plan.UnguardedNote(); unguarded != "" {
-		t.Environment.Notes = append(t.Environment.Notes, unguarded)
-	}
 	return nil
 }
 

@@ -250,7 +250,7 @@ func (p Plan) hotKeys() cost.Plan {
 	keys := min(max(math.Round(rate/p.KeyRate()), 1), maxKeys)
 	c := p.run(p.Paths[:1], max(keys*p.KeyRate(), rate/2))
 	c.Keys, c.Arrivals, c.Hold = int(keys), load.Poisson, time.Duration(p.HoldNS)
-	c.Warmup, c.Rounds, c.Duration = max(c.Warmup, c.Hold), 1, 30*time.Second
+	c.Rounds, c.Duration = 1, 30*time.Second
 	return c
 }
 

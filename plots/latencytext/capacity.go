@@ -78,8 +78,6 @@ func whatDecidesStep(step latency.Step) string {
 		return "lockcost's own connections were the limit; a higher --max-connections would decide."
 	case latency.BottleneckMachine:
 		return "The test machine was the limit; a sweep of the real servers would decide."
-	case latency.BottleneckDriver:
-		step.Doubt = latency.DoubtDriver
 	}
 	return whatDecides(step.SLOCheck)
 }
@@ -172,7 +170,7 @@ func (s Sweep) LagLimits(c latency.Capacity) string {
 	sentence, rate := name+" takes as much longer as the replica lags", 0.0
 	met, _ := c.Lag.Limit()
 	missed := slices.IndexFunc(c.Lag, func(step latency.Step) bool {
-		return analysis.OutcomeOf(step) == latency.SLOMissed
+		return step.Outcome == latency.SLOMissed
 	})
 	if missed == 0 {
 		sentence = name + " misses the SLO without any further lag"

@@ -12,9 +12,9 @@ import (
 	"lockcost/results/units"
 )
 
-// Repeated says how many rounds of a record were discarded and repeated because the machine was disturbed, and why.
+// repeatedNote says how many rounds of a record were discarded and repeated because the machine was disturbed, and why.
 // It returns "" if none were.
-func Repeated(r *latency.Record) string {
+func repeatedNote(r *latency.Record) string {
 	var discarded []latency.Run
 	repeated := 0
 	for _, c := range latency.Comparisons(r.Paths) {
@@ -33,8 +33,8 @@ func Repeated(r *latency.Record) string {
 	return fmt.Sprintf("%s because of %s.", what, causes(discarded))
 }
 
-// discardedNote is Repeated with a pointer to the details. A long delay of an acquire is rarely the machine's alone,
-// so it mentions one that was discarded.
+// discardedNote is repeatedNote with a pointer to the details. A long delay of an acquire is rarely the machine's
+// alone, so it mentions one that was discarded.
 func discardedNote(r *latency.Record) string {
 	const long = 100 * time.Millisecond
 	var longestNS int64
@@ -46,7 +46,7 @@ func discardedNote(r *latency.Record) string {
 			}
 		}
 	}
-	switch note := Repeated(r); {
+	switch note := repeatedNote(r); {
 	case note == "":
 		return ""
 	case longestNS > 0 && r.Plan.Keys == 0:

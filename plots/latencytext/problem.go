@@ -29,7 +29,7 @@ func problemNotes(r *latency.Record) (notes []string) {
 			return alike
 		})
 		note := fmt.Sprintf("The %s of %s%s is %s: %s.", first.Metric, first.Path.Name(),
-			networkPhrase(r, first.Path.Network), ProblemWord(first), Explain(first))
+			networkPhrase(r, first.Path.Network), ProblemWord(first), explainProblem(first))
 		if first.Bottleneck == latency.BottleneckPool && first.Path.Options["pool"] == "" && r.Plan.Pool == 0 {
 			note += " lockcost chose that size; set another with --pool."
 		}
@@ -53,8 +53,8 @@ func ProblemWord(p *analysis.Problem) string {
 	return "overloaded"
 }
 
-// Explain puts a problem into a clause with its evidence.
-func Explain(p *analysis.Problem) string {
+// explainProblem puts a problem into a clause with its evidence.
+func explainProblem(p *analysis.Problem) string {
 	switch p.Kind {
 	case analysis.Overloaded:
 		return explainOverload(p)

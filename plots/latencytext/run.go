@@ -40,7 +40,7 @@ func runHeader(r *latency.Record) text.Section {
 		lead = append(lead, "Distributed: "+drivers)
 	}
 	lead = append(lead, text.JoinNonEmpty("; ", r.Environment.Topology, r.Environment.TLS,
-		Durability(r.Plan, r.Environment, r.Paths)))
+		fsyncSettings(r.Plan, r.Environment, r.Paths)))
 	if r.Interrupted {
 		lead = append(lead, "INTERRUPTED: partial results.")
 	}
@@ -62,8 +62,8 @@ func contention(plan latency.Plan) string {
 	return text
 }
 
-// Durability describes the servers' fsync settings, or returns "" if they are unknown.
-func Durability(plan latency.Plan, e results.Environment, paths []latency.Path) string {
+// fsyncSettings describes the servers' fsync settings, or returns "" if they are unknown.
+func fsyncSettings(plan latency.Plan, e results.Environment, paths []latency.Path) string {
 	var parts []string
 	if level := plan.Durability; level != "" {
 		parts = append(parts, "durability "+level)
@@ -151,7 +151,6 @@ func notes(r *latency.Record) (notes []string) {
 				p.Label(), units.Rate(p.RatePerS), explainQueue(p)))
 		}
 	}
-	notes = text.NonEmpty(append(notes, lowerRateNote(r)))
 	notes = append(notes, "“Intended start” measures from the time at which a job was due, as wrk2 does. It "+
 		"includes the load generator's lag and stalls, and every sample of the rounds that count.")
 	return append(append(notes, text.SingleHostNote(r.Plan.Env)...), r.Environment.Notes...)

@@ -38,7 +38,7 @@ func WriteSweep(w io.Writer, r *latency.Record, details bool) error {
 	if details {
 		sections = append(sections, s.Formulas(), s.steps(),
 			text.Section{
-				Title: "Notes", Notes: text.NonEmpty(slices.Concat([]string{Repeated(r)}, r.Plan.NotRun, r.Environment.Notes)),
+				Title: "Notes", Notes: text.NonEmpty(slices.Concat([]string{repeatedNote(r)}, r.Plan.NotRun, r.Environment.Notes)),
 			})
 	}
 	return text.Write(w, sections)
@@ -227,7 +227,7 @@ func stepCell(step latency.Step, usual latency.SLO) string {
 	value := units.Millis(step.ValueNS, 3) + " ms"
 	switch {
 	case step.Bottleneck.Local() || step.ValueNS == 0 && !step.Overloaded: // the latency is not the path's
-		return string(analysis.OutcomeOf(step))
+		return string(step.Outcome)
 	case step.Overloaded: // the latency grows with the length of a round
 		return Overloaded
 	case step.ValueNS == latency.Never:
@@ -348,7 +348,7 @@ func (s Sweep) steps() text.Section {
 				measured.Samples = min(step.LatencyNS, 1)
 				rows = append(rows, []string{
 					c.Name, string(series), perSecond(step.RatePerS), units.Lease(step.ReplicaRTTNS), Latency(measured),
-					units.Percent(step.FailedRatio), string(analysis.OutcomeOf(step)), string(step.Bottleneck),
+					units.Percent(step.FailedRatio), string(step.Outcome), string(step.Bottleneck),
 				})
 			}
 		}

@@ -21,15 +21,12 @@ func Warnings(r *latency.Record) []string {
 	for _, c := range latency.Comparisons(r.Paths) {
 		paths = append(paths, c.Subjects()...)
 	}
-	var stalls, lowerRate string
+	var stalls string
 	if r.Plan.Keys == 0 { // a long wait for a hot key is not a stall
 		stalls = stallNote(r)
 	}
-	if r.Plan.External() { // otherwise the lower rate says nothing about the user's servers
-		lowerRate = lowerRateNote(r)
-	}
 	return text.NonEmpty([]string{
-		errorNote(paths), abortedNote(r), failoverNote(r), lowerRate,
+		errorNote(paths), abortedNote(r), failoverNote(r), lowerRateNote(r),
 		utilizationNote(r, paths), rttNote(paths), stalls, heldUpNote(r),
 		cmp.Or(Disturbed(r), Excluded(r)), discardedNote(r),
 		notRunNote(r.Plan), unavailableNote(r.Environment), releaseNote(r),
@@ -72,17 +69,12 @@ func failoverNote(r *latency.Record) string {
 	return ""
 }
 
-// LowerRate says why the job was measured below the planned rate, or returns "". It ignores the
-// measurement with synced commits, which always has its own rate.
+// LowerRate says why the job was measured below the planned rate on the user's servers, or returns "". On servers that
+// lockcost has started, a lower rate only reflects this machine.
 func LowerRate(r *latency.Record) string {
-	i := slices.IndexFunc(r.Paths, func(p latency.Path) bool {
-		return p.RatePerS < r.Plan.RatePerS && !p.LedgerSync && !p.Control
-	})
-	switch {
-	case i < 0:
+	lowered := func(p latency.Path) bool { return p.RatePerS < r.Plan.RatePerS && !p.Control }
+	if !r.Plan.External() || !slices.ContainsFunc(r.Paths, lowered) {
 		return ""
-	case r.Paths[i].NeedsHeadroom:
-		return fmt.Sprintf("%s jobs/s leave no headroom on this machine", units.Rate(r.Plan.RatePerS))
 	}
 	return fmt.Sprintf("the ledger did not sustain %s jobs/s", units.Rate(r.Plan.RatePerS))
 }

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"math"
 	"strings"
-	"time"
 
 	"lockcost/plots/latencytext"
 	"lockcost/plots/text"
@@ -35,18 +34,17 @@ func (r review) cost() text.Section {
 	section := text.Section{
 		Title: "What each remedy costs",
 		Lead: []string{fmt.Sprintf("The table shows what each remedy adds to a plain SET NX lock, %s. "+
-			"Commands, commits and connections are for our %s orders a second.", injected(network, r.assumed),
+			"Commands and commits are for our %s orders a second.", injected(network, r.assumed),
 			units.Rate(s.RatePerS))},
 		Rows: [][]string{{
 			"remedy", "still " + r.twice() + "?", "at P50", "at P99",
-			"Redis commands a second", "commits a second", "busy connections",
+			"Redis commands a second", "commits a second",
 		}},
 		Notes: []string{
 			fmt.Sprintf("The latencies were measured at %s orders a second, without the call to the provider. A range is "+
 				"the 95 %% confidence interval, and \"less than\" marks a difference that could not be told from zero. The "+
 				"database did not fsync its commits, so add our disk's fsync time for each extra commit.",
 				units.Rate(r.CostRatePerS)),
-			"The number of extra busy connections is our order rate times the added latency at P50.",
 		},
 	}
 	if r.Remedies[0].Disturbed {
@@ -62,7 +60,7 @@ func (r review) cost() text.Section {
 		commands, commits := r.extraWork(remedy)
 		section.Rows = append(section.Rows, []string{
 			name, r.verdict(remedy), r.difference(remedy, results.P50), r.difference(remedy, results.P99),
-			signed(commands), signed(commits), r.connections(remedy),
+			signed(commands), signed(commits),
 		})
 		if remedy.Problem != "" {
 			section.Notes = append(section.Notes, name+": "+string(remedy.Problem)+".")
@@ -98,19 +96,6 @@ func (r review) extraWork(remedy assessment.Remedy) (commands, commits float64) 
 	commands = extra(func(w latency.Work) *float64 { return w.RedisRoundTrips }) +
 		extra(func(w latency.Work) *float64 { return w.ReplicaRoundTrips })
 	return commands, extra(func(w latency.Work) *float64 { return w.Commits })
-}
-
-// connections formats how many more connections a remedy keeps busy. By Little's law, that is the rate of orders
-// times the added time.
-func (r review) connections(remedy assessment.Remedy) string {
-	cost := remedy.Cost[results.P50]
-	switch {
-	case !r.conclusive(remedy):
-		return "inconclusive"
-	case !cost.Resolved():
-		return "less than " + amount(r.Service.RatePerS*time.Duration(cost.BoundNS()).Seconds())
-	}
-	return signed(r.Service.RatePerS * time.Duration(cost.DiffNS).Seconds())
 }
 
 func (r review) conclusive(remedy assessment.Remedy) bool {

@@ -102,7 +102,7 @@ func (l Ladder) Limit() (met, beyond int) {
 }
 
 // At returns the step at a rate. If the ladder has ended below that rate, it returns the step that ended it. The result
-// is the zero Step if there is neither.
+// is an inconclusive Step without a rate if there is neither.
 func (l Ladder) At(ratePerS float64) Step {
 	if i := slices.IndexFunc(l, func(s Step) bool { return s.RatePerS == ratePerS }); i >= 0 {
 		return l[i]
@@ -110,5 +110,5 @@ func (l Ladder) At(ratePerS float64) Step {
 	if _, beyond := l.Limit(); beyond < len(l) && l[beyond].RatePerS < ratePerS {
 		return l[beyond]
 	}
-	return Step{}
+	return Step{SLOCheck: SLOCheck{Outcome: SLOInconclusive, Doubt: DoubtNotRun}}
 }

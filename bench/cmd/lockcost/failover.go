@@ -70,7 +70,6 @@ func (f *failoverFlags) flags(c *cobra.Command) {
 		qualify(set, "rate", " of each path in timed scenarios, at most")
 		attemptTimeoutFlag(set, &p.OpTimeout)
 		set.IntVar(&p.Parallel, "parallel", p.Parallel, "maximum number of concurrent untimed trials (default 7 per CPU)")
-		seedFlag(set, &p.Seed)
 	})
 	group(c, groupLock, func(set *pflag.FlagSet) {
 		leaseFlags(set, &p.Hold, &p.TTL)
@@ -122,7 +121,7 @@ func (f *failoverFlags) check(c *cobra.Command) (err error) {
 	if p.Quick && !c.Flags().Changed("trials") {
 		p.Trials = 1
 	}
-	p.Seed = seedOrRandom(p.Seed)
+	p.Seed = randomSeed()
 	return errors.Join(p.Validate(), f.checkUnusedFlags(c))
 }
 

@@ -204,10 +204,6 @@ func downAfterFlag(set *pflag.FlagSet, d *time.Duration) {
 	set.DurationVar(d, "down-after", *d, "Sentinel's down-after time")
 }
 
-func seedFlag(set *pflag.FlagSet, seed *uint64) {
-	set.Uint64Var(seed, "seed", 0, "seed for the order of the measurements and for random arrivals (default random)")
-}
-
 var hopEnds = map[results.Hop]string{
 	results.ReplicaRTT: "primary and replicas",
 	results.LedgerRTT:  "client and ledger",
@@ -231,8 +227,7 @@ func attemptTimeoutFlag(set *pflag.FlagSet, timeout *time.Duration) {
 // splitList splits a comma-separated list of names, ignoring spaces.
 func splitList(list string) []string { return strings.Split(strings.ReplaceAll(list, " ", ""), ",") }
 
-// seedOrRandom returns seed, or a random seed if it is 0.
-func seedOrRandom(seed uint64) uint64 { return cmp.Or(seed, uint64(time.Now().UnixNano())) }
+func randomSeed() uint64 { return uint64(time.Now().UnixNano()) }
 
 // firstSet returns the first of the named flags that is set, or "".
 func firstSet(c *cobra.Command, names ...string) string {

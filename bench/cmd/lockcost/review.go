@@ -168,7 +168,7 @@ func (f *reviewFlags) check(c *cobra.Command) (err error) {
 	if p.Paths, err = f.paths(); err != nil {
 		return err
 	}
-	p.Path, p.Seed = p.Paths[0].Label(), seedOrRandom(0)
+	p.Path, p.Seed = p.Paths[0].Label(), randomSeed()
 	c.Flags().VisitAll(func(flag *pflag.Flag) {
 		if !flag.Changed {
 			p.Defaults = append(p.Defaults, flag.Name)

@@ -117,8 +117,7 @@ func (f *runFlags) flags(c *cobra.Command) {
 		oneOf(set, "arrivals", "constant", "poisson")
 		set.DurationVar(&p.OpTimeout, "op-timeout", p.OpTimeout, "timeout of a job, in addition to --hold and "+
 			"--acquire-timeout")
-		set.DurationVar(&p.Warmup, "warmup", p.Warmup, "duration of the unmeasured load before each round")
-		seedFlag(set, &p.Seed)
+		set.Uint64Var(&p.Seed, "seed", 0, "seed for the order of the measurements and for random arrivals (default random)")
 	})
 	group(c, groupStarted, func(set *pflag.FlagSet) {
 		f.envFlag(set, envExternal)
@@ -143,9 +142,6 @@ func (f *runFlags) check(c *cobra.Command) (err error) {
 	if err := f.checkLoad(c); err != nil {
 		return err
 	}
-	if !c.Flags().Changed("warmup") {
-		p.Warmup = max(p.Warmup, p.Hold) // until the number of held locks is steady
-	}
 	if err := f.checkServers(c); err != nil {
 		return err
 	}
@@ -162,7 +158,7 @@ func (f *runFlags) check(c *cobra.Command) (err error) {
 		p.Rounds = p.DefaultRounds()
 	}
 	if f.driver == "" { // several drivers agree on a seed later
-		p.Seed = seedOrRandom(p.Seed)
+		p.Seed = cmp.Or(p.Seed, randomSeed())
 	}
 	return p.Check()
 }
@@ -247,12 +243,7 @@ func (f *runFlags) run(c *cobra.Command, _ []string) error {
 			if f.sweep { // it overloads the paths on purpose
 				return ""
 			}
-			// If the rate had to be lowered on the user's servers, that reveals a limit of their ledger and is
-			// reported. On servers that lockcost started, it only reflects this machine.
-			if r.Plan.External() {
-				return cmp.Or(latencytext.Problems(r), latencytext.LowerRate(r))
-			}
-			return latencytext.Problems(r)
+			return cmp.Or(latencytext.Problems(r), latencytext.LowerRate(r))
 		},
 	})
 }

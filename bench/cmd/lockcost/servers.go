@@ -16,6 +16,7 @@ import (
 	"lockcost/env/container"
 	"lockcost/env/process"
 	"lockcost/plots/text"
+	"lockcost/results"
 	"lockcost/workloads"
 	"lockcost/workloads/lock"
 	"lockcost/workloads/lock/postgres"
@@ -25,7 +26,7 @@ import (
 const (
 	envProcess   = "process"
 	envContainer = "container"
-	envExternal  = "external"
+	envExternal  = results.ExternalEnv
 )
 
 // sentinelNodes is the name of the Sentinels in --nodes.

@@ -46,7 +46,7 @@ func (g Grid) withHeader() []GridRow {
 }
 
 // layout wraps the texts of a row and returns its height.
-func (g Grid) layout(row GridRow) (name block, cells []block, height vg.Length) {
+func (g Grid) layout(row GridRow) (name textBlock, cells []textBlock, height vg.Length) {
 	name = name.add(bold(textStyle(gridFont+1, textColor)), gridNames-gridGap, row.Name)
 	height = name.height
 	for _, cell := range row.Cells {
@@ -54,7 +54,7 @@ func (g Grid) layout(row GridRow) (name block, cells []block, height vg.Length) 
 		if cell.Bold {
 			style = bold(style)
 		}
-		b := block{}.add(style, g.columnWidth()-4*gridGap, cell.Text)
+		b := textBlock{}.add(style, g.columnWidth()-4*gridGap, cell.Text)
 		cells = append(cells, b)
 		height = max(height, b.height)
 	}

@@ -68,7 +68,7 @@ func (l Line) textStyles() (name, detail, warning text.Style) {
 func (l Line) draw(c draw.Canvas, p *plot.Plot) {
 	x, y := p.Transforms(&c)
 	for _, segment := range l.segments() {
-		if len(segment) > 1 && l.Stroke.Width > 0 {
+		if len(segment) > 1 {
 			(&plotter.Line{XYs: segment, LineStyle: l.Stroke}).Plot(c, p)
 		} else if !l.Dots {
 			l.drawDot(c, vg.Point{X: x(segment[0].X), Y: y(segment[0].Y)}, false)

@@ -51,18 +51,18 @@ type Body interface {
 }
 
 // fit sets paragraphs in a style. On a slide, it enlarges them up to a size, as far as they stay within two lines.
-func (p Page) fit(style text.Style, size vg.Length, paragraphs ...string) block {
+func (p Page) fit(style text.Style, size vg.Length, paragraphs ...string) textBlock {
 	for large := style; p.Slide && size > style.Font.Size; size -= 0.5 {
 		large.Font.Size = size
-		if b := (block{}).add(large, p.bodyWidth(), paragraphs...); len(b.lines) <= 2 {
+		if b := (textBlock{}).add(large, p.bodyWidth(), paragraphs...); len(b.lines) <= 2 {
 			return b
 		}
 	}
-	return block{}.add(style, p.bodyWidth(), paragraphs...)
+	return textBlock{}.add(style, p.bodyWidth(), paragraphs...)
 }
 
-func (p Page) header() block {
-	var b block
+func (p Page) header() textBlock {
+	var b textBlock
 	if p.Title != "" {
 		b = p.fit(bold(textStyle(13.5, textColor)), 18, p.Title)
 	}
@@ -75,7 +75,7 @@ func (p Page) header() block {
 	return b.add(textStyle(8.5, mutedColor), p.bodyWidth(), p.Caption...)
 }
 
-func (p Page) footer() block { return p.fit(textStyle(8, mutedColor), 10, p.Notes...) }
+func (p Page) footer() textBlock { return p.fit(textStyle(8, mutedColor), 10, p.Notes...) }
 
 // frame returns the height of everything but the body.
 func (p Page) frame() vg.Length {

@@ -1,7 +1,6 @@
 package chart
 
 import (
-	"iter"
 	"slices"
 
 	"gonum.org/v1/plot"
@@ -10,11 +9,8 @@ import (
 	"gonum.org/v1/plot/vg/draw"
 )
 
-// Panels are line charts, one below the other or side by side.
-type Panels struct {
-	Panels  []Panel
-	Columns int // 0 means 1
-}
+// Panels are line charts, one below the other.
+type Panels []Panel
 
 // Panel is a line chart. The names of the lines are at their right ends.
 type Panel struct {
@@ -86,27 +82,17 @@ func (p Panel) height() vg.Length {
 	return height
 }
 
-// rows returns the panels that are side by side.
-func (p Panels) rows() iter.Seq[[]Panel] { return slices.Chunk(p.Panels, max(1, p.Columns)) }
-
-func rowHeight(row []Panel) (height vg.Length) {
-	for _, panel := range row {
-		height = max(height, panel.height())
-	}
-	return height
-}
-
 func (p Panels) height() vg.Length {
 	height := vg.Length(0)
-	for row := range p.rows() {
-		height += rowHeight(row)
+	for _, panel := range p {
+		height += panel.height()
 	}
 	return max(height, 2*panelHead)
 }
 
 func (p Panels) labelWidth() vg.Length {
 	widest := panelGap
-	for _, panel := range p.Panels {
+	for _, panel := range p {
 		for _, line := range panel.labeledLines() {
 			name, detail, warning := line.textStyles()
 			widest = max(widest, nameKey+max(detail.Width(line.Detail), name.Width(line.Name)+4+warning.Width(line.Warning)))
@@ -116,20 +102,16 @@ func (p Panels) labelWidth() vg.Length {
 }
 
 func (p Panels) draw(c draw.Canvas) {
-	if len(p.Panels) == 0 {
+	if len(p) == 0 {
 		drawText(c, textStyle(11.5, mutedColor), c.Min.X, c.Max.Y-panelHead, "There is nothing to draw.")
 		return
 	}
-	width := c.Size().X / vg.Length(max(1, p.Columns))
 	top := c.Max.Y
 	names := p.labelWidth()
-	for row := range p.rows() {
-		for i, panel := range row {
-			left := c.Min.X + vg.Length(i)*width
-			plotTop := top - panel.headerHeight()
-			panel.draw(c, box(left+panelAxis, plotTop-panel.plotHeight(), left+width-names, plotTop))
-		}
-		top -= rowHeight(row)
+	for _, panel := range p {
+		plotTop := top - panel.headerHeight()
+		panel.draw(c, box(c.Min.X+panelAxis, plotTop-panel.plotHeight(), c.Max.X-names, plotTop))
+		top -= panel.height()
 	}
 }
 

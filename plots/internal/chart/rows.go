@@ -38,12 +38,12 @@ const (
 	detailFont vg.Length = 9.5
 )
 
-func (row Row) name() block {
+func (row Row) name() textBlock {
 	style := bold(textStyle(rowFont, textColor))
 	if style.Width(row.Name) > maxRowName {
 		style.Font.Size = detailFont
 	}
-	return block{}.add(style, maxRowName, row.Name).add(textStyle(detailFont, mutedColor), maxRowName, row.Detail)
+	return textBlock{}.add(style, maxRowName, row.Name).add(textStyle(detailFont, mutedColor), maxRowName, row.Detail)
 }
 
 // rowHeight returns the height that the fullest row needs.

@@ -16,7 +16,9 @@ type Titled struct {
 
 const stackGap vg.Length = 12
 
-func (t Titled) title() block { return block{}.add(bold(textStyle(14, textColor)), bodyWidth, t.Title) }
+func (t Titled) title() textBlock {
+	return textBlock{}.add(bold(textStyle(14, textColor)), bodyWidth, t.Title)
+}
 
 func (s Stack) height() vg.Length {
 	height := -stackGap

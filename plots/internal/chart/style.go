@@ -13,8 +13,7 @@ import (
 	"gonum.org/v1/plot/vg/draw"
 )
 
-// The colorblind-safe palette of Okabe and Ito, "Color Universal Design", 2008. Use yellow
-// only for areas: a yellow line on white is hard to see.
+// The colorblind-safe palette of Okabe and Ito, "Color Universal Design", 2008.
 var (
 	Black      = color.RGBA{A: 0xff}
 	Orange     = color.RGBA{R: 0xe6, G: 0x9f, B: 0x00, A: 0xff}

@@ -9,21 +9,21 @@ import (
 	"gonum.org/v1/plot/vg/draw"
 )
 
-// textLine is one line of a block.
+// textLine is one line of a textBlock.
 type textLine struct {
 	style  text.Style
 	text   string
 	bottom vg.Length // distance from the top of the block
 }
 
-// block holds paragraphs that are already split into lines.
-type block struct {
+// textBlock holds paragraphs that are already split into lines.
+type textBlock struct {
 	lines         []textLine
 	width, height vg.Length
 }
 
 // add returns the block with further paragraphs of at most the given width.
-func (b block) add(style text.Style, width vg.Length, paragraphs ...string) block {
+func (b textBlock) add(style text.Style, width vg.Length, paragraphs ...string) textBlock {
 	for _, s := range paragraphs {
 		for _, line := range wrap(style, s, width) {
 			b.height += 1.25 * style.Font.Size
@@ -36,7 +36,7 @@ func (b block) add(style text.Style, width vg.Length, paragraphs ...string) bloc
 }
 
 // draw draws the block from its top left corner.
-func (b block) draw(c draw.Canvas, left, top vg.Length) {
+func (b textBlock) draw(c draw.Canvas, left, top vg.Length) {
 	for _, line := range b.lines {
 		drawText(c, line.style, left, top-line.bottom+0.25*line.style.Font.Size, line.text)
 	}

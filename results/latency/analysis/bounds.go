@@ -44,8 +44,8 @@ func fellBehind(r latency.Run, span latency.SpanName) bool {
 	return verdict == latency.Saturated
 }
 
-// Typical returns the median of the runs' own percentiles, or 0 if no run has one.
-func Typical(runs []latency.Run, span latency.SpanName, p results.Percentile) int64 {
+// medianOfRounds returns the median of the runs' own percentiles, or 0 if no run has one.
+func medianOfRounds(runs []latency.Run, span latency.SpanName, p results.Percentile) int64 {
 	var values []float64
 	for _, run := range runs {
 		if value, ok := valueOf(run, span, p); ok {

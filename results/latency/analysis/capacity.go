@@ -35,8 +35,8 @@ func SummarizeRecord(r *latency.Record) error {
 // CapacityOf returns what a sweep has found so far for one of its paths.
 func CapacityOf(r *latency.Record, path latency.SweptPath) latency.Capacity {
 	c := latency.Capacity{
-		SweptPath: path, Lock: LadderOf(r, path.LockOf, latency.SeriesLock),
-		Job: LadderOf(r, path.Name, latency.SeriesJob), Lag: LadderOf(r, path.LockOf, latency.SeriesLag),
+		SweptPath: path, Lock: ladderOf(r, path.LockOf, latency.SeriesLock),
+		Job: ladderOf(r, path.Name, latency.SeriesJob), Lag: ladderOf(r, path.LockOf, latency.SeriesLag),
 	}
 	for i := range c.Lag {
 		// No WAIT is faster than the replica, even if the timeouts that follow have overwhelmed the driver.
@@ -76,23 +76,12 @@ func Sustained(l latency.Ladder, ratePerS float64) int {
 func Verdict(c latency.Capacity, ratesPerS []float64) (outcome latency.SLOOutcome, decisive latency.Step) {
 	for _, rate := range ratesPerS {
 		for _, ladder := range []latency.Ladder{c.Lock, c.Job} {
-			if step := ladder.At(rate); len(ladder) > 0 && worse(OutcomeOf(step), outcome) {
-				outcome, decisive = OutcomeOf(step), step
+			if step := ladder.At(rate); len(ladder) > 0 && worse(step.Outcome, outcome) {
+				outcome, decisive = step.Outcome, step
 			}
 		}
 	}
 	return outcome, decisive
-}
-
-// OutcomeOf returns what a step says about the path. If lockcost or its machine was the limit, it says nothing.
-func OutcomeOf(s latency.Step) latency.SLOOutcome {
-	switch {
-	case s.Bottleneck.Local() || s.Outcome == "":
-		return latency.SLOInconclusive
-	case s.Bottleneck != "" && s.Overloaded:
-		return latency.SLOMissed
-	}
-	return s.Outcome
 }
 
 // mayWait returns the share of the operations that may wait for a connection without affecting any SLO.
@@ -128,8 +117,8 @@ func provisionLock(c *latency.Capacity, entries []latency.Path, ladder latency.L
 		return
 	}
 	c.BusyConnections = peak * use / instances
-	c.PoolNeeded = PoolFor(c.BusyConnections, mayWait(plan))
-	if step.RatePerS == peak && OutcomeOf(step) == latency.SLOMet {
+	c.PoolNeeded = poolFor(c.BusyConnections, mayWait(plan))
+	if step.RatePerS == peak && step.Outcome == latency.SLOMet {
 		c.PoolNeeded = min(c.PoolNeeded, int(pools/instances))
 	}
 	if !c.WaitsForReplicas {
@@ -171,10 +160,10 @@ func ledgerUse(p latency.Path, plan latency.Plan) float64 {
 	})
 }
 
-// PoolFor returns the smallest pool for which at most the share mayWait, above 0, of randomly arriving operations have
+// poolFor returns the smallest pool for which at most the share mayWait, above 0, of randomly arriving operations have
 // to wait, if they keep a mean number of connections busy. This is the Erlang C formula, computed by the recurrence for
 // Erlang B (Cooper, "Introduction to Queueing Theory", 1981, chapter 3).
-func PoolFor(busy, mayWait float64) int {
+func poolFor(busy, mayWait float64) int {
 	const largest = 1 << 20
 	size := 1.0
 	for blocked := 1.0; size < largest; size++ {

@@ -11,8 +11,8 @@ import (
 	"lockcost/results/stats"
 )
 
-// LadderOf checks the entries of one path and series of a sweep against the SLOs, in the order of their rate and lag.
-func LadderOf(r *latency.Record, name string, series latency.Series) (ladder latency.Ladder) {
+// ladderOf checks the entries of one path and series of a sweep against the SLOs, in the order of their rate and lag.
+func ladderOf(r *latency.Record, name string, series latency.Series) (ladder latency.Ladder) {
 	entries := entriesOf(r, name, series)
 	for _, p := range entries {
 		step := StepOf(p, r.Plan.Sweep.SLOs)
@@ -24,6 +24,7 @@ func LadderOf(r *latency.Record, name string, series latency.Series) (ladder lat
 		}
 		ladder = append(ladder, step)
 	}
+	ApplyBottlenecks(ladder)
 	return ladder
 }
 
@@ -81,7 +82,7 @@ func StepOf(p latency.Path, slos []latency.SLO) latency.Step {
 		s.Bottleneck = latency.BottleneckMachine
 	default:
 		s.Bottleneck = commonBottleneck(filter(p.Runs, func(run latency.Run) bool { return slow(run, s.SLOCheck) }))
-		mostlyFast := 2*Typical(p.Runs, s.Span, results.P50) < s.SLO.LimitNS && s.FailedRatio == 0
+		mostlyFast := 2*medianOfRounds(p.Runs, s.Span, results.P50) < s.SLO.LimitNS && s.FailedRatio == 0
 		if mostlyFast && (!lasting || s.Bottleneck == latency.BottleneckLatency) {
 			s.Bottleneck = latency.BottleneckStalls
 		}
@@ -151,7 +152,7 @@ func attribute(s latency.Step, p, lowest latency.Path, plan latency.Plan) latenc
 	if !slices.Contains(unproven, b) && !exhausted {
 		return b
 	}
-	short := stats.PoolSize/instances < PoolFor(busy/float64(instances), mayWait(plan))
+	short := stats.PoolSize/instances < poolFor(busy/float64(instances), mayWait(plan))
 	switch pool := poolTooSmall(p) || exhausted || short && waitedForPool(p, s); {
 	case pool && plan.Pool == 0 && p.Options["pool"] == "":
 		return latency.BottleneckBudget

@@ -71,6 +71,23 @@ func TestCapacity_Limits(t *testing.T) {
 	}
 }
 
+// A script that reads slo_checks must get the verdict of the table and of the exit status.
+func TestSummarizeRecord_VerdictsOfASweep(t *testing.T) {
+	for pool, want := range map[int]latency.SLOOutcome{2: latency.SLOMissed, 0: latency.SLOInconclusive} {
+		r := resultstest.Sweep()
+		beyondPool := r.Paths[7]
+		r.Plan.Pool, r.Plan.Sweep.RatesPerS = pool, []float64{beyondPool.RatePerS}
+		if err := SummarizeRecord(r); err != nil {
+			t.Fatal(err)
+		}
+		shown, _ := Verdict(r.Capacity[1], r.Plan.Sweep.RatesPerS)
+		i := slices.IndexFunc(r.SLOChecks, func(c latency.SLOCheck) bool { return c.Path == beyondPool.Name() })
+		if saved := r.SLOChecks[i].Outcome; shown != want || saved != want {
+			t.Errorf("--pool %d: %q is shown and %q is saved, want %q", pool, shown, saved, want)
+		}
+	}
+}
+
 func TestCapacity_Needs(t *testing.T) {
 	got := summarizedSweep(t, func(r *latency.Record) { r.Plan.HoldNS = 40e6 })[1]
 	got.SweptPath, got.Lock, got.Lag = latency.SweptPath{}, nil, nil
@@ -106,9 +123,9 @@ func TestPoolFor(t *testing.T) {
 		return ratio
 	}
 	for _, busy := range []float64{0.05, 1, 5, 10} {
-		size := PoolFor(busy, 0.01)
+		size := poolFor(busy, 0.01)
 		if enough, fewer := waiting(busy, size), waiting(busy, size-1); enough > 0.01 || fewer <= 0.01 {
-			t.Errorf("PoolFor(%v) = %d, with which %.4f wait, and %.4f with one less", busy, size, enough, fewer)
+			t.Errorf("poolFor(%v) = %d, with which %.4f wait, and %.4f with one less", busy, size, enough, fewer)
 		}
 	}
 }

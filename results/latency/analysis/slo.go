@@ -14,7 +14,7 @@ func CheckSLOs(r *latency.Record, slos []latency.SLO) (checks []latency.SLOCheck
 	for _, slo := range slos {
 		before := len(checks)
 		for _, p := range r.Paths {
-			if p.Control || !Applies(slo, p) {
+			if p.Control || !applies(slo, p) {
 				continue
 			}
 			check := CheckSLO(p, slo)
@@ -30,8 +30,8 @@ func CheckSLOs(r *latency.Record, slos []latency.SLO) (checks []latency.SLOCheck
 	return checks
 }
 
-// Applies reports whether an SLO applies to a path. A job SLO does not apply to the lock alone.
-func Applies(slo latency.SLO, p latency.Path) bool { return p.Measures(spanOf(p, slo.Span)) }
+// applies reports whether an SLO applies to a path. A job SLO does not apply to the lock alone.
+func applies(slo latency.SLO, p latency.Path) bool { return p.Measures(spanOf(p, slo.Span)) }
 
 // CheckSLO decides whether a path meets an SLO at the rate at which it was measured. Every command uses this rule:
 //
@@ -57,6 +57,23 @@ func CheckSLO(p latency.Path, slo latency.SLO) latency.SLOCheck {
 		c.Outcome = latency.SLOInconclusive
 	}
 	return c
+}
+
+// ApplyBottlenecks completes the verdicts of a sweep with what only a whole ladder shows. A step says nothing about its
+// path if lockcost or its machine was the limit. If anything else is overloaded, the queue outgrows any SLO.
+func ApplyBottlenecks(ladder latency.Ladder) {
+	for i := range ladder {
+		switch s := &ladder[i]; {
+		case s.Bottleneck == latency.BottleneckMachine:
+			s.Outcome, s.Doubt = latency.SLOInconclusive, latency.DoubtHeadroom
+		case s.Bottleneck == latency.BottleneckNoise:
+			s.Outcome, s.Doubt = latency.SLOInconclusive, latency.DoubtNoise
+		case s.Bottleneck.Local():
+			s.Outcome, s.Doubt = latency.SLOInconclusive, latency.DoubtDriver
+		case s.Bottleneck != "" && s.Overloaded:
+			s.Outcome, s.Doubt = latency.SLOMissed, latency.NoDoubt
+		}
+	}
 }
 
 func missed(p latency.Path, c latency.SLOCheck, overloaded *Problem) bool {

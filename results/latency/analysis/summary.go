@@ -74,7 +74,7 @@ func percentilesOf(path latency.Path) (map[latency.SpanName]map[results.Percenti
 			all, _ := withDiscarded.At(p)
 			latencies[p] = latency.Latency{
 				ValueNS: ns, LowNS: min(ns, adjusted.Quantile(p.Quantile())), WithDiscardedNS: all,
-				Samples: observed.Count(), LowerBound: censored(runs, span, ns), TypicalNS: Typical(runs, span, p),
+				Samples: observed.Count(), LowerBound: censored(runs, span, ns), TypicalNS: medianOfRounds(runs, span, p),
 			}
 		}
 		if err := addIntervals(latencies, runs, span); err != nil {
