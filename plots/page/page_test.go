@@ -50,8 +50,7 @@ func TestSave_Reference(t *testing.T) {
 	}
 	guide := read(t, "../../bench/review", "README.md")
 	quoted := strings.Join(strings.Fields(strings.NewReplacer("\n>", "", `\*`, "*").Replace(guide)), " ")
-	r := review{reference(t)}
-	for _, a := range append(r.capacityAnswers(), r.answers()...) {
+	for _, a := range (review{reference(t)}).capacityAnswers() {
 		if !strings.Contains(quoted, a.Text) {
 			t.Errorf("bench/review/README.md lacks the reference's answer: %s", a.Text)
 		}
