@@ -40,6 +40,7 @@ func (p Plan) Check() error {
 			"--ledger-sync: requires a path other than ping and null"),
 		experiment.CheckWait(p.Paths, p.LockSettings, "--op-timeout"),
 		experiment.ErrorIf(p.AcquireTimeout < 0, "--acquire-timeout %v: must not be negative", p.AcquireTimeout),
+		experiment.ErrorIf(p.Warmup < 0, "--warmup %v: must not be negative", p.Warmup),
 		p.checkPathNeeds(),
 		p.checkNodes(),
 		p.checkNetworks(),

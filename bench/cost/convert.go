@@ -55,7 +55,7 @@ func (p Plan) record() latency.Plan {
 		Effect: latency.EffectNone, Instances: p.Instances, Pool: p.Pool,
 		Load: latency.Load{
 			RatePerS: p.Rate, DurationNS: int64(p.Duration), JobDurationNS: int64(p.JobDuration),
-			WarmupNS: int64(p.warmup()), SliceNS: int64(minSlice), Rounds: p.Rounds,
+			WarmupNS: int64(p.warmup(latency.Conditions{})), SliceNS: int64(minSlice), Rounds: p.Rounds,
 			Arrivals: string(p.Arrivals), Workers: p.workers(p.Rate), OpTimeoutNS: int64(p.OpTimeout),
 			Seed: p.Seed,
 		},

@@ -65,7 +65,7 @@ type Plan struct {
 	Instances, Pool int
 
 	Duration time.Duration // measured time of each path in a round
-	Warmup   time.Duration // before each schedule, unless Hold is longer
+	Warmup   time.Duration // before each schedule, unless a job takes longer
 	Rounds   int           // number of rounds on each network
 	Arrivals load.Arrivals
 	Workers  int    // maximum operations in flight; 0 derives it from the rate
@@ -203,13 +203,13 @@ type Schedule struct {
 	LogDir      string        // "" for no interval logs
 }
 
-// warmup returns the duration of the unmeasured load before a schedule. The number of held locks is not steady before
-// the first job has ended.
-func (p Plan) warmup() time.Duration { return max(p.Warmup, p.Hold) }
+// warmup returns the duration of the unmeasured load before a schedule. Until the first job has ended, the number in
+// flight grows, which would be taken for a backlog.
+func (p Plan) warmup(c latency.Conditions) time.Duration { return max(p.Warmup, p.jobTime(c)) }
 
 // load returns the load generator's plan for a schedule.
 func (p Plan) load(s Schedule) load.Plan {
-	warmup := p.warmup() + s.ExtraWarmup
+	warmup := p.warmup(s.Conditions) + s.ExtraWarmup
 	if s.Hot {
 		warmup = max(warmup, s.Duration/10) // give the queues for the hot keys time to form
 	}
@@ -232,13 +232,18 @@ const (
 	maxLedgerRoundTrips = 6
 )
 
+// jobTime returns the most time that a job spends in its payment and in injected RTTs.
+func (p Plan) jobTime(c latency.Conditions) time.Duration {
+	d := p.Hold + c.RTT(results.ReplicaRTT) + 2*c.RTT(results.ClientRTT)
+	if c.Effect == latency.EffectCharge {
+		d += maxLedgerRoundTrips * c.RTT(results.LedgerRTT)
+	}
+	return d
+}
+
 // slice returns the minimum length of a slice under the conditions.
 func (p Plan) slice(c latency.Conditions) time.Duration {
-	job := p.Hold + c.RTT(results.ReplicaRTT) + 2*c.RTT(results.ClientRTT)
-	if c.Effect == latency.EffectCharge {
-		job += maxLedgerRoundTrips * c.RTT(results.LedgerRTT)
-	}
-	return max(minSlice, minSliceJobs*job, time.Duration(minSliceJobs*float64(time.Second)/c.RatePerS))
+	return max(minSlice, minSliceJobs*p.jobTime(c), time.Duration(minSliceJobs*float64(time.Second)/c.RatePerS))
 }
 
 // Spec returns the servers that the plan's paths need.

@@ -176,3 +176,14 @@ func TestPlan_DurationWithOneRate(t *testing.T) {
 		}
 	}
 }
+
+// With a ledger in another region, a shorter warm-up would make every round look saturated.
+func TestPlan_WarmupOutlastsAJob(t *testing.T) {
+	const rtt, roundTrips = 70 * time.Millisecond, 5
+	plan := DefaultPlan()
+	plan.Hold = 200 * time.Millisecond
+	far := Schedule{Conditions: plan.Conditions(results.Network{LedgerRTTNS: int64(rtt)})}
+	if got, job := plan.load(far).Warmup, plan.Hold+roundTrips*rtt; got < job {
+		t.Errorf("got a warm-up of %v for a job of %v", got, job)
+	}
+}

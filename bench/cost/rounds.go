@@ -195,9 +195,9 @@ func abort(c latency.Comparison, err error) {
 func (p Plan) roundLength(c latency.Comparison) time.Duration {
 	paths, each := time.Duration(len(c.Paths)), p.duration(c)
 	if p.Share.Count > 0 { // each path has a schedule of its own
-		return paths * (startDelay + p.warmup() + each)
+		return paths * (startDelay + p.warmup(c.Conditions) + each)
 	}
-	return p.warmup() + paths*each
+	return p.warmup(c.Conditions) + paths*each
 }
 
 // progress estimates the rest of the run, given how many rounds each comparison has left.

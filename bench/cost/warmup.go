@@ -24,7 +24,7 @@ const (
 // in another language. It returns notes for the record.
 func warmUp(ctx context.Context, s servers, paths []workloads.Path,
 	watch func(step string)) (notes []string, err error) {
-	length := min(maxWarmUp, time.Duration(s.plan.Rounds)*(s.plan.warmup()+s.plan.Duration))
+	length := min(maxWarmUp, time.Duration(s.plan.Rounds)*(s.plan.warmup(latency.Conditions{})+s.plan.Duration))
 	for _, service := range workloads.Services() {
 		if service.WarmupTarget == "" || !s.stack.Owned || !s.plan.Uses(service) {
 			continue

@@ -79,7 +79,7 @@ type Load struct {
 	RatePerS      float64 `json:"rate_per_s"`
 	DurationNS    int64   `json:"duration_ns"`               // measured time of each path in a round
 	JobDurationNS int64   `json:"job_duration_ns,omitempty"` // if set, its minimum in job-only rounds
-	WarmupNS      int64   `json:"warmup_ns"`                 // load before the measured window
+	WarmupNS      int64   `json:"warmup_ns"`                 // load before the measured window; longer with long RTTs
 	SliceNS       int64   `json:"slice_ns"`                  // shortest turn of a path within a round
 	Rounds        int     `json:"rounds"`                    // number of rounds on each network
 	Arrivals      string  `json:"arrivals"`                  // constant or poisson

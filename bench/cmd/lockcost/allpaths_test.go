@@ -25,7 +25,7 @@ func TestRun_AllPathsOnHotKeys(t *testing.T) {
 	}
 	dir := filepath.Join(t.TempDir(), "run")
 	table, _ := callDone(t, "run", "--paths", "all,fencing:token=zookeeper,etcd:guard=token", "--keys", "2",
-		"--acquire-timeout", "500ms", "--rate", "20", "--rounds", "1", "--duration", "1s",
+		"--acquire-timeout", "500ms", "--rate", "20", "--rounds", "1", "--duration", "1s", "--warmup", "0s",
 		"--nodes", "redlock=3", "--out", dir, "--quiet")
 	record := must(runstore.Runs.Load(dir))(t)
 	seen := map[string]bool{}
@@ -71,7 +71,7 @@ func TestRun_WaitAOF(t *testing.T) {
 		}
 		dir := filepath.Join(t.TempDir(), "run")
 		callDone(t, "run", "--paths", "setnx,waitaof", "--redis-server", v.Program(t), "--ledger-engine", "none",
-			"--rate", "100", "--rounds", "1", "--duration", "1s", "--out", dir, "--quiet")
+			"--rate", "100", "--rounds", "1", "--duration", "1s", "--warmup", "0s", "--out", dir, "--quiet")
 		record := must(runstore.Runs.Load(dir))(t)
 		for _, p := range record.Paths {
 			want := map[string]int{"setnx": 0, "waitaof": 2}

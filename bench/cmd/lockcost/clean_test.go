@@ -134,7 +134,7 @@ func (d *deployment) checkContents(t *testing.T, want []string) {
 func (d *deployment) runArgs(paths, dir string, rounds int) []string {
 	return slices.Concat([]string{
 		"run", "--paths", paths, "--out", dir, "--rounds", strconv.Itoa(rounds), "--rate", "20", "--duration", "200ms",
-		"--hold", "50ms", "--ttl", "40s", "--op-timeout", "5s",
+		"--warmup", "0s", "--hold", "50ms", "--ttl", "40s", "--op-timeout", "5s",
 	}, d.flags, d.limits)
 }
 

@@ -44,7 +44,7 @@ func TestRun_PasswordsNotExposed(t *testing.T) {
 
 	dir := filepath.Join(t.TempDir(), "run")
 	c := exec.CommandContext(t.Context(), build(t), "run", "--out", dir, "--paths", "setnx", "--details",
-		"--rate", "100", "--rounds", "1", "--duration", "500ms")
+		"--rate", "100", "--rounds", "1", "--duration", "500ms", "--warmup", "0s")
 	c.Env = append(os.Environ(), "LOCKCOST_PIN=off", "LOCKCOST_POLL=off",
 		"LOCKCOST_REDIS=redis://:"+redisPassword+"@"+stack.Redis.Primary, "LOCKCOST_LEDGER="+stack.Ledger)
 	done := make(chan []byte, 1)
@@ -73,7 +73,7 @@ func TestRun_CertificateForAnotherName(t *testing.T) {
 		t.Fatal(err)
 	}
 	command := []string{"run", "--redis=rediss://" + addr, "--redis-password-file", file, "--paths=setnx", "--rate=100",
-		"--rounds=1", "--duration=500ms", "--out"}
+		"--rounds=1", "--duration=500ms", "--warmup=0s", "--out"}
 	status, _, stderr := call(t, append(command, t.TempDir())...)
 	if status != exitFailed || !regexp.MustCompile(`(?s)--tls-server-name.*--tls-skip-verify`).MatchString(stderr) {
 		t.Errorf("got status %d and %q, want status 1 and both options", status, stderr)
@@ -103,7 +103,7 @@ func TestRun_PasswordChanges(t *testing.T) {
 	done := make(chan string, 1)
 	go func() {
 		_, _, stderr := call(t, "run", "--redis=redis://:first@"+addr, "--paths=setnx", "--rate=100", "--rounds=30",
-			"--duration=500ms", "--out", dir)
+			"--duration=500ms", "--warmup=0s", "--out", dir)
 		done <- stderr
 	}()
 	envtest.Eventually(t, "await the first round", func() error {

@@ -204,7 +204,7 @@ func startRun(t *testing.T, args ...string) (wait func(statuses ...int) string) 
 	done := make(chan struct{})
 	args = append([]string{
 		"run", "--out", t.TempDir(), "--quiet", "--paths=setnx", "--rate=100", "--max-connections=32", "--op-timeout=5s",
-		"--ttl=30s", "--duration=500ms", "--rounds=5",
+		"--ttl=30s", "--warmup=100ms", "--duration=500ms", "--rounds=5",
 	}, args...)
 	go func() {
 		defer close(done)

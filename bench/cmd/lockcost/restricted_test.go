@@ -20,7 +20,7 @@ func runLocks(t *testing.T, paths []string, flags ...string) (summary string) {
 	t.Helper()
 	out := filepath.Join(t.TempDir(), "run")
 	summary, _ = callDone(t, append([]string{"run", "--quiet", "--out", out, "--rounds=1", "--rate=100",
-		"--duration=300ms"}, flags...)...)
+		"--duration=300ms", "--warmup=0"}, flags...)...)
 	var granted []string
 	for _, p := range must(runstore.Runs.Load(out))(t).Paths {
 		if run := p.Runs[0]; !p.Control && run.Granted > 0 && run.Failed() == run.TimedOut {

@@ -117,6 +117,7 @@ func (f *runFlags) flags(c *cobra.Command) {
 		oneOf(set, "arrivals", "constant", "poisson")
 		set.DurationVar(&p.OpTimeout, "op-timeout", p.OpTimeout, "timeout of a job, in addition to --hold and "+
 			"--acquire-timeout")
+		set.DurationVar(&p.Warmup, "warmup", p.Warmup, "minimum duration of the unmeasured load before each round")
 		set.Uint64Var(&p.Seed, "seed", 0, "seed for the order of the measurements and for random arrivals (default random)")
 	})
 	group(c, groupStarted, func(set *pflag.FlagSet) {

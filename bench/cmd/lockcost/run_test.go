@@ -40,7 +40,7 @@ func TestRun_SavedResults(t *testing.T) {
 	needServers(t)
 	dir := filepath.Join(t.TempDir(), "run")
 	table, _ := callDone(t, "run", "--out", dir, "--rate", "100", "--op-timeout", "5s", "--rounds", "2",
-		"--duration", "500ms", "--quiet")
+		"--duration", "500ms", "--warmup", "100ms", "--quiet")
 	record := must(runstore.Runs.Load(dir))(t)
 	if len(record.Paths) != 5 || record.Interrupted {
 		t.Errorf("got %d paths, interrupted %v; want 5, false", len(record.Paths), record.Interrupted)
@@ -123,7 +123,7 @@ func TestRun_WrongDataComesFirst(t *testing.T) {
 	// The job that run tries first skips the payment, so it has the whole lease even on a busy machine.
 	status, stdout, stderr := call(t, "run", "--out", filepath.Join(t.TempDir(), "run"),
 		"--paths", "setnx,setnx:guard=version", "--keys", "4", "--ttl", "1s", "--hold", "2s", "--rate", "20",
-		"--rounds", "1", "--duration", "2s", "--op-timeout", "5s", "--quiet")
+		"--rounds", "1", "--warmup", "2s", "--duration", "2s", "--op-timeout", "5s", "--quiet")
 	first := regexp.MustCompile(`^WRONG DATA: \d+ updates? of an account lost \(setnx\)`)
 	if status != exitViolation || !first.MatchString(stdout) {
 		t.Errorf("got status %d and\n%s%s\nwant status 4 and a first line that matches %q", status, stdout, stderr, first)
@@ -136,7 +136,7 @@ func TestRun_JSON(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "run")
 	stdout, stderr := callDone(t, "run", "--out", dir, "--format", "json", "--paths", "setnx,fencing",
 		"--ledger-engine", "none",
-		"--rate", "100", "--rounds", "1", "--duration", "500ms", "--nodes", "sentinel=0", "--replicas",
+		"--rate", "100", "--rounds", "1", "--duration", "500ms", "--warmup", "0s", "--nodes", "sentinel=0", "--replicas",
 		"0", "--quiet")
 	var printed latency.Record
 	if err := json.Unmarshal([]byte(stdout), &printed); err != nil {
@@ -184,7 +184,7 @@ func build(t *testing.T) string {
 func start(t *testing.T, program, dir, temp string, n int) (*exec.Cmd, *bytes.Buffer) {
 	t.Helper()
 	return startUntil(t, temp, func() bool { return savedRuns(dir) >= n },
-		program, "run", "--out", dir, "--rounds", "12", "--rate", "100", "--duration", "500ms",
+		program, "run", "--out", dir, "--rounds", "12", "--rate", "100", "--duration", "500ms", "--warmup", "0s",
 		"--paths", "setnx")
 }
 

@@ -38,7 +38,7 @@ func TestRun_InterruptKeepsPartialRound(t *testing.T) {
 	const enough = 100 // operations, of 3000
 	c, stderr := startUntil(t, temp, func() bool { return loggedJobs(dir) >= enough },
 		build(t), "run", "--out", dir, "--paths", "setnx", "--ledger-engine=none", "--replicas=0", "--nodes=sentinel=0",
-		"--rounds", "1", "--rate", "50", "--duration", "1m")
+		"--rounds", "1", "--rate", "50", "--duration", "1m", "--warmup", "0s")
 	_ = c.Process.Signal(os.Interrupt)
 	_ = c.Wait()
 	if c.ProcessState.ExitCode() != exitInterrupted {

@@ -18,7 +18,7 @@ import (
 // smallSweep returns the arguments of a minimal sweep.
 func smallSweep(dir string, more ...string) []string {
 	return append([]string{"sweep", "--out", dir, "--ledger-engine", "none", "--rate", "200", "--max-rate", "400",
-		"--duration", "200ms", "--slo", "p50=500ms"}, more...)
+		"--duration", "200ms", "--warmup", "100ms", "--slo", "p50=500ms"}, more...)
 }
 
 func TestSweep_SavedResults(t *testing.T) {
