@@ -22,8 +22,8 @@ func OnAccount(g Guard, account int64) Guard {
 	case claimGuard:
 		g.account = account
 		return g
-	case nil:
-		return nil
+	case Absent:
+		return g
 	}
 	panic(fmt.Sprintf("ledger: OnAccount has no case for %T", g))
 }

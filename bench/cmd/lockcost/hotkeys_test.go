@@ -108,3 +108,10 @@ func testQueueAgainstPolling(t *testing.T, times *envtest.Times, queue, poller s
 		t.Errorf("want the summary to blame the polling interval of %s", poller)
 	}
 }
+
+func TestRun_HotKeysWithoutLedger(t *testing.T) {
+	t.Parallel()
+	needServers(t)
+	runLocks(t, []string{"setnx"}, "--ledger-engine=none", "--replicas=0", "--nodes=sentinel=0", "--paths=setnx",
+		"--keys=2", "--op-timeout=5s")
+}
