@@ -19,17 +19,33 @@ func SummarizeRecord(r *latency.Record) error {
 	if len(sweep.RatesPerS) == 0 || len(sweep.SLOs) == 0 || len(r.Plan.Networks) != 1 {
 		return errors.New("the sweep lacks its rates, its SLO or its network")
 	}
-	r.Capacity, r.SLOChecks = nil, nil
+	r.Capacity = nil
 	for _, path := range sweep.Paths {
-		c := CapacityOf(r, path)
-		r.Capacity = append(r.Capacity, c)
+		r.Capacity = append(r.Capacity, CapacityOf(r, path))
+	}
+	r.SLOChecks = sweepChecks(r)
+	return nil
+}
+
+// sweepChecks returns the checks of a sweep at the user's rates. Like CheckSLOs, it adds an inconclusive one for an SLO
+// that was not checked for every path and rate.
+func sweepChecks(r *latency.Record) (checks []latency.SLOCheck) {
+	sweep, incomplete := r.Plan.Sweep, len(r.Plan.NotRun) > 0
+	for _, c := range r.Capacity {
 		for _, step := range slices.Concat(c.Lock, c.Job) {
-			if step.Path = path.Name; slices.Contains(sweep.RatesPerS, step.RatePerS) {
-				r.SLOChecks = append(r.SLOChecks, step.SLOCheck)
+			if step.Path = c.Name; slices.Contains(sweep.RatesPerS, step.RatePerS) {
+				checks = append(checks, step.SLOCheck)
 			}
 		}
+		_, decisive := Verdict(c, sweep.RatesPerS)
+		incomplete = incomplete || decisive.RatePerS == 0
 	}
-	return nil
+	for _, slo := range sweep.SLOs {
+		if incomplete || slo.Span == latency.SpanJob && !r.Plan.External() {
+			checks = append(checks, latency.SLOCheck{SLO: slo, Outcome: latency.SLOInconclusive, Doubt: latency.DoubtNotRun})
+		}
+	}
+	return checks
 }
 
 // CapacityOf returns what a sweep has found so far for one of its paths.

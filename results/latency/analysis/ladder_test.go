@@ -88,6 +88,24 @@ func TestSummarizeRecord_VerdictsOfASweep(t *testing.T) {
 	}
 }
 
+func TestSummarizeRecord_UncheckedSLO(t *testing.T) {
+	ofJob := latency.SLO{Span: latency.SpanJob, Percentile: results.P99, LimitNS: 50e6}
+	for name, change := range map[string]func(*latency.Plan){
+		"a job on lockcost's servers":  func(p *latency.Plan) { p.Sweep.SLOs = append(p.Sweep.SLOs, ofJob) },
+		"a skipped path":               func(p *latency.Plan) { p.NotRun = []string{"etcd"} },
+		"a rate that was not measured": func(p *latency.Plan) { p.Sweep.RatesPerS = []float64{1000, 2000} },
+	} {
+		r := resultstest.Sweep()
+		change(&r.Plan)
+		if err := SummarizeRecord(r); err != nil {
+			t.Fatal(err)
+		}
+		if last := r.SLOChecks[len(r.SLOChecks)-1]; last.Doubt != latency.DoubtNotRun {
+			t.Errorf("%s: the last check is %+v, want one that was not run", name, last)
+		}
+	}
+}
+
 func TestCapacity_Needs(t *testing.T) {
 	got := summarizedSweep(t, func(r *latency.Record) { r.Plan.HoldNS = 40e6 })[1]
 	got.SweptPath, got.Lock, got.Lag = latency.SweptPath{}, nil, nil
