@@ -63,6 +63,24 @@ linters:
           deny:
             - {pkg: lockcost/bench, desc: imports go the other way}
             - {pkg: lockcost/plots, desc: imports go the other way}
+        servers:
+          files:
+            - "${base-path}/env/**"
+            - "!$test"
+          deny:
+            - {pkg: lockcost/workloads, desc: imports go the other way}
+        subjects:
+          files:
+            - "${base-path}/{env,workloads}/**"
+            - "!$test"
+          deny:
+            - {pkg: lockcost/results, desc: only the experiments write records}
+        experiments:
+          files:
+            - "${base-path}/bench/{cost,internal,load,review,safety}/**"
+            - "!$test"
+          deny:
+            - {pkg: lockcost/plots, desc: the command prints what an experiment has recorded}
         stats:
           files:
             - "${base-path}/results/stats/**"
