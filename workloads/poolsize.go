@@ -20,8 +20,8 @@ const (
 	maxLedgerPool  = 1024
 )
 
-// DefaultLedgerPool is the size of a pool to the ledger if no Demand asks for another.
-const DefaultLedgerPool = 128
+// defaultLedgerPool is the size of a pool to the ledger if no Demand asks for another.
+const defaultLedgerPool = 128
 
 // libraryPool is the number of connections that a lock library is assumed to open to one Redis. It is the default
 // of Redisson's connectionPoolSize.
@@ -87,7 +87,7 @@ func (p Path) poolRange(s Settings, server env.Kind) (need, want int) {
 	most := maxRedisPool
 	switch {
 	case server == env.KindLedger:
-		most, want = maxLedgerPool, cmp.Or(want, DefaultLedgerPool)
+		most, want = maxLedgerPool, cmp.Or(want, defaultLedgerPool)
 	case server != env.KindRedis:
 		most = s.Workers
 	case p.FixedPool(s) > 0:

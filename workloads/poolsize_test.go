@@ -21,7 +21,7 @@ func TestPoolSize(t *testing.T) {
 		"the workers":         {"setnx", env.KindRedis, Demand{Need: 4, Want: 40}, 8, 0, 8},
 		"most for Redis":      {"setnx", env.KindRedis, Demand{}, 1000, 0, maxRedisPool},
 		"most for Redlock":    {"redlock", env.KindRedis, Demand{}, 1000, 0, maxRedlockPool},
-		"default for ledger":  {"setnx", env.KindLedger, Demand{}, 1000, 0, DefaultLedgerPool},
+		"default for ledger":  {"setnx", env.KindLedger, Demand{}, 1000, 0, defaultLedgerPool},
 		"another service":     {"setnx", "postgres", Demand{Need: 4}, 1000, 34, 30},
 		"share of the budget": {"setnx", env.KindRedis, Demand{Need: 4, Want: 40, Clients: 3}, 1000, 34, 10},
 		"beside a library":    {"setnx", env.KindRedis, Demand{Need: 4, Want: 40, Paths: library}, 1000, 74, 6},

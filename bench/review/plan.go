@@ -258,7 +258,7 @@ func (p Plan) hotKeys() cost.Plan {
 // define their own traffic and timing, and do not use the service's.
 func (p Plan) matrix(paths []workloads.Path) failover.Plan {
 	f := failover.DefaultPlan()
-	f.Paths, f.Replicas, f.Trials, f.Untimed, f.Seed = paths, p.Replicas, 1, true, p.Seed
+	f.Paths, f.Replicas, f.Trials, f.Untimed = paths, p.Replicas, 1, true
 	f.Topology = p.topology()
 	if p.Replicas > 1 {
 		f.DownAfter = failover.StableDownAfter
@@ -297,7 +297,7 @@ func (p Plan) timing() failover.Plan {
 	}
 	p.Traffic = failover.ProbeTraffic(p.Traffic, f.Rate)
 	f.Scenarios, f.Paths, f.Service = failover.ServiceScenarios(), p.Paths[:1], &p.Application
-	f.Trials, f.Topology, f.Replicas, f.Seed = p.Trials, p.topology(), p.Replicas, p.Seed
+	f.Trials, f.Topology, f.Replicas = p.Trials, p.topology(), p.Replicas
 	f.LockSettings, f.DownAfter = p.lockSettings(), time.Duration(p.DownAfterNS)
 	return f
 }

@@ -121,7 +121,6 @@ func (f *failoverFlags) check(c *cobra.Command) (err error) {
 	if p.Quick && !c.Flags().Changed("trials") {
 		p.Trials = 1
 	}
-	p.Seed = randomSeed()
 	return errors.Join(p.Validate(), f.checkUnusedFlags(c))
 }
 

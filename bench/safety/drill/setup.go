@@ -78,9 +78,7 @@ func (d *drill) openLedger(ctx context.Context) (err error) {
 	need := minConnections + int(d.plan.Rate*float64(len(d.plan.Paths))*roundTrips*rtt.Seconds())
 	settings := d.settings
 	settings.Workers = max(ledgerConnections, 2*need)
-	settings.Demands = map[env.Kind]workloads.Demand{
-		env.KindLedger: {Need: need, Want: min(settings.Workers, workloads.DefaultLedgerPool)},
-	}
+	settings.Demands = map[env.Kind]workloads.Demand{env.KindLedger: {Need: need}}
 	if err := settings.CheckDemands(d.stack); err != nil {
 		return err
 	}

@@ -39,7 +39,6 @@ type Plan struct {
 	Parallel   int           // how many untimed trials run at once; 0 for 7 per CPU
 	Quick      bool          // run two timed trials in parallel, at the cost of precision
 	Untimed    bool          // run timed scenarios like the others, and record no latencies
-	Seed       uint64
 	// Service, if set, describes the traffic and the round-trip times of a user's service, which replace the
 	// usual load. Scenarios must then contain only ServiceScenarios.
 	Service *safety.Application

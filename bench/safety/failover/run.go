@@ -56,7 +56,7 @@ func Run(
 		Schema: safety.FailoverSchema, StartedAt: time.Now().UTC(), Environment: environment,
 		Plan: safety.FailoverPlan{
 			Trials: plan.Trials, RatePerS: plan.Rate, Cluster: plan.cluster(), Endpoint: plan.endpoint(),
-			Seed: plan.Seed, Env: common.stack.Backend, NotRun: plan.Skipped, Service: plan.Service,
+			Seed: rand.Uint64(), Env: common.stack.Backend, NotRun: plan.Skipped, Service: plan.Service,
 		},
 		Coverage:    map[string]map[safety.FaultClass]safety.Coverage{},
 		Interrupted: true, // cleared at the end, so that it stays set if lockcost is killed
@@ -173,7 +173,7 @@ func (r *runner) trials(ctx context.Context) {
 	r.total = len(light) + len(heavy) + len(exclusive)
 	r.startedAt = time.Now()
 	r.progress(experiment.Progress{Step: "injecting faults", Unit: "trials", Total: r.total})
-	shuffle := rand.New(rand.NewPCG(r.plan.Seed, 0))
+	shuffle := rand.New(rand.NewPCG(r.record.Plan.Seed, 0))
 	run := func(tasks []task, parallelism int) {
 		shuffle.Shuffle(len(tasks), func(i, j int) { tasks[i], tasks[j] = tasks[j], tasks[i] })
 		r.parallel(ctx, tasks, parallelism)

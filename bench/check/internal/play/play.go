@@ -32,7 +32,6 @@ func Schedule(ctx context.Context, r *trial.Runner, f Fault, s plan.Schedule) (p
 		}
 		run, d, err := perform(ctx, t, f, s)
 		if err = cmp.Or(context.Cause(ctx), err, t.Close(ctx)); err != nil {
-			t.Abandon()
 			return plan.Result{}, err
 		}
 		result := plan.Result{

@@ -39,8 +39,7 @@ func (t *Trial) leftLocks() (keys []trace.LiveKey) {
 
 // expiring returns the keys with a TTL that the requests have written, in the order in which they expire.
 func (t *Trial) expiring() []trace.LiveKey {
-	t.Service.Redis.Sync()
-	claims := t.Profile.Claims(t.Run())
+	claims := t.claims()
 	keys := slices.DeleteFunc(t.Log().Keys(), func(k trace.LiveKey) bool {
 		renewed := slices.ContainsFunc(claims, func(c verdict.Claim) bool { return c.Key == k.Key })
 		return k.TTL == 0 || k.Written.Background() && !renewed
