@@ -18,15 +18,15 @@ func TestOnAccount_OverlappingJobs(t *testing.T) {
 			g = OnAccount(g, account)
 			first := mustRead(t, g, 3*account, 1)
 			var wantLost int64
-			switch name {
-			case "row lock":
+			switch {
+			case name == "row lock":
 				ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 				if _, err := g.Read(ctx, 3*account+1, 2); !IsTimeout(err) {
 					t.Errorf("%s: the second read returned %v, want it to wait", name, err)
 				}
 				cancel()
 				mustCharge(t, g, first, 1, Charged)
-			case "token", "combined", "version":
+			case guardCases[name].rejectsStale:
 				mustCharge(t, g, mustRead(t, g, 3*account+1, 2), 2, Charged)
 				mustCharge(t, g, first, 1, Stale)
 			default:

@@ -27,15 +27,18 @@ func TestGuards_MessageLost(t *testing.T) {
 	forEachEngine(t, func(t *testing.T, f *fixture) {
 		for size := 1; size <= 2; size++ {
 			f := newFixture(t, f.server)
-			var id int64
+			id := int64(orders) // the fixture's own orders may be too few
 			d, l := f.openProxied(t, size)
 			for name, g := range guards(d) {
 				for _, c := range []struct {
 					what string
 					cut  func(int) <-chan struct{}
 				}{{"request", l.CutRequest}, {"reply", l.CutReply}} {
-					for n := 1; n <= roundTrips[name]; n++ {
+					for n := 1; n <= guardCases[name].roundTrips; n++ {
 						id++
+						if err := f.admin.Seed(t.Context(), id, 1); err != nil {
+							t.Fatal(err)
+						}
 						what := fmt.Sprintf("%s guard, %s %d lost", name, c.what, n)
 						lost := c.cut(n)
 						o, err := g.Read(t.Context(), id, 7)
@@ -50,17 +53,12 @@ func TestGuards_MessageLost(t *testing.T) {
 					}
 				}
 			}
-			if got, want := f.audit(t), (Audit{Orders: id, Charges: id}); got != want {
-				t.Errorf("audit %+v, want %+v", got, want)
+			got, err := f.admin.Audit(t.Context(), 1, int(id))
+			if want := (Audit{Orders: id - orders, Charges: id - orders}); got != want || err != nil {
+				t.Errorf("audit %+v, %v; want %+v", got, err, want)
 			}
 		}
 	})
-}
-
-// roundTrips is the documented count for Read + Charge, by guard.
-var roundTrips = map[string]int{
-	"none": 1 + 4, "token": 1 + 4, "marker": 1 + 5, "version": 1 + 4, "combined": 1 + 4, "row lock": 2 + 3,
-	"conditional": 1 + 4, "unique key": 1 + 4, "claim": 1 + 4,
 }
 
 func TestGuards_RoundTrips(t *testing.T) {
@@ -76,11 +74,11 @@ func TestGuards_RoundTrips(t *testing.T) {
 			before := d.RoundTrips()
 			start := time.Now()
 			mustCharge(t, g, mustRead(t, g, id, 7), 7, Charged)
-			if got, want := time.Since(start), time.Duration(roundTrips[name])*rtt; got < want {
+			if got, want := time.Since(start), time.Duration(guardCases[name].roundTrips)*rtt; got < want {
 				t.Errorf("%s: job took %v, want at least %v", name, got, want)
 			}
-			if got := d.RoundTrips() - before; got != int64(roundTrips[name]) {
-				t.Errorf("%s: got %d round trips, want %d", name, got, roundTrips[name])
+			if got := d.RoundTrips() - before; got != int64(guardCases[name].roundTrips) {
+				t.Errorf("%s: got %d round trips, want %d", name, got, guardCases[name].roundTrips)
 			}
 		}
 	})

@@ -92,12 +92,30 @@ func mustCharge(t *testing.T, g Guard, o Order, token uint64, want Outcome) {
 	}
 }
 
+// guardCases lists every guard, with what the tests expect of it.
+var guardCases = map[string]struct {
+	open         func(*DB) Guard
+	roundTrips   int  // of Read and Charge, as documented
+	uniqueIndex  bool // its charges go into the table with the unique index
+	rejectsStale bool // it rejects a charge if another job has changed the account since the read
+}{
+	"none":        {open: (*DB).Plain, roundTrips: 1 + 4},
+	"conditional": {open: (*DB).Conditional, roundTrips: 1 + 4},
+	"unique key":  {open: (*DB).UniqueKey, roundTrips: 1 + 4, uniqueIndex: true},
+	"marker":      {open: (*DB).Marker, roundTrips: 1 + 5},
+	"claim":       {open: func(d *DB) Guard { return d.Claim(time.Hour) }, roundTrips: 1 + 4},
+	"token":       {open: (*DB).Token, roundTrips: 1 + 4, rejectsStale: true},
+	"combined":    {open: (*DB).Combined, roundTrips: 1 + 4, uniqueIndex: true, rejectsStale: true},
+	"version":     {open: (*DB).Version, roundTrips: 1 + 4, rejectsStale: true},
+	"row lock":    {open: (*DB).RowLock, roundTrips: 2 + 3},
+}
+
 func guards(d *DB) map[string]Guard {
-	return map[string]Guard{
-		"none": d.Plain(), "token": d.Token(), "marker": d.Marker(), "version": d.Version(),
-		"combined": d.Combined(), "row lock": d.RowLock(),
-		"conditional": d.Conditional(), "unique key": d.UniqueKey(), "claim": d.Claim(time.Hour),
+	all := map[string]Guard{}
+	for name, c := range guardCases {
+		all[name] = c.open(d)
 	}
+	return all
 }
 
 func TestGuards_ChargeOnce(t *testing.T) {
@@ -123,7 +141,7 @@ func TestGuards_ChargeOnce(t *testing.T) {
 				t.Errorf("%s: version %d after the charge, want 1", name, o.version)
 			}
 			table := f.tables.charges
-			if name == "unique key" || name == "combined" { // no other guard pays for the unique index
+			if guardCases[name].uniqueIndex {
 				table = f.tables.uniqueCharges
 			}
 			if got := f.count(t, "SELECT token FROM "+table+" WHERE order_id = ?", id); got != int(token) {

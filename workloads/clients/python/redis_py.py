@@ -97,7 +97,7 @@ def describe():
 
 
 def connect():
-    """Returns the client and the lock's options."""
+    """Returns the client and the lock's options, whose times are in seconds."""
     config = read_config()
     ttl = int(env["LOCKCOST_TTL_MS"]) / 1000
     tls = tls_options()
@@ -152,7 +152,11 @@ def work(requests, client, new_lock, lease_ms):
 
 
 def serve(client, new_lock, lease_ms):
-    """Speaks the protocol. new_lock returns an object like redis-py's Lock for a key, so other adapters can use this."""
+    """Speaks the protocol, for this adapter and for others. lease_ms is the lease in milliseconds.
+
+    new_lock(key) returns an object like redis-py's Lock: acquire(blocking=, blocking_timeout=) returns whether it has
+    got the lock, and release() raises LockNotOwnedError if the lock was lost.
+    """
     client.ping()
     workers = {}
     send("- ready")
