@@ -40,15 +40,16 @@ func manyPaths(t *testing.T) *latency.Record {
 	t.Helper()
 	r := load(t, "remedies")
 	r.Interrupted = false
-	setnx := r.Paths[slices.IndexFunc(r.Paths, func(p latency.Path) bool { return p.Path == "setnx" })]
+	plain := slices.DeleteFunc(slices.Clone(r.Paths), func(p latency.Path) bool { return p.Name() != "setnx" })
 	for _, name := range []string{"watchdog", "postgres-advisory", "redlock", "etcd", "zookeeper", "curator"} {
-		p := setnx
-		p.Path = name
-		if name == "curator" {
-			p.Summary = maps.Clone(p.Summary)
-			p.Summary[latency.SpanClientCall] = p.Summary[latency.SpanAcquire]
+		for _, p := range plain {
+			p.Path = name
+			if name == "curator" {
+				p.Summary = maps.Clone(p.Summary)
+				p.Summary[latency.SpanClientCall] = p.Summary[latency.SpanAcquire]
+			}
+			r.Paths = append(r.Paths, p)
 		}
-		r.Paths = append(r.Paths, p)
 	}
 	return r
 }
