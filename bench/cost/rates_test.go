@@ -2,6 +2,7 @@ package cost
 
 import (
 	"errors"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -37,7 +38,10 @@ func TestRun_JobAtLowerRate(t *testing.T) {
 	if acquire.RatePerS != 300 || acquire.Effect != latency.EffectNone || acquire.Runs[0].Granted != 150 {
 		t.Errorf("acquire: %+v with %d grants, want 150 at 300/s without a job", acquire.Conditions, acquire.Runs[0].Granted)
 	}
-	if job.RatePerS > 150 || job.Measures(latency.SpanAcquire) || latencytext.LowerRate(record) == "" {
+	var summary strings.Builder
+	noError(t, latencytext.WriteSummary(&summary, record))
+	noted := strings.Contains(summary.String(), "(jobs queued at 300/s)")
+	if job.RatePerS > 150 || job.Measures(latency.SpanAcquire) || !noted {
 		t.Errorf("job: %+v, want it alone at half the rate or less, and a note", job.Conditions)
 	}
 }

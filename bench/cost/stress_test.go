@@ -29,6 +29,7 @@ type notingLocker struct {
 }
 
 type notedCall struct {
+	key  string
 	took time.Duration
 	err  error
 }
@@ -36,7 +37,7 @@ type notedCall struct {
 func (l *notingLocker) TryLock(ctx context.Context, key string, ttl time.Duration) (lock.Lease, error) {
 	start := time.Now()
 	lease, err := l.Locker.TryLock(ctx, key, ttl)
-	call := notedCall{time.Since(start), err}
+	call := notedCall{key, time.Since(start), err}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.calls = append(l.calls, call)
@@ -44,7 +45,7 @@ func (l *notingLocker) TryLock(ctx context.Context, key string, ttl time.Duratio
 }
 
 // measureNoted runs the plan's only path for one round, during which it calls fault. It returns the summarized path,
-// and the acquires as they were noted.
+// and the acquires after the warm-up as they were noted.
 func measureNoted(t *testing.T, plan Plan, fault func(*env.Stack)) (latency.Path, []notedCall) {
 	t.Helper()
 	stack := processtest.Start(t, plan.Spec())
@@ -74,6 +75,9 @@ func measureNoted(t *testing.T, plan Plan, fault func(*env.Stack)) (latency.Path
 	paths[0].Runs = toRuns([]*load.Recording{recording}, 0)
 	if err := analysis.Summarize(paths); err != nil {
 		t.Fatal(err)
+	}
+	for slot := range load.WarmupSlots(task.Plan) {
+		locker.calls = slices.DeleteFunc(locker.calls, func(c notedCall) bool { return c.key == task.Key(slot) })
 	}
 	return paths[0], locker.calls
 }
