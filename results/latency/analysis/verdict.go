@@ -3,6 +3,7 @@ package analysis
 import (
 	"math"
 	"slices"
+	"time"
 
 	"lockcost/results"
 	"lockcost/results/latency"
@@ -38,7 +39,7 @@ func Classify(r latency.Run, p latency.Path, plan latency.Plan, span latency.Spa
 	c := classifier{run: r, plan: plan, span: span, lockless: p.Lockless()}
 	c.invalid.addIf(r.ProxyFault != "", latency.ReasonProxy)
 	c.invalid.addIf(r.Driver.Overflow > 0, latency.ReasonOverflow)
-	c.invalid.addIf(float64(r.Driver.Excluded) > maxExcludedRatio*float64(r.Offered), latency.ReasonDriverStalls)
+	c.invalid.addIf(spoiledByStalls(r), latency.ReasonDriverStalls)
 	c.checkRate()
 	c.checkTimeouts()
 	c.checkRedisCPU()
@@ -58,6 +59,17 @@ func Classify(r latency.Run, p latency.Path, plan latency.Plan, span latency.Spa
 		return latency.Failing, all
 	}
 	return latency.Valid, nil
+}
+
+// spoiledByStalls reports whether stalls of the driver hit most operations of a run. A driver that is starved of CPU
+// time also lets operations time out, and those are never excluded, so there only the successful ones are compared.
+// A driver that a server's timeouts keep busy starts its operations late too, but is not starved.
+func spoiledByStalls(r latency.Run) bool {
+	const nearlyAll, longLag, littleCPU = 0.9, 10 * time.Millisecond, 0.5
+	lag, _ := r.Spans[latency.SpanLag].At(results.P50)
+	starved := r.Censored() > 0 && lag > int64(longLag) && r.Driver.CPUBusyRatio < littleCPU
+	excluded := float64(r.Driver.Excluded)
+	return excluded > maxExcludedRatio*float64(r.Offered) || starved && excluded >= nearlyAll*float64(r.Granted)
 }
 
 // classifier collects the reasons for a verdict.

@@ -203,3 +203,23 @@ func TestSetVerdicts_AcquireApartFromJob(t *testing.T) {
 		}
 	}
 }
+
+func TestSpoiledByStalls(t *testing.T) {
+	for name, c := range map[string]struct {
+		granted, excluded, lagNS int64
+		cpu                      float64
+		want                     bool
+	}{
+		"a starved driver":                              {86, 86, 50e6, 0.12, true},
+		"a driver that is busy with timeouts":           {0, 0, 50e6, 1, false},
+		"a driver that ran well until a server stalled": {1033, 40, 50e6, 0.12, false},
+		"a stalled server, and one pause of the driver": {20, 20, 5e3, 0.12, false},
+	} {
+		r := latency.Run{Spans: map[latency.SpanName]results.Span{latency.SpanLag: {P50NS: &c.lagNS}}}
+		r.Offered, r.Granted, r.TimedOut, r.Driver.Excluded = 3000, c.granted, 3000-c.granted, c.excluded
+		r.Driver.CPUBusyRatio = c.cpu
+		if got := spoiledByStalls(r); got != c.want {
+			t.Errorf("%s: got %v, want %v", name, got, c.want)
+		}
+	}
+}
