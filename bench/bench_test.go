@@ -31,7 +31,6 @@ import (
 	"lockcost/plots/text"
 	"lockcost/results"
 	"lockcost/results/latency"
-	"lockcost/results/latency/analysis"
 	"lockcost/results/latency/runstore"
 	"lockcost/workloads"
 )
@@ -61,7 +60,7 @@ func TestMain(m *testing.M) {
 	m.Run()
 	// Printed any earlier, a note would split a line of results. b.Log prints nothing if there are sub-benchmarks.
 	for i, record := range records {
-		notes := text.JoinNonEmpty(" ", latencytext.Problems(record), latencytext.Disturbed(record))
+		notes := text.JoinNonEmpty(" ", latencytext.Problems(record), latencytext.Noise(record))
 		if notes != "" && len(records) > 1 {
 			notes = fmt.Sprintf("Repetition %d: %s", i+1, notes)
 		}
@@ -174,14 +173,8 @@ func report(b *testing.B, record *latency.Record, name string, metric latency.Sp
 		return
 	}
 	b.ReportMetric(0, "ns/op") // it would only restate the rate
-	for _, p := range []results.Percentile{results.P50, results.P99, results.P999} {
-		if measured, ok := path.Summary[metric][p]; ok {
-			b.ReportMetric(float64(measured.ValueNS), strings.ToLower(p.Title())+"-ns")
-		}
-	}
-	b.ReportMetric(analysis.FailedRatio(*path, metric), "failed/op")
-	for _, unit := range runstore.BenchFlags(*path, metric) {
-		b.ReportMetric(1, unit)
+	for _, m := range runstore.BenchMetrics(*path, metric) {
+		b.ReportMetric(m.Value, m.Unit)
 	}
 }
 

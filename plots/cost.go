@@ -24,9 +24,9 @@ type series struct {
 	tag    string
 }
 
-// tailOf returns the series at P99, or at P50 if the P99 says nothing about the paths.
+// tailOf returns the series at P99, or at P50 if the P99 is the disk's.
 func tailOf(c latency.Comparison, metric latency.SpanName) series {
-	if c.LedgerSync || c.Paths[0].Disturbed() {
+	if c.LedgerSync {
 		return series{c, metric, results.P50, ""}
 	}
 	return series{c, metric, results.P99, ""}
@@ -175,8 +175,6 @@ func (v series) total(p *latency.Path) chart.Bar {
 	switch {
 	case problem != nil:
 		return chart.Bar{Text: bar.Text, Note: latencytext.ProblemWord(problem), Worst: problem.IsResult()}
-	case v.at.InTail() && p.Disturbed(): // a bar would compare the machine's pauses, and dwarf the P50s
-		return chart.Bar{Text: bar.Text, Note: "machine disturbed"}
 	case v.at.InTail():
 		bar.Fill = chart.Gray
 	default:

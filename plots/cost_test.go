@@ -20,7 +20,7 @@ func edited(t *testing.T, change func(*latency.Record)) *latency.Record {
 	r := resultstest.Reference[latency.Record](t, "charge/run.json")
 	r.Plan.Rounds = min(r.Plan.Rounds, 8)
 	for i, p := range r.Paths {
-		r.Paths[i].Runs, r.Paths[i].Discarded = p.Runs[:min(len(p.Runs), r.Plan.Rounds)], nil
+		r.Paths[i].Runs = p.Runs[:min(len(p.Runs), r.Plan.Rounds)]
 	}
 	change(r)
 	if err := analysis.Summarize(r.Paths); err != nil {
@@ -42,7 +42,9 @@ func eachRun(prefix string, change func(*latency.Run)) func(*latency.Record) {
 	}
 }
 
-func disturb(run *latency.Run) { run.Disturbance = "steal" }
+func disturb(run *latency.Run) {
+	run.Disturbance, run.StealRatio, run.DisturbedRatio = latency.Steal, 0.2, 1
+}
 
 // timeOut lets every WAIT time out, so that no lock is granted.
 func timeOut(run *latency.Run) { *run = resultstest.WithWaitTimeouts(400, run.Round) }
@@ -75,14 +77,14 @@ func TestCost_TitleAndPanels(t *testing.T) {
 	}
 	firstNetwork := keep(func(p latency.Path) bool { return p.ClientRTTNS > 0 })
 	wait := latency.Tables(edited(t, firstNetwork).Paths)[0].Acquire.Find("setnx-wait").Cost[latency.SpanAcquire]
-	p50, p99 := brief(latencytext.QuoteCost(wait[results.P50])), brief(latencytext.QuoteCost(wait[results.P99]))
+	p99 := brief(latencytext.QuoteCost(wait[results.P99]))
 	for name, c := range map[string]struct {
 		change        func(*latency.Record)
 		title         string
 		panels, worst int
 	}{
 		"quiet":     {func(*latency.Record) {}, "1,000 acquires/s and 1 ms RTT, SETNX + WAIT 1 100 adds " + p99, 3, 0},
-		"disturbed": {eachRun("", disturb), "adds " + p50 + " to the lock's P50", 3, 0},
+		"disturbed": {eachRun("", disturb), "on a busy machine, SETNX + WAIT 1 100 adds ", 3, 0},
 		"saturated": {eachRun("setnx-wait", saturate), "WAIT 1 100 is overloaded; fencing token adds", 3, 5},
 		"baseline":  {eachRun("setnx", saturate), "2 paths are overloaded", 2, 8},
 		"failing":   {eachRun("setnx-wait", timeOut), "WAIT 1 100 is failing", 3, 5},

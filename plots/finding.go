@@ -38,8 +38,8 @@ func (s *runPlotter) finding(t latency.Table) string {
 	if n := v.Network; !s.record.Plan.External() && n.ClientRTTNS > 0 && n.ClientRTTNS == n.ReplicaRTTNS {
 		where += fmt.Sprintf(" and %g ms RTT", float64(n.ClientRTTNS)/1e6)
 	}
-	if v.Paths[0].Disturbed() {
-		where += " on a disturbed machine"
+	if v.Paths[0].Disturbed(v.metric) {
+		where += " on a busy machine"
 	}
 	overloads, late := s.overloads(v), ""
 	if inJob := s.overloads(job); overloads == "" && inJob != "" {

@@ -1,7 +1,6 @@
 package plots
 
 import (
-	"cmp"
 	"strings"
 
 	"lockcost/plots/internal/chart"
@@ -32,7 +31,7 @@ func runFigures(r *latency.Record) []figure {
 func (s *runPlotter) page(title, caption string, body chart.Body) chart.Page {
 	banner := text.JoinNonEmpty(". ", latencytext.Anomalies(s.record.Anomalies), interrupted(s.record.Interrupted))
 	page := chart.Page{Title: title, Warning: banner, Caption: []string{latencytext.Headline(s.record)}, Body: body}
-	if note := cmp.Or(latencytext.Disturbed(s.record), latencytext.Excluded(s.record)); note != "" {
+	if note := latencytext.Noise(s.record); note != "" {
 		page.Notes = []string{note}
 	}
 	if caption != "" {

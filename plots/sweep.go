@@ -34,7 +34,7 @@ func sweepFigures(r *latency.Record) []figure {
 	page := func(title, note string, panels chart.Panels) chart.Page {
 		return chart.Page{
 			Title: strings.TrimSuffix(title, "."), Caption: s.Conditions(),
-			Notes:   []string{text.JoinNonEmpty(" ", note, s.Disturbed())},
+			Notes:   []string{text.JoinNonEmpty(" ", note, s.Noise())},
 			Warning: text.JoinNonEmpty(". ", latencytext.Anomalies(r.Anomalies), interrupted(r.Interrupted)),
 			Body:    panels,
 		}

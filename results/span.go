@@ -22,7 +22,7 @@ type Span struct {
 
 	// Histogram holds the samples in HdrHistogram's compressed V2 encoding, so that runs
 	// can be merged. AdjustedHistogram has them without the driver stalls that they
-	// overlapped, if there were any. Both are set only for latency.PooledSpans.
+	// overlapped, if there were any. Both are set only for latency.PooledSpans and the quiet spans.
 	Histogram         string `json:"histogram,omitempty"`
 	AdjustedHistogram string `json:"adjusted_histogram,omitempty"`
 }

@@ -168,39 +168,22 @@ const clearRounds = 3
 // step that has neither met the SLO nor clearly missed it gets up to twice the planned rounds, or three times at one of
 // the user's rates.
 func (p Plan) needsRound(c latency.Comparison) bool {
-	entry, measured := *c.Paths[0], c.Rounds()+c.Discarded()
+	entry, measured := *c.Paths[0], c.Rounds()
 	switch {
 	case p.lagsBeyondSLO(entry) && len(entry.Usable()) > 0:
 		return measured == 0
 	case measured < clearRounds || entry.Series == latency.SeriesWork:
 		return measured < clearRounds
 	}
-	step, counted := analysis.StepOf(entry, p.SLOs), max(c.Rounds(), measured-p.Rounds)
-	mayCalmDown := entry.Disturbed() && measured < 2*p.Rounds && measured-calmRounds(entry) <= p.Rounds
-	switch runs := entry.AllRuns(); {
-	case p.leftOpenByNoise(entry):
-		return mayCalmDown || analysis.Disturbance(runs[len(runs)-1]) == ""
-	case step.Bottleneck != "" && analysis.TooSlow(entry, step.SLOCheck):
+	switch step := analysis.StepOf(entry, p.SLOs); {
+	case step.Bottleneck != "" && step.Bottleneck != latency.BottleneckNoise && analysis.TooSlow(entry, step.SLOCheck):
 		return measured < p.Rounds && !step.Overloaded
 	case step.Outcome == latency.SLOMet:
-		return measured < p.Rounds || mayCalmDown
+		return p.roundsLeft(c) > 0
 	case entry.Series != latency.SeriesLag && slices.Contains(p.Rates, entry.RatePerS):
-		return counted < 3*p.Rounds
+		return measured < 3*p.Rounds
 	}
-	return counted < 2*p.Rounds
-}
-
-// leftOpenByNoise reports whether calm rounds would decide a step. A disturbance can outlast a whole step, so the sweep
-// goes on, and comes back to such a step now and then.
-func (p Plan) leftOpenByNoise(entry latency.Path) bool {
-	const patience = 4 // times the planned rounds
-	return entry.Disturbed() && len(entry.AllRuns()) < patience*p.Rounds && entry.Series != latency.SeriesWork &&
-		!p.lagsBeyondSLO(entry) && analysis.StepOf(entry, p.SLOs).Doubt == latency.DoubtNoise
-}
-
-// calmRounds counts the rounds of an entry in which the machine was not disturbed.
-func calmRounds(entry latency.Path) int {
-	return len(slices.DeleteFunc(entry.AllRuns(), func(r latency.Run) bool { return analysis.Disturbance(r) != "" }))
+	return measured < 2*p.Rounds
 }
 
 // lagsBeyondSLO reports whether an entry's lock waits for a replica whose lag alone exceeds an SLO or the timeout. The

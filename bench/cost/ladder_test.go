@@ -61,18 +61,14 @@ func TestNeedsRound_AfterNoise(t *testing.T) {
 	plan.Rounds, plan.SLOs = stats.MinRounds, []latency.SLO{DefaultSLO}
 	entry := latency.Path{Series: latency.SeriesLock}
 	c := latency.Comparison{Paths: []*latency.Path{&entry}}
-	measure := func(tailNS int64, steal float64) {
-		for more := true; more; more = plan.needsRound(c) {
-			run := resultstest.Run(len(entry.AllRuns()), slices.Repeat([]int64{1e6, 1e6, tailNS}, 200)...)
-			run.Noise = latency.Noise{WindowNS: 5e8, CPUs: 2, StealRatio: steal}
-			entry.Runs = append(entry.Runs, run)
-			analysis.SelectRounds(c, max(plan.Rounds, calmRounds(entry)))
+	for plan.needsRound(c) {
+		run := resultstest.WithNoise(len(entry.Runs), slices.Repeat([]int64{1e6}, 600), nil)
+		if run.Round < plan.Rounds {
+			run = resultstest.WithNoise(run.Round, nil, slices.Repeat([]int64{1e6, 1e6, 9e6}, 200))
 		}
+		entry.Runs = append(entry.Runs, run)
+		noError(t, analysis.SummarizeComparison(c))
 	}
-	if measure(9e6, 0.05); len(entry.AllRuns()) != 7 || !plan.leftOpenByNoise(entry) {
-		t.Fatalf("got %d disturbed rounds, want the step to be left open after 7", len(entry.AllRuns()))
-	}
-	measure(1e6, 0)
 	if step := analysis.StepOf(entry, plan.SLOs); step.Outcome != latency.SLOMet || step.Disturbed {
 		t.Errorf("once the machine was calm: got %+v, want the SLO met", step)
 	}

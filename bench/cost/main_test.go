@@ -9,6 +9,6 @@ import (
 
 func TestMain(m *testing.M) {
 	reexec.Main(append(Subprocesses(), starvedWorker())...)
-	_ = os.Setenv(RepeatEnv, "off") // tests count on their rounds; those of the repeats turn them on again
+	_ = os.Setenv(NoiseFilterEnv, "off") // parallel tests disturb each other; those of the noise turn it on again
 	m.Run()
 }

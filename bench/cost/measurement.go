@@ -13,11 +13,13 @@ import (
 	"lockcost/bench/cost/internal/intervallog"
 	"lockcost/bench/cost/internal/job"
 	"lockcost/bench/cost/internal/monitor"
+	"lockcost/bench/cost/internal/noise"
 	"lockcost/bench/internal/experiment"
 	"lockcost/bench/load"
 	"lockcost/env"
 	"lockcost/env/usage"
 	"lockcost/results/latency"
+	"lockcost/results/latency/analysis"
 	"lockcost/workloads"
 	"lockcost/workloads/lock"
 )
@@ -64,13 +66,12 @@ func (m *measurement) run(ctx context.Context) ([]latency.Run, error) {
 	}
 
 	stopSeeding := m.data.SeedInBackground(ctx)
-	endNoise := monitor.WatchNoise(ctx, m.stack, m.synced)
-	recordings, err := load.Interleave(ctx, plan, jobs)
-	var paused time.Duration
-	if len(recordings) > 0 {
-		paused = recordings[0].Paused
+	watcher := noise.Watch(ctx, m.stack, m.synced)
+	if watcher != nil {
+		plan.Noise = watcher.Moments
 	}
-	noise := endNoise(paused)
+	recordings, err := load.Interleave(ctx, plan, jobs)
+	seen := watcher.Stop()
 	stopSeeding()
 
 	cleanup, cancel := context.WithTimeout(context.WithoutCancel(ctx), dataset.CleanupTimeout)
@@ -93,7 +94,8 @@ func (m *measurement) run(ctx context.Context) ([]latency.Run, error) {
 	if hot := m.data.Hot; hot != nil {
 		hot.Record(&runs[0], recordings[0])
 	}
-	m.annotate(runs, failovers, noise)
+	seen.DisturbedRatio = recordings[0].DisturbedRatio
+	m.annotate(runs, failovers, seen)
 	m.audit(ctx, runs)
 	return runs, err
 }
@@ -168,13 +170,13 @@ func (p Plan) causeOfLoss(path workloads.Path) string {
 
 // annotate adds the failovers, the noise and each session's pool statistics to the runs. It also
 // warns of lost sessions.
-func (m *measurement) annotate(runs []latency.Run, failovers []string, noise latency.Noise) {
+func (m *measurement) annotate(runs []latency.Run, failovers []string, seen latency.Noise) {
 	for i, session := range m.sessions.paths {
 		run := &runs[i]
 		run.RatePerS, run.ServerCPUs = m.schedule.RatePerS/float64(max(m.plan.Share.Count, 1)), len(m.stack.Pinned)
 		run.Driver.MinUseNS, run.Driver.MeanUseNS = m.tasks[i].Use.Nanoseconds()
 		run.Failovers = failovers
-		run.Noise = noise
+		run.Noise, run.Disturbance = seen, analysis.Disturbance(seen)
 		lockWait, ledgerWait := session.PoolWaits()
 		run.Driver.PoolSize, run.Driver.PoolWaitNS = session.PoolSize, int64(lockWait)
 		run.Driver.LedgerPoolSize, run.Driver.LedgerPoolWaitNS = session.LedgerPoolSize, int64(ledgerWait)

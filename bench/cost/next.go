@@ -29,7 +29,7 @@ type step struct {
 //
 //  1. Each path runs alone, and the rate of the job is halved until it is not too high for any of them. That decides
 //     the entries (see chooseEntries). A resumed record has them already.
-//  2. The comparisons get their rounds one after the other, including the repeats of disturbed ones.
+//  2. The comparisons get their rounds one after the other (see analysis.RoundsLeft).
 //  3. If jobs queue in those rounds after all, a comparison at half the rate is inserted.
 func (p planner) next(entries []latency.Path, solos soloRuns) step {
 	entries = slices.Clone(entries)
@@ -40,7 +40,10 @@ func (p planner) next(entries []latency.Path, solos soloRuns) step {
 		}
 	}
 	comparisons := latency.Comparisons(entries)
-	left := p.roundsLeft(comparisons)
+	var left []int
+	for _, c := range comparisons {
+		left = append(left, p.roundsLeft(c))
+	}
 	for i, c := range comparisons {
 		switch {
 		case p.tooHighInRounds(c) && (left[i] == 0 || showsOnlyQueue(c)):
@@ -55,7 +58,7 @@ func (p planner) next(entries []latency.Path, solos soloRuns) step {
 // showsOnlyQueue reports whether further rounds of a comparison whose jobs queue would show nothing but that queue.
 func showsOnlyQueue(c latency.Comparison) bool {
 	const enoughRounds = 4 // one slow round of four is not yet a queue
-	return c.Rounds() >= enoughRounds && !c.Paths[0].Disturbed() && !measuresAcquire(c)
+	return c.Rounds() >= enoughRounds && !c.Paths[0].Disturbed(latency.SpanJob) && !measuresAcquire(c)
 }
 
 func measuresAcquire(c latency.Comparison) bool {
@@ -69,7 +72,7 @@ func withHalfRate(entries []latency.Path, c latency.Comparison) []latency.Path {
 	for _, p := range c.Paths {
 		entry := *p
 		entry.RatePerS /= 2
-		entry.JobOnly, entry.Runs, entry.Discarded = !c.LedgerSync, []latency.Run{}, nil
+		entry.JobOnly, entry.Runs = !c.LedgerSync, []latency.Run{}
 		lowered = append(lowered, entry)
 		p.JobQueued = true
 	}
@@ -77,47 +80,15 @@ func withHalfRate(entries []latency.Path, c latency.Comparison) []latency.Path {
 	return slices.Insert(entries, first+len(c.Paths), lowered...)
 }
 
-// roundsLeft returns how many more rounds each comparison needs. Repeats end when the run has had twice the rounds
-// that were planned up to that comparison, so the repeats that one does not need are left for the next.
-func (p Plan) roundsLeft(comparisons []latency.Comparison) (left []int) {
-	planned, spent, networks := 0, 0, p.Networks()
-	for i, c := range comparisons {
-		if i == 0 || !comparisons[i-1].Paths[0].JobQueued { // otherwise c comes from withHalfRate, and was not planned
-			planned += p.Rounds
-		}
-		limit := 2 * planned
-		if p.LedgerSync && !c.LedgerSync && c.Network == networks[len(networks)-1] {
-			limit += p.Rounds // the synced commits that follow have no P99, so they need their repeats less
-		}
-		spent += c.Rounds() + c.Discarded()
-		left = append(left, p.roundsNeeded(c, limit-spent))
-		spent += left[i]
-	}
-	return left
-}
-
-// roundsNeeded selects the rounds of c that count, and returns how many more it needs. It always gets Plan.Rounds, and
-// repeats as far as they fit into allowed. A round is repeated only if it was interrupted or the machine was
-// disturbed, and never because of its verdict.
-func (p Plan) roundsNeeded(c latency.Comparison, allowed int) int {
-	planned := max(0, p.Rounds-c.Rounds()-c.Discarded())
+// roundsLeft returns how many more rounds a comparison needs.
+func (p Plan) roundsLeft(c latency.Comparison) int {
 	switch {
 	case c.Superseded():
 		return 0
-	case p.Share.Count > 0: // all drivers must follow the same plan
-		return planned
+	case p.Share.Count > 0, p.Keys > 0: // all drivers must follow the same plan, and hot keys leave nothing out
+		return max(p.Rounds-c.Rounds(), 0)
 	}
-	missing := analysis.SelectRounds(c, p.Rounds)
-	undisturbed := 0
-	for _, run := range c.Paths[0].Runs {
-		if run.Disturbance == "" && !run.Interrupted {
-			undisturbed++
-		}
-	}
-	if undisturbed+allowed < analysis.EnoughRounds(p.Rounds) { // it is too late for the machine to calm down
-		return planned
-	}
-	return max(planned, min(missing, allowed))
+	return analysis.RoundsLeft(c, p.Rounds)
 }
 
 // duration returns the measured time of each path in a round of the comparison. At a lowered rate it grows, up to a

@@ -30,7 +30,7 @@ func testPlanner(t *testing.T, paths ...string) planner {
 }
 
 // outcome returns a run whose jobs take 1 ms at the ledger. A letter says what else happens: "D" the machine is
-// disturbed, "q" jobs queue, "Q" both, "d" the disk takes 3 ms, "s" the ledger is saturated, "l" the lock is, and "."
+// busy throughout, "q" jobs queue, "Q" both, "d" the disk takes 3 ms, "s" the ledger is saturated, "l" the lock is, and "."
 // nothing.
 func outcome(round int, letter byte) latency.Run {
 	const ms = int64(time.Millisecond)
@@ -51,7 +51,7 @@ func outcome(round int, letter byte) latency.Run {
 		run.Verdict, run.AcquireVerdict = latency.Saturated, latency.Saturated
 	}
 	if letter == 'D' || letter == 'Q' {
-		run.Noise, run.Disturbance = latency.Noise{WindowNS: 1e9, CPUs: 2, StealRatio: 0.1}, latency.Steal
+		run.Noise, run.Disturbance = latency.Noise{WindowNS: 1e9, CPUs: 2, StealRatio: 0.1, DisturbedRatio: 1}, latency.Steal
 	}
 	run.Spans = map[latency.SpanName]results.Span{
 		latency.SpanEffect: effect, latency.SpanJob: resultstest.SpanOf(6 * ms),
@@ -93,7 +93,7 @@ func play(t *testing.T, p planner, solos, rounds string) (gotSolos, gotRounds []
 			done, gotSolos = append(done, *s.solo), append(gotSolos, fmt.Sprint(s.solo.RatePerS))
 		case s.round != nil:
 			for _, e := range s.round.Paths {
-				e.Runs = append(e.Runs, outcome(len(e.AllRuns()), letter(rounds, len(gotRounds))))
+				e.Runs = append(e.Runs, outcome(len(e.Runs), letter(rounds, len(gotRounds))))
 			}
 			gotRounds = append(gotRounds, describe(*s.round.Paths[0]))
 		default:
@@ -151,7 +151,7 @@ func TestPlanner_Next(t *testing.T) {
 			wantSolos:  "1000*3 500*3 250*3 125*3 62.5*3 31.25*3 15.625*3 1000",
 			wantRounds: "acquire@1000*6 job@15.625*6"},
 
-		{name: "a disturbed round", rounds: ".D", wantSolos: "1000", wantRounds: "both@1000*7"},
+		{name: "too few calm rounds", rounds: ".D", wantSolos: "1000", wantRounds: "both@1000*7"},
 		{name: "a queue in one round", rounds: "q", wantSolos: "1000", wantRounds: "both@1000*6"},
 		{name: "a queue in the rounds", rounds: "qqqqqq", wantSolos: "1000", wantRounds: "both@1000*6 job@500*6"},
 		{name: "a queue in rounds without an acquire", change: oneCPU, rounds: "......qqqq",
@@ -168,8 +168,6 @@ func TestPlanner_Next(t *testing.T) {
 		{name: "synced commits", change: synced, wantSolos: "1000 250", wantRounds: "both@1000*6 synced@250*6"},
 		{name: "a slow disk", change: synced, solos: ".dddd",
 			wantSolos: "1000 250*3 125", wantRounds: "both@1000*6 synced@125*6"},
-		{name: "repeats before synced commits", change: synced, rounds: "DDDDDDDDD",
-			wantSolos: "1000 250", wantRounds: "both@1000*15 synced@250*6"},
 
 		{name: "a given rate of the job", change: func(p *planner) { p.JobRate = 500 }, solos: "qqq", rounds: "......qqqqqq",
 			wantSolos: "500*3 1000", wantRounds: lowered},
@@ -197,37 +195,5 @@ func TestPlanner_Next(t *testing.T) {
 				t.Errorf("rounds %q, want %q", got, c.wantRounds)
 			}
 		})
-	}
-}
-
-// The record is that of a resumed run, so it needs no solo runs.
-func TestPlanner_RoundsLeft(t *testing.T) {
-	// Each word is a comparison of six planned rounds, and each letter a round: "." is quiet, and "D" disturbed. "q" marks
-	// a comparison whose job is measured again by the next.
-	for comparisons, want := range map[string][]int{
-		"...... ......":          {0, 0},
-		"..D... .":               {1, 5},
-		"DDDDDD .":               {6, 5},
-		"DDDDDDD .":              {0, 5},
-		"D.D.D.D.D.D. D.....":    {0, 1},
-		"...... DDDDDDDDDD":      {0, 6}, // it inherits the repeats that the first did not need
-		"......q D.....":         {0, 0},
-		"D.D.D.D.D.D.q . D.....": {0, 5, 0},
-	} {
-		record := new(latency.Record)
-		for i, word := range strings.Fields(comparisons) {
-			letters, queued := strings.CutSuffix(word, "q")
-			p := resultstest.Path("setnx", slices.Repeat([]int64{100}, len(letters))...)
-			p.RatePerS, p.JobQueued = float64(1000-i), queued
-			for round, letter := range letters {
-				if letter == 'D' {
-					p.Runs[round].Noise = latency.Noise{WindowNS: 1e9, CPUs: 2, StealRatio: 0.1}
-				}
-			}
-			record.Paths = append(record.Paths, p)
-		}
-		if got := (planner{Plan: Plan{Rounds: 6}}).next(record.Paths, nil).left; !slices.Equal(got, want) {
-			t.Errorf("%s: %v rounds remain, want %v", comparisons, got, want)
-		}
 	}
 }

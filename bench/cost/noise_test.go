@@ -2,7 +2,6 @@ package cost
 
 import (
 	"runtime"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -20,81 +19,70 @@ import (
 	"lockcost/results/latency/runstore"
 )
 
-// noisePlan returns a short plan whose disturbed rounds are repeated, and its servers.
+// noisePlan returns a short plan whose disturbed moments are left out, and its servers.
 func noisePlan(t *testing.T) (Plan, *env.Stack) {
 	t.Helper()
 	if runtime.GOOS != "linux" {
 		envtest.Missing(t, "only Linux reports the CPU time of other processes")
 	}
-	t.Setenv(RepeatEnv, "")
+	t.Setenv(NoiseFilterEnv, "")
 	plan := runPlan(t, "setnx")
 	plan.Rate, plan.Rounds, plan.Warmup, plan.Duration = 500, 3, 0, 400*time.Millisecond
 	return plan, processtest.Start(t, plan.Spec())
 }
 
-// disturbIn returns a watcher that keeps every CPU busy during the rounds for which in returns true.
-func disturbIn(t *testing.T, in func(round int) bool) func(experiment.Progress) {
-	stop := func() {}
-	return func(p experiment.Progress) {
-		if p.Unit == "rounds" && p.Interval == nil {
-			stop()
-			if in(p.Done) {
-				stop = envtest.Disturb(t, runtime.NumCPU())
-			}
-		}
-	}
-}
-
-func inRound(round int) func(latency.Run) bool {
-	return func(run latency.Run) bool { return run.Round == round }
-}
-
-func TestRun_RepeatsDisturbedRound(t *testing.T) {
+func TestRun_LeavesOutDisturbedMoments(t *testing.T) {
 	envtest.Long(t)
-	envtest.Idle(t) // for the other rounds
-	plan, stack := noisePlan(t)
-	dir := newRunDir(t)
-	_, err := Run(t.Context(), plan, stack, dir, nil, disturbIn(t, func(round int) bool { return round == 1 }))
-	if err != nil {
-		t.Fatal(err)
-	}
-	record, err := runstore.Runs.Load(dir.Name())
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, p := range record.Paths {
-		i := slices.IndexFunc(p.Discarded, inRound(1))
-		if i < 0 || p.Discarded[i].OtherProcessesRatio < 0.1 || len(p.Runs) != plan.Rounds {
-			t.Fatalf("%s has %d rounds and has discarded %+v, want the second round replaced", p.Path, len(p.Runs), p.Discarded)
+	envtest.Idle(t)
+	envtest.Retry(t, func(t *testing.T, times *envtest.Times) {
+		plan, stack := noisePlan(t)
+		plan.Duration = time.Second
+		dir := newRunDir(t)
+		_, err := Run(t.Context(), plan, stack, dir, nil, inSecondRound(t, stack, func(*redis.Client) {
+			defer envtest.Disturb(t, runtime.NumCPU())()
+			time.Sleep(plan.Duration / 4)
+		}))
+		noError(t, err)
+		record, err := runstore.Runs.Load(dir.Name())
+		noError(t, err)
+		setnx := record.Paths[1]
+		if len(setnx.Runs) != plan.Rounds {
+			t.Fatalf("got %d rounds, want the planned %d", len(setnx.Runs), plan.Rounds)
 		}
-		intervals, err := hlog.Read(p, dir.Name())
-		if err != nil || !slices.ContainsFunc(intervals, func(i hlog.Interval) bool { return i.Round == 1 }) {
-			t.Errorf("the log of %s lacks the discarded round: %v", p.Path, err)
+		if got := setnx.Runs[1].DisturbedRatio; got < 0.1 || got > 0.6 || setnx.Disturbed(latency.SpanAcquire) {
+			times.Errorf("the round has the noise %+v, want an eighth of it and the backlog left out", setnx.Runs[1].Noise)
+			return
 		}
-	}
-	checkWarning(t, record, `^\d rounds? w\w+ discarded and repeated because of other processes`)
+		intervals, err := hlog.Read(setnx, dir.Name())
+		noError(t, err)
+		logged := hlog.Pool(intervals, func(i hlog.Interval) bool { return i.Span == latency.SpanAcquire }).Count()
+		if counted := setnx.Summary[latency.SpanAcquire][results.P50].Samples; counted >= logged {
+			t.Errorf("the summary has %d samples and the log %d, want the disturbed ones only in the log", counted, logged)
+		}
+		checkWarning(t, record, `^The percentiles leave out up to [\d.]+ % of the samples`)
+	})
 }
 
 func TestRun_MachineStaysDisturbed(t *testing.T) {
 	envtest.Long(t)
 	envtest.Idle(t)
 	plan, stack := noisePlan(t)
+	plan.Paths, plan.Duration = append(plan.Paths, mustFind(t, "fencing")), 2*plan.Duration
 	envtest.Disturb(t, runtime.NumCPU())
 	announced := false
 	record, err := Run(t.Context(), plan, stack, newRunDir(t), nil, func(p experiment.Progress) {
 		announced = announced || strings.Contains(p.Warning, "this machine is busy")
-		if p.Unit == "rounds" && (!announced || p.Total != plan.Rounds+p.Added) {
-			t.Errorf("got the progress %+v, want it after a warning, and with the repeats marked as added", p)
+		if p.Unit == "rounds" && (!announced || p.Total != plan.Rounds) {
+			t.Errorf("got the progress %+v, want it after a warning, and without added rounds", p)
 		}
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if setnx := record.Paths[1]; len(setnx.Runs) != plan.Rounds || len(setnx.Discarded) != 1 {
-		t.Errorf("got %d rounds and %d discarded ones, want %d and one repeat, after which calm would come too late",
-			len(setnx.Runs), len(setnx.Discarded), plan.Rounds)
+	if cost := record.Paths[2].Cost[latency.SpanAcquire]; cost[results.P99].Rounds == 0 {
+		t.Errorf("got the costs %v, want one at P99", cost)
 	}
-	checkWarning(t, record, `^This machine stayed disturbed`)
+	checkWarning(t, record, `[\d.]+ % of the CPU time, so the P99s and costs are probably too high`)
 	if warnings := strings.Join(latencytext.Warnings(record), " "); strings.Contains(warnings, "A server stalled") {
 		t.Errorf("the warnings blame a server: %s", warnings)
 	}
@@ -113,6 +101,11 @@ func TestRun_KeepsStallOfRedis(t *testing.T) {
 	for name, inject := range map[string]func(*testing.T, *redis.Client){
 		"idle": func(t *testing.T, c *redis.Client) { c.ClientPause(t.Context(), stall) },
 		"busy": func(t *testing.T, c *redis.Client) { c.Eval(t.Context(), spinScript, nil, stall.Microseconds()) },
+		"by a script": func(t *testing.T, c *redis.Client) {
+			defer envtest.Disturb(t, 1)()
+			c.ClientPause(t.Context(), stall)
+			time.Sleep(stall / 4)
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			envtest.Retry(t, func(t *testing.T, times *envtest.Times) {
@@ -124,13 +117,10 @@ func TestRun_KeepsStallOfRedis(t *testing.T) {
 				}
 				setnx := record.Paths[1]
 				if p99 := time.Duration(setnx.Summary[latency.SpanAcquire][results.P99].ValueNS); p99 < stall/4 {
-					times.Errorf("P99 = %v, want a good part of %v; %d rounds were discarded", p99, stall, len(setnx.Discarded))
+					times.Errorf("P99 = %v, want a good part of %v", p99, stall)
 					return
 				}
-				if !slices.ContainsFunc(setnx.Runs, inRound(1)) {
-					t.Error("the round with the stall was discarded")
-				}
-				if !setnx.Disturbed() { // otherwise the warning is about the machine
+				if !setnx.Disturbed(latency.SpanAcquire) { // otherwise the warning is about the machine
 					checkWarning(t, record, `^(A server|Something) stalled during the acquire`)
 				}
 			})
@@ -138,7 +128,7 @@ func TestRun_KeepsStallOfRedis(t *testing.T) {
 	}
 }
 
-// The child of BGSAVE keeps a CPU busy without a stall that would keep the round anyway.
+// The child of BGSAVE keeps a CPU busy, but is no other process.
 func TestMeasure_SnapshotIsNoNoise(t *testing.T) {
 	envtest.Long(t)
 	envtest.Idle(t)
@@ -174,7 +164,7 @@ func TestMeasure_OnlyTheDriverWithUsersServers(t *testing.T) {
 	plan, stack := noisePlan(t)
 	users := &env.Stack{Backend: "external", Redis: stack.Redis}
 	run := measureWithFault(t, users, plan, beforeRun, func() { envtest.Disturb(t, 1) })
-	if want := (latency.Noise{WindowNS: run.WindowNS, DriverPauseRatio: run.DriverPauseRatio}); run.Noise != want {
+	if run.OtherProcessesRatio > 0 || run.StealRatio > 0 {
 		t.Errorf("got the noise %+v, want only that of the driver", run.Noise)
 	}
 }

@@ -9,7 +9,7 @@ import (
 
 	"lockcost/bench/cost/internal/delayserver"
 	"lockcost/bench/cost/internal/job"
-	"lockcost/bench/cost/internal/monitor"
+	"lockcost/bench/cost/internal/noise"
 	"lockcost/bench/load"
 	"lockcost/env/placement"
 	"lockcost/results"
@@ -46,14 +46,18 @@ func choosePacing(ctx context.Context, s servers) (driver latency.Driver, err er
 	}
 	// Spinning suffers more than sleeping from a passing disturbance, which must not decide for the whole run.
 	for range pacingAttempts {
-		endNoise := monitor.WatchNoise(ctx, s.stack, false)
+		watcher := noise.Watch(ctx, s.stack, false)
 		driver, err = comparePacing(ctx, s, conditions, plan)
-		if noise := endNoise(0); err != nil || driver.Spins || analysis.Disturbance(latency.Run{Noise: noise}) == "" {
+		if seen := watcher.Stop(); err != nil || driver.Spins || analysis.Disturbance(seen) == "" {
 			break
 		}
 	}
 	return driver, err
 }
+
+// crowded reports whether the driver has had to share its CPU throughout a run. It sleeps from then on, because the
+// kernel lets a process that spins wait for its turn, but runs one that wakes up at once.
+func crowded(n latency.Noise) bool { return analysis.Busy(n) && n.DriverPauseRatio > 0.1 }
 
 // comparePacing runs the trials of choosePacing once.
 func comparePacing(ctx context.Context, s servers, conditions latency.Conditions,

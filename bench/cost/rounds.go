@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"lockcost/bench/cost/internal/monitor"
+	"lockcost/bench/cost/internal/noise"
 	"lockcost/bench/internal/experiment"
 	"lockcost/results/latency"
 	"lockcost/results/latency/analysis"
@@ -18,9 +18,9 @@ import (
 	"lockcost/workloads/lock"
 )
 
-// RepeatEnv is the name of an environment variable. If its value is "off", no round is repeated, and every round
-// counts however much the machine was disturbed.
-const RepeatEnv = monitor.RepeatEnv
+// NoiseFilterEnv is the name of an environment variable. If its value is "off", every moment counts however much the
+// machine was disturbed.
+const NoiseFilterEnv = noise.FilterEnv
 
 // isolated reports whether a path must be measured alone, instead of taking turns with the others in short
 // slices. It then gets a schedule of its own in each round, which begins with a warm-up and lasts until all its
@@ -85,14 +85,19 @@ func (r *runner) solo(ctx context.Context, entry latency.Path) error {
 		return err
 	}
 	entry.Solo = &runs[0]
-	entry.Solo.Disturbance = analysis.Disturbance(runs[0])
 	r.solos = append(r.solos, entry)
-	if cause := entry.Solo.Disturbance; len(r.solos) == 1 && analysis.Busy(runs[0]) {
-		r.watch(experiment.Progress{Warning: "this machine is busy because of " + cause.Title() + ". Disturbed rounds are " +
-			"repeated, and jobs may be measured again at a lower rate, so the run can take twice as long or more. If the " +
-			"machine stays busy, the P99s describe it and not the locks, and costs are given only at P50."})
+	if len(r.solos) == 1 {
+		r.warnIfBusy(runs[0])
 	}
 	return nil
+}
+
+// warnIfBusy gives the user the chance to end other work at the beginning of a measurement.
+func (r *runner) warnIfBusy(first latency.Run) {
+	if analysis.Busy(first.Noise) {
+		r.watch(experiment.Progress{Warning: "this machine is busy because of " + first.Disturbance.Title() +
+			". If it stays busy, the measurement will take longer, and its P99s will probably be too high."})
+	}
 }
 
 // round measures one round of a comparison, and saves the record after each of its schedules.
@@ -116,11 +121,6 @@ func (r *runner) round(ctx context.Context, c latency.Comparison, progress exper
 		runs, err := t.Measure(ctx, s, func(in experiment.Interval) { r.watch(progress.WithInterval(in)) })
 		for i, run := range runs {
 			group[i].Runs = append(group[i].Runs, withoutUnusedHistograms(*group[i], run))
-		}
-		if t.plan.sweeps() { // the extra rounds of an undecided step count too
-			analysis.SelectRounds(c, max(t.plan.Rounds, calmRounds(*c.Paths[0])))
-		} else if t.plan.Share.Count == 0 {
-			analysis.SelectRounds(c, t.plan.Rounds)
 		}
 		if err = errors.Join(err, analysis.SummarizeComparison(c), r.save()); err != nil || ctx.Err() != nil {
 			return err
@@ -147,7 +147,7 @@ func withoutUnusedHistograms(entry latency.Path, run latency.Run) latency.Run {
 func (t *Testbed) arrange(c latency.Comparison) (number int, groups [][]*latency.Path) {
 	groups = make([][]*latency.Path, 1)
 	for _, entry := range c.Paths {
-		for _, run := range entry.AllRuns() {
+		for _, run := range entry.Runs {
 			number = max(number, run.Round+1)
 		}
 		if t.plan.isolated(t.Path(*entry), *entry, t.plan.duration(c)) {
@@ -175,8 +175,7 @@ func shuffle[T any](random *rand.Rand, s []T) {
 func abort(c latency.Comparison, err error) {
 	var latest []*latency.Run
 	for _, p := range c.Paths {
-		all := p.AllRuns()
-		if last := len(p.Runs) - 1; last >= 0 && p.Runs[last].Round == all[len(all)-1].Round { // it was not discarded
+		if last := len(p.Runs) - 1; last >= 0 {
 			latest = append(latest, &p.Runs[last])
 		}
 	}
@@ -209,8 +208,8 @@ func (r *runner) progress(left []int) experiment.Progress {
 		if r.expected > 0 { // connecting, auditing and saving take time too
 			each = time.Duration(float64(each) * float64(time.Since(r.start)) / float64(r.expected))
 		}
-		p.Done += c.Rounds() + c.Discarded()
-		p.Total += c.Rounds() + c.Discarded() + left[i]
+		p.Done += c.Rounds()
+		p.Total += c.Rounds() + left[i]
 		p.Remaining += each * time.Duration(left[i])
 		if !c.Paths[0].JobQueued { // otherwise the next comparison takes its place
 			planned += r.testbed.plan.Rounds

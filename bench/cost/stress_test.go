@@ -141,7 +141,7 @@ func checkAgreement(t *testing.T, path latency.Path, calls []notedCall) {
 func TestRun_OverloadOnABusyMachine(t *testing.T) {
 	envtest.Long(t)
 	envtest.Idle(t)
-	t.Setenv(RepeatEnv, "")
+	t.Setenv(NoiseFilterEnv, "")
 	for _, c := range []struct {
 		path       string
 		replicaRTT time.Duration

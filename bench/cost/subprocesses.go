@@ -2,7 +2,7 @@ package cost
 
 import (
 	"lockcost/bench/cost/internal/delayserver"
-	"lockcost/bench/cost/internal/pause"
+	"lockcost/bench/cost/internal/noise"
 	"lockcost/env/proxy"
 	"lockcost/env/reexec"
 	"lockcost/workloads/provider"
@@ -11,5 +11,5 @@ import (
 // Subprocesses returns the helper processes of a run. A program that calls Run must first pass
 // them to reexec.Main.
 func Subprocesses() []reexec.Worker {
-	return []reexec.Worker{delayserver.Worker(), pause.Worker(), proxy.Worker(), provider.Worker()}
+	return []reexec.Worker{delayserver.Worker(), noise.Worker(), proxy.Worker(), provider.Worker()}
 }

@@ -11,7 +11,6 @@ import (
 	"lockcost/bench/load"
 	"lockcost/results"
 	"lockcost/results/latency"
-	"lockcost/results/latency/analysis"
 	"lockcost/results/stats"
 	"lockcost/results/units"
 	"lockcost/workloads"
@@ -150,11 +149,6 @@ func (r *runner) sweep(ctx context.Context) error {
 				return nil
 			}
 			activity = describeSteps(pending)
-			for _, c := range latency.Comparisons(r.record.Paths[:done]) {
-				if plan.leftOpenByNoise(*c.Paths[0]) {
-					pending = append(pending, c)
-				}
-			}
 		}
 		activity = cmp.Or(activity, describeSteps(pending))
 		for _, c := range pending {
@@ -164,9 +158,8 @@ func (r *runner) sweep(ctx context.Context) error {
 				abort(c, err)
 				return err
 			}
-			if runs := c.Paths[0].Runs; r.record.Count() == 1 && len(runs) == 1 && analysis.Busy(runs[0]) {
-				r.watch(experiment.Progress{Warning: "this machine is busy because of " + runs[0].Disturbance.Title() +
-					". The sweep will take longer, and may find only lower bounds for the limits."})
+			if runs := c.Paths[0].Runs; r.record.Count() == 1 && len(runs) == 1 {
+				r.warnIfBusy(runs[0])
 			}
 		}
 	}
@@ -175,7 +168,7 @@ func (r *runner) sweep(ctx context.Context) error {
 // failedOver returns an error if Redis has failed over in the latest round of a step. The steps that follow would
 // otherwise take its recovery for a limit.
 func failedOver(c latency.Comparison) error {
-	if runs := c.Paths[0].AllRuns(); len(runs) > 0 && len(runs[len(runs)-1].Failovers) > 0 {
+	if runs := c.Paths[0].Runs; len(runs) > 0 && len(runs[len(runs)-1].Failovers) > 0 {
 		return fmt.Errorf("%s; resume the sweep with --out once Redis has recovered", runs[len(runs)-1].Failovers[0])
 	}
 	return nil

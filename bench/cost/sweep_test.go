@@ -43,17 +43,16 @@ func runSweep(t *testing.T, plan Plan, stack *env.Stack) *latency.Record {
 	return record
 }
 
-func TestSweep_RepeatsDisturbedRounds(t *testing.T) {
+func TestSweep_BusyMachine(t *testing.T) {
 	envtest.Long(t)
 	envtest.Idle(t)
-	t.Setenv(RepeatEnv, "")
+	t.Setenv(NoiseFilterEnv, "")
 	plan := oneRateSweep(t, 500, 500*time.Millisecond, "setnx")
 	stack := processtest.Start(t, plan.Spec())
 	envtest.Disturb(t, runtime.NumCPU())
 	record := runSweep(t, plan, stack)
-	step, rounds := record.Capacity[0].Lock.At(500), len(record.Paths[0].AllRuns())
-	if rounds <= plan.Rounds || !step.Disturbed || step.Outcome == latency.SLOMissed {
-		t.Errorf("got %d rounds and %+v, want a repeat, and a disturbed step that has not missed the SLO", rounds, step)
+	if step := record.Capacity[0].Lock.At(500); !step.Disturbed || step.Outcome == latency.SLOMissed {
+		t.Errorf("got %+v, want a disturbed step that has not missed the SLO", step)
 	}
 }
 

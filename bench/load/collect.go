@@ -27,13 +27,16 @@ type collector struct {
 	timer     timer.Timer
 	began     time.Time     // when the measured window began; zero until then
 	cpu       time.Duration // the driver's CPU time when the window began
+	ended     time.Time     // when the last worker was done
+	cpuAtEnd  time.Duration
 	from      time.Duration
 	steps     int // samples handled since it last yielded the CPU
 	recorders []*recorder
+	moments   []Moment // those that an operation in flight may have met
 
 	// Totals over all jobs:
-	offered, inWindow int64
-	stats             latency.DriverStats
+	offered, inWindow, disturbed int64
+	stats                        latency.DriverStats
 }
 
 func newCollector(d *driver) (*collector, error) {
@@ -53,7 +56,11 @@ func newCollector(d *driver) (*collector, error) {
 func (c *collector) run(ctx context.Context) (err error) {
 	d := c.driver
 	finished := make(chan struct{})
-	go func() { d.wg.Wait(); close(finished) }()
+	go func() {
+		d.wg.Wait()
+		c.ended, c.cpuAtEnd = time.Now(), d.cpuTime() // a drain may still be waiting for Plan.Noise
+		close(finished)
+	}()
 	at, end := d.plan.Warmup, d.plan.Warmup+d.plan.Duration
 	lastGC := d.clock.Now()
 	tick := time.NewTimer(at - d.clock.Now())
@@ -120,6 +127,9 @@ func (c *collector) drain(until time.Duration) (err error) {
 			c.step(1)
 		}
 	}
+	if pauses := d.stalls.takePauses(); d.plan.Noise != nil {
+		c.addQuiet(d.plan.Noise(pauses))
+	}
 
 	for _, r := range c.recorders {
 		interval := r.endInterval(c.step)
@@ -128,6 +138,22 @@ func (c *collector) drain(until time.Duration) (err error) {
 		}
 	}
 	return err
+}
+
+// addQuiet records the operations of this interval a second time, without those that were due in a disturbed moment.
+func (c *collector) addQuiet(latest []Moment) {
+	d := c.driver
+	c.moments = slices.DeleteFunc(c.moments, func(m Moment) bool { return time.Since(m.To) > d.stalls.retention })
+	c.moments = append(c.moments, latest...)
+	slices.SortFunc(c.moments, func(a, b Moment) int { return a.From.Compare(b.From) })
+	ofAcquire := acquireSensitivity.disturbances(c.moments, d.clock.Base)
+	ofJob := jobSensitivity.disturbances(c.moments, d.clock.Base)
+	for _, r := range c.recorders {
+		c.disturbed += int64(r.addQuiet(spanAcquireQuiet, r.acquires, ofAcquire))
+		c.step(len(r.acquires))
+		r.addQuiet(spanJobQuiet, r.jobs, ofJob)
+		c.step(len(r.jobs))
+	}
 }
 
 // step counts work equivalent to n samples, and yields the CPU whenever the count reaches stepSamples.
@@ -181,8 +207,8 @@ func (c *collector) snapshotStats() {
 	in.InFlightAtStart = d.carriedOver.Load()
 	in.Workers = d.plan.Workers
 	d.stalls.record(in)
-	if !c.began.IsZero() { // GOMAXPROCS is the number of CPUs that the driver may use
-		in.CPUBusyRatio = float64(d.cpuTime()-c.cpu) / float64(max(time.Since(c.began), 1)) / float64(runtime.GOMAXPROCS(0))
+	if !c.began.IsZero() && c.ended.After(c.began) { // GOMAXPROCS is the number of CPUs that the driver may use
+		in.CPUBusyRatio = float64(c.cpuAtEnd-c.cpu) / float64(c.ended.Sub(c.began)) / float64(runtime.GOMAXPROCS(0))
 	}
 }
 
@@ -191,7 +217,7 @@ func (c *collector) finish() (all []*Recording) {
 	for _, recorder := range c.recorders {
 		r := recorder.finish(c.stats)
 		r.Interrupted = d.stopped.Load()
-		r.Paused = d.stalls.totalPause()
+		r.DisturbedRatio = float64(c.disturbed) / float64(max(c.offered, 1))
 		r.Slots = d.schedule.taken()
 		r.Window = c.end() - d.plan.Warmup
 		r.InWindow = c.inWindow + c.stats.InFlightAtStart

@@ -55,6 +55,10 @@ type Plan struct {
 	// Observe is called with each Interval of each job, on one of the driver's goroutines. It must not retain
 	// the interval after it returns. An error ends the run. Observe may be nil.
 	Observe func(Interval) error
+	// Noise is called before samples are recorded, with the pauses of the driver since the last call. It returns the
+	// moments since then in which the machine was disturbed, including those pauses that count as such. If it is nil,
+	// the quiet spans, such as latency.SpanAcquireQuiet, are not recorded.
+	Noise func(driverPauses []Moment) []Moment
 
 	// Sleep makes the driver sleep whenever it has nothing to do. That is
 	// necessary if servers may run on its CPUs, because a driver that spins

@@ -9,6 +9,7 @@ import (
 
 	"lockcost/env/placement"
 	"lockcost/env/timer"
+	"lockcost/env/usage"
 )
 
 // PollEnv is the name of an environment variable. If its value is "off", the driver never busy-polls, and
@@ -46,10 +47,12 @@ type poller struct {
 	stalls   *stallTracker
 }
 
-// Spins reports whether the driver can busy-poll at the plan's rate. That takes a CPU that
-// no server shares.
+// Spins reports whether the driver can busy-poll at the plan's rate. That takes a CPU that no server shares, and it
+// would use up a CPU quota.
 func Spins(p Plan) bool {
-	return p.ownRate() <= maxPollRate && placement.Current().Pinned && os.Getenv(PollEnv) != "off"
+	place := placement.Current()
+	return p.ownRate() <= maxPollRate && place.Pinned && os.Getenv(PollEnv) != "off" &&
+		usage.ReadQuota(place.CPUs()).CPUs == 0
 }
 
 // start polls until stop is called.

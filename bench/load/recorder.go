@@ -2,6 +2,7 @@ package load
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"lockcost/results"
@@ -14,7 +15,9 @@ type recorder struct {
 	recording Recording
 	interval  Interval
 	spans     []span
+	effect    int // the index of latency.SpanEffect in Plan.Stages, or -1
 
+	acquires, jobs   []timing // of the current interval
 	queued, excluded int64
 }
 
@@ -31,6 +34,9 @@ const (
 	spanAcquireFailed
 	spanJobFailed
 	spanExcluded
+	spanAcquireQuiet
+	spanJobQuiet
+	spanEffectQuiet
 	spanStages
 )
 
@@ -38,6 +44,7 @@ func newRecorder(job int, plan Plan, start time.Time) *recorder {
 	r := &recorder{
 		recording: Recording{WindowStart: start, Refused: map[string]int64{}, Failed: map[string]int64{}},
 		interval:  Interval{Job: job, WindowStart: start, Samples: map[latency.SpanName][]int64{}},
+		effect:    slices.Index(plan.Stages, latency.SpanEffect),
 	}
 	names := []latency.SpanName{
 		spanAcquire: latency.SpanAcquire, spanJob: latency.SpanJob,
@@ -45,6 +52,8 @@ func newRecorder(job int, plan Plan, start time.Time) *recorder {
 		spanLag: latency.SpanLag, spanQueueing: latency.SpanQueueing, spanPoolWait: latency.SpanPoolWait,
 		spanRefused: latency.SpanRefused, spanExcluded: latency.SpanExcluded,
 		spanAcquireFailed: latency.SpanAcquireFailed, spanJobFailed: latency.SpanJobFailed,
+		spanAcquireQuiet: latency.SpanAcquireQuiet, spanJobQuiet: latency.SpanJobQuiet,
+		spanEffectQuiet: latency.SpanEffectQuiet,
 	}
 	for _, name := range append(names, plan.Stages...) {
 		r.spans = append(r.spans, span{name: name, all: hlog.NewHistogram(), allAdjusted: hlog.NewHistogram()})
@@ -57,6 +66,7 @@ func (r *recorder) beginInterval(start, length time.Duration) {
 	in.Start, in.Length = start, length
 	in.Completed, in.Expired = 0, 0
 	clear(in.Samples)
+	r.acquires, r.jobs = r.acquires[:0], r.jobs[:0]
 	for i := range r.spans {
 		s := &r.spans[i]
 		s.samples, s.adjusted = s.samples[:0], s.adjusted[:0]
@@ -98,12 +108,24 @@ func (r *recorder) add(s sample, lag, queueing time.Duration, stalls []driverSta
 		r.spans[spanLag].add(lag, 0)
 	}
 	r.spans[spanPoolWait].add(s.poolWait, 0)
+	until := func(end time.Duration) timing {
+		return timing{
+			due: s.intended, lag: lag, latency: queueing + end - s.started,
+			stalled: stallOverlap(stalls, s.started, end), excluded: s.excluded,
+		}
+	}
 	if s.outcome == Done || s.acquired() {
+		r.acquires = append(r.acquires, until(cmp.Or(s.ends[0], s.done)))
 		r.spans[spanAcquireIntended].add(cmp.Or(s.ends[0], s.done)-s.intended, 0)
 	}
 
 	switch measured := queueing + s.done - s.started; {
 	case s.outcome == Done:
+		job := until(s.done)
+		if r.effect >= 0 {
+			job.effect = s.stages[r.effect]
+		}
+		r.jobs = append(r.jobs, job)
 		r.spans[spanJobIntended].add(s.done-s.intended, 0)
 		if s.excluded {
 			r.excluded++
@@ -122,6 +144,18 @@ func (r *recorder) add(s sample, lag, queueing time.Duration, stalls []driverSta
 		}
 	}
 	r.addStages(s, queueing, stalls)
+}
+
+// addQuiet records what pickQuiet picks in a span, and returns how many timings were due in a disturbance.
+func (r *recorder) addQuiet(span int, all []timing, noise disturbances) (disturbed int) {
+	quiet, disturbed := pickQuiet(all, noise)
+	for _, t := range quiet {
+		r.spans[span].add(t.latency, t.stalled)
+		if t.effect > 0 {
+			r.spans[spanEffectQuiet].add(t.effect, t.stalled)
+		}
+	}
+	return disturbed
 }
 
 func (r *recorder) count(s sample, queueing time.Duration) {

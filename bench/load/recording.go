@@ -47,8 +47,9 @@ type Recording struct {
 	Window      time.Duration
 	WindowStart time.Time // start of the measured window
 	Interrupted bool      // cut short, by its context or by an error
-	// Paused is how long the driver was stalled by something other than its own work, during the whole schedule.
-	Paused time.Duration
+	// DisturbedRatio is the share of all operations of the schedule, 0 to 1, whose acquire was due in a disturbed moment
+	// (see Plan.Noise) and succeeded.
+	DisturbedRatio float64
 	// Spans has a histogram of the observed durations for each span. Successful operations that a driver stall
 	// delayed are counted in Stats.Excluded, and left out of the spans for the acquire, the job and the stages.
 	Spans map[latency.SpanName]*hlog.Histogram

@@ -49,7 +49,7 @@ type stallTracker struct {
 	recent   []driverStall
 	count    int64         // since the window began
 	longest  time.Duration // since the window began
-	paused   time.Duration // the sum of the pauses since the run began
+	pauses   []Moment      // since the last call of takePauses
 	pending  int64         // inFlight at the time observed
 }
 
@@ -66,7 +66,7 @@ func (p *stallTracker) observe(from, to time.Duration) {
 		p.count++
 		p.longest = max(p.longest, late)
 		if late-work >= p.minPause {
-			p.paused += late - work
+			p.pauses = append(p.pauses, Moment{From: p.clock.Base.Add(from), To: p.clock.Base.Add(to), Lost: late - work})
 		}
 	}
 }
@@ -98,11 +98,12 @@ func (p *stallTracker) record(in *latency.DriverStats) {
 	in.Stalls, in.StallMaxNS = p.count, int64(p.longest)
 }
 
-// totalPause returns the sum of the pauses since the run began.
-func (p *stallTracker) totalPause() time.Duration {
+// takePauses returns the pauses since its last call.
+func (p *stallTracker) takePauses() (pauses []Moment) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.paused
+	pauses, p.pauses = p.pauses, nil
+	return pauses
 }
 
 // watch detects stalls with a ticker, for a driver that sleeps.

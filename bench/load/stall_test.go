@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"lockcost/env/envtest"
+	"lockcost/env/timer"
 	"lockcost/results/latency"
 )
 
@@ -80,12 +81,16 @@ func TestStallTracker_Pauses(t *testing.T) {
 		"it started overdue operations":    {10 * ms, 0, 100, 0},
 		"it recorded samples":              {3 * ms / 2, 0, 0, 0},
 	} {
-		p := &stallTracker{inFlight: new(atomic.Int64), minPause: minPause}
+		p := &stallTracker{clock: timer.NewClock(), inFlight: new(atomic.Int64), minPause: minPause}
 		p.inFlight.Store(c.atStart)
 		p.observe(0, 0)
 		p.inFlight.Store(c.atEnd)
 		p.observe(0, c.stall)
-		if got := p.totalPause(); got != c.want {
+		var got time.Duration
+		for _, pause := range p.takePauses() {
+			got += pause.Lost
+		}
+		if got != c.want {
 			t.Errorf("%s: paused for %v, want %v", name, got, c.want)
 		}
 	}

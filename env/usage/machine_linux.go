@@ -1,16 +1,11 @@
 package usage
 
 import (
-	"fmt"
 	"os"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/prometheus/procfs"
-	"golang.org/x/sys/unix"
-
-	"lockcost/env/placement"
 )
 
 // kernelThread is the flag PF_KTHREAD in /proc/PID/stat.
@@ -19,8 +14,7 @@ const kernelThread = 0x00200000
 // ReadMachine reads the counters of this machine from /proc. cpus are the CPUs that we use, and servers are the
 // PIDs of our servers. It needs no privileges and takes a few milliseconds. A counter that cannot be read stays
 // at zero, and so shows no activity.
-func ReadMachine(cpus, servers []int) Machine {
-	m := Machine{others: map[processID]processTime{}, servers: map[int]children{}, demands: map[int]demand{}}
+func ReadMachine(cpus, servers []int) (m Machine) {
 	fs, err := procfs.NewDefaultFS()
 	if err != nil {
 		return m
@@ -31,28 +25,38 @@ func ReadMachine(cpus, servers []int) Machine {
 	}
 	m.written = writtenToDisk()
 
-	processes, _ := fs.AllProcs()
-	stats := map[int]procfs.ProcStat{}
-	for _, p := range processes {
-		switch stat, err := p.Stat(); {
-		case err != nil: // it has exited
-		case stat.Flags&kernelThread != 0:
+	stats, roots := allProcesses(fs), append([]int{os.Getpid()}, servers...)
+	for pid, stat := range stats {
+		if stat.Flags&kernelThread != 0 {
 			m.Complete = true // whatever hides other processes hides the kernel's threads too
-		default:
-			stats[p.PID] = stat
-		}
-	}
-	roots := append([]int{os.Getpid()}, servers...)
-	for _, p := range processes {
-		switch stat, found := stats[p.PID]; {
-		case !found:
-		case descendsFrom(roots, p.PID, stats):
-			m.addOwn(p, stat, servers)
-		default:
-			m.addOther(stat, cpus)
+		} else if descendsFrom(roots, pid, stats) && m.ownWritten >= 0 {
+			written, err := writtenBy(fs, pid)
+			if m.ownWritten += written; err != nil {
+				m.ownWritten = -1
+			}
 		}
 	}
 	return m
+}
+
+// allProcesses returns the status of each visible process, by its PID.
+func allProcesses(fs procfs.FS) map[int]procfs.ProcStat {
+	processes, _ := fs.AllProcs()
+	stats := map[int]procfs.ProcStat{}
+	for _, p := range processes {
+		if stat, err := p.Stat(); err == nil {
+			stats[p.PID] = stat
+		}
+	}
+	return stats
+}
+
+func statOf(fs procfs.FS, pid int) (procfs.ProcStat, error) {
+	p, err := fs.Proc(pid)
+	if err != nil {
+		return procfs.ProcStat{}, err
+	}
+	return p.Stat()
 }
 
 // descendsFrom reports whether a process is one of the roots or a descendant of one.
@@ -66,44 +70,18 @@ func descendsFrom(roots []int, pid int, stats map[int]procfs.ProcStat) bool {
 	return slices.Contains(roots, pid)
 }
 
-func (m *Machine) addOwn(p procfs.Proc, stat procfs.ProcStat, servers []int) {
-	io, err := p.IO()
-	if slices.Contains(servers, stat.PID) {
-		m.demands[stat.PID] = demand{stat.MinFlt, io.WriteBytes}
-		m.servers[stat.PID] = children{running: m.servers[stat.PID].running, faults: stat.CMinFlt}
-	}
-	if slices.Contains(servers, stat.PPID) {
-		m.servers[stat.PPID] = children{running: true, faults: m.servers[stat.PPID].faults}
-	}
-	// The counter includes the children that have exited.
+// writtenBy returns how many bytes a process and its exited children have written to disk.
+func writtenBy(fs procfs.FS, pid int) (int64, error) {
+	p, err := fs.Proc(pid)
 	if err != nil {
-		m.ownWritten = -1
-	} else if m.ownWritten >= 0 {
-		m.ownWritten += int64(io.WriteBytes)
+		return 0, err
 	}
-}
-
-func (m *Machine) addOther(stat procfs.ProcStat, cpus []int) {
-	own, ok := cpuTime(stat.PID, false)
-	allowed, err := placement.Affinity(stat.PID)
-	if !ok || err != nil || len(allowed) == 0 { // it has exited
-		return
-	}
-	total := len(allowed)
-	shared := len(slices.DeleteFunc(allowed, func(cpu int) bool { return !slices.Contains(cpus, cpu) }))
-	if stat.Policy == unix.SCHED_IDLE { // it gives way at once, and may be there to keep a virtual CPU from halting
-		shared = 0
-	}
-	m.others[processID{stat.PID, stat.Starttime}] = processTime{
-		own: own, reaped: time.Duration(stat.CUTime+stat.CSTime) * clockTick, share: float64(shared) / float64(total),
-	}
+	io, err := p.IO()
+	return int64(io.WriteBytes), err
 }
 
 // writtenToDisk returns how many bytes the kernel has written to all disks.
 func writtenToDisk() int64 {
 	text, _ := os.ReadFile("/proc/vmstat")
-	_, value, _ := strings.Cut(string(text), "\npgpgout ")
-	var kibibytes int64
-	_, _ = fmt.Sscan(value, &kibibytes)
-	return kibibytes << 10
+	return counter(text, "pgpgout") << 10
 }

@@ -13,17 +13,14 @@ import (
 	"lockcost/results/units"
 )
 
-// answer returns the sentence that says what each path adds to the acquire's P99 on the first network, or to its P50
-// if the machine stayed disturbed. It returns "" if no such cost has a confidence interval.
+// answer returns the sentence that says what each path adds to the acquire's P99 on the first network.
+// It returns "" if no such cost has a confidence interval.
 func answer(r *latency.Record) string {
 	groups := slices.DeleteFunc(metricGroups(r), func(g metricGroup) bool { return len(g.Subjects()) < 2 })
 	if len(groups) == 0 {
 		return ""
 	}
 	g, at := groups[0], results.P99
-	if g.Baseline().Disturbed() {
-		at = results.P50
-	}
 	var costs, unknown []string
 	for _, p := range g.Subjects()[1:] {
 		if cost := p.Cost[g.metric][at]; cost.Interval != nil && Comparable(g.Comparison, p, g.metric) {

@@ -223,16 +223,6 @@ func (s Sweep) Caveats() (notes []string) {
 	if s.CutShort != "" {
 		notes = append(notes, s.CutShort+".")
 	}
-	return text.NonEmpty(slices.Concat(notes, []string{s.Disturbed()}, serverNotes(s.Environment),
+	return text.NonEmpty(slices.Concat(notes, []string{s.Noise()}, serverNotes(s.Environment),
 		text.Clients(s.Environment)))
-}
-
-// Disturbed warns if a result at one of the user's rates includes disturbed rounds, or returns "".
-func (s Sweep) Disturbed() string {
-	for _, rate := range s.Plan.Sweep.RatesPerS {
-		if slices.ContainsFunc(s.Capacity, func(c latency.Capacity) bool { return c.Lock.At(rate).Disturbed }) {
-			return "Other work disturbed the test machine, so the latencies may be too high."
-		}
-	}
-	return ""
 }

@@ -3,139 +3,121 @@ package latencytext
 import (
 	"fmt"
 	"slices"
-	"strings"
-	"time"
 
 	"lockcost/plots/text"
-	"lockcost/results"
 	"lockcost/results/latency"
+	"lockcost/results/latency/analysis"
 	"lockcost/results/units"
 )
 
-// repeatedNote says how many rounds of a record were discarded and repeated because the machine was disturbed, and why.
-// It returns "" if none were.
-func repeatedNote(r *latency.Record) string {
-	var discarded []latency.Run
-	repeated := 0
-	for _, c := range latency.Comparisons(r.Paths) {
-		discarded = append(discarded, c.Paths[0].Discarded...)
-		repeated += max(0, c.Rounds()+c.Discarded()-r.Plan.Rounds)
+// notableRatio is the share of samples that can decide a P99.
+const notableRatio = 0.01
+
+// Noise says how busy the machine was if that is in the P99s of a summarized record, and how much was left out. It
+// returns "" if neither can have changed a P99.
+func Noise(r *latency.Record) string { return text.JoinNonEmpty(" ", disturbed(r), leftOut(r.Paths)) }
+
+// leftOut says how many samples are in no percentile, and why. It returns "" if they are too few to decide a P99.
+func leftOut(paths []latency.Path) string {
+	var highest float64
+	var noise latency.Noise
+	for _, p := range paths {
+		if ratio := analysis.LeftOutRatio(p); ratio > highest {
+			highest, noise = ratio, analysis.MeanNoise(p.Runs)
+		}
 	}
-	if discarded == nil {
-		return ""
-	}
-	what := were(len(discarded), "round") + " discarded"
-	if repeated >= len(discarded) {
-		what += " and repeated"
-	} else if repeated > 0 {
-		what += fmt.Sprintf(", and %d repeated,", repeated)
-	}
-	return fmt.Sprintf("%s because of %s.", what, causes(discarded))
+	return leftOutNote(highest, noise)
 }
 
-// discardedNote is repeatedNote with a pointer to the details. A long delay of an acquire is rarely the machine's
-// alone, so it mentions one that was discarded.
-func discardedNote(r *latency.Record) string {
-	const long = 100 * time.Millisecond
-	var longestNS int64
-	for _, p := range r.Paths {
-		for _, run := range p.Discarded {
-			acquire := run.Spans[latency.SpanAcquire]
-			if median, ok := acquire.At(results.P50); ok && acquire.MaxNS-median >= int64(long) {
-				longestNS = max(longestNS, acquire.MaxNS)
+func leftOutNote(ratio float64, n latency.Noise) string {
+	if ratio <= notableRatio {
+		return ""
+	}
+	cause := latency.DriverPause
+	if n.DisturbedRatio > 0 {
+		cause, _ = analysis.MainNoise(n)
+	}
+	return fmt.Sprintf("The percentiles leave out up to %s of the samples, because of %s.",
+		units.Percent(ratio), cause.Title())
+}
+
+// Noise says how busy the machine was if that is in a result at one of the user's rates, or else how much was left out
+// of those. It returns "" if neither can have changed a P99.
+func (s Sweep) Noise() string {
+	var most latency.Step
+	for _, c := range s.Capacity {
+		for _, step := range slices.Concat(c.Lock, c.Job) {
+			switch {
+			case !slices.Contains(s.Plan.Sweep.RatesPerS, step.RatePerS):
+			case step.Disturbed:
+				return howBusy(step.Noise) + " during the test, so the latencies are probably too high."
+			case step.LeftOutRatio > most.LeftOutRatio:
+				most = step
 			}
 		}
 	}
-	switch note := repeatedNote(r); {
-	case note == "":
-		return ""
-	case longestNS > 0 && r.Plan.Keys == 0:
-		return fmt.Sprintf("%s A discarded acquire took %s; see --details.", note, units.Duration(longestNS))
-	default:
-		return strings.TrimSuffix(note, ".") + "; see --details."
-	}
+	return leftOutNote(most.LeftOutRatio, most.Noise)
 }
 
-// were returns "1 round was" or "2 rounds were".
-func were(n int, noun string) string {
-	if n == 1 {
-		return units.Count(n, noun) + " was"
-	}
-	return units.Count(n, noun) + " were"
-}
-
-// causes lists what disturbed the runs.
-func causes(runs []latency.Run) string {
-	var titles []string
-	for _, d := range latency.Disturbances {
-		if slices.ContainsFunc(runs, func(run latency.Run) bool { return run.Disturbance == d }) {
-			titles = append(titles, d.Title())
-		}
-	}
-	return text.List(titles, "and")
-}
-
-// Disturbed warns that P99s of a record describe the machine, because too few of its rounds were undisturbed. It
-// returns "" if there were enough, or if only measurements without a P99 are affected.
-func Disturbed(r *latency.Record) string {
-	var networks []string
-	subject := "each P99 of the job"
-	for _, c := range latency.Comparisons(r.Paths) {
-		if !c.Paths[0].Disturbed() || c.LedgerSync || c.Superseded() {
-			continue
-		}
-		if network := Network(r.Plan, c.Network); !slices.Contains(networks, network) {
-			networks = append(networks, network)
-		}
-		if !c.Paths[0].JobOnly {
-			subject = "each P99"
+// disturbed warns of noise that could not be left out of the P99s in the summary, or returns "".
+func disturbed(r *latency.Record) string {
+	var runs []latency.Run
+	var affected []string
+	groups := slices.DeleteFunc(metricGroups(r), func(g metricGroup) bool { return g.LedgerSync })
+	for _, g := range groups {
+		if i := slices.IndexFunc(g.Paths, func(p *latency.Path) bool { return p.Disturbed(g.metric) }); i >= 0 {
+			runs = append(runs, g.Paths[i].Selected()...)
+			affected = append(affected, "the "+string(g.metric)+networkPhrase(r, g.Network))
 		}
 	}
 	where := ""
 	switch {
-	case networks == nil:
+	case affected == nil:
 		return ""
-	case len(networks) < len(r.Plan.Networks):
-		where = " (" + strings.Join(networks, "; ") + ")"
+	case len(affected) < len(groups):
+		where = " of " + text.List(affected, "and")
 	}
-	return "This machine stayed disturbed, so " + subject + where + " describes the machine and not the lock."
+	return howBusy(analysis.MeanNoise(runs)) + ", so the P99s and costs" + where + " are probably too high."
 }
 
+// howBusy begins a sentence with the amount of the main kind of noise.
+func howBusy(n latency.Noise) string {
+	switch cause, _ := analysis.MainNoise(n); cause {
+	case latency.Throttling:
+		return fmt.Sprintf("A CPU quota of %.3g throttled lockcost for %s of the time",
+			n.QuotaCPUs, units.Percent(n.ThrottledRatio))
+	case latency.OtherProcesses:
+		return "Other processes used " + units.Percent(n.OtherProcessesRatio) + " of the CPU time"
+	case latency.OtherWrites:
+		return "Other processes wrote " + writeRate(n) + " to disk"
+	case latency.Steal:
+		return "CPU steal took " + units.Percent(n.StealRatio) + " of the CPU time"
+	}
+	return "The load generator was paused for " + units.Percent(n.DriverPauseRatio) + " of the time"
+}
+
+func writeRate(n latency.Noise) string { return fmt.Sprintf("%.0f MiB/s", n.WriteRate()/(1<<20)) }
+
 // disturbedRounds lists the rounds of a comparison in which the machine was disturbed, with the evidence. If paths
-// were measured one after the other, it shows the highest value of any.
+// were measured one after the other, it shows their mean.
 func disturbedRounds(c latency.Comparison) text.Section {
 	rows := [][]string{
-		{"round", "result", "other processes", "steal", "unrelated writes", "driver paused", "jobs timed out"},
+		{"round", "disturbed", "other processes", "steal", "throttled", "unrelated writes", "driver paused"},
 	}
-	for _, first := range c.Paths[0].AllRuns() {
-		if first.Disturbance == "" {
-			continue
+	byRound := map[int][]latency.Run{}
+	for _, p := range c.Paths {
+		for _, run := range p.Runs {
+			byRound[run.Round] = append(byRound[run.Round], run)
 		}
-		inRound := func(run latency.Run) bool { return run.Round == first.Round }
-		var processes, writes, steal, paused float64
-		var timeouts int64
-		for _, p := range c.Paths {
-			runs := p.AllRuns()
-			i := slices.IndexFunc(runs, inRound)
-			if i < 0 { // the round was interrupted
-				continue
-			}
-			run := runs[i]
-			processes, steal = max(processes, run.OtherProcessesRatio), max(steal, run.StealRatio)
-			paused = max(paused, run.DriverPauseRatio)
-			writes = max(writes, float64(run.OtherWritesBytes)/time.Duration(max(run.WindowNS, 1)).Seconds())
-			timeouts += run.Censored() + run.Unreplicated
-		}
-		result := "discarded"
-		if slices.ContainsFunc(c.Paths[0].Runs, inRound) {
-			result = "kept"
-		}
-		rows = append(rows, []string{
-			fmt.Sprint(first.Round + 1), result, units.Percent(processes), units.Percent(steal),
-			fmt.Sprintf("%.0f MiB/s", writes/(1<<20)), units.Percent(paused), units.Int(timeouts),
-		})
 	}
-	return text.Section{
-		Title: "Noisy rounds, with the share of all CPU time that other processes and steal took", Rows: rows,
+	for _, first := range c.Paths[0].Runs {
+		if n := analysis.MeanNoise(byRound[first.Round]); analysis.Disturbance(n) != "" {
+			rows = append(rows, []string{
+				fmt.Sprint(first.Round + 1), units.Percent(n.DisturbedRatio), units.Percent(n.OtherProcessesRatio),
+				units.Percent(n.StealRatio), units.Percent(n.ThrottledRatio), writeRate(n), units.Percent(n.DriverPauseRatio),
+			})
+		}
 	}
+	const title = "Noisy rounds, with the share of the acquires that were disturbed, and of the CPU time lost"
+	return text.Section{Title: title, Rows: rows}
 }

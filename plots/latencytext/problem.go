@@ -91,7 +91,7 @@ func explainOverload(p *analysis.Problem) string {
 	}
 	switch p.Bottleneck {
 	case latency.BottleneckNoise:
-		return "this machine was too disturbed to sustain the rate"
+		return "this machine did not sustain the rate" + becauseOfNoise(run)
 	case latency.BottleneckPool:
 		return "its pool is too small, because " + poolArithmetic(run)
 	case latency.BottleneckLockCPU:
@@ -114,6 +114,13 @@ func explainOverload(p *analysis.Problem) string {
 			explainVerdict(run, p.Metric))
 	}
 	return fmt.Sprintf("the %s did not keep up (%s)", p.Bottleneck, explainVerdict(run, p.Metric))
+}
+
+func becauseOfNoise(run latency.Run) string {
+	if run.Disturbance == "" {
+		return ""
+	}
+	return " because of " + run.Disturbance.Title()
 }
 
 // poolArithmetic applies Little's law to the lock's pool. It prefers the fastest operation, which no noise has slowed.
@@ -157,7 +164,7 @@ func explainReason(reason latency.Reason, run latency.Run, span latency.SpanName
 	case latency.ReasonOverflow:
 		return fmt.Sprintf("%d samples were outside the histograms' range", stats.Overflow)
 	case latency.ReasonDriverStalls:
-		return "stalls of the load generator spoiled " + share(stats.Excluded)
+		return "stalls of the load generator spoiled " + share(stats.Excluded) + becauseOfNoise(run)
 	case latency.ReasonDriverLate:
 		return achieved + ", although workers were idle"
 	case latency.ReasonBacklog:

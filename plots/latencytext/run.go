@@ -1,6 +1,7 @@
 package latencytext
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -77,8 +78,11 @@ func fsyncSettings(plan latency.Plan, e results.Environment, paths []latency.Pat
 // latencies returns a table of one span, with a row for each path and percentile.
 func latencies(c latency.Comparison, title string, span latency.SpanName) text.Section {
 	rows := [][]string{{"path", "", "all rounds", "typical round", "intended start", "added, in ms"}}
-	if c.Discarded() > 0 {
-		rows[0] = slices.Replace(rows[0], 2, 3, "kept rounds", "all rounds")
+	filtered := slices.ContainsFunc(c.Paths, func(p *latency.Path) bool {
+		return p.Summary[span][results.P50].UnfilteredNS > 0
+	})
+	if filtered {
+		rows[0] = slices.Replace(rows[0], 2, 3, "quiet moments", "all moments")
 	}
 	for _, p := range c.Paths {
 		name := p.Name()
@@ -95,8 +99,8 @@ func latencies(c latency.Comparison, title string, span latency.SpanName) text.S
 				intended = Latency(p.Summary[span.Intended()][at])
 			}
 			row := []string{name, at.Title(), pooled, typical, intended, QuoteCost(p.Cost[span][at]).Cell()}
-			if c.Discarded() > 0 {
-				row = slices.Insert(row, 3, units.Duration(l.WithDiscardedNS))
+			if filtered {
+				row = slices.Insert(row, 3, units.Duration(cmp.Or(l.UnfilteredNS, l.ValueNS)))
 			}
 			rows = append(rows, row)
 			name = ""
@@ -152,7 +156,7 @@ func notes(r *latency.Record) (notes []string) {
 		}
 	}
 	notes = append(notes, "“Intended start” measures from the time at which a job was due, as wrk2 does. It "+
-		"includes the load generator's lag and stalls, and every sample of the rounds that count.")
+		"includes the load generator's lag and stalls, and the disturbed moments of the rounds that count.")
 	return append(append(notes, text.SingleHostNote(r.Plan.Env)...), r.Environment.Notes...)
 }
 

@@ -93,6 +93,9 @@ func whatDecides(c latency.SLOCheck) string {
 	case latency.DoubtInterval:
 		return "The limit is within the confidence interval, which four times the --rounds would about halve."
 	case latency.DoubtNoise:
+		if c.Disturbance == latency.Throttling {
+			return "CPU throttling can explain the slow operations; a run with a higher CPU quota would decide."
+		}
 		return "Other work on this machine can explain the slow operations; a run without it would decide."
 	case latency.DoubtDriver:
 		return "The load generator itself can explain the slow operations; a run with more CPU time for it would decide."

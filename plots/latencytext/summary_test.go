@@ -32,19 +32,14 @@ func eachPath(r *latency.Record, edit func(*latency.Path)) {
 	}
 }
 
-// disturb adds n rounds to a record of fourPaths, in which another process made every path slow and some of its jobs
-// time out. It keeps only as many of the original rounds as fit into twice the planned number.
+// disturb lets other processes make n of the 500 operations in each round of fourPaths ten times as slow.
 func disturb(r *latency.Record, n int) {
 	eachPath(r, func(p *latency.Path) {
-		p.Runs = p.Runs[:min(len(p.Runs), 2*r.Plan.Rounds-n)]
-		for i := range n {
-			run := resultstest.Run(len(p.Runs), slices.Repeat([]int64{3e6 + int64(i)*1e5}, 500)...)
-			run.Noise = latency.Noise{WindowNS: 2e9, CPUs: 2, OtherProcessesRatio: 0.3}
-			run.Errors, run.TimedOut = map[string]int64{"ledger-pool-timeout": 40}, 40
-			p.Runs = append(p.Runs, run)
+		for i, run := range p.Runs {
+			ns := run.Spans[latency.SpanAcquire].MinNS
+			p.Runs[i] = resultstest.WithNoise(i, slices.Repeat([]int64{ns}, 500-n), slices.Repeat([]int64{10 * ns}, n))
 		}
 	})
-	analysis.SelectRounds(latency.Comparisons(r.Paths)[0], r.Plan.Rounds)
 }
 
 // stallRound gives one round a stall of 250 ms, and some noise.
@@ -56,15 +51,15 @@ func stallRound(r *latency.Record, noise latency.Noise) {
 	})
 }
 
-func TestDetails_DiscardedRounds(t *testing.T) {
+func TestDetails_Bursts(t *testing.T) {
 	r := fourPaths()
 	r.Paths = r.Paths[:2]
-	disturb(r, 2)
+	disturb(r, 50)
 	var details strings.Builder
 	if err := errors.Join(analysis.Summarize(r.Paths), WriteDetails(&details, r)); err != nil {
 		t.Fatal(err)
 	}
-	resultstest.Golden(t, "repeated-details.txt", details.String())
+	resultstest.Golden(t, "bursts-details.txt", details.String())
 }
 
 func TestSummary_Golden(t *testing.T) {
@@ -72,8 +67,8 @@ func TestSummary_Golden(t *testing.T) {
 		"unresolved": func(r *latency.Record) {
 			r.Paths[0].Durability = &latency.Durability{Ledger: "not synced"}
 		},
-		"repeated":     func(r *latency.Record) { disturb(r, 2) },
-		"never-calm":   func(r *latency.Record) { disturb(r, 9) },
+		"bursts":       func(r *latency.Record) { disturb(r, 50) },
+		"never-calm":   func(r *latency.Record) { disturb(r, 450) },
 		"in-container": func(r *latency.Record) { stallRound(r, latency.Noise{OthersHidden: true}) },
 		"paused-in-snapshot": func(r *latency.Record) {
 			stallRound(r, latency.Noise{WindowNS: 2e9, CPUs: 2, DriverPauseRatio: 0.1, Strained: true})
@@ -107,7 +102,7 @@ func TestSummary_Golden(t *testing.T) {
 			eachPath(far, func(p *latency.Path) { p.ReplicaRTTNS = 150e6 })
 			for i := range far.Paths[1].Runs {
 				far.Paths[1].Runs[i] = resultstest.WithWaitTimeouts(500, i)
-				far.Paths[1].Runs[i].Disturbance = latency.OtherProcesses
+				far.Paths[1].Runs[i].Disturbance, far.Paths[1].Runs[i].OtherProcessesRatio = latency.OtherProcesses, 0.1
 			}
 			r.Paths = append(r.Paths, far.Paths...)
 		},

@@ -38,7 +38,7 @@ func WriteSweep(w io.Writer, r *latency.Record, details bool) error {
 	if details {
 		sections = append(sections, s.Formulas(), s.steps(),
 			text.Section{
-				Title: "Notes", Notes: text.NonEmpty(slices.Concat([]string{repeatedNote(r)}, r.Plan.NotRun, r.Environment.Notes)),
+				Title: "Notes", Notes: text.NonEmpty(slices.Concat(r.Plan.NotRun, r.Environment.Notes)),
 			})
 	}
 	return text.Write(w, sections)
@@ -260,6 +260,8 @@ func LimitedBy(l latency.Ladder) string {
 	switch _, beyond := l.Limit(); {
 	case len(l) == 0:
 		return text.Absent
+	case beyond < len(l) && l[beyond].Bottleneck.Local() && l[beyond].Disturbance == latency.Throttling:
+		return "test CPU quota"
 	case beyond < len(l):
 		return cause(l[beyond].Bottleneck)
 	}
@@ -337,7 +339,7 @@ func (s Sweep) Formulas() text.Section {
 
 // steps lists every step that was measured.
 func (s Sweep) steps() text.Section {
-	rows := [][]string{{"path", "series", "rate", "replica RTT", "latency", "failed", "SLO", "bottleneck"}}
+	rows := [][]string{{"path", "series", "rate", "lag", "latency", "all moments", "failed", "SLO", "bottleneck"}}
 	for _, c := range s.Capacity {
 		for _, series := range []latency.Series{latency.SeriesLock, latency.SeriesJob, latency.SeriesLag} {
 			if series != latency.SeriesJob && c.LockOf != c.Name {
@@ -346,9 +348,12 @@ func (s Sweep) steps() text.Section {
 			for _, step := range c.Ladder(series) {
 				measured := latency.Latency{ValueNS: step.LatencyNS, LowNS: step.LatencyNS, LowerBound: step.Overloaded}
 				measured.Samples = min(step.LatencyNS, 1)
+				unfiltered := measured
+				unfiltered.ValueNS = cmp.Or(step.UnfilteredNS, step.LatencyNS)
+				unfiltered.LowNS = unfiltered.ValueNS
 				rows = append(rows, []string{
 					c.Name, string(series), perSecond(step.RatePerS), units.Lease(step.ReplicaRTTNS), Latency(measured),
-					units.Percent(step.FailedRatio), string(step.Outcome), string(step.Bottleneck),
+					Latency(unfiltered), units.Percent(step.FailedRatio), string(step.Outcome), string(step.Bottleneck),
 				})
 			}
 		}

@@ -28,7 +28,7 @@ func Warnings(r *latency.Record) []string {
 	return text.NonEmpty([]string{
 		errorNote(paths), abortedNote(r), failoverNote(r), lowerRateNote(r),
 		utilizationNote(r, paths), rttNote(paths), stalls, heldUpNote(r),
-		cmp.Or(Disturbed(r), Excluded(r)), discardedNote(r),
+		disturbed(r), leftOut(r.Paths),
 		notRunNote(r.Plan), unavailableNote(r.Environment), releaseNote(r),
 		strings.Join(serverNotes(r.Environment), " "),
 	})
@@ -149,7 +149,7 @@ func stallNote(r *latency.Record) string {
 			outliers = append(outliers, fmt.Sprintf("%s of %s took %s (%s times its P50)",
 				span, o.Path.Name(), units.Duration(o.NS), units.Int(o.NS/o.MedianNS)))
 		}
-		if s.Worst == nil || example != "" || Disturbed(r) != "" {
+		if s.Worst == nil || example != "" || s.Worst.Disturbed(span) {
 			continue
 		}
 		if p99 := s.Worst.Summary[span][results.P99]; reportedNS > 0 && p99.TypicalNS > 0 &&
@@ -178,24 +178,6 @@ func heldUpNote(r *latency.Record) string {
 	}
 	return "A server or this machine kept lockcost waiting for " + units.Duration(int64(longest)) +
 		" between two rounds, which is in no percentile."
-}
-
-// notableRatio is the share of samples that can decide a P99.
-const notableRatio = 0.01
-
-// Excluded says how many samples are missing from the percentiles because of driver stalls. It returns "" if they
-// are too few to decide a P99.
-func Excluded(r *latency.Record) string {
-	highest := 0.0
-	for _, p := range r.Paths {
-		o := analysis.CountOutcomes(&p)
-		highest = max(highest, o.Ratio(o.Excluded))
-	}
-	if highest <= notableRatio || r.Plan.Keys > 0 { // no sample of a hot key is excluded
-		return ""
-	}
-	return fmt.Sprintf("The percentiles exclude up to %s of the samples, because the load generator stalled.",
-		units.Percent(highest))
 }
 
 func notRunNote(plan latency.Plan) string {

@@ -328,9 +328,10 @@ func (r review) costOfSafeguards(subject string) string {
 		}
 		return r.difference(remedy, at)
 	}
+	caveat := ""
 	if remedy.Disturbed {
-		return fmt.Sprintf("%s, and adds %s to an order at P50.", work, added(results.P50))
+		caveat = ", as measured on a busy machine"
 	}
-	return fmt.Sprintf("%s, and adds %s to an order at P50 and %s at P99.",
-		work, added(results.P50), added(results.P99))
+	return fmt.Sprintf("%s, and adds %s to an order at P50 and %s at P99%s.",
+		work, added(results.P50), added(results.P99), caveat)
 }

@@ -47,9 +47,11 @@ func (r review) cost() text.Section {
 				units.Rate(r.CostRatePerS)),
 		},
 	}
-	if r.Remedies[0].Disturbed {
-		section.Notes = append(section.Notes,
-			"The measuring machine stayed disturbed, so the P99 would be the machine's and not the remedy's.")
+	if plain := r.Remedies[0]; plain.Disturbed {
+		section.Notes = append(section.Notes, "The test machine stayed busy, so the costs at P99 are probably too high.")
+	} else if plain.LeftOutRatio > 0 {
+		section.Notes = append(section.Notes, "The costs leave out "+units.Percent(plain.LeftOutRatio)+
+			" of the samples, which were taken while the test machine was disturbed.")
 	}
 	for _, remedy := range r.Remedies[1:] {
 		path, keyed := strings.CutSuffix(remedy.Path, providerKey)

@@ -34,7 +34,7 @@ func (r review) hotKeys() text.Section {
 			[]string{"The same in an ideal first-in, first-out queue", quoteLatency(h.Ideal[results.P99])})
 	}
 	if h.Disturbed && s.AcquireTimeoutNS > 0 {
-		section.Notes = append(section.Notes, "The measuring machine stayed disturbed, so the P99 may be the machine's.")
+		section.Notes = append(section.Notes, "Other work disturbed the test machine, so the P99 may be too high.")
 	}
 	if h.Sleeps {
 		section.Lead = append(section.Lead,

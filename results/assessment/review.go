@@ -157,14 +157,17 @@ type Remedy struct {
 	// Cost is the latency that the remedy adds to a job that does not call the payment provider.
 	Cost    map[results.Percentile]latency.Cost `json:"cost,omitempty"`
 	Problem analysis.ProblemKind                `json:"problem,omitempty"` // why Cost is inconclusive
-	// Disturbed is set if Cost has no P99, because the machine was disturbed (see latency.Path.Disturbed).
-	Disturbed bool       `json:"disturbed,omitempty"`
-	Safety    safety.Row `json:"safety"` // only a few faults are tested
+	// Disturbed is set if Cost is probably too high (see latency.Path.Disturbed). LeftOutRatio is the share of the samples,
+	// 0 to 1, that it leaves out because they were disturbed.
+	LeftOutRatio float64    `json:"left_out_ratio,omitempty"`
+	Disturbed    bool       `json:"disturbed,omitempty"`
+	Safety       safety.Row `json:"safety"` // only a few faults are tested
 }
 
 // SetCost copies the cost and the work of a summarized path.
 func (r *Remedy) SetCost(p latency.Path) {
-	r.Work, r.Cost, r.Disturbed = analysis.WorkOf(p), p.Cost[latency.SpanJob], p.Disturbed()
+	r.Work, r.Cost = analysis.WorkOf(p), p.Cost[latency.SpanJob]
+	r.Disturbed, r.LeftOutRatio = p.Disturbed(latency.SpanJob), analysis.LeftOutRatio(p)
 	if problem := analysis.ProblemOf(p, latency.SpanJob); problem != nil {
 		r.Problem = problem.Kind
 	}

@@ -83,6 +83,10 @@ type Step struct {
 	// LatencyNS is the percentile of the first SLO. Unlike ValueNS, it counts a failed operation with the time that it
 	// took. It is 0 with too few samples.
 	LatencyNS int64 `json:"latency_ns"`
+	// UnfilteredNS is LatencyNS with the disturbed moments too. LeftOutRatio is their share of the samples, 0 to 1.
+	UnfilteredNS int64   `json:"unfiltered_ns,omitempty"`
+	LeftOutRatio float64 `json:"left_out_ratio,omitempty"`
+	Noise        Noise   `json:"noise,omitzero"` // the mean of the rounds
 	// Overloaded is set if most rounds fell behind, so that a longer run would be slower.
 	Overloaded bool `json:"overloaded,omitempty"`
 	Disturbed  bool `json:"disturbed,omitempty"` // see Path.Disturbed

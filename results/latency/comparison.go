@@ -74,18 +74,12 @@ func (c Comparison) Superseded() bool {
 	return c.Paths[0].JobQueued && !slices.ContainsFunc(c.Paths, func(p *Path) bool { return p.Measures(SpanAcquire) })
 }
 
-// Rounds returns how many rounds every path has completed, without the discarded ones.
-func (c Comparison) Rounds() int { return c.complete(func(p *Path) []Run { return p.Runs }) }
-
-// Discarded returns how many complete rounds were discarded because the machine was disturbed.
-func (c Comparison) Discarded() int { return c.complete(func(p *Path) []Run { return p.Discarded }) }
-
-// complete returns the lowest number of runs of any path that were not interrupted.
-func (c Comparison) complete(runsOf func(*Path) []Run) int {
+// Rounds returns how many rounds every path has completed.
+func (c Comparison) Rounds() int {
 	rounds := math.MaxInt
 	for _, p := range c.Paths {
 		n := 0
-		for _, run := range runsOf(p) {
+		for _, run := range p.Runs {
 			if !run.Interrupted {
 				n++
 			}
@@ -95,8 +89,8 @@ func (c Comparison) complete(runsOf func(*Path) []Run) int {
 	return rounds
 }
 
-// Latency is a percentile of all operations of a path, read from the merged
-// histogram of its runs. Times are in nanoseconds.
+// Latency is a percentile of the operations of a path, read from the merged
+// histogram of its usable runs. Times are in nanoseconds.
 type Latency struct {
 	ValueNS int64 `json:"value_ns"`
 	// LowNS is the same percentile after subtracting from each operation the time for which the driver itself was
@@ -105,9 +99,9 @@ type Latency struct {
 	// TypicalNS is the median of the rounds' own percentiles, or 0 if a round has too
 	// few samples. It ignores stalls that hit fewer than half of the rounds.
 	TypicalNS int64 `json:"typical_round_ns,omitempty"`
-	// WithDiscardedNS is the percentile if the discarded rounds count too, or 0 if there are none.
-	WithDiscardedNS int64 `json:"with_discarded_ns,omitempty"`
-	Samples         int64 `json:"samples"`
+	// UnfilteredNS is the percentile with the disturbed moments too, or 0 if none are left out.
+	UnfilteredNS int64 `json:"unfiltered_ns,omitempty"`
+	Samples      int64 `json:"samples"`
 	// LowerBound is set if the true value is higher, because operations timed out or a
 	// backlog kept growing.
 	LowerBound bool `json:"lower_bound,omitempty"`

@@ -1,12 +1,13 @@
 package latency
 
 import (
+	"maps"
 	"slices"
 )
 
 // Noise is what else the driver's machine did during a run. None of it is derived from a latency or from the
 // servers' own work, so a stall of a server is not noise. A field is 0 if it is unknown. With the user's own servers,
-// only the pauses of the driver are known.
+// only the pauses and the throttling of the driver are known.
 type Noise struct {
 	WindowNS int64 `json:"noise_window_ns,omitempty"` // how long the machine was watched, including the warm-up
 	CPUs     int   `json:"noise_cpus,omitempty"`      // number of CPUs that the driver and the servers used
@@ -18,6 +19,12 @@ type Noise struct {
 	// own work.
 	DriverPauseRatio float64 `json:"driver_pause_ratio,omitempty"`
 	OtherWritesBytes int64   `json:"other_writes_bytes,omitempty"` // written to disk for unrelated processes
+	// QuotaCPUs is the CPU quota of lockcost's cgroup, and ThrottledRatio the share of the time of the CPUs, 0 to 1, for
+	// which the kernel has enforced it.
+	QuotaCPUs      float64 `json:"quota_cpus,omitempty"`
+	ThrottledRatio float64 `json:"throttled_ratio,omitempty"`
+	// DisturbedRatio is the share of the acquires of all interleaved paths, 0 to 1, that were due in a disturbed moment.
+	DisturbedRatio float64 `json:"disturbed_ratio,omitempty"`
 	// OthersHidden is set if the servers shared this machine with processes that could not be seen, such as those
 	// outside a container.
 	OthersHidden bool `json:"others_hidden,omitempty"`
@@ -25,6 +32,11 @@ type Noise struct {
 	// A hypervisor may pause the machine for its part of that work, so only OtherProcessesRatio is then known to be
 	// unrelated to the servers.
 	Strained bool `json:"strained,omitempty"`
+}
+
+// WriteRate returns the bytes per second that were written for other processes.
+func (n Noise) WriteRate() float64 {
+	return 1e9 * float64(n.OtherWritesBytes) / float64(max(n.WindowNS, 1))
 }
 
 // Disturbance names the kind of noise that disturbed a round most.
@@ -35,11 +47,12 @@ const (
 	OtherProcesses Disturbance = "other-processes"
 	OtherWrites    Disturbance = "other-writes"
 	Steal          Disturbance = "steal"
+	Throttling     Disturbance = "throttling"
 	DriverPause    Disturbance = "driver-pause"
 )
 
 // Disturbances lists the disturbances in the order in which reports name them.
-var Disturbances = []Disturbance{OtherProcesses, OtherWrites, Steal, DriverPause}
+var Disturbances = []Disturbance{Throttling, OtherProcesses, OtherWrites, Steal, DriverPause}
 
 // Title returns the words for the disturbance, as they can follow "because of".
 func (d Disturbance) Title() string {
@@ -50,19 +63,40 @@ func (d Disturbance) Title() string {
 		return "unrelated disk writes"
 	case Steal:
 		return "CPU steal"
+	case Throttling:
+		return "CPU throttling"
 	}
 	return "pauses of the load generator"
 }
 
-// Disturbed reports whether the path's results include a round in which the machine was disturbed, because there
-// were too few others. Its percentiles above the median then describe the machine, and not the path.
-func (p Path) Disturbed() bool {
-	return slices.ContainsFunc(p.Runs, func(r Run) bool { return r.Disturbance != "" })
+// Selection says which samples of a run count. analysis.Summarize sets it.
+type Selection struct {
+	// QuietOnly lists the Metrics of which only the quiet moments count (see SpanName.Quiet).
+	QuietOnly []SpanName `json:"quiet_only,omitempty"`
+	// LeftOut is set if none of the samples count, because the round had hardly a quiet moment.
+	LeftOut bool `json:"left_out,omitempty"`
 }
 
-// AllRuns returns the runs of every round that was measured, including the discarded ones, ordered by round.
-func (p Path) AllRuns() []Run {
-	runs := slices.Concat(p.Runs, p.Discarded)
-	slices.SortStableFunc(runs, func(a, b Run) int { return a.Round - b.Round })
+// Filtered reports whether the disturbed moments are left out of a span.
+func (s Selection) Filtered(span SpanName) bool { return slices.Contains(s.QuietOnly, span) }
+
+// Selected returns the path's runs as their Selection describes them, with the quiet spans in the place of the Metrics.
+func (p Path) Selected() (runs []Run) {
+	for _, run := range p.Runs {
+		if run.LeftOut {
+			continue
+		}
+		run.Spans = maps.Clone(run.Spans)
+		for _, metric := range run.QuietOnly {
+			run.Spans[metric] = run.Spans[metric.Quiet()]
+		}
+		runs = append(runs, run)
+	}
 	return runs
+}
+
+// Disturbed reports whether a span of the path includes disturbances of the machine that could not be left out. Its
+// percentiles above the median are then probably too high.
+func (p Path) Disturbed(span SpanName) bool {
+	return slices.ContainsFunc(p.Runs, func(r Run) bool { return r.Disturbance != "" && !r.LeftOut && !r.Filtered(span) })
 }

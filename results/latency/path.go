@@ -2,6 +2,7 @@ package latency
 
 import (
 	"fmt"
+	"slices"
 
 	"lockcost/results"
 )
@@ -33,14 +34,11 @@ type Path struct {
 	// rate and measures its resource usage, and counts in no percentile. It is nil for controls, in a sweep, in a run
 	// with several drivers, and for the acquires of a path whose jobs have sustained the rate.
 	Solo *Run  `json:"solo,omitempty"`
-	Runs []Run `json:"runs"` // one for each round that counts
-	// Discarded has the runs of the rounds that do not count, because the machine was disturbed.
-	Discarded []Run `json:"discarded,omitempty"`
-	// Summary holds the percentiles of all operations, for each of PooledSpans.
+	Runs []Run `json:"runs"` // one for each round
+	// Summary holds the percentiles of the Usable runs, for each of PooledSpans.
 	Summary map[SpanName]map[results.Percentile]Latency `json:"summary"`
 	// Cost holds the differences from the baseline, for acquire and job. A difference is missing if
-	// either side is only a lower bound, or if jobs queued because the machine was too busy. If it was disturbed
-	// (see Path.Disturbed), only the difference at P50 remains.
+	// either side is only a lower bound, or if jobs queued because the machine was too busy.
 	Cost   map[SpanName]map[results.Percentile]Cost `json:"cost,omitempty"`
 	HotKey *HotKey                                  `json:"hot_key,omitempty"` // nil unless a job had a hot key
 }
@@ -88,9 +86,9 @@ func (p Path) IsClient() bool { return len(p.Summary[SpanClientCall]) > 0 }
 // and job needs a ledger.
 func (p Path) Measures(span SpanName) bool {
 	switch span {
-	case SpanAcquire, SpanAcquireIntended:
+	case SpanAcquire, SpanAcquireIntended, SpanAcquireQuiet:
 		return !p.Lockless() && !p.LedgerSync && !p.JobOnly
-	case SpanJob, SpanJobIntended, SpanEffect:
+	case SpanJob, SpanJobIntended, SpanJobQuiet, SpanEffect:
 		return p.Effect == EffectCharge && !p.JobQueued
 	}
 	return true
@@ -110,14 +108,9 @@ func (p Path) FileName() string { return results.SafeName(p.Name()) + results.Lo
 // Name returns the path's name with its options, without the network.
 func (p Path) Name() string { return results.PathName(p.Path, p.Options) }
 
-// Usable returns the runs whose samples count. It leaves out invalid runs, and runs that were aborted and then
-// repeated.
-func (p Path) Usable() (runs []Run) {
-	for i, run := range p.Runs {
-		repeated := run.Aborted != "" && i < len(p.Runs)-1
-		if run.Verdict != Invalid && !repeated {
-			runs = append(runs, run)
-		}
-	}
-	return runs
+// Usable returns the Selected runs without the invalid ones, and without those that were aborted and then repeated.
+func (p Path) Usable() []Run {
+	return slices.DeleteFunc(p.Selected(), func(run Run) bool {
+		return run.Verdict == Invalid || run.Aborted != "" && run.Round != p.Runs[len(p.Runs)-1].Round
+	})
 }

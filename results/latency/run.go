@@ -28,8 +28,9 @@ type Run struct {
 	// and audit the ledger after it. It is 0 with hot keys.
 	UnloadedNS int64 `json:"unloaded_ns,omitempty"`
 	Noise
-	// Disturbance is set if the round was discarded, or if it counts although the machine was disturbed.
+	// Disturbance is set if the noise was enough to change a P99.
 	Disturbance Disturbance `json:"disturbance,omitempty"`
+	Selection
 	Proxies
 	Usage
 	Contention *Contention `json:"contention,omitempty"` // only with hot keys
@@ -115,6 +116,12 @@ const (
 	SpanAcquireIntended SpanName = "acquire_intended"
 	SpanJobIntended     SpanName = "job_intended"
 
+	// The successful acquires and jobs that were due while the machine was not disturbed. A stall of a server has the
+	// same share of them as of all operations.
+	SpanAcquireQuiet SpanName = "acquire_quiet"
+	SpanJobQuiet     SpanName = "job_quiet"
+	SpanEffectQuiet  SpanName = "effect_quiet" // of the jobs in job_quiet
+
 	// The samples of acquire and job that belong to operations that failed.
 	SpanAcquireFailed SpanName = "acquire_failed"
 	SpanJobFailed     SpanName = "job_failed"
@@ -131,7 +138,9 @@ const MinWait = 10 * time.Millisecond
 
 // InAcquire reports whether the span ends with the acquire or earlier.
 func (s SpanName) InAcquire() bool {
-	return !slices.Contains([]SpanName{SpanEffect, SpanRelease, SpanJob, SpanJobIntended, SpanJobFailed}, s)
+	return !slices.Contains([]SpanName{
+		SpanEffect, SpanEffectQuiet, SpanRelease, SpanJob, SpanJobIntended, SpanJobQuiet, SpanJobFailed,
+	}, s)
 }
 
 // Intended returns the counterpart of SpanAcquire or SpanJob that counts from the intended start time and excludes
@@ -148,6 +157,9 @@ func (s SpanName) Intended() SpanName {
 
 // Failed returns the span that repeats those samples of SpanAcquire, SpanJob or SpanKeyWait whose operations failed.
 func (s SpanName) Failed() SpanName { return s + "_failed" }
+
+// Quiet returns the span that has the quiet moments of SpanAcquire or SpanJob.
+func (s SpanName) Quiet() SpanName { return s + "_quiet" }
 
 // Metrics lists the latencies that the summary compares.
 var Metrics = []SpanName{SpanAcquire, SpanJob}

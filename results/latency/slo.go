@@ -105,12 +105,13 @@ const Never int64 = 1<<53 - 1
 
 // SLOCheck is the verdict on one SLO for one path on one network, with the evidence.
 type SLOCheck struct {
-	SLO      SLO        `json:"slo"`
-	Path     string     `json:"path"` // see Path.Label; "" with DoubtNotRun
-	Span     SpanName   `json:"span"` // that of the SLO, or what replaces the acquire for this path
-	RatePerS float64    `json:"rate_per_s"`
-	Outcome  SLOOutcome `json:"outcome"`
-	Doubt    Doubt      `json:"doubt,omitempty"`
+	SLO         SLO         `json:"slo"`
+	Path        string      `json:"path"` // see Path.Label; "" with DoubtNotRun
+	Span        SpanName    `json:"span"` // that of the SLO, or what replaces the acquire for this path
+	RatePerS    float64     `json:"rate_per_s"`
+	Outcome     SLOOutcome  `json:"outcome"`
+	Doubt       Doubt       `json:"doubt,omitempty"`
+	Disturbance Disturbance `json:"disturbance,omitempty"` // the main kind of noise, which matters with DoubtNoise
 	// ValueNS is the SLO's percentile if each failed operation counts as Never, or 0 with too few samples. Interval is
 	// its 95 % confidence interval, or nil with fewer than stats.MinRounds.
 	ValueNS     int64           `json:"value_ns"`

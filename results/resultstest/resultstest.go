@@ -83,6 +83,21 @@ func WithWaitTimeouts(n, round int, samples ...int64) latency.Run {
 	return run
 }
 
+// WithNoise returns a run of two seconds on two CPUs like that of Run. Other processes have disturbed some of its
+// samples, and have kept one CPU busy for as large a share of the time.
+func WithNoise(round int, quiet, disturbed []int64) latency.Run {
+	run := Run(round, slices.Concat(quiet, disturbed)...)
+	ratio := float64(len(disturbed)) / float64(run.Offered)
+	run.Noise = latency.Noise{WindowNS: 2e9, CPUs: 2, DisturbedRatio: ratio, OtherProcessesRatio: ratio / 2}
+	if ratio > 0 {
+		run.Disturbance = latency.OtherProcesses
+	}
+	for _, span := range latency.Metrics {
+		run.Spans[span.Quiet()] = Run(round, quiet...).Spans[span]
+	}
+	return run
+}
+
 // Path returns a path at 1000 jobs a second with a round for each latency, in microseconds.
 // Each round has 500 equal samples.
 func Path(name string, micros ...int64) latency.Path {

@@ -139,7 +139,7 @@ system was overloaded; 4 wrong data, a lost lock or a missed SLO; 130 interrupte
 			if c.Flags().Changed("help-all") {
 				return pflag.ErrHelp
 			}
-			for _, name := range []string{placement.PinEnv, load.PollEnv, cost.RepeatEnv, programs.FetchEnv} {
+			for _, name := range []string{placement.PinEnv, load.PollEnv, cost.NoiseFilterEnv, programs.FetchEnv} {
 				if v := os.Getenv(name); v != "" && v != "on" && v != "off" {
 					return usage(fmt.Errorf("%s=%s in the environment: must be on, off or unset", name, v))
 				}

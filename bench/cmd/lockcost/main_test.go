@@ -35,7 +35,7 @@ func (m isolated) Run() int {
 	for _, s := range readVariables(newRun().Flags()) {
 		_ = os.Unsetenv(annotation(s.flag, keyVariable))
 	}
-	_ = os.Setenv(cost.RepeatEnv, "off")               // parallel tests disturb each other
+	_ = os.Setenv(cost.NoiseFilterEnv, "off")          // parallel tests disturb each other
 	_ = os.Setenv("RUEIDISLOCK_TRY_NEXT_AFTER", "10s") // a busy machine can stall for longer than its default
 	return m.M.Run()
 }
@@ -69,7 +69,7 @@ func runScripts(t *testing.T, dir string) {
 			e.Setenv("XDG_CACHE_HOME", filepath.Dir(must(programs.CacheDir())(t)))
 			e.Setenv(placement.PinEnv, "off")
 			e.Setenv(load.PollEnv, "off")
-			e.Setenv(cost.RepeatEnv, "off")
+			e.Setenv(cost.NoiseFilterEnv, "off")
 			return nil
 		},
 	})

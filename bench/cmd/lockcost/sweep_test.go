@@ -86,7 +86,7 @@ func TestSweep_Resume(t *testing.T) {
 				t.Errorf("after resuming: got interrupted %v, %+v; want false and a whole ladder", after.Interrupted, ladder)
 			}
 			for i, p := range before.Paths {
-				if len(p.Runs) > 0 && !after.Paths[i].AllRuns()[0].StartedAt.Equal(p.AllRuns()[0].StartedAt) {
+				if len(p.Runs) > 0 && !after.Paths[i].Runs[0].StartedAt.Equal(p.Runs[0].StartedAt) {
 					t.Errorf("%s at %v/s was lost", p.Label(), p.RatePerS)
 				}
 			}

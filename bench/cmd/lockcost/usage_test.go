@@ -51,7 +51,7 @@ func checkGranted(t *testing.T, paths []latency.Path) {
 	}
 	for _, p := range paths {
 		granted := func(r latency.Run) bool { return r.Granted > 0 }
-		if p.Series != latency.SeriesLag && !slices.ContainsFunc(p.AllRuns(), granted) {
+		if p.Series != latency.SeriesLag && !slices.ContainsFunc(p.Runs, granted) {
 			t.Errorf("%s has completed no job", p.Label())
 		}
 	}

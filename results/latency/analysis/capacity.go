@@ -158,7 +158,7 @@ func lockUse(p latency.Path) float64 {
 // busy even for that.
 func ledgerUse(p latency.Path, plan latency.Plan) float64 {
 	if !plan.External() {
-		if p.Runs = filter(p.Runs, func(run latency.Run) bool { return !backlogged(run) }); p.Runs == nil {
+		if p.Runs = filter(p.Selected(), func(run latency.Run) bool { return !backlogged(run) }); p.Runs == nil {
 			return 0
 		}
 	}

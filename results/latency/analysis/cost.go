@@ -25,7 +25,6 @@ func costs(p, base *latency.Path) (map[latency.SpanName]map[results.Percentile]l
 			var c latency.Cost
 			var err error
 			switch {
-			case at != results.P50 && p.Disturbed(): // the tail is the machine's
 			case !at.InTail():
 				c = typicalCost(runs, baseRuns, span, at)
 			case bounded(p, span, at) && bounded(base, span, at):

@@ -60,14 +60,15 @@ func worse(a, b latency.SLOOutcome) bool {
 
 // StepOf checks an entry of a sweep with CheckSLO, and names the bottleneck if its load was too high.
 func StepOf(p latency.Path, slos []latency.SLO) latency.Step {
-	s := latency.Step{ReplicaRTTNS: p.ReplicaRTTNS, Disturbed: p.Disturbed()}
+	s := latency.Step{ReplicaRTTNS: p.ReplicaRTTNS, LeftOutRatio: LeftOutRatio(p), Noise: MeanNoise(p.Runs)}
 	for i, slo := range SLOsOf(p.Series, slos) {
 		check := CheckSLO(p, slo)
 		if worse(check.Outcome, s.Outcome) {
-			s.SLOCheck = check
+			s.SLOCheck, s.Disturbed = check, p.Disturbed(check.Span)
 		}
 		if i == 0 && check.ValueNS > 0 {
 			s.LatencyNS = sloTail(p.Usable(), check.Span, asObserved).Pooled(slo.Percentile.Quantile())
+			s.UnfilteredNS = sloTail(unfiltered(p).Usable(), check.Span, asObserved).Pooled(slo.Percentile.Quantile())
 		}
 	}
 	// The acquire can be fast at a rate that the rest of the job does not sustain.
@@ -81,8 +82,8 @@ func StepOf(p latency.Path, slos []latency.SLO) latency.Step {
 	case s.Doubt == latency.DoubtHeadroom:
 		s.Bottleneck = latency.BottleneckMachine
 	default:
-		s.Bottleneck = commonBottleneck(filter(p.Runs, func(run latency.Run) bool { return slow(run, s.SLOCheck) }))
-		mostlyFast := 2*medianOfRounds(p.Runs, s.Span, results.P50) < s.SLO.LimitNS && s.FailedRatio == 0
+		s.Bottleneck = commonBottleneck(filter(p.Selected(), func(run latency.Run) bool { return slow(run, s.SLOCheck) }))
+		mostlyFast := 2*medianOfRounds(p.Selected(), s.Span, results.P50) < s.SLO.LimitNS && s.FailedRatio == 0
 		if mostlyFast && (!lasting || s.Bottleneck == latency.BottleneckLatency) {
 			s.Bottleneck = latency.BottleneckStalls
 		}
@@ -117,7 +118,8 @@ func backlogged(run latency.Run) bool {
 
 // mostRounds reports whether at least two thirds of a path's rounds match.
 func mostRounds(p latency.Path, match func(latency.Run) bool) bool {
-	return len(p.Runs) > 0 && 3*len(filter(p.Runs, match)) >= 2*len(p.Runs)
+	runs := p.Selected()
+	return len(runs) > 0 && 3*len(filter(runs, match)) >= 2*len(runs)
 }
 
 // commonBottleneck returns the bottleneck that most of the runs have.
@@ -147,7 +149,7 @@ func attribute(s latency.Step, p, lowest latency.Path, plan latency.Plan) latenc
 		latency.BottleneckPool, latency.BottleneckLock, latency.BottleneckLatency, latency.BottleneckStalls,
 	}
 	instances, busy := max(plan.Instances, 1), p.RatePerS*lockUse(lowest)
-	exhausted := b.Local() && s.Overloaded && p.RatePerS > lowest.RatePerS && !lowest.Disturbed() &&
+	exhausted := b.Local() && s.Overloaded && p.RatePerS > lowest.RatePerS && !lowest.Disturbed(s.Span) &&
 		stats.PoolSize > 0 && busy > float64(stats.PoolSize)
 	if !slices.Contains(unproven, b) && !exhausted {
 		return b
@@ -183,7 +185,7 @@ func waitedForPool(p latency.Path, s latency.Step) bool {
 // medianOf returns the median of a value over the rounds of a path, which must have some.
 func medianOf(p latency.Path, value func(latency.Run) float64) float64 {
 	var values []float64
-	for _, run := range p.Runs {
+	for _, run := range p.Selected() {
 		values = append(values, value(run))
 	}
 	return stats.Median(values)

@@ -24,7 +24,7 @@ type Outcomes struct {
 func CountOutcomes(paths ...*latency.Path) Outcomes {
 	o := Outcomes{ByKind: map[string]int64{}}
 	for _, p := range paths {
-		for _, run := range counted(*p) {
+		for _, run := range counted(unfiltered(*p)) {
 			o.add(run)
 		}
 	}
@@ -36,7 +36,7 @@ func CountOutcomes(paths ...*latency.Path) Outcomes {
 // interrupted.
 func counted(p latency.Path) []latency.Run {
 	runs := p.Usable()
-	for _, run := range p.Runs {
+	for _, run := range p.Selected() {
 		if run.Verdict == latency.Invalid && !run.Interrupted {
 			runs = append(runs, run)
 		}
@@ -75,7 +75,7 @@ func (o Outcomes) Kinds() string {
 
 // Failures adds up latency.Run.Failures over the rounds of a path that count.
 func Failures(p latency.Path, span latency.SpanName) (failed, offered int64) {
-	for _, run := range counted(p) {
+	for _, run := range counted(unfiltered(p)) {
 		f, o := run.Failures(span)
 		failed, offered = failed+f, offered+o
 	}

@@ -39,11 +39,12 @@ func applies(slo latency.SLO, p latency.Path) bool { return p.Measures(spanOf(p,
 //   - The SLO is missed if the percentile is above the limit even without all delays that noise can explain. It is
 //     also missed if the pool is too small for the fastest operation, because the queue then outgrows any limit.
 //   - It is met if the upper end of the percentile's confidence interval is within the limit, unless that is only
-//     because samples were left out or the run ended before a backlog had grown.
+//     because of the driver's own stalls, or because the run ended before a backlog had grown.
 //   - Otherwise it is inconclusive.
 func CheckSLO(p latency.Path, slo latency.SLO) latency.SLOCheck {
 	span := spanOf(p, slo.Span)
 	c := latency.SLOCheck{SLO: slo, Path: p.Label(), Span: span, RatePerS: p.RatePerS, FailedRatio: FailedRatio(p, span)}
+	c.Disturbance, _ = MainNoise(MeanNoise(p.Runs))
 	measured := sloTail(p.Usable(), span, asMeasured)
 	if measured.Count() >= results.MinSamples(slo.Percentile) {
 		c.ValueNS, c.Interval = measured.Pooled(slo.Percentile.Quantile()), measured.Interval(slo.Percentile.Quantile())
@@ -78,7 +79,17 @@ func ApplyBottlenecks(ladder latency.Ladder) {
 
 func missed(p latency.Path, c latency.SLOCheck, overloaded *Problem) bool {
 	ownLimit := lacksHeadroom(p, c) || overloaded != nil && overloaded.Bottleneck == latency.BottleneckDriver
-	return poolTooSmall(p) || !ownLimit && c.ValueNS > c.SLO.LimitNS && above(c, p.Usable(), withoutNoise)
+	return poolTooSmall(p) || !ownLimit && c.ValueNS > c.SLO.LimitNS && aboveAtBest(p, c)
+}
+
+// aboveAtBest reports whether the percentile of a check would be above its limit without any noise, even if all the
+// operations that were left out had been fast.
+func aboveAtBest(p latency.Path, c latency.SLOCheck) bool {
+	rounds := [][]stats.Bucket{{{Count: leftOut(p, c.Span)}}}
+	for _, run := range p.Usable() {
+		rounds = append(rounds, withoutNoise(run, c.Span))
+	}
+	return stats.NewTail(rounds).Pooled(c.SLO.Percentile.Quantile()) > c.SLO.LimitNS
 }
 
 // lacksHeadroom reports whether operations queued only because all servers share the CPUs of this machine.
@@ -89,7 +100,9 @@ func lacksHeadroom(p latency.Path, c latency.SLOCheck) bool {
 // doubt returns what keeps an SLO that was not missed from being met.
 func doubt(p latency.Path, c latency.SLOCheck, overloaded *Problem) latency.Doubt {
 	local := latency.DoubtDriver
-	if p.Disturbed() || overloaded != nil && overloaded.Bottleneck == latency.BottleneckNoise {
+	noisy := slices.ContainsFunc(p.Runs, func(run latency.Run) bool { return run.Disturbance != "" })
+	if noisy || leftOut(p, c.Span) > CountOutcomes(&p).Excluded && above(c, p.Usable(), withoutNoise) ||
+		overloaded != nil && overloaded.Bottleneck == latency.BottleneckNoise {
 		local = latency.DoubtNoise
 	}
 	switch {
@@ -100,10 +113,6 @@ func doubt(p latency.Path, c latency.SLOCheck, overloaded *Problem) latency.Doub
 		return local
 	case c.ValueNS == 0:
 		return latency.DoubtSamples
-	// A discarded round cannot prove a miss. But it stands in the way of a pass if the kept rounds were disturbed too, or
-	// if its operations failed, which mere noise rarely brings about.
-	case (p.Disturbed() || anyFailed(p.Discarded, c.Span)) && above(c, slices.Concat(p.Usable(), p.Discarded), asMeasured):
-		return latency.DoubtNoise
 	case overloaded != nil && overloaded.Run.Verdict != latency.Failing:
 		return latency.DoubtBacklog
 	case stalledOutsideRounds(p, c):
@@ -126,13 +135,6 @@ func above(c latency.SLOCheck, runs []latency.Run, samples sampleView) bool {
 	return sloTail(runs, c.Span, samples).Pooled(c.SLO.Percentile.Quantile()) > c.SLO.LimitNS
 }
 
-func anyFailed(runs []latency.Run, span latency.SpanName) bool {
-	return slices.ContainsFunc(runs, func(run latency.Run) bool {
-		failed, _ := run.Failures(span)
-		return failed > 0
-	})
-}
-
 // A sampleView returns the latencies with which the operations of a run count against an SLO. A corrupt histogram has
 // no samples here; Summarize reports it.
 type sampleView func(latency.Run, latency.SpanName) []stats.Bucket
@@ -150,8 +152,12 @@ func asMeasured(run latency.Run, span latency.SpanName) []stats.Bucket {
 	return withFailuresAt(latency.Never, observed, run, span)
 }
 
-// withExcluded also has the operations that followed a driver stall, and times all from their intended start.
+// withExcluded also has the operations that followed a driver stall, and times all from their intended start. Where
+// disturbed moments explain those stalls, they stay left out.
 func withExcluded(run latency.Run, span latency.SpanName) []stats.Bucket {
+	if run.Filtered(span) && float64(run.Driver.Excluded) < run.DisturbedRatio*float64(run.Offered) {
+		return asMeasured(run, span)
+	}
 	observed, _, _ := hlog.Buckets(run, span.Intended())
 	return withFailuresAt(latency.Never, observed, run, span)
 }
@@ -161,6 +167,9 @@ func withExcluded(run latency.Run, span latency.SpanName) []stats.Bucket {
 func withoutNoise(run latency.Run, span latency.SpanName) []stats.Bucket {
 	_, adjusted, _ := hlog.Buckets(run, span)
 	fastest, delay, failureNS := run.Spans[span].MinNS, noiseDelay(run, span), latency.Never
+	if run.Filtered(span) && !fellBehind(run, span) {
+		delay = 0
+	}
 	if excused(run, span) {
 		failureNS = fastest
 	}

@@ -81,9 +81,6 @@ func TestCheckSLOs(t *testing.T) {
 		{"nor that no lock is granted", "p99=1s", []edit{rounds(10, waitTimeouts(500, 0)), noise(busyLoop)}, missed, ""},
 		{"nor a pool that is too small", "p99=1s", []edit{saturated(latency.ReasonPoolTooSmall), noise(busyLoop)},
 			missed, ""},
-		{"failures in a discarded round", "p99=5ms", []edit{func(r *latency.Record) {
-			r.Paths[0].Discarded = []latency.Run{resultstest.WithWaitTimeouts(100, 10, repeat(400, 1e6)...)}
-		}}, open, latency.DoubtNoise},
 
 		{"above only with driver stalls", "p99=900us", []edit{func(r *latency.Record) {
 			editSpans(r.Paths[0], latency.SpanAcquire, func(s *results.Span) {

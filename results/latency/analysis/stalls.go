@@ -41,12 +41,11 @@ type Outlier struct {
 	NS, MedianNS int64 // without the stalls of the driver
 }
 
-// FindStalls finds the stalls of summarized paths. It ignores the rounds in which the machine was disturbed, and the
-// measurement with synced commits, whose tail is that of the disk.
+// FindStalls finds the stalls of summarized paths. It ignores the measurement with synced commits,
+// whose tail is that of the disk.
 func FindStalls(paths []latency.Path, span latency.SpanName) (found Stalls) {
 	worst := float64(stallFactor)
 	for _, p := range paths {
-		p := undisturbed(p)
 		p99, median := p.Summary[span][results.P99], p.Summary[span][results.P50].ValueNS
 		normal := min(maxNormalTail*median, cmp.Or(p99.TypicalNS, maxNormalTail*median))
 		if !p.Measures(span) || p.LedgerSync || normal == 0 {
@@ -58,12 +57,17 @@ func FindStalls(paths []latency.Path, span latency.SpanName) (found Stalls) {
 				continue
 			}
 			longest := adjusted[len(adjusted)-1].NS
+			noise := remainingNoise(run, span)
+			stall := longest-median > explainedDelay(noise, span)
+			if !stall && Disturbance(noise) != "" {
+				continue
+			}
 			if longest > max(stallFactor*normal, maxNormalTail*median, found.Slowest.NS) && !p.Control {
 				found.Slowest = Outlier{&p, longest, median}
 			}
-			if stalled(run) && longest > max(stallFactor*normal, median+int64(delaySlack), found.LongestNS) {
-				found.LongestNS = longest
-				found.OthersHidden, found.Ambiguous = run.OthersHidden, !delayedBeyond(run, run.Noise)
+			if stall && longest > max(stallFactor*normal, found.LongestNS) {
+				found.LongestNS, found.OthersHidden = longest, run.OthersHidden
+				found.Ambiguous = run.Strained && longest-median <= explainedDelay(run.Noise, span)
 			}
 		}
 		if factor := float64(p99.LowNS) / float64(normal); factor > worst && !p.Control {
@@ -78,7 +82,7 @@ func FindStalls(paths []latency.Path, span latency.SpanName) (found Stalls) {
 func HeldUp(p latency.Path) time.Duration {
 	const shortest = 500 * time.Millisecond
 	var times []time.Duration
-	for _, run := range p.AllRuns() {
+	for _, run := range p.Runs {
 		if run.UnloadedNS > 0 {
 			times = append(times, time.Duration(run.UnloadedNS))
 		}

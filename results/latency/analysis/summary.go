@@ -1,6 +1,7 @@
 // Package analysis derives the results of a run or a sweep from its record:
 //
-//   - noise.go decides which rounds are discarded (SelectRounds), and verdict.go whether a round has kept up.
+//   - quiet.go leaves out the disturbed moments, and noise.go says what the noise that remains can explain.
+//   - verdict.go decides whether a round has kept up.
 //   - summary.go computes the percentiles, such as the P99 (Summarize), and cost.go their differences.
 //   - slo.go decides an SLO (CheckSLO), and overload.go names the cause of an overload.
 //   - ladder.go and capacity.go find the limits of a sweep.
@@ -29,6 +30,7 @@ func Summarize(paths []latency.Path) error {
 
 // SummarizeComparison is Summarize for the paths of one comparison.
 func SummarizeComparison(c latency.Comparison) (err error) {
+	selectSamples(c)
 	for _, p := range c.Paths {
 		if p.Summary, err = percentilesOf(*p); err != nil {
 			return fmt.Errorf("%s: %w", p.Label(), err)
@@ -59,9 +61,9 @@ func percentilesOf(path latency.Path) (map[latency.SpanName]map[results.Percenti
 		if err != nil {
 			return nil, err
 		}
-		withDiscarded := hlog.NewHistogram()
-		if len(path.Discarded) > 0 {
-			if withDiscarded, _, err = hlog.MergeRuns(slices.Concat(runs, path.Discarded), span); err != nil {
+		everything := hlog.NewHistogram()
+		if slices.Contains(latency.Metrics, span) && leftOut(path, span) > 0 {
+			if everything, _, err = hlog.MergeRuns(unfiltered(path).Usable(), span); err != nil {
 				return nil, err
 			}
 		}
@@ -71,9 +73,9 @@ func percentilesOf(path latency.Path) (map[latency.SpanName]map[results.Percenti
 			if !ok {
 				continue
 			}
-			all, _ := withDiscarded.At(p)
+			all, _ := everything.At(p)
 			latencies[p] = latency.Latency{
-				ValueNS: ns, LowNS: min(ns, adjusted.Quantile(p.Quantile())), WithDiscardedNS: all,
+				ValueNS: ns, LowNS: min(ns, adjusted.Quantile(p.Quantile())), UnfilteredNS: all,
 				Samples: observed.Count(), LowerBound: censored(runs, span, ns), TypicalNS: medianOfRounds(runs, span, p),
 			}
 		}

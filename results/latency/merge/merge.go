@@ -46,10 +46,6 @@ func (d Drivers) Merge(dst *store.Dir[latency.Record]) (_ *latency.Record, err e
 		merged.Paths = append(merged.Paths, path)
 		merged.Interrupted = merged.Interrupted || len(path.Runs) < merged.Plan.Rounds
 	}
-	// The drivers do not repeat a round, but a disturbed one can still be left out.
-	for _, c := range latency.Comparisons(merged.Paths) {
-		analysis.SelectRounds(c, merged.Plan.Rounds)
-	}
 	if err := analysis.Summarize(merged.Paths); err != nil {
 		return nil, err
 	}
@@ -78,6 +74,7 @@ func (d Drivers) mergePath(i int, merged *latency.Record, dir string) (latency.P
 			return path, err
 		}
 		classify(&run, runs, path, merged.Plan)
+		run.Disturbance = analysis.Disturbance(run.Noise)
 		if err := writeLog(dir, path, run, intervals); err != nil {
 			return path, err
 		}

@@ -35,7 +35,7 @@ func mergeRuns(runs []latency.Run, log []hlog.Interval) (latency.Run, error) {
 		sum.Unreplicated += run.Unreplicated
 		sum.RatePerS += run.RatePerS
 		sum.AchievedPerS += run.AchievedPerS
-		if run.DriverPauseRatio >= sum.DriverPauseRatio { // with the user's servers, no other noise is known
+		if run.DriverPauseRatio >= sum.DriverPauseRatio { // with the user's servers, all noise shows as such pauses
 			sum.Noise = run.Noise
 		}
 		sum.AuditFailure = cmp.Or(sum.AuditFailure, run.AuditFailure)

@@ -18,11 +18,13 @@ import (
 const benchPackage = "lockcost/bench"
 
 // writeBench writes the record in the Go benchmark format
-// (https://go.dev/design/14313-benchmark-format). Each run of a path that counts in
-// the summary has up to two lines:
+// (https://go.dev/design/14313-benchmark-format). A path has up to two benchmarks:
 //
 // BenchmarkAcquire has the acquire latency, if the path takes a lock.
 // BenchmarkCharge has the whole job, if orders were charged.
+//
+// Each has one line with the percentiles of the summary, such as p99-ns, as under go test. A line for each round follows.
+// Their metrics have other names, such as round-p99-ns, because benchstat reports their median, which hides rare stalls.
 //
 // An iteration is a completed operation. A run without any has no line, and
 // percentiles with too few samples are omitted. Unusual settings are configuration
@@ -53,7 +55,7 @@ func writeBench(w io.Writer, r *latency.Record) error {
 		for _, p := range r.Paths {
 			for _, span := range latency.Metrics {
 				if p.Control == control && p.Measures(span) {
-					writeRounds(out, p, span)
+					writeBenchmark(out, p, span)
 				}
 			}
 		}
@@ -61,53 +63,83 @@ func writeBench(w io.Writer, r *latency.Record) error {
 	return out.Flush()
 }
 
-func writeRounds(w io.Writer, p latency.Path, span latency.SpanName) {
-	var flags strings.Builder
-	for _, unit := range BenchFlags(p, span) {
-		flags.WriteString("\t1 " + unit)
-	}
-	for _, run := range p.Usable() {
-		if run.Completed > 0 {
-			fmt.Fprintln(w, benchLine(span, p, run)+flags.String())
-		}
-	}
-}
+var benchPercentiles = []results.Percentile{results.P50, results.P99, results.P999}
 
-// BenchFlags returns the units of the metrics that warn of a summarized path's benchmark result. Unlike configuration
-// lines, metrics do not keep benchstat from comparing it with other results.
-func BenchFlags(p latency.Path, span latency.SpanName) (units []string) {
-	if p.Disturbed() {
-		units = append(units, "DISTURBED")
-	}
-	switch problem := analysis.ProblemOf(p, span); {
-	case problem.IsResult():
-		units = append(units, "OVERLOADED")
-	case problem != nil && problem.Kind != analysis.TooFewSamples: // the percentile that needs more is omitted
-		units = append(units, "INCONCLUSIVE")
-	}
-	return units
-}
+func benchUnit(at results.Percentile) string { return strings.ToLower(at.Title()) + "-ns" }
 
-func benchLine(span latency.SpanName, p latency.Path, run latency.Run) string {
-	name := "Charge"
+func writeBenchmark(w io.Writer, p latency.Path, span latency.SpanName) {
+	name := "BenchmarkCharge/" + BenchName(p)
 	if span == latency.SpanAcquire {
-		name = "Acquire"
-		if run.Contention != nil {
-			span = latency.SpanKeyWait
+		name = "BenchmarkAcquire/" + BenchName(p)
+	}
+	var completed int64
+	var rounds strings.Builder
+	for _, run := range p.Usable() {
+		completed += run.Completed
+		if metrics := roundMetrics(run, benchSpan(p, span)); metrics != nil && run.Completed > 0 {
+			writeLine(&rounds, name, run.Completed, metrics)
 		}
 	}
-	line := fmt.Sprintf("Benchmark%s/%s\t%d", name, BenchName(p), run.Completed)
-	add := func(span latency.SpanName, at results.Percentile, unit string) {
+	if completed > 0 {
+		writeLine(w, name, completed, BenchMetrics(p, span))
+		fmt.Fprint(w, rounds.String())
+	}
+}
+
+func writeLine(w io.Writer, name string, iterations int64, metrics []BenchMetric) {
+	fmt.Fprintf(w, "%s\t%d", name, iterations)
+	for _, m := range metrics {
+		fmt.Fprintf(w, "\t%s %s", formatFloat(m.Value), m.Unit)
+	}
+	fmt.Fprintln(w)
+}
+
+// benchSpan replaces the acquire by the wait for the key if the path had hot keys.
+func benchSpan(p latency.Path, span latency.SpanName) latency.SpanName {
+	if span == latency.SpanAcquire && p.HotKey != nil {
+		return latency.SpanKeyWait
+	}
+	return span
+}
+
+// A BenchMetric is a result of a Go benchmark, as testing.B.ReportMetric takes it.
+type BenchMetric struct {
+	Value float64
+	Unit  string
+}
+
+// BenchMetrics returns the results of a summarized path's acquire or job. Warnings are metrics with the value 1, because
+// configuration lines would keep benchstat from comparing the result with others.
+func BenchMetrics(p latency.Path, metric latency.SpanName) (all []BenchMetric) {
+	span := benchSpan(p, metric)
+	for _, at := range benchPercentiles {
+		if measured, ok := p.Summary[span][at]; ok {
+			all = append(all, BenchMetric{float64(measured.ValueNS), benchUnit(at)})
+		}
+	}
+	all = append(all, BenchMetric{analysis.FailedRatio(p, span), "failed/op"})
+	if p.Disturbed(span) {
+		all = append(all, BenchMetric{1, "DISTURBED"})
+	}
+	switch problem := analysis.ProblemOf(p, metric); {
+	case problem.IsResult():
+		all = append(all, BenchMetric{1, "OVERLOADED"})
+	case problem != nil && problem.Kind != analysis.TooFewSamples: // the percentile that needs more is omitted
+		all = append(all, BenchMetric{1, "INCONCLUSIVE"})
+	}
+	return all
+}
+
+func roundMetrics(run latency.Run, span latency.SpanName) (all []BenchMetric) {
+	for _, at := range benchPercentiles {
 		if ns, ok := run.Spans[span].At(at); ok {
-			line += fmt.Sprintf("\t%d %s", ns, unit)
+			all = append(all, BenchMetric{float64(ns), "round-" + benchUnit(at)})
 		}
 	}
-	add(span, results.P50, "p50-ns")
-	add(span, results.P99, "p99-ns")
-	add(span, results.P999, "p99.9-ns")
-	add(latency.SpanLag, results.P99, "lag-p99-ns")
-	failed, offered := run.Failures(span)
-	return line + fmt.Sprintf("\t%s failed/op", formatFloat(float64(failed)/float64(max(offered, 1))))
+	if ns, ok := run.Spans[latency.SpanLag].At(results.P99); ok {
+		all = append(all, BenchMetric{float64(ns), "round-lag-p99-ns"})
+	}
+	return all
 }
 
 func formatFloat(x float64) string { return strconv.FormatFloat(x, 'f', -1, 64) }

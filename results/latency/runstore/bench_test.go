@@ -15,6 +15,7 @@ import (
 	"lockcost/env/envtest"
 	"lockcost/results"
 	"lockcost/results/latency"
+	"lockcost/results/latency/analysis"
 	"lockcost/results/resultstest"
 )
 
@@ -54,6 +55,19 @@ func TestWriteBench_Golden(t *testing.T) {
 	}))
 }
 
+func TestWriteBench_P99IsPooled(t *testing.T) {
+	r := &latency.Record{Paths: []latency.Path{resultstest.Path("setnx", 100, 100, 9000)}}
+	r.Paths[0].Effect = latency.EffectNone
+	if err := analysis.Summarize(r.Paths); err != nil {
+		t.Fatal(err)
+	}
+	got := regexp.MustCompile(`\d+ \S*p99-ns`).FindAllString(benchText(t, r), -1)
+	want := []string{"9000000 p99-ns", "100000 round-p99-ns", "100000 round-p99-ns", "9000000 round-p99-ns"}
+	if !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
 func TestWriteBench_Benchfmt(t *testing.T) {
 	r := resultstest.Reference[latency.Record](t, "charge/run.json")
 	r.Paths = r.Paths[:5] // the first network
@@ -77,8 +91,8 @@ func TestWriteBench_Benchfmt(t *testing.T) {
 			}
 		}
 	}
-	if lines != r.Count() {
-		t.Errorf("got %d results, want one for each of %d runs", lines, r.Count())
+	if lines != len(r.Paths)+r.Count() {
+		t.Errorf("got %d results, want one for each path, and for each of %d runs", lines, r.Count())
 	}
 }
 
@@ -96,7 +110,7 @@ func TestWriteBench_Benchstat(t *testing.T) {
 		args = append(args, file)
 	}
 	out, err := exec.Command("go", args...).CombinedOutput()
-	want := regexp.MustCompile(`p99-sec.*\nAcquire/path=setnx-wait/rate=1000 .*\+100.00% \(p=\S+ n=6\)`)
+	want := regexp.MustCompile(`round-p99-sec.*\nAcquire/path=setnx-wait/rate=1000 .*\+100.00% \(p=\S+ n=6\)`)
 	if err != nil || !want.Match(out) {
 		t.Errorf("got %v and\n%s\nwant a P99 that has doubled in all six rounds", err, out)
 	}

@@ -1,5 +1,5 @@
-// Package monitor watches the servers and the machine while a schedule runs: changes of the primary,
-// what the servers report, the RTTs of the proxies, the work of each operation, and the noise of the machine.
+// Package monitor watches the servers while a schedule runs: changes of the primary,
+// what the servers report, the RTTs of the proxies, and the work of each operation.
 package monitor
 
 import (

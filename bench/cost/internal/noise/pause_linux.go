@@ -1,9 +1,8 @@
-package pause
+package noise
 
 import (
 	"bytes"
 	"errors"
-	"fmt"
 	"os"
 	"runtime"
 	"strconv"
@@ -22,41 +21,35 @@ const (
 	minPause = 300 * time.Microsecond
 )
 
-// watch starts a thread on a CPU that calls report with the length of each pause, until the process exits.
-func watch(cpu int, report func(time.Duration)) error {
-	started := make(chan error)
-	go func() {
-		runtime.LockOSThread()
-		stats, err := prepareThread(cpu)
-		started <- err
-		if err != nil {
-			return
+// tick calls f once in each period from a thread on the given CPUs, until the process exits. paused is for how long the
+// CPU has just not run at all, as happens when a hypervisor serves another guest or a page fault of this one. Up to one
+// period of each pause is not seen, and nothing on a kernel without schedstat in /proc.
+//
+// The steal time in /proc/stat has steps of 10 ms, and leaves out many such pauses. So the thread notes how late it
+// wakes up. It subtracts the time that it has waited in the kernel's run queue, so that no process of this machine can
+// cause a pause, however busy it keeps the CPU.
+func tick(cpus []int, f func(now time.Time, paused time.Duration)) {
+	runtime.LockOSThread()
+	stats, unprepared := prepareThread(cpus)
+	for before, _ := runQueueDelay(stats); ; {
+		late := sleep() - period
+		after, err := runQueueDelay(stats)
+		paused := late - (after - before)
+		if paused < minPause || err != nil || unprepared != nil {
+			paused = 0
 		}
-		for before, _ := runQueueDelay(stats); ; {
-			late := sleep() - period
-			after, err := runQueueDelay(stats)
-			if err != nil {
-				return
-			}
-			if pause := late - (after - before); pause >= minPause {
-				report(pause)
-			}
-			before = after
-		}
-	}()
-	return <-started
+		f(time.Now(), paused)
+		before = after
+	}
 }
 
-// prepareThread pins the calling thread to a CPU, and returns its schedstat file.
-func prepareThread(cpu int) (*os.File, error) {
+// prepareThread pins the calling thread to some CPUs, and returns its schedstat file.
+func prepareThread(cpus []int) (*os.File, error) {
 	var preemption unix.Sigset_t
 	preemption.Val[0] = 1 << (unix.SIGURG - 1) // see sleep
 	stats, err := os.Open("/proc/thread-self/schedstat")
-	if err == nil {
-		_, err = runQueueDelay(stats)
-	}
 	return stats, errors.Join(err,
-		placement.ConfigureThread([]int{cpu}, placement.Normal),
+		placement.ConfigureThread(cpus, placement.Normal),
 		unix.PthreadSigmask(unix.SIG_BLOCK, &preemption, nil))
 }
 
@@ -68,7 +61,7 @@ func runQueueDelay(stats *os.File) (time.Duration, error) {
 	// does not count them shows zeros.
 	fields := bytes.Fields(buffer[:n])
 	if len(fields) != 3 || string(fields[2]) == "0" {
-		return 0, fmt.Errorf("%s has no statistics: %q", stats.Name(), buffer[:n])
+		return 0, errors.ErrUnsupported
 	}
 	delay, err := strconv.ParseInt(string(fields[1]), 10, 64)
 	return time.Duration(delay), err

@@ -1,4 +1,4 @@
-package pause
+package noise
 
 import (
 	"fmt"
@@ -22,41 +22,44 @@ func TestMain(m *testing.M) {
 
 const length = 500 * time.Millisecond
 
-func start(t *testing.T) (d *Detector, cpus []int) {
+func start(t *testing.T) (w *Watcher, cpus []int) {
 	t.Helper()
 	cpus, err := placement.Allowed()
 	if err != nil {
 		t.Fatal(err)
 	}
-	if d, err = Start(t.Context(), cpus[:1]); err != nil {
+	w = &Watcher{config: config{CPUs: cpus, PauseCPUs: cpus[:1], Ours: []int{os.Getpid()}}}
+	if w.process, err = reexec.Start(t.Context(), reexec.Options{Worker: workerName, Config: w.config}, nil); err != nil {
 		t.Fatal(err)
 	}
-	return d, cpus
+	t.Cleanup(func() { w.Stop() })
+	return w, cpus
 }
 
 // A stopped thread is like one on a paused CPU: it neither runs nor waits in the run queue.
-func TestDetector_SeesPause(t *testing.T) {
+func TestWatcher_SeesPause(t *testing.T) {
 	envtest.Idle(t)
 	envtest.Retry(t, func(t *testing.T, times *envtest.Times) { // the signal can arrive between two sleeps
-		d, _ := start(t)
+		w, _ := start(t)
 		for _, signal := range []syscall.Signal{syscall.SIGSTOP, syscall.SIGCONT} {
-			if err := syscall.Kill(d.process.PID, signal); err != nil {
+			if err := syscall.Kill(w.process.PID, signal); err != nil {
 				t.Fatal(err)
 			}
 			time.Sleep(length)
 		}
-		if got := d.Stop(); got < length/2 {
+		w.Moments(nil)
+		if got := w.serversPaused; got < length/2 {
 			times.Errorf("pauses = %v, want about %v", got, length)
 		}
 	})
 }
 
-func TestDetector_IgnoresBusyCPU(t *testing.T) {
+func TestWatcher_BusyCPUIsNoPause(t *testing.T) {
 	envtest.Idle(t)
 	envtest.Retry(t, func(t *testing.T, times *envtest.Times) {
-		d, cpus := start(t)
+		w, cpus := start(t)
 		// At the lowest priority the thread is late nearly all the time, as it is beside a real-time server.
-		threads, _ := os.ReadDir(fmt.Sprintf("/proc/%d/task", d.process.PID))
+		threads, _ := os.ReadDir(fmt.Sprintf("/proc/%d/task", w.process.PID))
 		for _, thread := range threads {
 			id, _ := strconv.Atoi(thread.Name())
 			_ = unix.SchedSetAttr(id, &unix.SchedAttr{Policy: unix.SCHED_IDLE}, 0)
@@ -64,7 +67,8 @@ func TestDetector_IgnoresBusyCPU(t *testing.T) {
 		stop := envtest.Disturb(t, 2*len(cpus))
 		time.Sleep(length)
 		stop()
-		if got := d.Stop(); got > length/4 {
+		w.Moments(nil)
+		if got := w.serversPaused; got > length/4 {
 			times.Errorf("pauses = %v in %v, want hardly any", got, length)
 		}
 	})

@@ -1,0 +1,12 @@
+//go:build !linux
+
+package noise
+
+import (
+	"context"
+	"errors"
+
+	"lockcost/env/reexec"
+)
+
+func serve(context.Context, config, *reexec.Child) error { return errors.ErrUnsupported }

@@ -1,0 +1,100 @@
+package analysis
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"lockcost/results"
+	"lockcost/results/latency"
+	"lockcost/results/resultstest"
+)
+
+// roundsOf returns two summarized paths with a round for each letter. An operation takes 0.2 ms, or 8 ms if it was
+// disturbed.
+func roundsOf(t *testing.T, letters string) []latency.Path {
+	t.Helper()
+	paths := []latency.Path{resultstest.Path("setnx"), resultstest.Path("fencing")}
+	for i, letter := range letters {
+		var run latency.Run
+		switch letter {
+		case '.': // quiet
+			run = resultstest.WithNoise(i, repeat(500, 200e3), nil)
+		case 'b': // bursts
+			run = resultstest.WithNoise(i, repeat(400, 200e3), repeat(100, 8e6))
+		case 'h': // bursts, and few operations
+			run = resultstest.WithNoise(i, repeat(50, 200e3), repeat(20, 8e6))
+		case 's': // bursts, and a server stalls
+			run = resultstest.WithNoise(i, slices.Concat(repeat(388, 200e3), repeat(12, 30e6)), repeat(100, 8e6))
+		case 'f': // bursts, and 28 errors
+			run = resultstest.WithNoise(i, repeat(372, 200e3), repeat(100, 200e3))
+			run.Offered, run.Errors = 500, map[string]int64{"redis-oom": 28}
+		case 'B': // busy throughout
+			run = resultstest.WithNoise(i, nil, repeat(500, 8e6))
+			run.Spans[latency.SpanAcquire] = resultstest.Run(i, append(repeat(499, 8e6), 200e3)...).Spans[latency.SpanAcquire]
+		case 'S': // busy throughout, and a server stalls
+			run = resultstest.WithNoise(i, nil, slices.Concat(repeat(400, 200e3), repeat(100, 2e9)))
+		}
+		paths[0].Runs, paths[1].Runs = append(paths[0].Runs, run), append(paths[1].Runs, run)
+	}
+	if err := Summarize(paths); err != nil {
+		t.Fatal(err)
+	}
+	return paths
+}
+
+func TestSummarize_Noise(t *testing.T) {
+	const acquire = latency.SpanAcquire
+	slo := latency.SLO{Span: acquire, Percentile: results.P99, LimitNS: 1e6}
+	for _, c := range []struct {
+		rounds             string
+		p99, unfiltered    time.Duration
+		disturbed, stalled bool
+		slo                latency.SLOOutcome
+	}{
+		{rounds: "......", p99: 200e3, slo: latency.SLOMet},
+		{rounds: "bbbbbb", p99: 200e3, unfiltered: 8e6, slo: latency.SLOMet},
+		{rounds: "BB......", p99: 200e3, unfiltered: 8e6, slo: latency.SLOMet},
+		{rounds: "ssssss", p99: 30e6, unfiltered: 30e6, stalled: true, slo: latency.SLOMissed},
+		{rounds: "...S...", p99: 2e9, disturbed: true, stalled: true, slo: latency.SLOMissed},
+		{rounds: "BBBBBB", p99: 8e6, disturbed: true, slo: latency.SLOInconclusive},
+		{rounds: "B.BBBBB.BB", p99: 8e6, disturbed: true, slo: latency.SLOInconclusive},
+		{rounds: "hhhhhh", p99: 8e6, disturbed: true, slo: latency.SLOInconclusive},
+		// The errors are 0.9 % of all operations, but 1.1 % of those that are kept.
+		{rounds: "fbbbbb", p99: 200e3, unfiltered: 8e6, disturbed: true, slo: latency.SLOInconclusive},
+		{rounds: "ffbbbb", p99: 200e3, unfiltered: 8e6, disturbed: true, slo: latency.SLOMissed},
+	} {
+		t.Run(c.rounds, func(t *testing.T) {
+			paths := roundsOf(t, c.rounds)
+			p := paths[1]
+			near := func(ns int64, want time.Duration) bool { return time.Duration(ns-int64(want)).Abs() <= want/100 }
+			p99 := p.Summary[acquire][results.P99]
+			if p.Disturbed(acquire) != c.disturbed || !near(p99.ValueNS, c.p99) || !near(p99.UnfilteredNS, c.unfiltered) {
+				t.Errorf("disturbed = %v, P99 %+v; want %+v", p.Disturbed(acquire), p99, c)
+			}
+			if got := CheckSLO(p, slo); got.Outcome != c.slo {
+				t.Errorf("SLO %+v, want the outcome %v", got, c.slo)
+			}
+			if got, want := CountOutcomes(&p).Errors, 28*strings.Count(c.rounds, "f"); got != int64(want) {
+				t.Errorf("got %d errors, want %d", got, want)
+			}
+			if cost := p.Cost[acquire][results.P99]; cost.Interval == nil {
+				t.Errorf("got the cost %+v at P99, want one with a confidence interval", cost)
+			}
+			if got := FindStalls(paths, acquire).LongestNS > 0; got != c.stalled {
+				t.Errorf("a server stalled = %v, want %v", got, c.stalled)
+			}
+		})
+	}
+}
+
+func TestRoundsLeft(t *testing.T) {
+	for rounds, want := range map[string]int{
+		"": 8, "bbb": 5, "bbbbbbbb": 0, "..BB....": 0, "..BBB...": 1, "BBBBBBB.": 5, "BBBBBBBB": 0, ".BBBBBBBBB": 0,
+	} {
+		if got := RoundsLeft(latency.Comparisons(roundsOf(t, rounds))[0], 8); got != want {
+			t.Errorf("after %q, %d of 8 rounds are left, want %d", rounds, got, want)
+		}
+	}
+}
