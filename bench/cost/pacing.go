@@ -55,10 +55,6 @@ func choosePacing(ctx context.Context, s servers) (driver latency.Driver, err er
 	return driver, err
 }
 
-// crowded reports whether the driver has had to share its CPU throughout a run. It sleeps from then on, because the
-// kernel lets a process that spins wait for its turn, but runs one that wakes up at once.
-func crowded(n latency.Noise) bool { return analysis.Busy(n) && n.DriverPauseRatio > 0.1 }
-
 // comparePacing runs the trials of choosePacing once.
 func comparePacing(ctx context.Context, s servers, conditions latency.Conditions,
 	plan load.Plan) (latency.Driver, error) {

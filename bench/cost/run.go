@@ -59,7 +59,7 @@ func Run(
 	t.Driver = record.Driver // a resumed record keeps its choice between spinning and sleeping
 
 	save := func() error {
-		record.EndedAt, record.Driver = time.Now().UTC(), t.Driver
+		record.EndedAt = time.Now().UTC()
 		t.Report(&record.Anomalies, &record.Environment)
 		if err := dir.Save(record); err != nil {
 			return fmt.Errorf("saving the results: %w", err)

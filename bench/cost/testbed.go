@@ -282,7 +282,6 @@ func (t *Testbed) Measure(ctx context.Context, s Schedule, watch func(experiment
 			runs[i].UnloadedNS = int64(unloaded + time.Since(runs[i].StartedAt) - plan.Duration)
 		}
 		analysis.SetVerdicts(&runs[i], toPath(s.Paths[i]), judged)
-		t.Driver.Spins = t.Driver.Spins && !crowded(runs[i].Noise)
 	}
 	return runs, err
 }

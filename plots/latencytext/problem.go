@@ -1,6 +1,7 @@
 package latencytext
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -91,7 +92,7 @@ func explainOverload(p *analysis.Problem) string {
 	}
 	switch p.Bottleneck {
 	case latency.BottleneckNoise:
-		return "this machine did not sustain the rate" + becauseOfNoise(run)
+		return "this machine did not sustain the rate because of " + cmp.Or(run.Disturbance, latency.OtherProcesses).Title()
 	case latency.BottleneckPool:
 		return "its pool is too small, because " + poolArithmetic(run)
 	case latency.BottleneckLockCPU:
@@ -114,13 +115,6 @@ func explainOverload(p *analysis.Problem) string {
 			explainVerdict(run, p.Metric))
 	}
 	return fmt.Sprintf("the %s did not keep up (%s)", p.Bottleneck, explainVerdict(run, p.Metric))
-}
-
-func becauseOfNoise(run latency.Run) string {
-	if run.Disturbance == "" {
-		return ""
-	}
-	return " because of " + run.Disturbance.Title()
 }
 
 // poolArithmetic applies Little's law to the lock's pool. It prefers the fastest operation, which no noise has slowed.
@@ -164,7 +158,7 @@ func explainReason(reason latency.Reason, run latency.Run, span latency.SpanName
 	case latency.ReasonOverflow:
 		return fmt.Sprintf("%d samples were outside the histograms' range", stats.Overflow)
 	case latency.ReasonDriverStalls:
-		return "stalls of the load generator spoiled " + share(stats.Excluded) + becauseOfNoise(run)
+		return "stalls of the load generator spoiled " + share(stats.Excluded)
 	case latency.ReasonDriverLate:
 		return achieved + ", although workers were idle"
 	case latency.ReasonBacklog:

@@ -75,20 +75,28 @@ type Selection struct {
 	QuietOnly []SpanName `json:"quiet_only,omitempty"`
 	// LeftOut is set if none of the samples count, because the round had hardly a quiet moment.
 	LeftOut bool `json:"left_out,omitempty"`
+	// FromIntended is set in such a round if the other Metrics count from the intended start (see SpanName.Intended).
+	// The driver then stalls so often that few samples would remain without the operations that it has started late.
+	FromIntended bool `json:"from_intended,omitempty"`
 }
 
 // Filtered reports whether the disturbed moments are left out of a span.
 func (s Selection) Filtered(span SpanName) bool { return slices.Contains(s.QuietOnly, span) }
 
-// Selected returns the path's runs as their Selection describes them, with the quiet spans in the place of the Metrics.
+// Selected returns the path's runs as their Selection describes them, with the chosen spans in the place of the Metrics.
 func (p Path) Selected() (runs []Run) {
 	for _, run := range p.Runs {
 		if run.LeftOut {
 			continue
 		}
 		run.Spans = maps.Clone(run.Spans)
-		for _, metric := range run.QuietOnly {
-			run.Spans[metric] = run.Spans[metric.Quiet()]
+		for _, metric := range Metrics {
+			if run.Filtered(metric) {
+				run.Spans[metric] = run.Spans[metric.Quiet()]
+			} else if span, ok := run.Spans[metric.Intended()]; ok && run.FromIntended {
+				span.TimedOutNS = run.Spans[metric].TimedOutNS
+				run.Spans[metric], run.Driver.Excluded = span, 0
+			}
 		}
 		runs = append(runs, run)
 	}

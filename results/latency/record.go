@@ -43,7 +43,7 @@ type Record struct {
 
 // Driver records whether the driver, which is the process that generates the load, busy-polled or slept while
 // waiting. The driver tries both against a server with a known delay, and picks the mode that measures that delay
-// more accurately. It stops polling if other processes come to need its CPU.
+// more accurately.
 type Driver struct {
 	Spins bool `json:"spins"` // busy-polls instead of sleeping
 }

@@ -30,6 +30,7 @@ func selectSamples(c latency.Comparison) {
 			if filter {
 				run.Selection = selection(*run, metrics, busy[run.Round])
 			}
+			run.FromIntended = busy[run.Round]
 		}
 	}
 }
@@ -57,7 +58,7 @@ func calmRounds(c latency.Comparison) (calm int, busy map[int]bool) {
 	complete := map[int]int{}
 	for _, p := range c.Paths {
 		for _, run := range p.Runs {
-			if Busy(run.Noise) || run.Disturbance != "" && slices.Contains(run.Reasons, latency.ReasonDriverStalls) {
+			if Busy(run.Noise) || stalledByNoise(run) {
 				busy[run.Round] = true
 			} else if !run.Interrupted {
 				if complete[run.Round]++; complete[run.Round] == len(c.Paths) {
@@ -72,6 +73,13 @@ func calmRounds(c latency.Comparison) (calm int, busy map[int]bool) {
 // Busy reports whether a run had hardly a quiet moment. When others wrote to the disk is not known, so that spoils all.
 func Busy(n latency.Noise) bool {
 	return n.DisturbedRatio > maxDisturbedRatio || unrelated(n).WriteRate() > maxOtherWrites
+}
+
+// stalledByNoise reports whether stalls of the driver hit most operations of a run, and the disturbed moments cover at
+// least half of those. Otherwise the driver has stalled itself.
+func stalledByNoise(run latency.Run) bool {
+	return spoiledByStalls(run) && run.Disturbance != "" &&
+		2*run.DisturbedRatio*float64(run.Offered) > float64(run.Driver.Excluded)
 }
 
 // enoughQuiet reports whether leaving out the disturbed moments and the busy rounds spares the percentiles of a metric
@@ -131,7 +139,7 @@ func LeftOutRatio(p latency.Path) (ratio float64) {
 func unfiltered(p latency.Path) latency.Path {
 	p.Runs = slices.Clone(p.Runs)
 	for i := range p.Runs {
-		p.Runs[i].Selection = latency.Selection{}
+		p.Runs[i].QuietOnly, p.Runs[i].LeftOut = nil, false
 	}
 	return p
 }

@@ -31,8 +31,13 @@ func roundsOf(t *testing.T, letters string) []latency.Path {
 			run = resultstest.WithNoise(i, repeat(372, 200e3), repeat(100, 200e3))
 			run.Offered, run.Errors = 500, map[string]int64{"redis-oom": 28}
 		case 'B': // busy throughout
-			run = resultstest.WithNoise(i, nil, repeat(500, 8e6))
-			run.Spans[latency.SpanAcquire] = resultstest.Run(i, append(repeat(499, 8e6), 200e3)...).Spans[latency.SpanAcquire]
+			run = resultstest.WithNoise(i, nil, append(repeat(499, 8e6), 200e3))
+		case 'D': // busy throughout, so that the driver starts most operations late
+			run = resultstest.WithNoise(i, nil, append(repeat(499, 8e6), 200e3))
+			run.Spans[latency.SpanAcquireIntended] = run.Spans[latency.SpanAcquire]
+			run.Spans[latency.SpanAcquire] = resultstest.Run(i, 200e3).Spans[latency.SpanAcquire]
+			run.Driver.Excluded = 499
+			SetVerdicts(&run, paths[0], latency.Plan{})
 		case 'S': // busy throughout, and a server stalls
 			run = resultstest.WithNoise(i, nil, slices.Concat(repeat(400, 200e3), repeat(100, 2e9)))
 		}
@@ -60,6 +65,7 @@ func TestSummarize_Noise(t *testing.T) {
 		{rounds: "...S...", p99: 2e9, disturbed: true, stalled: true, slo: latency.SLOMissed},
 		{rounds: "BBBBBB", p99: 8e6, disturbed: true, slo: latency.SLOInconclusive},
 		{rounds: "B.BBBBB.BB", p99: 8e6, disturbed: true, slo: latency.SLOInconclusive},
+		{rounds: "DDDDDD", p99: 8e6, disturbed: true, slo: latency.SLOInconclusive},
 		{rounds: "hhhhhh", p99: 8e6, disturbed: true, slo: latency.SLOInconclusive},
 		// The errors are 0.9 % of all operations, but 1.1 % of those that are kept.
 		{rounds: "fbbbbb", p99: 200e3, unfiltered: 8e6, disturbed: true, slo: latency.SLOInconclusive},

@@ -31,7 +31,7 @@ func SetVerdicts(r *latency.Run, p latency.Path, plan latency.Plan) {
 // Classify returns the verdict of a run's acquire or job, and the reasons for it.
 //
 // A short driver stall only widens the bounds of some percentiles. A run is invalid if the
-// driver stalled for most of it or failed to start its operations, and saturated if the
+// driver stalled itself for most of it or failed to start its operations, and saturated if the
 // system did not keep up. Invalid takes precedence and carries both sets of reasons. The
 // rate of an interrupted run is not checked.
 func Classify(r latency.Run, p latency.Path, plan latency.Plan, span latency.SpanName,
@@ -39,7 +39,7 @@ func Classify(r latency.Run, p latency.Path, plan latency.Plan, span latency.Spa
 	c := classifier{run: r, plan: plan, span: span, lockless: p.Lockless()}
 	c.invalid.addIf(r.ProxyFault != "", latency.ReasonProxy)
 	c.invalid.addIf(r.Driver.Overflow > 0, latency.ReasonOverflow)
-	c.invalid.addIf(spoiledByStalls(r), latency.ReasonDriverStalls)
+	c.invalid.addIf(spoiledByStalls(r) && !stalledByNoise(r), latency.ReasonDriverStalls)
 	c.checkRate()
 	c.checkTimeouts()
 	c.checkRedisCPU()

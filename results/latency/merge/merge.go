@@ -73,8 +73,8 @@ func (d Drivers) mergePath(i int, merged *latency.Record, dir string) (latency.P
 		if err != nil {
 			return path, err
 		}
-		classify(&run, runs, path, merged.Plan)
 		run.Disturbance = analysis.Disturbance(run.Noise)
+		classify(&run, runs, path, merged.Plan)
 		if err := writeLog(dir, path, run, intervals); err != nil {
 			return path, err
 		}
