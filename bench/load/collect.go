@@ -149,9 +149,10 @@ func (c *collector) addQuiet(latest []Moment) {
 	ofAcquire := acquireSensitivity.disturbances(c.moments, d.clock.Base)
 	ofJob := jobSensitivity.disturbances(c.moments, d.clock.Base)
 	for _, r := range c.recorders {
-		c.disturbed += int64(r.addQuiet(spanAcquireQuiet, r.acquires, ofAcquire))
+		stalls := serverStalls(r.acquires, ofAcquire)
+		c.disturbed += int64(r.addQuiet(spanAcquireQuiet, r.acquires, ofAcquire, stalls))
 		c.step(len(r.acquires))
-		r.addQuiet(spanJobQuiet, r.jobs, ofJob)
+		r.addQuiet(spanJobQuiet, r.jobs, ofJob, append(stalls, serverStalls(r.jobs, ofJob)...))
 		c.step(len(r.jobs))
 	}
 }

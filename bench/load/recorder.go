@@ -15,7 +15,8 @@ type recorder struct {
 	recording Recording
 	interval  Interval
 	spans     []span
-	effect    int // the index of latency.SpanEffect in Plan.Stages, or -1
+	watched   bool // see Plan.Noise
+	effect    int  // the index of latency.SpanEffect in Plan.Stages, or -1
 
 	acquires, jobs   []timing // of the current interval
 	queued, excluded int64
@@ -44,6 +45,7 @@ func newRecorder(job int, plan Plan, start time.Time) *recorder {
 	r := &recorder{
 		recording: Recording{WindowStart: start, Refused: map[string]int64{}, Failed: map[string]int64{}},
 		interval:  Interval{Job: job, WindowStart: start, Samples: map[latency.SpanName][]int64{}},
+		watched:   plan.Noise != nil,
 		effect:    slices.Index(plan.Stages, latency.SpanEffect),
 	}
 	names := []latency.SpanName{
@@ -147,8 +149,8 @@ func (r *recorder) add(s sample, lag, queueing time.Duration, stalls []driverSta
 }
 
 // addQuiet records what pickQuiet picks in a span, and returns how many timings were due in a disturbance.
-func (r *recorder) addQuiet(span int, all []timing, noise disturbances) (disturbed int) {
-	quiet, disturbed := pickQuiet(all, noise)
+func (r *recorder) addQuiet(span int, all []timing, noise disturbances, stalls []period) (disturbed int) {
+	quiet, disturbed := pickQuiet(all, noise, stalls)
 	for _, t := range quiet {
 		r.spans[span].add(t.latency, t.stalled)
 		if t.effect > 0 {
@@ -191,16 +193,22 @@ func (r *recorder) count(s sample, queueing time.Duration) {
 	}
 }
 
-// addFailure records an operation that waited in vain. A driver stall neither excludes nor shortens it.
+// addFailure records an operation that waited in vain. Neither noise nor a driver stall excludes or shortens it.
 func (r *recorder) addFailure(s sample, latency time.Duration) {
 	lowerBound := s.expired || s.outcome == TimedOut
 	r.spans[spanJob].addFailure(latency, lowerBound)
+	if r.watched {
+		r.spans[spanJobQuiet].addFailure(latency, lowerBound)
+	}
 	r.spans[spanJobFailed].addFailure(latency, lowerBound)
 	r.spans[spanJobIntended].add(s.done-s.intended, 0)
 	if s.acquired() {
 		return
 	}
 	r.spans[spanAcquire].addFailure(latency, lowerBound)
+	if r.watched {
+		r.spans[spanAcquireQuiet].addFailure(latency, lowerBound)
+	}
 	r.spans[spanAcquireFailed].addFailure(latency, lowerBound)
 	r.spans[spanAcquireIntended].add(s.done-s.intended, 0)
 	if len(r.spans) > spanStages && !s.expired {

@@ -2,6 +2,7 @@ package usage
 
 import (
 	"bytes"
+	"maps"
 	"os"
 	"slices"
 	"strconv"
@@ -19,8 +20,12 @@ const (
 	clocksPerPoll = 16
 	// activeFor is how long a process counts as active after it has last run.
 	activeFor = 2 * time.Second
+	// A crowd is so many processes that start or work within crowdWindow.
+	crowd, crowdWindow = 6, 100 * time.Millisecond
 	// exitTime is the CPU time that a process is assumed to have used after its clock was last read.
 	exitTime = time.Millisecond
+	// unseenTime is that of one that has come and gone between two polls, which may have been only a thread.
+	unseenTime = 200 * time.Microsecond
 )
 
 // Others follows the CPU clocks of the processes that are not ours. It needs no privileges, but does not see the
@@ -32,8 +37,10 @@ type Others struct {
 	fs      procfs.FS
 	loadavg *os.File // ends with the PID that the kernel has given out last
 	cpus    []int
-	ours    map[int]bool // by PID
+	ours    map[int]bool      // by PID
+	worked  map[int]time.Time // when each process last started or did notable work, within crowdWindow
 	lastPID int
+	began   uint64 // when the youngest process at the beginning was started, in clock ticks since the boot
 	polled  time.Time
 	// The processes wait for their turn in two queues, so that the few that do any work are read far more often.
 	active, dormant []*otherProcess
@@ -53,7 +60,7 @@ func WatchOthers(cpus, ours []int) (*Others, error) {
 	if err != nil {
 		return nil, err
 	}
-	o := &Others{fs: fs, cpus: cpus, ours: map[int]bool{}}
+	o := &Others{fs: fs, cpus: cpus, ours: map[int]bool{}, worked: map[int]time.Time{}}
 	if o.loadavg, err = os.Open("/proc/loadavg"); err != nil {
 		return nil, err
 	}
@@ -61,6 +68,7 @@ func WatchOthers(cpus, ours []int) (*Others, error) {
 	stats := allProcesses(fs)
 	o.polled = time.Now()
 	for pid, stat := range stats {
+		o.began = max(o.began, stat.Starttime)
 		if descendsFrom(ours, pid, stats) {
 			o.ours[pid] = true
 		} else if share := o.shareOf(stat); share > 0 {
@@ -77,7 +85,7 @@ func (o *Others) Close() error { return o.loadavg.Close() }
 // Poll reads the clocks whose turn it is. For each that has advanced, it calls found with the CPU time, and with the
 // time since which that was used. Call it about once a millisecond.
 func (o *Others) Poll(now time.Time, found func(used time.Duration, since time.Time)) {
-	o.addNew(found)
+	o.addNew(now, found)
 	for _, queue := range []*[]*otherProcess{&o.active, &o.dormant} {
 		for range min(len(*queue), clocksPerPoll) {
 			p := (*queue)[0]
@@ -89,7 +97,9 @@ func (o *Others) Poll(now time.Time, found func(used time.Duration, since time.T
 			if ran := used - p.used; ran > 0 {
 				// The clock of a process on another CPU advances only at each tick, so it may have begun before p.read.
 				found(time.Duration(p.share*float64(ran)), now.Add(-max(now.Sub(p.read), min(ran, clockTick))))
-				p.ran = now
+				if p.ran = now; ran >= exitTime/2 {
+					o.worked[p.pid] = now
+				}
 			}
 			p.used, p.read = used, now
 			switch {
@@ -101,8 +111,13 @@ func (o *Others) Poll(now time.Time, found func(used time.Duration, since time.T
 			}
 		}
 	}
+	maps.DeleteFunc(o.worked, func(_ int, at time.Time) bool { return now.Sub(at) > crowdWindow })
 	o.polled = now
 }
+
+// Crowded reports whether many processes are at work, as in a parallel build. They can keep any other from its CPU, also
+// the caller of Poll, which then misses some of their time.
+func (o *Others) Crowded() bool { return len(o.worked) >= crowd }
 
 // KnownUntil returns the time up to which Poll has reported the work of all processes.
 func (o *Others) KnownUntil() time.Time {
@@ -117,7 +132,7 @@ func (o *Others) KnownUntil() time.Time {
 
 // addNew finds the processes that have started since the last poll. The kernel gives out PIDs in ascending order, so
 // that does not take a listing of /proc, and it reveals even those that have ended again.
-func (o *Others) addNew(found func(used time.Duration, since time.Time)) {
+func (o *Others) addNew(now time.Time, found func(used time.Duration, since time.Time)) {
 	last := o.readLastPID()
 	if last < o.lastPID { // the PIDs have wrapped around
 		o.lastPID = last - 1
@@ -126,13 +141,16 @@ func (o *Others) addNew(found func(used time.Duration, since time.Time)) {
 		if _, isProcess := cpuTime(pid, false); !isProcess && unix.Kill(pid, 0) != unix.ESRCH {
 			continue // a thread, whose time is on the clock of its process
 		}
-		delete(o.ours, pid)
 		if stat, err := statOf(o.fs, pid); err != nil {
-			found(exitTime, o.polled)
+			found(unseenTime, o.polled)
+			o.worked[pid] = now
+		} else if stat.Starttime < o.began {
+			continue // the kernel has skipped this PID, because it is still in use
 		} else if o.ours[stat.PPID] {
 			o.ours[pid] = true
 		} else if share := o.shareOf(stat); share > 0 {
 			o.active = append(o.active, &otherProcess{pid: pid, share: share, read: o.polled, ran: o.polled})
+			o.worked[pid] = now
 		}
 	}
 	o.lastPID = last

@@ -3,6 +3,7 @@ package latencytext
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"lockcost/plots/text"
 	"lockcost/results/latency"
@@ -22,11 +23,28 @@ func leftOut(paths []latency.Path) string {
 	var highest float64
 	var noise latency.Noise
 	for _, p := range paths {
-		if ratio := analysis.LeftOutRatio(p); ratio > highest {
+		if ratio := analysis.LeftOutRatio(p, latency.Metrics...); ratio > highest {
 			highest, noise = ratio, analysis.MeanNoise(p.Runs)
 		}
 	}
 	return leftOutNote(highest, noise)
+}
+
+// leftOutOfSummary is leftOut with a pointer to the details. It also mentions a long delay of an acquire, which is rarely
+// the machine's alone.
+func leftOutOfSummary(paths []latency.Path) string {
+	note := leftOut(paths)
+	var longestNS int64
+	for _, p := range paths {
+		longestNS = max(longestNS, analysis.LongestLeftOut(p))
+	}
+	if longestNS > 0 {
+		note = text.JoinNonEmpty(" ", note, "An acquire that was left out took "+units.Duration(longestNS)+".")
+	}
+	if note == "" {
+		return ""
+	}
+	return strings.TrimSuffix(note, ".") + "; see --details."
 }
 
 func leftOutNote(ratio float64, n latency.Noise) string {

@@ -110,11 +110,13 @@ func latencies(c latency.Comparison, title string, span latency.SpanName) text.S
 }
 
 func outcomes(c latency.Comparison) text.Section {
-	rows := [][]string{{"path", "operations", "granted", "held", "errors", "excluded"}}
+	rows := [][]string{{"path", "operations", "granted", "held", "errors", "acquires left out", "jobs left out"}}
 	for _, p := range c.Paths {
 		o := analysis.CountOutcomes(p)
 		rows = append(rows, []string{
-			p.Name(), units.Int(o.Offered), units.Int(o.Granted), units.Int(o.Held), units.Int(o.Errors), units.Int(o.Excluded),
+			p.Name(), units.Int(o.Offered), units.Int(o.Granted), units.Int(o.Held), units.Int(o.Errors),
+			units.Percent(analysis.LeftOutRatio(*p, latency.SpanAcquire)),
+			units.Percent(analysis.LeftOutRatio(*p, latency.SpanJob)),
 		})
 	}
 	return text.Section{Title: "Outcomes", Rows: rows}

@@ -52,6 +52,9 @@ func checkedPath(r *latency.Record, c latency.SLOCheck) string {
 		name += " at " + units.Rate(c.RatePerS) + "/s"
 	}
 	if c.Outcome == latency.SLOMet {
+		if c.OnlyWhenQuiet {
+			name += " (only without the disturbed moments)"
+		}
 		return name
 	}
 	return name + " (" + sloEvidence(c) + ")"

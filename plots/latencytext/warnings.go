@@ -28,7 +28,7 @@ func Warnings(r *latency.Record) []string {
 	return text.NonEmpty([]string{
 		errorNote(paths), abortedNote(r), failoverNote(r), lowerRateNote(r),
 		utilizationNote(r, paths), rttNote(paths), stalls, heldUpNote(r),
-		disturbed(r), leftOut(r.Paths),
+		disturbed(r), leftOutOfSummary(r.Paths),
 		notRunNote(r.Plan), unavailableNote(r.Environment), releaseNote(r),
 		strings.Join(serverNotes(r.Environment), " "),
 	})

@@ -3,6 +3,7 @@ package page
 import (
 	"fmt"
 	"math"
+	"slices"
 	"strings"
 
 	"lockcost/plots/latencytext"
@@ -47,9 +48,9 @@ func (r review) cost() text.Section {
 				units.Rate(r.CostRatePerS)),
 		},
 	}
-	if plain := r.Remedies[0]; plain.Disturbed {
+	if slices.ContainsFunc(r.Remedies, func(remedy assessment.Remedy) bool { return remedy.Disturbed }) {
 		section.Notes = append(section.Notes, "The test machine stayed busy, so the costs at P99 are probably too high.")
-	} else if plain.LeftOutRatio > 0 {
+	} else if plain := r.Remedies[0]; plain.LeftOutRatio > 0.01 {
 		section.Notes = append(section.Notes, "The costs leave out "+units.Percent(plain.LeftOutRatio)+
 			" of the samples, which were taken while the test machine was disturbed.")
 	}

@@ -139,7 +139,7 @@ func (r review) method() text.Section {
 		"The table of faults comes from trials that use their own timing instead of ours, such as a short TTL and no " +
 			"waiting for a lock.",
 		"To measure the costs, orders start on a schedule, whether or not earlier ones have finished, so the latencies " +
-			"include every stall. The remedies take turns in random order, so noise affects them alike.",
+			"include the servers' stalls. The remedies take turns in random order, so noise affects them alike.",
 	}}
 	if s.Endpoint {
 		section.Notes = append(section.Notes, "The clients knew only one address. When Sentinel announced a new primary, "+

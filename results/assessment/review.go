@@ -167,7 +167,7 @@ type Remedy struct {
 // SetCost copies the cost and the work of a summarized path.
 func (r *Remedy) SetCost(p latency.Path) {
 	r.Work, r.Cost = analysis.WorkOf(p), p.Cost[latency.SpanJob]
-	r.Disturbed, r.LeftOutRatio = p.Disturbed(latency.SpanJob), analysis.LeftOutRatio(p)
+	r.Disturbed, r.LeftOutRatio = p.Disturbed(latency.SpanJob), analysis.LeftOutRatio(p, latency.SpanJob)
 	if problem := analysis.ProblemOf(p, latency.SpanJob); problem != nil {
 		r.Problem = problem.Kind
 	}

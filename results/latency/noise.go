@@ -3,6 +3,7 @@ package latency
 import (
 	"maps"
 	"slices"
+	"time"
 )
 
 // Noise is what else the driver's machine did during a run. None of it is derived from a latency or from the
@@ -38,6 +39,9 @@ type Noise struct {
 func (n Noise) WriteRate() float64 {
 	return 1e9 * float64(n.OtherWritesBytes) / float64(max(n.WindowNS, 1))
 }
+
+// MinStall is the shortest stall of a server that can be told from noise that has gone unseen.
+const MinStall = 4 * time.Millisecond
 
 // Disturbance names the kind of noise that disturbed a round most.
 type Disturbance string

@@ -116,8 +116,8 @@ const (
 	SpanAcquireIntended SpanName = "acquire_intended"
 	SpanJobIntended     SpanName = "job_intended"
 
-	// The successful acquires and jobs that were due while the machine was not disturbed. A stall of a server has the
-	// same share of them as of all operations.
+	// The acquires and jobs that were due while the machine was not disturbed, and all that waited in vain. A stall of a
+	// server has the same share of them as of all operations.
 	SpanAcquireQuiet SpanName = "acquire_quiet"
 	SpanJobQuiet     SpanName = "job_quiet"
 	SpanEffectQuiet  SpanName = "effect_quiet" // of the jobs in job_quiet

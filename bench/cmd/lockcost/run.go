@@ -52,7 +52,7 @@ func newRun() *cobra.Command {
 		Long: `Run measures the latency of each path and compares it with that of the first path. It starts its own
 servers unless you give it yours. The load is open-loop, and the paths take turns in random order.
 A path is a lock and a check in the database; see "lockcost list paths" and "lockcost list guards".
-Moments in which other work disturbed this machine are left out, unless LOCKCOST_NOISE_FILTER=off.`,
+With its own servers, it leaves out what other work disturbed, unless LOCKCOST_NOISE_FILTER=off.`,
 		Example: `  lockcost run                                            # four paths at 1000/s: 1 to 2 minutes
   lockcost run --client-rtt 1ms --replica-rtt 1ms --ledger-rtt 1ms --ledger-sync
   lockcost run --paths redisson,redisson:guard=conditional  # what would this change cost us?

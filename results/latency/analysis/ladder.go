@@ -60,7 +60,9 @@ func worse(a, b latency.SLOOutcome) bool {
 
 // StepOf checks an entry of a sweep with CheckSLO, and names the bottleneck if its load was too high.
 func StepOf(p latency.Path, slos []latency.SLO) latency.Step {
-	s := latency.Step{ReplicaRTTNS: p.ReplicaRTTNS, LeftOutRatio: LeftOutRatio(p), Noise: MeanNoise(p.Runs)}
+	s := latency.Step{
+		ReplicaRTTNS: p.ReplicaRTTNS, LeftOutRatio: LeftOutRatio(p, latency.Metrics...), Noise: MeanNoise(p.Runs),
+	}
 	for i, slo := range SLOsOf(p.Series, slos) {
 		check := CheckSLO(p, slo)
 		if worse(check.Outcome, s.Outcome) {

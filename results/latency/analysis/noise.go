@@ -95,9 +95,10 @@ func noiseLevels(n latency.Noise) map[latency.Disturbance]float64 {
 	}
 }
 
-// remainingNoise returns the noise that is still in a span of a selected run.
+// remainingNoise returns the noise that can still explain a stall in a span of a selected run. A ledger near its limit
+// can take much longer to catch up than was left out, so for the job that is all of it.
 func remainingNoise(run latency.Run, span latency.SpanName) latency.Noise {
-	if run.Filtered(span) {
+	if run.Filtered(span) && span.InAcquire() {
 		return latency.Noise{}
 	}
 	return unrelated(run.Noise)

@@ -2,6 +2,7 @@ package analysis
 
 import (
 	"slices"
+	"time"
 
 	"lockcost/results"
 	"lockcost/results/latency"
@@ -23,32 +24,51 @@ func selectSamples(c latency.Comparison) {
 	metrics := slices.DeleteFunc(slices.Clone(latency.Metrics), func(metric latency.SpanName) bool {
 		return slices.ContainsFunc(c.Paths, func(p *latency.Path) bool { return !enoughQuiet(*p, metric, busy) })
 	})
+	rounds := map[int][]*latency.Run{}
 	for _, p := range c.Paths {
-		for i := range p.Runs {
-			run := &p.Runs[i]
-			run.Selection = latency.Selection{}
-			if filter {
-				run.Selection = selection(*run, metrics, busy[run.Round])
-			}
-			run.FromIntended = busy[run.Round]
+		for i, run := range p.Runs {
+			rounds[run.Round] = append(rounds[run.Round], &p.Runs[i])
+		}
+	}
+	if !filter {
+		metrics = nil
+	}
+	for number, runs := range rounds {
+		s := selection(runs, metrics, busy[number])
+		for _, run := range runs {
+			run.Selection = s
 		}
 	}
 }
 
-// selection leaves the disturbed moments out of some metrics of a run, or the whole run if its round was busy. Neither
-// may hide a failure or a stall, or change their share of the run.
-func selection(run latency.Run, metrics []latency.SpanName, busy bool) (s latency.Selection) {
-	recorded := run.DisturbedRatio > 0 || run.Spans[latency.SpanAcquireQuiet].Count > 0
-	if !recorded || run.Contention != nil { // the queue of a hot key passes a delay on for far longer than a moment
-		return s
+// selection leaves the disturbed moments out of some metrics of a round, for all paths alike. It leaves out a busy
+// round whole, except for a metric in which that would hide a failure or a stall.
+func selection(runs []*latency.Run, metrics []latency.SpanName, busy bool) latency.Selection {
+	some := func(is func(latency.Run) bool) bool {
+		return slices.ContainsFunc(runs, func(run *latency.Run) bool { return is(*run) })
 	}
-	for _, metric := range metrics {
-		if failed, _ := run.Failures(metric); failed == 0 && (!busy || !stalled(run, metric)) {
-			s.QuietOnly = append(s.QuietOnly, metric)
-		}
+	recorded := func(run latency.Run) bool {
+		return run.DisturbedRatio > 0 || run.Spans[latency.SpanAcquireQuiet].Count > 0
 	}
-	s.LeftOut = busy && len(s.QuietOnly) == len(latency.Metrics) && !unexplained(run)
-	return s
+	if !some(recorded) || runs[0].Contention != nil { // a hot key's queue passes a delay on for far longer than a moment
+		return latency.Selection{}
+	}
+	if !busy {
+		return latency.Selection{QuietOnly: metrics}
+	}
+	metrics = slices.DeleteFunc(slices.Clone(metrics), func(metric latency.SpanName) bool {
+		return some(func(run latency.Run) bool {
+			failed, _ := run.Failures(metric)
+			return failed > 0 || stalled(run, metric)
+		})
+	})
+	switch {
+	case len(metrics) == len(latency.Metrics) && !some(unexplained):
+		return latency.Selection{LeftOut: true, FromIntended: true}
+	case some(func(run latency.Run) bool { return untimed(run.Noise) }):
+		metrics = nil
+	}
+	return latency.Selection{QuietOnly: metrics, FromIntended: true}
 }
 
 // calmRounds counts the complete rounds in which every path had enough quiet moments. busy has the numbers of the rounds
@@ -70,9 +90,15 @@ func calmRounds(c latency.Comparison) (calm int, busy map[int]bool) {
 	return calm, busy
 }
 
-// Busy reports whether a run had hardly a quiet moment. When others wrote to the disk is not known, so that spoils all.
-func Busy(n latency.Noise) bool {
-	return n.DisturbedRatio > maxDisturbedRatio || unrelated(n).WriteRate() > maxOtherWrites
+// Busy reports whether hardly a moment of a run is known to have been quiet.
+func Busy(n latency.Noise) bool { return n.DisturbedRatio > maxDisturbedRatio || untimed(n) }
+
+// untimed reports whether there was much noise of which only the total is known. That is so for writes to the disk, and
+// for steal on a CPU that was not watched.
+func untimed(n latency.Noise) bool {
+	const tail = 0.01 // the share of the time that decides a P99
+	n = unrelated(n)
+	return n.WriteRate() > maxOtherWrites || n.StealRatio > n.DisturbedRatio+tail
 }
 
 // stalledByNoise reports whether stalls of the driver hit most operations of a run, and the disturbed moments cover at
@@ -88,9 +114,7 @@ func enoughQuiet(p latency.Path, metric latency.SpanName, busy map[int]bool) boo
 	var all, kept int64
 	for _, run := range p.Runs {
 		all += run.Spans[metric].Count
-		if failed, _ := run.Failures(metric); failed > 0 {
-			kept += run.Spans[metric].Count
-		} else if !busy[run.Round] {
+		if !busy[run.Round] {
 			kept += run.Spans[metric.Quiet()].Count
 		}
 	}
@@ -117,22 +141,36 @@ func leftOut(p latency.Path, span latency.SpanName) (n int64) {
 		if run.LeftOut {
 			n += run.Offered
 		} else if run.Filtered(span) {
-			n += run.Offered - run.Spans[span.Quiet()].Count
+			failed, _ := run.Failures(span)
+			n += run.Offered - failed - (run.Spans[span.Quiet()].Count - run.Spans[span.Failed()].Count)
 		}
 	}
 	return n
 }
 
 // LeftOutRatio returns the share of a summarized path's samples, from 0 to 1, that are in no percentile because the
-// machine was disturbed or the driver stalled. It is that of the acquire or of the job, whichever is higher.
-func LeftOutRatio(p latency.Path) (ratio float64) {
+// machine was disturbed or the driver stalled. It is the highest of the given Metrics that the path measures.
+func LeftOutRatio(p latency.Path, metrics ...latency.SpanName) (ratio float64) {
 	outcomes := CountOutcomes(&p)
-	for _, metric := range latency.Metrics {
+	for _, metric := range metrics {
 		if p.Measures(metric) && p.HotKey == nil { // no wait for a hot key is left out
 			ratio = max(ratio, outcomes.Ratio(max(leftOut(p, metric), outcomes.Excluded)))
 		}
 	}
 	return ratio
+}
+
+// LongestLeftOut returns the latency of the slowest acquire in a round that was left out, if that was too far above
+// the median to pass over in silence. Otherwise it returns 0.
+func LongestLeftOut(p latency.Path) (ns int64) {
+	const long = 100 * time.Millisecond
+	for _, run := range p.Runs {
+		span := run.Spans[latency.SpanAcquire]
+		if median, ok := span.At(results.P50); ok && run.LeftOut && span.MaxNS-median >= int64(long) {
+			ns = max(ns, span.MaxNS)
+		}
+	}
+	return ns
 }
 
 // unfiltered returns a copy of a path in which all moments count.

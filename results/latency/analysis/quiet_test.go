@@ -38,6 +38,11 @@ func roundsOf(t *testing.T, letters string) []latency.Path {
 			run.Spans[latency.SpanAcquire] = resultstest.Run(i, 200e3).Spans[latency.SpanAcquire]
 			run.Driver.Excluded = 499
 			SetVerdicts(&run, paths[0], latency.Plan{})
+		case 'u': // steal at unknown times
+			run = resultstest.WithNoise(i, slices.Concat(repeat(400, 200e3), repeat(100, 8e6)), nil)
+			run.StealRatio, run.Disturbance = 0.1, latency.Steal
+		case 'L': // busy throughout, with a long delay that this can explain
+			run = resultstest.WithNoise(i, nil, append(repeat(499, 200e3), 450e6))
 		case 'S': // busy throughout, and a server stalls
 			run = resultstest.WithNoise(i, nil, slices.Concat(repeat(400, 200e3), repeat(100, 2e9)))
 		}
@@ -66,10 +71,12 @@ func TestSummarize_Noise(t *testing.T) {
 		{rounds: "BBBBBB", p99: 8e6, disturbed: true, slo: latency.SLOInconclusive},
 		{rounds: "B.BBBBB.BB", p99: 8e6, disturbed: true, slo: latency.SLOInconclusive},
 		{rounds: "DDDDDD", p99: 8e6, disturbed: true, slo: latency.SLOInconclusive},
+		{rounds: "uuuuuu", p99: 8e6, disturbed: true, slo: latency.SLOInconclusive},
+		{rounds: "L......", p99: 200e3, unfiltered: 200e3, slo: latency.SLOInconclusive},
 		{rounds: "hhhhhh", p99: 8e6, disturbed: true, slo: latency.SLOInconclusive},
 		// The errors are 0.9 % of all operations, but 1.1 % of those that are kept.
-		{rounds: "fbbbbb", p99: 200e3, unfiltered: 8e6, disturbed: true, slo: latency.SLOInconclusive},
-		{rounds: "ffbbbb", p99: 200e3, unfiltered: 8e6, disturbed: true, slo: latency.SLOMissed},
+		{rounds: "fbbbbb", p99: 200e3, unfiltered: 8e6, slo: latency.SLOInconclusive},
+		{rounds: "ffbbbb", p99: 200e3, unfiltered: 8e6, slo: latency.SLOMissed},
 	} {
 		t.Run(c.rounds, func(t *testing.T) {
 			paths := roundsOf(t, c.rounds)
@@ -92,6 +99,18 @@ func TestSummarize_Noise(t *testing.T) {
 				t.Errorf("a server stalled = %v, want %v", got, c.stalled)
 			}
 		})
+	}
+}
+
+func TestSummarize_NoiseIsLeftOutOfAllPathsAlike(t *testing.T) {
+	for rounds, want := range map[[2]string]int64{{"bbbbbb", "fbbbbb"}: 0, {"B......", "S......"}: 2e9 - 8e6} {
+		paths := []latency.Path{roundsOf(t, rounds[0])[0], roundsOf(t, rounds[1])[1]}
+		if err := Summarize(paths); err != nil {
+			t.Fatal(err)
+		}
+		if got := paths[1].Cost[latency.SpanAcquire][results.P99].DiffNS; got != want {
+			t.Errorf("%q: got a cost of %d ns, want %d", rounds, got, want)
+		}
 	}
 }
 

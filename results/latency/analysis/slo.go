@@ -1,8 +1,6 @@
 package analysis
 
 import (
-	"slices"
-
 	"lockcost/results"
 	"lockcost/results/hlog"
 	"lockcost/results/latency"
@@ -53,7 +51,7 @@ func CheckSLO(p latency.Path, slo latency.SLO) latency.SLOCheck {
 	if missed(p, c, overloaded) {
 		c.Outcome = latency.SLOMissed
 	} else if c.Doubt = doubt(p, c, overloaded); c.Doubt == latency.NoDoubt {
-		c.Outcome = latency.SLOMet
+		c.Outcome, c.OnlyWhenQuiet = latency.SLOMet, above(c, unfiltered(p).Usable(), asMeasured)
 	} else {
 		c.Outcome = latency.SLOInconclusive
 	}
@@ -100,9 +98,7 @@ func lacksHeadroom(p latency.Path, c latency.SLOCheck) bool {
 // doubt returns what keeps an SLO that was not missed from being met.
 func doubt(p latency.Path, c latency.SLOCheck, overloaded *Problem) latency.Doubt {
 	local := latency.DoubtDriver
-	noisy := slices.ContainsFunc(p.Runs, func(run latency.Run) bool { return run.Disturbance != "" })
-	if noisy || leftOut(p, c.Span) > CountOutcomes(&p).Excluded && above(c, p.Usable(), withoutNoise) ||
-		overloaded != nil && overloaded.Bottleneck == latency.BottleneckNoise {
+	if noiseDecides(p, c) || overloaded != nil && overloaded.Bottleneck == latency.BottleneckNoise {
 		local = latency.DoubtNoise
 	}
 	switch {
@@ -125,9 +121,15 @@ func doubt(p latency.Path, c latency.SLOCheck, overloaded *Problem) latency.Doub
 	return latency.NoDoubt
 }
 
+// noiseDecides reports whether the noise of the machine, and not the driver, is the reason to doubt slow operations.
+func noiseDecides(p latency.Path, c latency.SLOCheck) bool {
+	return p.Disturbed(c.Span) || c.ValueNS > c.SLO.LimitNS && leftOut(p, c.Span) > 2*CountOutcomes(&p).Excluded
+}
+
 // stalledOutsideRounds reports whether a server had a stall that is in no percentile, but could decide a check.
 func stalledOutsideRounds(p latency.Path, c latency.SLOCheck) bool {
-	return int64(HeldUp(p)) > c.SLO.LimitNS || p.Solo != nil && above(c, append(p.Usable(), *p.Solo), withoutNoise)
+	return max(int64(HeldUp(p)), LongestLeftOut(p)) > c.SLO.LimitNS ||
+		p.Solo != nil && above(c, append(p.Usable(), *p.Solo), withoutNoise)
 }
 
 // above reports whether the percentile of a check is above its limit in one view of some runs.
@@ -167,18 +169,20 @@ func withExcluded(run latency.Run, span latency.SpanName) []stats.Bucket {
 func withoutNoise(run latency.Run, span latency.SpanName) []stats.Bucket {
 	_, adjusted, _ := hlog.Buckets(run, span)
 	fastest, delay, failureNS := run.Spans[span].MinNS, noiseDelay(run, span), latency.Never
-	if run.Filtered(span) && !fellBehind(run, span) {
-		delay = 0
-	}
 	if excused(run, span) {
 		failureNS = fastest
 	}
-	if !span.InAcquire() { // noise that starves the ledger delays even the fastest job
+	filtered := run.Filtered(span) && !fellBehind(run, span)
+	if filtered && span.InAcquire() {
+		delay = 0
+	} else if !filtered && !span.InAcquire() { // noise that starves the ledger delays even the fastest job
 		fastest -= min(delay, run.Spans[latency.SpanEffect].MinNS)
 	}
 	buckets := withFailuresAt(failureNS, adjusted, run, span)
 	for i, b := range buckets {
-		buckets[i].NS = max(b.NS-delay, min(b.NS, fastest))
+		if !filtered || b.NS > fastest+int64(latency.MinStall) { // see remainingNoise
+			buckets[i].NS = max(b.NS-delay, min(b.NS, fastest))
+		}
 	}
 	return buckets
 }

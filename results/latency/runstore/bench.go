@@ -117,7 +117,8 @@ func BenchMetrics(p latency.Path, metric latency.SpanName) (all []BenchMetric) {
 			all = append(all, BenchMetric{float64(measured.ValueNS), benchUnit(at)})
 		}
 	}
-	all = append(all, BenchMetric{analysis.FailedRatio(p, span), "failed/op"})
+	all = append(all, BenchMetric{analysis.FailedRatio(p, span), "failed/op"},
+		BenchMetric{analysis.LeftOutRatio(p, metric), "left-out/op"})
 	if p.Disturbed(span) {
 		all = append(all, BenchMetric{1, "DISTURBED"})
 	}

@@ -67,9 +67,11 @@ func Watch(ctx context.Context, stack *env.Stack, synced bool) *Watcher {
 	place := placement.Current()
 	w := &Watcher{owned: stack.Owned, synced: synced, quota: usage.ReadQuota(place.CPUs())}
 	w.CPUs, w.PauseCPUs, w.Ours = slices.Concat(place.Driver, place.Pin()), place.Pin(), []int{os.Getpid()}
-	if w.quota.CPUs > 0 { // a thread on each CPU of a large host would use up the quota
-		w.PauseCPUs = w.PauseCPUs[:min(len(w.PauseCPUs), 1)]
+	watched := 3 // on a large machine, some idle CPU is nearly always paused
+	if w.quota.CPUs > 0 {
+		watched = 1 // the threads count against the quota
 	}
+	w.PauseCPUs = w.PauseCPUs[:min(len(w.PauseCPUs), watched)]
 	for _, n := range stack.Nodes {
 		if w.Ours = append(w.Ours, n.PID); n.Kind == env.KindRedis {
 			w.Redis = append(w.Redis, n.PID)

@@ -78,6 +78,9 @@ func serve(_ context.Context, cfg config, c *reexec.Child) error {
 func (s *sampler) addPause(now time.Time, paused time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if n := len(s.report.Pauses); n > 0 { // a pause of several CPUs counts once
+		paused = min(paused, max(now.Sub(s.report.Pauses[n-1].To), 0))
+	}
 	s.report.Pauses = append(s.report.Pauses, load.Moment{From: now.Add(-paused - period), To: now, Lost: paused})
 }
 
@@ -86,7 +89,7 @@ func (s *sampler) poll(now time.Time) {
 		if s.burst.Lost == 0 || since.Before(s.burst.From) {
 			s.burst.From = since
 		}
-		s.burst.To, s.burst.Lost, s.burst.Shared = now, s.burst.Lost+used, true
+		s.burst.To, s.burst.Lost = now, s.burst.Lost+used
 	})
 	if now.Sub(s.windowStart) >= window {
 		s.endWindow(now)
@@ -100,6 +103,9 @@ func (s *sampler) endWindow(now time.Time) {
 	r := &s.report
 	r.OtherCPUTime += s.burst.Lost
 	if s.burst.Lost -= time.Duration(s.spareCPUs * float64(length)); s.burst.Lost >= minBurst {
+		if s.burst.Shared = !s.others.Crowded(); !s.burst.Shared {
+			s.burst.Lost = max(s.burst.Lost, length)
+		}
 		r.Bursts = append(r.Bursts, s.burst)
 	}
 	const usualPeriod = 100 * time.Millisecond // no throttling lasts longer, but the kernel adds up that of all CPUs
