@@ -122,6 +122,9 @@ func benchPlan(b *testing.B) cost.Plan {
 		}
 		plan.Paths = append(plan.Paths, path)
 	}
+	if plan.NeedsRandomArrivals() {
+		plan.Arrivals = load.Poisson
+	}
 	arrivals, _ := strconv.Atoi(strings.TrimSuffix(flag.Lookup("test.benchtime").Value.String(), "x"))
 	total := time.Duration(float64(arrivals) / plan.Rate * float64(time.Second))
 	plan.Rounds = max(1, int(total/plan.Duration))

@@ -51,6 +51,9 @@ func sweepFigures(r *latency.Record) []figure {
 		note := fmt.Sprintf("The lag is the RTT between the primary and its replica. The latency includes the acquires that "+
 			"failed. A caller gives up after %s. A hollow dot did not meet the SLO, and * marks a computed value.",
 			units.Lease(r.Plan.OpTimeoutNS+r.Plan.AcquireTimeoutNS))
+		if r.Capacity[i].Shared {
+			note += " On a blocked connection, the rollback takes further time."
+		}
 		figures = append(figures, pages("lag", page(s.LagLimits(r.Capacity[i]), note, s.lagPanels(r.Capacity[i])))...)
 	}
 	return figures

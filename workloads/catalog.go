@@ -30,7 +30,8 @@ func Catalog() []Path {
 		pair("fencing", setnx, "token", tokenOption(), releaseOption, poolOption, pollOption),
 		pair("idempotent", setnx, "unique", key, releaseOption, poolOption, pollOption),
 		pair("conditional", setnx, "conditional", releaseOption, poolOption, pollOption),
-		pair("combined", find("setnx-wait"), "token+unique", tokenOption(), releaseOption, poolOption, pollOption),
+		pair("combined", find("setnx-wait"), "token+unique",
+			tokenOption(), roundTripsOption, releaseOption, poolOption, pollOption),
 		pair("optimistic", none, "version"),
 		pair("row-lock", none, "row-lock"),
 	)
@@ -85,20 +86,17 @@ func locks() []Path {
 		{
 			Name: "setnx-wait", Kind: KindReplicated,
 			Summary: "setnx, granted once enough replicas acknowledge (WAIT), else rolled back",
-			options: []option{
-				{name: "round-trips", values: []string{"1", "2"}, help: "SET and WAIT pipelined, or sequential"},
-				releaseOption, poolOption, pollOption,
-			},
+			options: []option{roundTripsOption, releaseOption, poolOption, pollOption},
 			service: Redis, waitsForReplicas: true, tokens: true,
 			locker: newSetNXWait,
 		},
 		{
 			Name: "waitaof", Kind: KindReplicated,
 			Summary: "setnx, granted once primary and replicas have fsynced (WAITAOF, Redis 7.2)",
-			options: []option{releaseOption, poolOption, pollOption},
+			options: []option{roundTripsOption, releaseOption, poolOption, pollOption},
 			service: Redis, waitsForReplicas: true, needsFsync: true,
 			locker: func(p lockerDeps) (lock.Locker, error) {
-				return redis.NewWaitAOF(p.redis, redis.WaitOptions{Replicas: p.WaitReplicas, Timeout: p.WaitTimeout})
+				return redis.NewWaitAOF(p.redis, p.waitOptions())
 			},
 		},
 		{
@@ -136,12 +134,19 @@ func newSetNX(p lockerDeps) (lock.Locker, error) {
 }
 
 func newSetNXWait(p lockerDeps) (lock.Locker, error) {
-	options := redis.WaitOptions{Replicas: p.WaitReplicas, Timeout: p.WaitTimeout}
-	options.RoundTrips, _ = strconv.Atoi(p.value("round-trips"))
 	if p.countsInRedis() {
-		return redis.NewFencingWait(p.redis, p.Prefix, options)
+		return redis.NewFencingWait(p.redis, p.Prefix, p.waitOptions())
 	}
-	return redis.NewSetNXWait(p.redis, options)
+	return redis.NewSetNXWait(p.redis, p.waitOptions())
+}
+
+func (p lockerDeps) waitOptions() redis.WaitOptions {
+	roundTrips, _ := strconv.Atoi(p.chosen[roundTripsOption.name])
+	// A service with a shared connection awaits the reply to its write, and still does once its lock has a pool.
+	if p.SharesConnection(p.Settings) || p.Pool == SharedPool {
+		roundTrips = cmp.Or(roundTrips, 2)
+	}
+	return redis.WaitOptions{Replicas: p.WaitReplicas, Timeout: p.WaitTimeout, RoundTrips: roundTrips}
 }
 
 // DefaultControls returns the controls that are measured in every round.

@@ -40,15 +40,40 @@ func (o option) check(value string) (string, error) {
 // MaxPool is the largest size that a pool can be given.
 const MaxPool = 4096
 
+// SharedPool is the size that stands for no pool, but one connection that all callers use at the same time.
+const SharedPool = -1
+
+// ParsePool parses the size of a pool, which is a number from 1 to MaxPool or "shared".
+func ParsePool(value string) (int, error) {
+	if value == FormatPool(SharedPool) {
+		return SharedPool, nil
+	}
+	n, err := strconv.Atoi(value)
+	if err != nil || n < 1 || n > MaxPool {
+		return 0, fmt.Errorf("must be a number from 1 to %d, or shared", MaxPool)
+	}
+	return n, nil
+}
+
+// FormatPool is the inverse of ParsePool.
+func FormatPool(size int) string {
+	if size == SharedPool {
+		return "shared"
+	}
+	return strconv.Itoa(size)
+}
+
 var poolOption = option{
-	name: "pool", syntax: "N", help: "size of the path's connection pool; by default, it follows from the load",
+	name: "pool", syntax: "N|shared", help: "size of the path's pool, or one multiplexed connection; overrides --pool",
 	parse: func(value string) (string, error) {
-		n, err := strconv.Atoi(value)
-		if err != nil || n < 1 || n > MaxPool {
-			return "", fmt.Errorf("must be a number from 1 to %d", MaxPool)
-		}
-		return strconv.Itoa(n), nil
+		size, err := ParsePool(value)
+		return FormatPool(size), err
 	},
+}
+
+var roundTripsOption = option{
+	name: "round-trips", values: []string{"1", "2"},
+	help: "SET and WAIT pipelined, or sequential as with a shared connection",
 }
 
 var releaseOption = option{

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 	"time"
 
 	"lockcost/env"
@@ -67,6 +66,9 @@ func (p Path) PoolSize(stack *env.Stack, s Settings, server env.Kind) (int, erro
 	}
 	total, err := stack.Budgets[server].Size(clients, fixed+needs, fixed+wants)
 	switch {
+	case err != nil && fixed > 0 && s.Pool == SharedPool:
+		return 0, fmt.Errorf("%w; or lower --instances, or list setnx-wait:pool=N in --paths with a small N: "+
+			"the instances have %d connections in all", err, fixed)
 	case err != nil && fixed > 0 && s.Pool > 0:
 		return 0, fmt.Errorf("%w; or lower --instances or --pool: their pools have %d connections in all", err, fixed)
 	case err != nil && fixed > 0:
@@ -168,11 +170,46 @@ func (p Path) HasPool() bool {
 // OwnsConnections reports whether the path has a lock whose client manages its connections by itself.
 func (p Path) OwnsConnections() bool { return !p.Control && p.service != nil && !p.HasPool() }
 
-// FixedPool returns the size that the user has given to the pool of each instance, or 0.
-func (p Path) FixedPool(s Settings) int {
+// givenPool returns the size that the user has given to the pool of each instance, SharedPool, or 0.
+func (p Path) givenPool(s Settings) int {
 	if !p.HasPool() {
 		return 0
 	}
-	size, _ := strconv.Atoi(p.value(poolOption.name)) // checked when the option was parsed
+	size, _ := ParsePool(p.value(poolOption.name)) // checked when the option was parsed
 	return cmp.Or(size, s.Pool)
+}
+
+// FixedPool returns the number of connections that the user has given to each instance, or 0.
+func (p Path) FixedPool(s Settings) int {
+	if p.SharesConnection(s) {
+		return 1
+	}
+	return p.givenPool(s)
+}
+
+// SharesConnection reports whether all callers in an instance use one connection at the same time.
+func (p Path) SharesConnection(s Settings) bool { return p.givenPool(s) == SharedPool }
+
+// BlocksConnection reports whether the path waits for replicas on a shared connection, which holds up all its callers.
+func (p Path) BlocksConnection(s Settings) bool { return p.waitsForReplicas && p.SharesConnection(s) }
+
+// WithPool returns a path that has a shared connection with a pool in its place. It sends WAIT as it did before.
+func (p Path) WithPool(s Settings, size int) Path {
+	p.chosen = p.Options()
+	p.chosen[poolOption.name] = FormatPool(size)
+	if s.Pool != SharedPool {
+		p.chosen[roundTripsOption.name] = cmp.Or(p.chosen[roundTripsOption.name], "2")
+	}
+	return p
+}
+
+// SameButForConnections reports whether two paths differ at most in their pools and in how they send WAIT.
+func (p Path) SameButForConnections(other Path) bool {
+	label := func(p Path) string {
+		p.chosen = p.Options()
+		delete(p.chosen, poolOption.name)
+		delete(p.chosen, roundTripsOption.name)
+		return p.Label()
+	}
+	return label(p) == label(other)
 }

@@ -164,7 +164,9 @@ const readMargin = time.Second
 // redisConfig returns the configuration of the path's client of Redis or of the Redlock nodes.
 func (p Path) redisConfig(stack *env.Stack, s Settings) (redis.Config, error) {
 	size, err := p.PoolSize(stack, s, env.KindRedis)
-	return newRedisConfig(stack.Redis, s, size), err
+	config := newRedisConfig(stack.Redis, s, size)
+	config.Shared = p.SharesConnection(s)
+	return config, err
 }
 
 func newRedisConfig(r env.Redis, s Settings, poolSize int) redis.Config {

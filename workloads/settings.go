@@ -36,7 +36,8 @@ type Settings struct {
 	Provider  string        // host:port of the payment provider; "" if the caller does not use Session.Pay
 	ClaimTTL  time.Duration // TTL of a claim, for guard=claim; 0 for the lock's TTL
 	// Instances is the number of clients that share the load of a path with a pool (see Path.HasPool); 0 means 1. Pool
-	// is the size of each one's pool, unless the path has the option pool=. If it is 0, the size follows from Demands.
+	// is the size of each one's pool or SharedPool, unless the path has the option pool=. If it is 0, the size
+	// follows from Demands.
 	Instances, Pool int
 	// Demands determines the size of the pools to each kind of server: see Path.PoolSize.
 	Demands map[env.Kind]Demand

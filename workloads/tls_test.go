@@ -168,3 +168,15 @@ func TestTLS_LibrariesVerify(t *testing.T) {
 		}
 	}
 }
+
+func TestTLS_SharedConnection(t *testing.T) {
+	t.Parallel()
+	stack := startSecured(t).stack(t)
+	path, err := Find("setnx:pool=shared")
+	if err == nil {
+		err = path.Probe(t.Context(), stack, Settings{LockSettings: DefaultLockSettings(), Prefix: "lockcost:test:"})
+	}
+	if err != nil {
+		t.Error(err)
+	}
+}

@@ -73,6 +73,8 @@ func (p Plan) checkPathNeeds() error {
 		if err := cmp.Or(
 			experiment.ErrorIf(path.NeedsLedger() && !p.Ledger,
 				"--paths %s: requires a ledger: set --ledger, or remove the path", label),
+			experiment.ErrorIf(service == workloads.RedlockNodes && path.SharesConnection(p.settings()),
+				"--paths %s: cannot use a shared connection: give it a pool, as in redlock:pool=10", label),
 			experiment.ErrorIf(poll > 0 && poll >= p.AcquireTimeout,
 				"--paths %s: never polls unless --acquire-timeout is longer than that", label),
 			experiment.ErrorIf(p.Keys > 0 && p.AcquireTimeout == 0 && service == nil && path.Guard().HoldsTransaction,
@@ -104,8 +106,6 @@ func (p Plan) checkPools() error {
 	return cmp.Or(
 		experiment.ErrorIf(p.Instances < 0 || p.Instances > maxInstances,
 			"--instances %d: must be from 1 to %d", p.Instances, maxInstances),
-		experiment.ErrorIf(p.Pool < 0 || p.Pool > workloads.MaxPool,
-			"--pool %d: must be from 1 to %d", p.Pool, workloads.MaxPool),
 		experiment.ErrorIf(p.Instances*p.Pool > 2*workloads.MaxPool, // Redis accepts 10,000 clients by default
 			"--instances %d --pool %d: at most %d connections in all", p.Instances, p.Pool, 2*workloads.MaxPool),
 		experiment.ErrorIf(p.Instances > 1 && p.Share.Count > 0, "--instances: not with --driver, where each driver is one"),

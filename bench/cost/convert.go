@@ -52,7 +52,8 @@ func (s Schedule) entry(i int) latency.Path {
 
 func (p Plan) record() latency.Plan {
 	plan := latency.Plan{
-		Effect: latency.EffectNone, Instances: p.Instances, Pool: p.Pool,
+		Effect: latency.EffectNone, Instances: p.Instances,
+		Pool: max(p.Pool, 0), SharedConnection: p.Pool == workloads.SharedPool,
 		Load: latency.Load{
 			RatePerS: p.Rate, DurationNS: int64(p.Duration), JobDurationNS: int64(p.JobDuration),
 			WarmupNS: int64(p.warmup(latency.Conditions{})), SliceNS: int64(minSlice), Rounds: p.Rounds,

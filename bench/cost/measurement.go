@@ -175,6 +175,7 @@ func (m *measurement) annotate(runs []latency.Run, failovers []string, seen late
 		run := &runs[i]
 		run.RatePerS, run.ServerCPUs = m.schedule.RatePerS/float64(max(m.plan.Share.Count, 1)), len(m.stack.Pinned)
 		run.Driver.MinUseNS, run.Driver.MeanUseNS = m.tasks[i].Use.Nanoseconds()
+		run.Driver.BlocksConnection = m.schedule.Paths[i].BlocksConnection(m.plan.settings())
 		run.Failovers = failovers
 		run.Noise, run.Disturbance = seen, analysis.Disturbance(seen)
 		lockWait, ledgerWait := session.PoolWaits()

@@ -30,8 +30,8 @@ func testPlanner(t *testing.T, paths ...string) planner {
 }
 
 // outcome returns a run whose jobs take 1 ms at the ledger. A letter says what else happens: "D" the machine is
-// busy throughout, "q" jobs queue, "Q" both, "d" the disk takes 3 ms, "s" the ledger is saturated, "l" the lock is, and "."
-// nothing.
+// busy throughout, "q" jobs queue, "Q" both, "d" the disk takes 3 ms, "s" the ledger is saturated, "l" the lock is,
+// and "." nothing.
 func outcome(round int, letter byte) latency.Run {
 	const ms = int64(time.Millisecond)
 	run := latency.Run{

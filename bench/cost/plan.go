@@ -180,6 +180,13 @@ func (p Plan) DefaultRounds() int {
 	return max(9, int(time.Duration(d.Rounds)*d.Duration/max(p.Duration, p.Hold, d.Duration)))
 }
 
+// NeedsRandomArrivals reports whether the plan describes a service's connections. Evenly spaced jobs would get by with
+// too small a pool, and would never meet on a shared connection.
+func (p Plan) NeedsRandomArrivals() bool {
+	return p.Instances > 0 || p.Pool != 0 ||
+		slices.ContainsFunc(p.Paths, func(path workloads.Path) bool { return path.SharesConnection(p.settings()) })
+}
+
 // Conditions returns the conditions for measuring on network n: the plan's rate, and whether jobs charge an
 // order in the ledger.
 func (p Plan) Conditions(n results.Network) latency.Conditions {

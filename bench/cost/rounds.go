@@ -30,6 +30,7 @@ func (p Plan) isolated(path workloads.Path, entry latency.Path, duration time.Du
 	return background || path.Client() != nil || // servers and runtimes that keep working after a reply
 		path.Synced() || // needs different Redis settings than the other paths
 		analysis.Saturated(entry) || // would leave a backlog for the next path
+		path.BlocksConnection(p.settings()) || // its queue takes longer than a slice to form
 		p.Keys > 0 || // would contend for the next path's locks
 		p.Share.Count > 0 || // drivers start within an RTT of each other, which would mix short slices
 		p.slice(entry.Conditions) > duration

@@ -32,6 +32,9 @@ func Run(
 	if previous != nil {
 		plan.Seed = previous.Plan.Seed
 	}
+	if plan.sweeps() {
+		plan.Paths = plan.withOwnPools()
+	}
 	if plan.needsAllCPUs(stack) {
 		placement.Unpin()
 	}

@@ -11,6 +11,7 @@ import (
 	"lockcost/bench/load"
 	"lockcost/results"
 	"lockcost/results/latency"
+	"lockcost/results/latency/analysis"
 	"lockcost/results/stats"
 	"lockcost/results/units"
 	"lockcost/workloads"
@@ -30,6 +31,35 @@ func (p Plan) AsSweep(rates []float64) Plan {
 }
 
 func (p Plan) sweeps() bool { return p.Rates != nil }
+
+// withOwnPools returns the paths of a sweep, in which each that blocks a shared connection is followed by the way out:
+// the same path on a pool of its own. It adds none that the user has listed.
+func (p Plan) withOwnPools() (paths []workloads.Path) {
+	// The pool is large enough for any lag of the replica that the SLOs and WAIT's timeout allow.
+	use := p.WaitTimeout
+	for _, slo := range p.SLOs {
+		use = min(use, time.Duration(slo.LimitNS))
+	}
+	busy := slices.Max(p.Rates) / float64(max(p.Instances, 1)) * use.Seconds()
+	size := min(analysis.PoolFor(busy, p.SLOs), workloads.MaxPool)
+	for _, path := range p.Paths {
+		paths = append(paths, path)
+		if path.BlocksConnection(p.settings()) && p.onOwnPool(path, slices.Concat(p.Paths, paths)) == "" {
+			paths = append(paths, path.WithPool(p.settings(), size))
+		}
+	}
+	return paths
+}
+
+// onOwnPool returns the label of a path that differs from a given one only in having a pool, or "".
+func (p Plan) onOwnPool(path workloads.Path, among []workloads.Path) string {
+	for _, other := range among {
+		if !other.SharesConnection(p.settings()) && other.SameButForConnections(path) {
+			return other.Label()
+		}
+	}
+	return ""
+}
 
 // checkSweep checks the flags of a sweep.
 func (p Plan) checkSweep() error {
@@ -91,6 +121,9 @@ func (t *Testbed) lagWarmup(entry latency.Path) time.Duration {
 		return 0
 	}
 	wait := min(entry.RTT(results.ReplicaRTT), p.WaitTimeout) + 2*entry.RTT(results.ClientRTT)
+	if path.SharesConnection(p.settings()) && !p.lagsBeyondSLO(entry) {
+		return 2 * wait // WAITs share acknowledgments there, so it carries more than a pool of one
+	}
 	pools := float64(path.FixedPool(p.settings()) * max(p.Instances, 1))
 	if pools == 0 || entry.RatePerS*wait.Seconds() < pools {
 		return 2 * wait
@@ -110,6 +143,11 @@ func (t *Testbed) sweepPlan() *latency.Sweep {
 		swept := latency.SweptPath{
 			Name: path.Label(), WaitsForReplicas: path.WaitsForReplicas(),
 			HoldsTransaction: path.Guard().HoldsTransaction, Commits: path.Commits(),
+		}
+		if swept.Shared = path.SharesConnection(t.plan.settings()); swept.Shared {
+			swept.OnOwnPool = t.plan.onOwnPool(path, t.Paths)
+		} else {
+			swept.Pool = path.FixedPool(t.plan.settings())
 		}
 		switch path.Service() {
 		case workloads.Redis:

@@ -150,9 +150,9 @@ func (c *collector) addQuiet(latest []Moment) {
 	ofJob := jobSensitivity.disturbances(c.moments, d.clock.Base)
 	for _, r := range c.recorders {
 		stalls := serverStalls(r.acquires, ofAcquire)
-		c.disturbed += int64(r.addQuiet(spanAcquireQuiet, r.acquires, ofAcquire, stalls))
+		c.disturbed += int64(r.addQuiet(spanAcquireQuiet, spanWriteQuiet, r.acquires, ofAcquire, stalls))
 		c.step(len(r.acquires))
-		r.addQuiet(spanJobQuiet, r.jobs, ofJob, append(stalls, serverStalls(r.jobs, ofJob)...))
+		r.addQuiet(spanJobQuiet, spanEffectQuiet, r.jobs, ofJob, append(stalls, serverStalls(r.jobs, ofJob)...))
 		c.step(len(r.jobs))
 	}
 }

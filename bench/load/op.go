@@ -29,7 +29,7 @@ func (o Operation) Job(ctx context.Context) (context.Context, Operation) { retur
 type Job func(ctx context.Context) (context.Context, Operation)
 
 // MaxStages is how many stages an operation can have.
-const MaxStages = 7
+const MaxStages = 8
 
 // Op describes one call of an Operation, and records the durations of its stages. Workers reuse it, so an
 // operation must not retain it.

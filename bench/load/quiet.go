@@ -110,7 +110,7 @@ func (all disturbances) delay(from, to time.Duration) (sum time.Duration) {
 type timing struct {
 	due, lag, latency time.Duration
 	stalled           time.Duration // the part of latency in which the driver was stalled
-	effect            time.Duration // the part of a job at the ledger, if it is positive
+	part              time.Duration // the write of an acquire or the effect of a job, if it is positive
 	excluded          bool          // see sample
 }
 

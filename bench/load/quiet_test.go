@@ -10,8 +10,8 @@ import (
 	"lockcost/env/timer"
 )
 
-// simulate returns a minute of operations at 1000 a second, which take 1 ms unless the server stalls or there is a burst
-// of noise. The bursts take 5 % of the time. If scripted is set, another one begins with each stall.
+// simulate returns a minute of operations at 1000 a second, which take 1 ms unless the server stalls or there is a
+// burst of noise. The bursts take 5 % of the time. If scripted is set, another one begins with each stall.
 func simulate(stall, every time.Duration, scripted bool) (all []timing, noise disturbances) {
 	const ms = time.Millisecond
 	random, start := rand.New(rand.NewPCG(1, 2)), time.Now()

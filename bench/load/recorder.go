@@ -16,7 +16,7 @@ type recorder struct {
 	interval  Interval
 	spans     []span
 	watched   bool // see Plan.Noise
-	effect    int  // the index of latency.SpanEffect in Plan.Stages, or -1
+	stages    []latency.SpanName
 
 	acquires, jobs   []timing // of the current interval
 	queued, excluded int64
@@ -37,6 +37,7 @@ const (
 	spanExcluded
 	spanAcquireQuiet
 	spanJobQuiet
+	spanWriteQuiet
 	spanEffectQuiet
 	spanStages
 )
@@ -46,7 +47,7 @@ func newRecorder(job int, plan Plan, start time.Time) *recorder {
 		recording: Recording{WindowStart: start, Refused: map[string]int64{}, Failed: map[string]int64{}},
 		interval:  Interval{Job: job, WindowStart: start, Samples: map[latency.SpanName][]int64{}},
 		watched:   plan.Noise != nil,
-		effect:    slices.Index(plan.Stages, latency.SpanEffect),
+		stages:    plan.Stages,
 	}
 	names := []latency.SpanName{
 		spanAcquire: latency.SpanAcquire, spanJob: latency.SpanJob,
@@ -55,7 +56,7 @@ func newRecorder(job int, plan Plan, start time.Time) *recorder {
 		spanRefused: latency.SpanRefused, spanExcluded: latency.SpanExcluded,
 		spanAcquireFailed: latency.SpanAcquireFailed, spanJobFailed: latency.SpanJobFailed,
 		spanAcquireQuiet: latency.SpanAcquireQuiet, spanJobQuiet: latency.SpanJobQuiet,
-		spanEffectQuiet: latency.SpanEffectQuiet,
+		spanWriteQuiet: latency.SpanWriteQuiet, spanEffectQuiet: latency.SpanEffectQuiet,
 	}
 	for _, name := range append(names, plan.Stages...) {
 		r.spans = append(r.spans, span{name: name, all: hlog.NewHistogram(), allAdjusted: hlog.NewHistogram()})
@@ -110,24 +111,24 @@ func (r *recorder) add(s sample, lag, queueing time.Duration, stalls []driverSta
 		r.spans[spanLag].add(lag, 0)
 	}
 	r.spans[spanPoolWait].add(s.poolWait, 0)
-	until := func(end time.Duration) timing {
-		return timing{
+	until := func(end time.Duration, part latency.SpanName) timing {
+		t := timing{
 			due: s.intended, lag: lag, latency: queueing + end - s.started,
 			stalled: stallOverlap(stalls, s.started, end), excluded: s.excluded,
 		}
+		if i := slices.Index(r.stages, part); i >= 0 {
+			t.part = s.stages[i]
+		}
+		return t
 	}
 	if s.outcome == Done || s.acquired() {
-		r.acquires = append(r.acquires, until(cmp.Or(s.ends[0], s.done)))
+		r.acquires = append(r.acquires, until(cmp.Or(s.ends[0], s.done), latency.SpanWrite))
 		r.spans[spanAcquireIntended].add(cmp.Or(s.ends[0], s.done)-s.intended, 0)
 	}
 
 	switch measured := queueing + s.done - s.started; {
 	case s.outcome == Done:
-		job := until(s.done)
-		if r.effect >= 0 {
-			job.effect = s.stages[r.effect]
-		}
-		r.jobs = append(r.jobs, job)
+		r.jobs = append(r.jobs, until(s.done, latency.SpanEffect))
 		r.spans[spanJobIntended].add(s.done-s.intended, 0)
 		if s.excluded {
 			r.excluded++
@@ -148,13 +149,13 @@ func (r *recorder) add(s sample, lag, queueing time.Duration, stalls []driverSta
 	r.addStages(s, queueing, stalls)
 }
 
-// addQuiet records what pickQuiet picks in a span, and returns how many timings were due in a disturbance.
-func (r *recorder) addQuiet(span int, all []timing, noise disturbances, stalls []period) (disturbed int) {
+// addQuiet records what pickQuiet picks, and returns how many timings were due in a disturbance.
+func (r *recorder) addQuiet(span, partSpan int, all []timing, noise disturbances, stalls []period) (disturbed int) {
 	quiet, disturbed := pickQuiet(all, noise, stalls)
 	for _, t := range quiet {
 		r.spans[span].add(t.latency, t.stalled)
-		if t.effect > 0 {
-			r.spans[spanEffectQuiet].add(t.effect, t.stalled)
+		if t.part > 0 {
+			r.spans[partSpan].add(t.part, t.stalled)
 		}
 	}
 	return disturbed

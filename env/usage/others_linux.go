@@ -115,8 +115,8 @@ func (o *Others) Poll(now time.Time, found func(used time.Duration, since time.T
 	o.polled = now
 }
 
-// Crowded reports whether many processes are at work, as in a parallel build. They can keep any other from its CPU, also
-// the caller of Poll, which then misses some of their time.
+// Crowded reports whether many processes are at work, as in a parallel build. They can keep any other from its CPU,
+// also the caller of Poll, which then misses some of their time.
 func (o *Others) Crowded() bool { return len(o.worked) >= crowd }
 
 // KnownUntil returns the time up to which Poll has reported the work of all processes.

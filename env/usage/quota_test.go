@@ -20,12 +20,16 @@ func TestLowestQuota(t *testing.T) {
 		"v2": {"cgroup2", "/", files{
 			"pod/app/cpu.max": "50000 100000", "pod/app/cpu.stat": "nr_throttled 3\nthrottled_usec 7000",
 		}, 0.5, 7e6},
-		"v2, on the parent":             {"cgroup2", "/", files{"pod/app/cpu.max": "max 100000", "pod/cpu.max": "100000 100000"}, 1, 0},
+		"v2, on the parent": {"cgroup2", "/", files{
+			"pod/app/cpu.max": "max 100000", "pod/cpu.max": "100000 100000",
+		}, 1, 0},
 		"v2, as many as there are CPUs": {"cgroup2", "/", files{"pod/app/cpu.max": "400000 100000"}, 0, 0},
 		"v1, in a container": {"cgroup", "/pod/app", files{
 			"cpu.cfs_quota_us": "75000", "cpu.cfs_period_us": "50000", "cpu.stat": "throttled_time 9000",
 		}, 1.5, 9e3},
-		"v1, no limit":                {"cgroup", "/pod/app", files{"cpu.cfs_quota_us": "-1", "cpu.cfs_period_us": "50000"}, 0, 0},
+		"v1, no limit": {"cgroup", "/pod/app", files{
+			"cpu.cfs_quota_us": "-1", "cpu.cfs_period_us": "50000",
+		}, 0, 0},
 		"the mount of another cgroup": {"cgroup2", "/other", files{"cpu.max": "50000 100000"}, 0, 0},
 	} {
 		dir, tree := t.TempDir(), fstest.MapFS{}

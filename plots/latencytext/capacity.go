@@ -155,7 +155,9 @@ func (s Sweep) Lag() (paragraphs []string) {
 			continue
 		}
 		paragraph := s.LagLimits(c)
-		if c.BusyWithoutReplica > 0 {
+		if blocksConnection(c) {
+			paragraph += " " + s.otherCommands(c)
+		} else if c.BusyWithoutReplica > 0 {
 			paragraph += fmt.Sprintf(" Without a replica it grants no lock, and its timeouts of %s would need %s* "+
 				"connections in each instance.", units.Lease(s.Plan.WaitTimeoutNS), units.Rounded(c.BusyWithoutReplica))
 		}
@@ -168,6 +170,9 @@ func (s Sweep) Lag() (paragraphs []string) {
 func (s Sweep) LagLimits(c latency.Capacity) string {
 	name, peak := s.Name(c.Name), s.Plan.Sweep.Peak()
 	sentence, rate := name+" takes as much longer as the replica lags", 0.0
+	if blocksConnection(c) {
+		sentence = name + " blocks its connection for as long as the replica lags"
+	}
 	met, _ := c.Lag.Limit()
 	missed := slices.IndexFunc(c.Lag, func(step latency.Step) bool {
 		return step.Outcome == latency.SLOMissed

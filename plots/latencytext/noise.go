@@ -30,8 +30,8 @@ func leftOut(paths []latency.Path) string {
 	return leftOutNote(highest, noise)
 }
 
-// leftOutOfSummary is leftOut with a pointer to the details. It also mentions a long delay of an acquire, which is rarely
-// the machine's alone.
+// leftOutOfSummary is leftOut with a pointer to the details. It also mentions a long delay of an acquire, which is
+// rarely the machine's alone.
 func leftOutOfSummary(paths []latency.Path) string {
 	note := leftOut(paths)
 	var longestNS int64

@@ -95,6 +95,8 @@ func explainOverload(p *analysis.Problem) string {
 		return "this machine did not sustain the rate because of " + cmp.Or(run.Disturbance, latency.OtherProcesses).Title()
 	case latency.BottleneckPool:
 		return "its pool is too small, because " + poolArithmetic(run)
+	case latency.BottleneckBlocked:
+		return "each WAIT blocks the shared connection, so give the lock a pool (" + explainVerdict(run, p.Metric) + ")"
 	case latency.BottleneckLockCPU:
 		return cpu("the lock server's", lockCPU)
 	case latency.BottleneckLedgerCPU:

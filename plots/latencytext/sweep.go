@@ -32,7 +32,7 @@ func WriteSweep(w io.Writer, r *latency.Record, details bool) error {
 	sections := []text.Section{anomalySection(r.Anomalies, r.Environment), header}
 	sections = append(sections, s.Sections()...)
 	sections = append(sections,
-		text.Section{Lead: text.NonEmpty(slices.Concat([]string{s.Affordable(), s.BreaksFirst()}, s.Lag()))},
+		text.Section{Lead: text.NonEmpty(slices.Concat([]string{s.Affordable(), s.Connections(), s.BreaksFirst()}, s.Lag()))},
 		text.Section{Lead: text.NonEmpty(slices.Concat([]string{s.Legend() + " --details has the formulas."}, s.Caveats(),
 			[]string{abortedNote(r), failoverNote(r), heldUpNote(r), notRunNote(r.Plan), unavailableNote(r.Environment)}))})
 	if details {
@@ -114,6 +114,10 @@ func (s Sweep) Conditions() []string {
 // pools describes the instances and their pools, or returns "" if the user has named neither.
 func pools(plan latency.Plan) string {
 	switch instances := units.Count(plan.Instances, "instance"); {
+	case plan.Instances > 1 && plan.SharedConnection:
+		return instances + " with one shared connection each"
+	case plan.SharedConnection:
+		return "one shared connection"
 	case plan.Instances > 1 && plan.Pool > 0:
 		return instances + " with " + units.Count(plan.Pool, "connection") + " each"
 	case plan.Instances > 1:
@@ -276,6 +280,8 @@ func cause(b latency.Bottleneck) string {
 		return "lockcost's pool"
 	case latency.BottleneckPool:
 		return "the pool"
+	case latency.BottleneckBlocked:
+		return "the blocked connection"
 	case latency.BottleneckLockCPU:
 		return "Redis's CPU"
 	case latency.BottleneckLock:

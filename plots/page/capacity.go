@@ -10,6 +10,7 @@ import (
 	"lockcost/plots/text"
 	"lockcost/results"
 	"lockcost/results/assessment"
+	"lockcost/results/latency"
 	"lockcost/results/safety"
 	"lockcost/results/units"
 )
@@ -20,14 +21,24 @@ func (r review) sweep() latencytext.Sweep {
 		"setnx": "Plain lock", "setnx-wait": "WAIT", "fencing": "Fencing token", "idempotent": "Unique key",
 		"conditional": "Conditional UPDATE",
 	}
+	for _, c := range r.Sweep.Capacity {
+		if c.Name == "setnx-wait" && c.Shared {
+			names[c.Name] = "WAIT on the shared connection"
+		} else if c.Name == "setnx-wait"+poolOption(c) {
+			names[c.Name] = fmt.Sprint("WAIT on a pool of ", c.Pool)
+		}
+	}
 	return latencytext.Sweep{Record: r.Sweep, Names: names}
 }
+
+// poolOption returns the end of the name of a path that has a pool of its own.
+func poolOption(c latency.Capacity) string { return fmt.Sprint(":pool=", c.Pool) }
 
 // capacityAnswers returns the answers that come from the sweep.
 func (r review) capacityAnswers() []answer {
 	s := r.sweep()
 	return []answer{
-		{"Which remedies can we afford?", text.JoinNonEmpty(" ", s.Affordable(), r.extraCommits())},
+		{"Which remedies can we afford?", text.JoinNonEmpty(" ", s.Affordable(), s.Connections(), r.extraCommits())},
 		{"What breaks first?", text.JoinNonEmpty(" ", append(s.Lag(), s.BreaksFirst())...)},
 	}
 }
@@ -61,7 +72,7 @@ func (r review) capacity() (tables []text.Section) {
 		if n == 0 {
 			header = slices.Insert(header, 1, "prevents")
 			for i, c := range s.Capacity {
-				table.Rows[i] = slices.Insert(table.Rows[i], 1, r.prevents(c.Name))
+				table.Rows[i] = slices.Insert(table.Rows[i], 1, r.prevents(strings.TrimSuffix(c.Name, poolOption(c))))
 			}
 		}
 		tables = append(tables, text.Section{Rows: append([][]string{header}, table.Rows...)})
@@ -75,12 +86,14 @@ func (r review) capacityConditions() string {
 	if r.SweepGiven {
 		mark = func(value, _ string) string { return value }
 	}
-	pools := "no given pool size"
-	if plan.Pool > 0 {
-		pools = units.Count(plan.Pool, "connection") + " to Redis"
-		if plan.Instances > 1 {
-			pools += " each"
-		}
+	pools, each, client := "no given pool size", "", "go-redis"
+	if plan.Instances > 1 {
+		each = " each"
+	}
+	if plan.SharedConnection {
+		pools, client = "one shared connection to Redis"+each, "a Go client"
+	} else if plan.Pool > 0 {
+		pools = units.Count(plan.Pool, "connection") + " to Redis" + each
 	}
 	where := "our own servers on " + r.Sweep.StartedAt.Format(time.DateOnly)
 	if !plan.External() {
@@ -88,9 +101,9 @@ func (r review) capacityConditions() string {
 			injected(plan.Networks[0], mark))
 	}
 	return fmt.Sprintf("We take %s orders a second today, and our SLO is %s. We have %s with %s. "+
-		"The table was measured with go-redis on %s.", r.assumed(units.Rate(r.Service.RatePerS), "rate"),
+		"The table was measured with %s on %s.", r.assumed(units.Rate(r.Service.RatePerS), "rate"),
 		mark(r.sweep().SLOs(), "slo"), mark(units.Count(max(plan.Instances, 1), "instance"), "instances"),
-		mark(pools, "pool"), where)
+		mark(pools, "pool"), client, where)
 }
 
 // injected describes the simulated network, as a phrase that begins with "with".

@@ -60,6 +60,9 @@ func (r review) cost() text.Section {
 		if keyed && path == "conditional" {
 			name += " and an idempotency key"
 		}
+		if path == "setnx-wait" && r.Sweep != nil && r.Sweep.Plan.SharedConnection {
+			name += ", pipelined on a pool of its own"
+		}
 		commands, commits := r.extraWork(remedy)
 		section.Rows = append(section.Rows, []string{
 			name, r.verdict(remedy), r.difference(remedy, results.P50), r.difference(remedy, results.P99),

@@ -157,8 +157,8 @@ type Remedy struct {
 	// Cost is the latency that the remedy adds to a job that does not call the payment provider.
 	Cost    map[results.Percentile]latency.Cost `json:"cost,omitempty"`
 	Problem analysis.ProblemKind                `json:"problem,omitempty"` // why Cost is inconclusive
-	// Disturbed is set if Cost is probably too high (see latency.Path.Disturbed). LeftOutRatio is the share of the samples,
-	// 0 to 1, that it leaves out because they were disturbed.
+	// Disturbed is set if Cost is probably too high (see latency.Path.Disturbed). LeftOutRatio is the share of the
+	// samples, 0 to 1, that it leaves out because they were disturbed.
 	LeftOutRatio float64    `json:"left_out_ratio,omitempty"`
 	Disturbed    bool       `json:"disturbed,omitempty"`
 	Safety       safety.Row `json:"safety"` // only a few faults are tested

@@ -28,6 +28,11 @@ type SweptPath struct {
 	WaitsForReplicas bool         `json:"waits_for_replicas,omitempty"`
 	HoldsTransaction bool         `json:"holds_transaction,omitempty"` // a connection to the ledger is busy while it pays
 	Commits          int          `json:"commits_per_job"`
+	Pool             int          `json:"pool,omitempty"` // of each instance; 0 unless its size is fixed
+	// Shared is set if each instance has one multiplexed connection. OnOwnPool then names the same path with a pool, if
+	// the sweep has it.
+	Shared    bool   `json:"shared_connection,omitempty"`
+	OnOwnPool string `json:"on_own_pool,omitempty"`
 }
 
 // Series says why a sweep has measured a Path.
@@ -87,6 +92,9 @@ type Step struct {
 	UnfilteredNS int64   `json:"unfiltered_ns,omitempty"`
 	LeftOutRatio float64 `json:"left_out_ratio,omitempty"`
 	Noise        Noise   `json:"noise,omitzero"` // the mean of the rounds
+	// PlainP99NS is the P99 of a command that does not wait for replicas, on a connection that WAIT blocks, or 0. It is
+	// that of the lock's own write, which arrives as randomly as any other command of the service.
+	PlainP99NS int64 `json:"plain_command_p99_ns,omitempty"`
 	// Overloaded is set if most rounds fell behind, so that a longer run would be slower.
 	Overloaded bool `json:"overloaded,omitempty"`
 	Disturbed  bool `json:"disturbed,omitempty"` // see Path.Disturbed

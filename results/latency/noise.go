@@ -87,7 +87,8 @@ type Selection struct {
 // Filtered reports whether the disturbed moments are left out of a span.
 func (s Selection) Filtered(span SpanName) bool { return slices.Contains(s.QuietOnly, span) }
 
-// Selected returns the path's runs as their Selection describes them, with the chosen spans in the place of the Metrics.
+// Selected returns the path's runs as their Selection describes them, with the chosen spans in the place of the
+// Metrics.
 func (p Path) Selected() (runs []Run) {
 	for _, run := range p.Runs {
 		if run.LeftOut {
@@ -101,6 +102,9 @@ func (p Path) Selected() (runs []Run) {
 				span.TimedOutNS = run.Spans[metric].TimedOutNS
 				run.Spans[metric], run.Driver.Excluded = span, 0
 			}
+		}
+		if run.Filtered(SpanAcquire) {
+			run.Spans[SpanWrite] = run.Spans[SpanWrite.Quiet()]
 		}
 		runs = append(runs, run)
 	}

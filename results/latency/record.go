@@ -69,9 +69,11 @@ type Plan struct {
 	NotRun []string `json:"not_run,omitempty"`
 	// Instances is the number of clients that share the load, and Pool the number of connections of each. They are 0
 	// for a single client, and if lockcost chose the size.
-	Instances int    `json:"instances,omitempty"`
-	Pool      int    `json:"pool,omitempty"`
-	Sweep     *Sweep `json:"sweep,omitempty"` // nil for a run at one rate
+	Instances int `json:"instances,omitempty"`
+	Pool      int `json:"pool,omitempty"`
+	// SharedConnection is set if each instance has one multiplexed connection in place of a pool.
+	SharedConnection bool   `json:"shared_connection,omitempty"`
+	Sweep            *Sweep `json:"sweep,omitempty"` // nil for a run at one rate
 }
 
 // Load says when the operations of a run start.

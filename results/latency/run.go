@@ -103,6 +103,7 @@ const (
 	SpanAcquire        SpanName = "acquire"
 	SpanAcquireService SpanName = "acquire_service" // the acquire, always from the actual start
 	SpanWait           SpanName = "wait"            // part of acquire_service: WAIT alone, if it has its own round trip
+	SpanWrite          SpanName = "write"           // the command before such a WAIT
 	SpanEffect         SpanName = "effect"
 	SpanRelease        SpanName = "release"
 	SpanJob            SpanName = "job"
@@ -120,6 +121,7 @@ const (
 	// server has the same share of them as of all operations.
 	SpanAcquireQuiet SpanName = "acquire_quiet"
 	SpanJobQuiet     SpanName = "job_quiet"
+	SpanWriteQuiet   SpanName = "write_quiet"  // of the acquires in acquire_quiet
 	SpanEffectQuiet  SpanName = "effect_quiet" // of the jobs in job_quiet
 
 	// The samples of acquire and job that belong to operations that failed.
@@ -158,7 +160,7 @@ func (s SpanName) Intended() SpanName {
 // Failed returns the span that repeats those samples of SpanAcquire, SpanJob or SpanKeyWait whose operations failed.
 func (s SpanName) Failed() SpanName { return s + "_failed" }
 
-// Quiet returns the span that has the quiet moments of SpanAcquire or SpanJob.
+// Quiet returns the span that has the quiet moments of SpanAcquire, SpanJob, SpanWrite or SpanEffect.
 func (s SpanName) Quiet() SpanName { return s + "_quiet" }
 
 // Metrics lists the latencies that the summary compares.
@@ -166,7 +168,7 @@ var Metrics = []SpanName{SpanAcquire, SpanJob}
 
 // PooledSpans lists the spans whose samples are merged over all runs of a path to give Path.Summary.
 var PooledSpans = []SpanName{
-	SpanAcquire, SpanJob, SpanAcquireIntended, SpanJobIntended, SpanAcquireFailed, SpanJobFailed, SpanWait,
+	SpanAcquire, SpanJob, SpanAcquireIntended, SpanJobIntended, SpanAcquireFailed, SpanJobFailed, SpanWrite, SpanWait,
 	SpanClientCall, SpanClientIPC, SpanClientPlain, SpanKeyWait, SpanKeyWaitFailed, SpanIdealWait, SpanColdJob,
 }
 
@@ -188,6 +190,8 @@ type DriverStats struct {
 	StallMaxNS       int64   `json:"driver_stall_max_ns"`
 	CPUBusyRatio     float64 `json:"cpu_busy_ratio"` // utilization of the driver's CPUs, 0 to 1, without polling
 	Overflow         int64   `json:"overflow"`       // samples outside the histograms' range
+	// BlocksConnection is set if the path waits for replicas on a connection that all callers of an instance share.
+	BlocksConnection bool `json:"blocks_connection,omitempty"`
 	// The shortest and the mean time for which an acquire and its release together used a connection. They include the
 	// warm-up, whose first operations meet no queue.
 	MinUseNS  int64 `json:"min_connection_use_ns,omitempty"`

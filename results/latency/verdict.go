@@ -45,6 +45,7 @@ type Bottleneck string
 // The bottlenecks.
 const (
 	BottleneckPool      Bottleneck = "connection pool"
+	BottleneckBlocked   Bottleneck = "blocked connection" // WAIT holds up all callers that share it
 	BottleneckLockCPU   Bottleneck = "lock server CPU"
 	BottleneckLock      Bottleneck = "lock server" // acquires queue there, but its CPU is not known to be saturated
 	BottleneckReplica   Bottleneck = "replica"

@@ -15,6 +15,7 @@ import (
 
 	"lockcost/plots/text"
 	"lockcost/results"
+	"lockcost/workloads"
 )
 
 // Keys of flag annotations.
@@ -183,15 +184,28 @@ func (r *rateList) Set(s string) error {
 
 func poolFlags(set *pflag.FlagSet, instances, pool *int) {
 	set.IntVar(instances, "instances", 0, "number of instances of your service, which share the load (default 1)")
-	set.IntVar(pool, "pool", 0, "number of connections to Redis in each instance (default: enough for the load)")
+	set.Var((*poolSize)(pool), "pool", "connections to Redis in each instance: the `size` of a pool (go-redis, Jedis, "+
+		"redis-py), or shared (Lettuce, ioredis, StackExchange.Redis, and Spring's RedisTemplate.setIfAbsent even with a "+
+		"Lettuce pool); by default, a large enough pool")
 }
 
-// checkPoolFlags rejects an explicit 0, which a plan would take for the default.
-func checkPoolFlags(c *cobra.Command) error {
-	for _, name := range []string{"instances", "pool"} {
-		if flag := c.Flag(name); flag.Changed && flag.Value.String() == "0" {
-			return fmt.Errorf("--%s 0: must be at least 1", name)
-		}
+// poolSize is a flag for workloads.Settings.Pool.
+type poolSize int
+
+func (p *poolSize) Type() string { return "size" }
+
+func (p *poolSize) String() string { return workloads.FormatPool(int(*p)) }
+
+func (p *poolSize) Set(s string) error {
+	size, err := workloads.ParsePool(s)
+	*p = poolSize(size)
+	return err
+}
+
+// checkInstances rejects an explicit 0, which a plan would take for the default.
+func checkInstances(c *cobra.Command) error {
+	if flag := c.Flag("instances"); flag.Changed && flag.Value.String() == "0" {
+		return errors.New("--instances 0: must be at least 1")
 	}
 	return nil
 }

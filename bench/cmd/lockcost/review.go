@@ -199,7 +199,7 @@ func (f *reviewFlags) check(c *cobra.Command) (err error) {
 	}
 	p.RatePerS = p.Rates[0]
 	p.Drill, err = loadDrill(f.drillDir)
-	return cmp.Or(err, checkPoolFlags(c), f.serverFlags.check(), p.Validate())
+	return cmp.Or(err, checkInstances(c), f.serverFlags.check(), p.Validate())
 }
 
 // paths parses --lock and --guard, and returns the paths of review.Designs.

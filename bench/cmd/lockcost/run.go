@@ -171,8 +171,8 @@ func (f *runFlags) checkLoad(c *cobra.Command) error {
 		slices.ContainsFunc(p.Paths, func(path workloads.Path) bool { return path.Client() != nil }) {
 		f.rates = rateList{clientsRate}
 	}
-	if !c.Flags().Changed("arrivals") && (p.Instances > 0 || p.Pool > 0) {
-		p.Arrivals = load.Poisson // evenly spaced jobs would get by with too small a pool
+	if !c.Flags().Changed("arrivals") && p.NeedsRandomArrivals() {
+		p.Arrivals = load.Poisson
 	}
 	switch p.Rate = f.rates[0]; {
 	case f.sweep:
@@ -180,7 +180,7 @@ func (f *runFlags) checkLoad(c *cobra.Command) error {
 	case len(f.rates) > 1:
 		fmt.Fprintf(c.ErrOrStderr(), "Measuring only the first rate of %s. lockcost sweep measures all of them.\n", &f.rates)
 	}
-	return checkPoolFlags(c)
+	return checkInstances(c)
 }
 
 // hotDefaults sets the flags that were not given to what a run with hot keys needs.

@@ -31,6 +31,7 @@ what limits the path, and the CPU, connections and commits that it needs at your
 servers that it starts, it also delays the replica until WAIT fails. On yours, it also finds the
 limit of the whole job. It overloads them for seconds at a time, unless --max-rate stops it.`,
 		Example: `  lockcost sweep --rate 1000,3000 --instances 6 --pool 10 --replica-rtt 1.5ms --slo p99=10ms
+  lockcost sweep --rate 1000 --instances 2 --pool shared --client-rtt 1ms --replica-rtt 1ms
   lockcost sweep --config service.yaml --redis 10.0.0.5:6379   # your own Redis
   lockcost sweep --out results/20260131T120000Z                # resume an interrupted sweep`,
 		Args: noArguments,

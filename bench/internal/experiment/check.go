@@ -36,6 +36,18 @@ func CheckPaths(paths []workloads.Path) error {
 	return ErrorIf(len(paths) == 0, "--paths: name at least one path")
 }
 
+// CheckPooled returns an error if a path has a shared connection. A fault trial or a drill would show how lockcost's
+// own client reconnects, and nothing about Lettuce or ioredis.
+func CheckPooled(paths []workloads.Path) error {
+	for _, path := range paths {
+		if path.SharesConnection(workloads.Settings{}) {
+			return fmt.Errorf("path %s: faults are tested only with a pool, so remove pool=shared; "+
+				"run, sweep and review take --pool shared", path.Label())
+		}
+	}
+	return nil
+}
+
 // CheckWait validates the flags for Redis's WAIT command, and checks that s.OpTimeout is longer than WAIT's
 // timeout. timeoutFlag is the name of the flag that sets s.OpTimeout.
 func CheckWait(paths []workloads.Path, s workloads.LockSettings, timeoutFlag string) error {

@@ -62,6 +62,7 @@ func (p Plan) Validate() error {
 	minTTL := 2 * (p.Hold + p.OpTimeout)
 	return cmp.Or(
 		experiment.CheckPaths(p.Paths),
+		experiment.CheckPooled(p.Paths),
 		experiment.ErrorIf(!(p.Rate >= minRate), "--rate %v: must be at least %d jobs per second", p.Rate, minRate),
 		experiment.ErrorIf(p.Hold < minHold,
 			"--hold %v: must be at least %v, so that locks span the failover", p.Hold, minHold),

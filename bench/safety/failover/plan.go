@@ -85,6 +85,7 @@ func (p Plan) Validate() error {
 	if err := cmp.Or(
 		experiment.ErrorIf(len(p.Scenarios) == 0, "--scenario: name at least one scenario"),
 		experiment.CheckPaths(p.Paths),
+		experiment.CheckPooled(p.Paths),
 		experiment.ErrorIf(p.Trials < 1 || p.Trials > MaxTrials, "--trials %d: must be from 1 to %d", p.Trials, MaxTrials),
 		experiment.ErrorIf(!(p.Rate >= 5 && p.Rate <= 5000), "--rate %v: must be from 5 to 5000 jobs per second", p.Rate),
 		experiment.ErrorIf(p.Replicas < 1 || p.Replicas > env.MaxReplicas,

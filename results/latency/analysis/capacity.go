@@ -100,13 +100,14 @@ func Verdict(c latency.Capacity, ratesPerS []float64) (outcome latency.SLOOutcom
 	return outcome, decisive
 }
 
-// mayWait returns the share of the operations that may wait for a connection without affecting any SLO.
-func mayWait(plan latency.Plan) float64 {
-	ratio := 0.01
-	for _, slo := range plan.Sweep.SLOs {
-		ratio = min(ratio, 1-slo.Percentile.Quantile())
+// PoolFor returns the smallest pool in which too few randomly arriving operations wait for a connection to affect any
+// of the SLOs, if they keep a mean number of connections busy.
+func PoolFor(busy float64, slos []latency.SLO) int {
+	mayWait := 0.01
+	for _, slo := range slos {
+		mayWait = min(mayWait, 1-slo.Percentile.Quantile())
 	}
-	return ratio
+	return poolFor(busy, mayWait)
 }
 
 // provisionLock computes what a lock needs at the highest of the user's rates, from a ladder and its entries.
@@ -133,7 +134,7 @@ func provisionLock(c *latency.Capacity, entries []latency.Path, ladder latency.L
 		return
 	}
 	c.BusyConnections = peak * use / instances
-	c.PoolNeeded = poolFor(c.BusyConnections, mayWait(plan))
+	c.PoolNeeded = PoolFor(c.BusyConnections, plan.Sweep.SLOs)
 	if step.RatePerS == peak && step.Outcome == latency.SLOMet {
 		c.PoolNeeded = min(c.PoolNeeded, int(pools/instances))
 	}

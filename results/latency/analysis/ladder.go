@@ -73,6 +73,9 @@ func StepOf(p latency.Path, slos []latency.SLO) latency.Step {
 			s.UnfilteredNS = sloTail(unfiltered(p).Usable(), check.Span, asObserved).Pooled(slo.Percentile.Quantile())
 		}
 	}
+	if blocksConnection(p) {
+		s.PlainP99NS = p.Summary[latency.SpanWrite][results.P99].ValueNS
+	}
 	// The acquire can be fast at a rate that the rest of the job does not sustain.
 	s.Overloaded = mostRounds(p, func(run latency.Run) bool { return backlogged(run) && !excused(run, latency.SpanJob) })
 	switch lasting := TooSlow(p, s.SLOCheck); {
@@ -84,13 +87,32 @@ func StepOf(p latency.Path, slos []latency.SLO) latency.Step {
 	case s.Doubt == latency.DoubtHeadroom:
 		s.Bottleneck = latency.BottleneckMachine
 	default:
-		s.Bottleneck = commonBottleneck(filter(p.Selected(), func(run latency.Run) bool { return slow(run, s.SLOCheck) }))
-		mostlyFast := 2*medianOfRounds(p.Selected(), s.Span, results.P50) < s.SLO.LimitNS && s.FailedRatio == 0
-		if mostlyFast && (!lasting || s.Bottleneck == latency.BottleneckLatency) {
-			s.Bottleneck = latency.BottleneckStalls
-		}
+		s.Bottleneck = causeOfMiss(p, s.SLOCheck, lasting)
 	}
 	return s
+}
+
+// causeOfMiss names the bottleneck of a path that has not met an SLO. lasting says whether most rounds were too slow.
+func causeOfMiss(p latency.Path, c latency.SLOCheck, lasting bool) latency.Bottleneck {
+	runs := p.Selected()
+	b := commonBottleneck(filter(runs, func(run latency.Run) bool { return slow(run, c) }))
+	farWithin := func(at results.Percentile) bool {
+		return 2*medianOfRounds(runs, c.Span, at) < c.SLO.LimitNS && c.FailedRatio == 0
+	}
+	fastest := medianOf(p, func(run latency.Run) float64 { return float64(run.Spans[c.Span].MinNS) })
+	switch {
+	// Unlike a stall, the queue behind the WAITs delays a large share of the acquires.
+	case blocksConnection(p) && (b == latency.BottleneckLatency || b == latency.BottleneckBlocked) &&
+		fastest < float64(c.SLO.LimitNS) && !farWithin(results.P90):
+		return latency.BottleneckBlocked
+	case farWithin(results.P50) && (!lasting || b == latency.BottleneckLatency):
+		return latency.BottleneckStalls
+	}
+	return b
+}
+
+func blocksConnection(p latency.Path) bool {
+	return len(p.Runs) > 0 && p.Runs[0].Driver.BlocksConnection
 }
 
 func asObserved(run latency.Run, span latency.SpanName) []stats.Bucket {
@@ -156,7 +178,7 @@ func attribute(s latency.Step, p, lowest latency.Path, plan latency.Plan) latenc
 	if !slices.Contains(unproven, b) && !exhausted {
 		return b
 	}
-	short := stats.PoolSize/instances < poolFor(busy/float64(instances), mayWait(plan))
+	short := stats.PoolSize/instances < PoolFor(busy/float64(instances), plan.Sweep.SLOs)
 	switch pool := poolTooSmall(p) || exhausted || short && waitedForPool(p, s); {
 	case pool && plan.Pool == 0 && p.Options["pool"] == "":
 		return latency.BottleneckBudget

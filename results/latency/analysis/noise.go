@@ -12,8 +12,8 @@ import (
 // Noise cannot always be left out (see quiet.go). The functions in this file say how much of a result it can explain
 // then, so that it never makes a path miss an SLO or look overloaded, and is never taken for the stall of a server.
 
-// maxRoundNoise is the limit for the noise level, which is about the share of the CPU time that was lost. With two CPUs,
-// it can be a hundredth of the time of the servers' CPU.
+// maxRoundNoise is the limit for the noise level, which is about the share of the CPU time that was lost. With two
+// CPUs, it can be a hundredth of the time of the servers' CPU.
 const maxRoundNoise = 0.005
 
 // Each of these amounts of noise is as bad as a level of maxRoundNoise.

@@ -58,7 +58,9 @@ func TestExcused(t *testing.T) {
 		counts latency.Counts
 		want   bool
 	}{
-		"timeouts":               {latency.Counts{Errors: map[string]int64{"ledger-timeout": 9, "ledger-connection": 1}, TimedOut: 9}, true},
+		"timeouts": {latency.Counts{
+			Errors: map[string]int64{"ledger-timeout": 9, "ledger-connection": 1}, TimedOut: 9,
+		}, true},
 		"only a lost connection": {latency.Counts{Errors: map[string]int64{"ledger-connection": 1}}, false},
 		"another error":          {latency.Counts{Errors: map[string]int64{"redis-oom": 1}}, false},
 	} {

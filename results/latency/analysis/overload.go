@@ -100,6 +100,8 @@ func bottleneck(run latency.Run, metric latency.SpanName) latency.Bottleneck {
 		return latency.BottleneckLatency
 	case has(latency.ReasonLedgerPoolWait) || mean(latency.SpanEffect) > mean(latency.SpanAcquireService):
 		return latency.BottleneckLedger
+	case run.Driver.BlocksConnection:
+		return latency.BottleneckBlocked
 	case has(latency.ReasonPoolWait) && responsive:
 		return latency.BottleneckPool
 	case has(latency.ReasonWorkers) && responsive:

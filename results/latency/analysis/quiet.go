@@ -16,8 +16,8 @@ import (
 // too few to be a round of a confidence interval.
 const maxDisturbedRatio = 0.75
 
-// selectSamples sets the Selection of every run. A comparison counts only its quiet moments if they are enough for a P99
-// and its confidence interval. Otherwise all its paths count as measured.
+// selectSamples sets the Selection of every run. A comparison counts only its quiet moments if they are enough for a
+// P99 and its confidence interval. Otherwise all its paths count as measured.
 func selectSamples(c latency.Comparison) {
 	calm, busy := calmRounds(c)
 	filter := calm >= stats.MinRounds || calm > 0 && c.Rounds() < stats.MinRounds
@@ -71,8 +71,8 @@ func selection(runs []*latency.Run, metrics []latency.SpanName, busy bool) laten
 	return latency.Selection{QuietOnly: metrics, FromIntended: true}
 }
 
-// calmRounds counts the complete rounds in which every path had enough quiet moments. busy has the numbers of the rounds
-// in which one did not.
+// calmRounds counts the complete rounds in which every path had enough quiet moments. busy has the numbers of the
+// rounds in which one did not.
 func calmRounds(c latency.Comparison) (calm int, busy map[int]bool) {
 	busy = map[int]bool{}
 	complete := map[int]int{}
@@ -124,8 +124,8 @@ func enoughQuiet(p latency.Path, metric latency.SpanName, busy map[int]bool) boo
 	return !p.Measures(metric) || spares(results.P50) && (spares(results.P99) || p.LedgerSync)
 }
 
-// RoundsLeft returns how many more rounds a comparison needs. After the planned ones, it gets up to stats.MinRounds more
-// if busy rounds have left it too few for a confidence interval, unless the machine was busy in all.
+// RoundsLeft returns how many more rounds a comparison needs. After the planned ones, it gets up to stats.MinRounds
+// more if busy rounds have left it too few for a confidence interval, unless the machine was busy in all.
 func RoundsLeft(c latency.Comparison, planned int) int {
 	done := c.Rounds()
 	calm, _ := calmRounds(c)

@@ -42,13 +42,13 @@ type Outlier struct {
 }
 
 // FindStalls finds the stalls of summarized paths. It ignores the measurement with synced commits,
-// whose tail is that of the disk.
+// whose tail is that of the disk, and a path that queues behind its own WAITs.
 func FindStalls(paths []latency.Path, span latency.SpanName) (found Stalls) {
 	worst := float64(stallFactor)
 	for _, p := range paths {
 		p99, median := p.Summary[span][results.P99], p.Summary[span][results.P50].ValueNS
 		normal := min(maxNormalTail*median, cmp.Or(p99.TypicalNS, maxNormalTail*median))
-		if !p.Measures(span) || p.LedgerSync || normal == 0 {
+		if !p.Measures(span) || p.LedgerSync || blocksConnection(p) || normal == 0 {
 			continue
 		}
 		for _, run := range p.Usable() {

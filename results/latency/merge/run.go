@@ -97,6 +97,7 @@ func mergeDriverStats(in *latency.DriverStats, o latency.DriverStats) {
 	in.PoolWaitNS += o.PoolWaitNS
 	in.LedgerPoolWaitNS += o.LedgerPoolWaitNS
 	in.MinUseNS, in.MeanUseNS = min(cmp.Or(in.MinUseNS, o.MinUseNS), o.MinUseNS), max(in.MeanUseNS, o.MeanUseNS)
+	in.BlocksConnection = o.BlocksConnection
 	in.Stalls += o.Stalls
 	in.StallMaxNS = max(in.StallMaxNS, o.StallMaxNS)
 	in.CPUBusyRatio = max(in.CPUBusyRatio, o.CPUBusyRatio)

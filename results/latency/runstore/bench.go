@@ -23,8 +23,9 @@ const benchPackage = "lockcost/bench"
 // BenchmarkAcquire has the acquire latency, if the path takes a lock.
 // BenchmarkCharge has the whole job, if orders were charged.
 //
-// Each has one line with the percentiles of the summary, such as p99-ns, as under go test. A line for each round follows.
-// Their metrics have other names, such as round-p99-ns, because benchstat reports their median, which hides rare stalls.
+// Each has one line with the percentiles of the summary, such as p99-ns, as under go test. A line for each round
+// follows. Their metrics have other names, such as round-p99-ns, because benchstat reports their median, which hides
+// rare stalls.
 //
 // An iteration is a completed operation. A run without any has no line, and
 // percentiles with too few samples are omitted. Unusual settings are configuration
@@ -47,6 +48,9 @@ func writeBench(w io.Writer, r *latency.Record) error {
 	if r.Plan.Keys > 0 {
 		config("keys", fmt.Sprint(r.Plan.Keys))
 		config("hot-share", fmt.Sprintf("%.10g%%", 100*r.Plan.HotShare))
+	}
+	if r.Plan.SharedConnection {
+		config("pool", "shared")
 	}
 	if r.Plan.HoldNS > 0 {
 		config("hold", time.Duration(r.Plan.HoldNS).String())
@@ -108,8 +112,8 @@ type BenchMetric struct {
 	Unit  string
 }
 
-// BenchMetrics returns the results of a summarized path's acquire or job. Warnings are metrics with the value 1, because
-// configuration lines would keep benchstat from comparing the result with others.
+// BenchMetrics returns the results of a summarized path's acquire or job. Warnings are metrics with the value 1,
+// because configuration lines would keep benchstat from comparing the result with others.
 func BenchMetrics(p latency.Path, metric latency.SpanName) (all []BenchMetric) {
 	span := benchSpan(p, metric)
 	for _, at := range benchPercentiles {

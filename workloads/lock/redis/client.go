@@ -8,6 +8,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"math"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -19,12 +20,12 @@ import (
 	"lockcost/workloads/pool"
 )
 
-// Client is a connection pool that several lockers can share. It is safe for concurrent
-// use.
+// Client is a connection pool, or one shared connection, for any number of lockers. It is safe for concurrent use.
 type Client struct {
-	router router
-	gate   *pool.Semaphore
-	name   string // the server, for error messages
+	router   router
+	gate     *pool.Semaphore
+	poolSize int
+	name     string // the server, for error messages
 
 	readTimeout    time.Duration
 	resolveTimeout time.Duration
@@ -61,10 +62,14 @@ func New(config Config) (*Client, error) {
 	c := &Client{
 		roundTrips:     config.roundTrips,
 		gate:           pool.NewSemaphore(config.PoolSize),
+		poolSize:       config.PoolSize,
 		name:           config.Primary,
 		readTimeout:    config.ReadTimeout,
 		resolveTimeout: cmp.Or(config.ResolveTimeout, defaultResolveTimeout),
 		ownerPrefix:    rand.Text()[:16] + "-",
+	}
+	if config.Shared {
+		c.gate, c.poolSize = pool.NewSemaphore(math.MaxInt32), 0
 	}
 	switch {
 	case len(config.Cluster) > 0 && (len(config.Sentinels) > 0 || config.DB != 0):
@@ -88,7 +93,7 @@ func New(config Config) (*Client, error) {
 func (c *Client) connect(ctx context.Context) error {
 	err := c.router.refresh(ctx)
 	if err == nil {
-		err = c.forEachPrimary(ctx, func(n *node, _ string) error { return ping(ctx, n) })
+		err = c.forEachPrimary(ctx, func(n *node, _ string) error { return ping(ctx, n.link(false)) })
 	}
 	if err != nil {
 		return classify(fmt.Errorf("cannot use redis at %s: %w", c.name, err))
@@ -97,9 +102,10 @@ func (c *Client) connect(ctx context.Context) error {
 }
 
 // ping sends PING. NOPERM counts as success, because it proves that the login worked.
-func ping(ctx context.Context, p processor) error {
-	if err := p.Process(ctx, redis.NewCmd(ctx, "ping")); !redis.IsPermissionError(err) {
-		return err
+func ping(ctx context.Context, l link) error {
+	cmd := redis.NewCmd(ctx, "ping")
+	if l.roundTrip(ctx, cmd); !redis.IsPermissionError(cmd.Err()) {
+		return cmd.Err()
 	}
 	return nil
 }
@@ -152,8 +158,8 @@ func (c *Client) PoolWait() time.Duration { return c.gate.Waited() }
 // RoundTrips returns how many commands and pipelines the client has sent.
 func (c *Client) RoundTrips() int64 { return c.roundTrips.Load() }
 
-// PoolSize returns the number of connections.
-func (c *Client) PoolSize() int { return c.gate.Size() }
+// PoolSize returns the number of connections, or 0 if all callers share one.
+func (c *Client) PoolSize() int { return c.poolSize }
 
 // enter waits until a connection is free, unless ctx is done. Between enter and
 // leave, a caller may use one connection. go-redis's own pool has the same

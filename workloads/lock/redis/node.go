@@ -37,6 +37,9 @@ type Config struct {
 	// primary; 0 means defaultPoolSize. Further callers wait, which the pool.Trace in their
 	// context records.
 	PoolSize int
+	// Shared makes all callers use one connection to each primary at the same time, instead of a pool. The pool then
+	// serves only Check, Remove, Scan and the slot map of a cluster. Redlock does not support it.
+	Shared bool
 	// ReadTimeout limits the wait for a reply if the context does not end
 	// earlier; 0 means defaultReadTimeout. It must be longer than WAIT's
 	// timeout.
@@ -54,21 +57,39 @@ type Config struct {
 // node is a connection pool to one server.
 type node struct {
 	*redis.Client
-	name, user, keyPrefix string // for error messages
+	shared                *sharedConn // nil unless Config.Shared is set
+	name, user, keyPrefix string      // for error messages
 
 	unavailable env.Unavailable
 }
 
 func newNode(config Config, name string) *node {
+	var shared *sharedConn
+	if config.Shared {
+		shared = &sharedConn{rtt: config.RTT, roundTrips: config.roundTrips}
+		config.RTT = 0 // the dialer's would let only one request be under way
+	}
 	client := config.Unavailable.Adapt(redis.NewUniversalClient(clientOptions(config)).(*redis.Client))
 	client.AddHook(config.roundTrips)
+	if shared != nil {
+		shared.options = client.Options()
+	}
 	return &node{
+		shared:      shared,
 		Client:      client,
 		unavailable: config.Unavailable,
 		name:        name,
 		keyPrefix:   config.KeyPrefix,
 		user:        cmp.Or(config.Username, "default"),
 	}
+}
+
+// Close closes all connections to the server.
+func (n *node) Close() error {
+	if n.shared != nil {
+		n.shared.close()
+	}
+	return n.Client.Close()
 }
 
 // roundTripCounter is a redis.Hook that counts commands and pipelines.

@@ -1,6 +1,7 @@
 package redis
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -53,62 +54,41 @@ type target struct {
 
 // send sends cmd and then wait, if any, on one connection.
 func (t target) send(ctx context.Context, cmd *redis.Cmd, wait *waitCommand) error {
+	conn := t.node.link(wait != nil && wait.separate)
+	defer conn.release()
+	first := []*redis.Cmd{cmd}
+	if t.asking {
+		first = []*redis.Cmd{redis.NewCmd(ctx, "asking"), cmd}
+	}
 	if wait == nil {
-		return t.roundTrip(ctx, t.node, cmd, nil)
+		conn.roundTrip(ctx, first...)
+		return cmd.Err()
 	}
 	acks := redis.NewCmd(ctx, wait.args...)
 	if wait.separate {
-		conn := t.node.Conn()
-		defer conn.Close()
-		if err := t.roundTrip(ctx, conn, cmd, nil); err != nil {
-			return err
-		}
+		trace, _ := ctx.Value(traceKey{}).(*Trace)
+		trace = cmp.Or(trace, new(Trace))
 		start := time.Now()
-		_ = conn.Process(ctx, acks)
-		if trace, ok := ctx.Value(traceKey{}).(*Trace); ok {
-			trace.Wait = time.Since(start)
+		conn.roundTrip(ctx, first...)
+		if trace.Write = time.Since(start); cmd.Err() == nil {
+			conn.roundTrip(ctx, acks)
+			trace.Wait = time.Since(start) - trace.Write
 		}
-	} else if err := t.roundTrip(ctx, t.node, cmd, acks); err != nil {
-		return err
+	} else {
+		conn.roundTrip(ctx, append(first, acks)...)
 	}
-	if err := acks.Err(); err != nil {
+	if err := cmp.Or(cmd.Err(), acks.Err()); err != nil {
 		return err
 	}
 	return wait.check(acks.Val())
 }
 
-// processor is a connection pool or one of its connections.
-type processor interface {
-	Process(context.Context, redis.Cmder) error
-	Pipeline() redis.Pipeliner
-}
-
-// roundTrip pipelines cmd with next, which may be nil, and returns cmd's error.
-func (t target) roundTrip(ctx context.Context, p processor, cmd, next *redis.Cmd) error {
-	if !t.asking && next == nil {
-		return p.Process(ctx, cmd)
-	}
-	pipe := p.Pipeline() // not TxPipeline: WAIT does not block inside MULTI
-	if t.asking {
-		pipe.Do(ctx, "asking")
-	}
-	if next == nil {
-		_ = pipe.Process(ctx, cmd)
-	} else {
-		_ = pipe.BatchProcess(ctx, cmd, next)
-	}
-	if _, err := pipe.Exec(ctx); cmd.Err() == nil && cmd.Val() == nil {
-		cmd.SetErr(err) // go-redis does not copy a handshake error to the commands
-	}
-	return cmd.Err()
-}
-
 // Trace records how long the parts of one acquire took. Like a pool.Trace it is passed in a context, and is reset
 // before each operation.
 type Trace struct {
-	// Wait is the time from sending WAIT to its reply. It is 0 if WAIT was not
-	// sent separately, as in a pipeline.
-	Wait time.Duration
+	// Write and Wait are the times from sending the write and WAIT to their replies. They are 0 unless WAIT is sent
+	// separately.
+	Write, Wait time.Duration
 }
 
 type traceKey struct{}

@@ -41,12 +41,15 @@ func (c *Client) LoadScripts(ctx context.Context) error {
 		if n.unavailable[env.CmdScript] != "" {
 			return nil // the first call, during the warm-up, falls back to EVAL
 		}
-		pipe := n.Pipeline()
+		var cmds []*redis.Cmd
 		for _, s := range []script{releaseScript, setnxScript, fencingScript, extendScript, redsyncRelease} {
-			pipe.ScriptLoad(ctx, s.source)
+			cmds = append(cmds, redis.NewCmd(ctx, "script", "load", s.source))
 		}
-		if _, err := pipe.Exec(ctx); err != nil {
-			return fmt.Errorf("loading scripts into %s: %w", n.name, n.explainACL(err, "SCRIPT LOAD"))
+		n.link(false).roundTrip(ctx, cmds...)
+		for _, cmd := range cmds {
+			if err := cmd.Err(); err != nil {
+				return fmt.Errorf("loading scripts into %s: %w", n.name, n.explainACL(err, "SCRIPT LOAD"))
+			}
 		}
 		return nil
 	})
@@ -56,7 +59,7 @@ func (c *Client) LoadScripts(ctx context.Context) error {
 func (c *Client) Fill(ctx context.Context) error {
 	for n := range c.router.tags() {
 		err := c.eachConnection(ctx, n, func(ctx context.Context, conn *redis.Conn) (func(), error) {
-			return nil, ping(ctx, conn)
+			return nil, ping(ctx, pooledLink{conn})
 		})
 		if err != nil {
 			return classify(err)

@@ -24,7 +24,7 @@ import (
 // Stages are the parts of an operation that are timed.
 var Stages = []latency.SpanName{
 	stageAcquire: latency.SpanAcquireService, stageEffect: latency.SpanEffect, stageRelease: latency.SpanRelease,
-	stageWait: latency.SpanWait, stageClientCall: latency.SpanClientCall,
+	stageWrite: latency.SpanWrite, stageWait: latency.SpanWait, stageClientCall: latency.SpanClientCall,
 	stageClientIPC: latency.SpanClientIPC, stageClientPlain: latency.SpanClientPlain,
 }
 
@@ -33,7 +33,8 @@ const (
 	stageAcquire = iota
 	stageEffect
 	stageRelease
-	stageWait // this stage and those below are parts of the acquire
+	stageWrite // this stage and those below are parts of the acquire
+	stageWait
 	stageClientCall
 	stageClientIPC
 	stageClientPlain
@@ -208,9 +209,9 @@ func (c *jobTimer) Unlock(ctx context.Context) error {
 // trace records the parts of the operation's acquire.
 func (c *jobTimer) trace(o *load.Op) {
 	o.PoolWait = c.pool.Wait
-	for i, elapsed := range []time.Duration{c.redis.Wait, c.client.Call, c.client.IPC, c.client.Plain} {
+	for i, elapsed := range []time.Duration{c.redis.Write, c.redis.Wait, c.client.Call, c.client.IPC, c.client.Plain} {
 		if elapsed > 0 {
-			o.Record(stageWait+i, elapsed)
+			o.Record(stageWrite+i, elapsed)
 		}
 	}
 }

@@ -35,7 +35,8 @@ type sampler struct {
 	knownUntil time.Time // report is complete up to this time
 }
 
-// serve is the main function of the subprocess. It answers each time that it is sent with a report that reaches up to it.
+// serve is the main function of the subprocess. It answers each time that it is sent with a report that reaches up to
+// it.
 func serve(_ context.Context, cfg config, c *reexec.Child) error {
 	runtime.GOMAXPROCS(len(cfg.PauseCPUs) + 2) // the threads keep their share of the scheduler while they sleep
 	others, err := usage.WatchOthers(cfg.CPUs, cfg.Ours)

@@ -1,0 +1,39 @@
+package latencytext
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+
+	"lockcost/results/latency"
+	"lockcost/results/latency/analysis"
+	"lockcost/results/resultstest"
+)
+
+func TestWriteSweep_SharedConnection(t *testing.T) {
+	r := resultstest.Sweep()
+	sweep := r.Plan.Sweep
+	shared := sweep.Paths[1]
+	shared.Name, shared.LockOf = "setnx-wait:pool=shared", "setnx-wait:pool=shared"
+	shared.Shared, shared.OnOwnPool, sweep.Paths[1].Pool = true, "setnx-wait", r.Plan.Pool
+	sweep.Paths = slices.Insert(sweep.Paths, 1, shared)
+	for rate, slowNS := range map[float64]int64{1000: 4e6, 3000: 14e6} {
+		p := latency.Path{Path: "setnx-wait", Options: map[string]string{"pool": "shared"}, Series: latency.SeriesLock}
+		p.RatePerS, p.Network = rate, r.Plan.Networks[0]
+		for round := range r.Plan.Rounds {
+			run := resultstest.Run(round, slices.Repeat([]int64{2e6, 2e6, slowNS}, 200)...)
+			writes := resultstest.Run(round, slices.Repeat([]int64{slowNS / 2}, 600)...)
+			run.Spans[latency.SpanWrite] = writes.Spans[latency.SpanJob]
+			run.Driver.BlocksConnection = true
+			p.Runs = append(p.Runs, run)
+		}
+		r.Paths = append(r.Paths, p)
+	}
+	var out strings.Builder
+	if err := errors.Join(analysis.SummarizeRecord(r), WriteSweep(&out, r, false)); err != nil {
+		t.Fatal(err)
+	}
+	resultstest.CheckWidth(t, out.String())
+	resultstest.Golden(t, "sweep-shared.txt", out.String())
+}
