@@ -33,6 +33,7 @@ func start(t *testing.T) (w *Watcher, cpus []int) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { w.Stop() })
+	w.Moments(nil) // it returns once the thread is running
 	return w, cpus
 }
 
