@@ -37,7 +37,6 @@ func SetVerdicts(r *latency.Run, p latency.Path, plan latency.Plan) {
 func Classify(r latency.Run, p latency.Path, plan latency.Plan, span latency.SpanName,
 ) (latency.Verdict, []latency.Reason) {
 	c := classifier{run: r, plan: plan, span: span, lockless: p.Lockless()}
-	c.givenPool = plan.Pool > 0 || p.Options["pool"] != ""
 	c.invalid.addIf(r.ProxyFault != "", latency.ReasonProxy)
 	c.invalid.addIf(r.Driver.Overflow > 0, latency.ReasonOverflow)
 	c.invalid.addIf(spoiledByStalls(r) && !stalledByNoise(r), latency.ReasonDriverStalls)
@@ -75,11 +74,10 @@ func spoiledByStalls(r latency.Run) bool {
 
 // classifier collects the reasons for a verdict.
 type classifier struct {
-	run       latency.Run
-	plan      latency.Plan
-	span      latency.SpanName
-	lockless  bool // the path takes no lock
-	givenPool bool // its pool has a fixed size
+	run      latency.Run
+	plan     latency.Plan
+	span     latency.SpanName
+	lockless bool // the path takes no lock
 
 	invalid, saturated, failing reasonSet
 }
@@ -195,7 +193,7 @@ func (c *classifier) checkPools() {
 		}
 	}
 	const stable = 0.85 // the utilization below which the queue of the user's own pool is just part of the latency
-	if reason == latency.ReasonPoolWait && c.givenPool &&
+	if reason == latency.ReasonPoolWait && (c.plan.Pool > 0 || c.plan.SharedConnection) &&
 		c.plan.DriverRate()*float64(stats.MeanUseNS)/1e9 < stable*float64(size) {
 		return
 	}
