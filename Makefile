@@ -172,9 +172,10 @@ fuzz: ## run each fuzz test for FUZZTIME
 	@grep -ro --include='*_test.go' '^func Fuzz\w*' . | while IFS=': ' read -r file _ name; do \
 		go test -run '^$$' -fuzz "^$$name$$" -fuzztime $(FUZZTIME) "$${file%/*}" || exit; done
 
-lint: ## golangci-lint, actionlint, and a build for macOS
+lint: ## golangci-lint, actionlint, the Kubernetes manifests, and a build for macOS
 	$(GOLANGCI_LINT) run
 	$(ACTIONLINT)
+	go -C .ci/manifests test -count 1 -vet=off
 	GOOS=darwin GOARCH=arm64 CGO_ENABLED=0 go build -trimpath ./...
 
 clean: ## remove bin and the built examples; results and figures stay

@@ -12,8 +12,7 @@ import (
 	"testing"
 	"time"
 
-	batch "k8s.io/api/batch/v1"
-	"sigs.k8s.io/yaml"
+	"go.yaml.in/yaml/v3"
 
 	"lockcost/env"
 	"lockcost/env/envtest"
@@ -45,7 +44,13 @@ func newCluster(t *testing.T) cluster {
 // start starts the pod with an index, from 0, with more flags.
 func (c cluster) start(t *testing.T, index int, flags ...string) *pod {
 	t.Helper()
-	var job batch.Job
+	var job struct {
+		Spec struct {
+			Template struct {
+				Spec struct{ Containers []struct{ Args []string } }
+			}
+		}
+	}
 	must(0, yaml.Unmarshal(must(os.ReadFile("../../kubernetes/job.yaml"))(t), &job))(t)
 	args := job.Spec.Template.Spec.Containers[0].Args
 	args[slices.Index(args, "--out=/results/$(RUN)")] = "--out=" + c.run

@@ -1,4 +1,6 @@
-package kubernetes
+// Package manifests checks the files in bench/kubernetes against the Kubernetes API. It is a module of its own, so that
+// lockcost does not depend on that large API. make lint runs it.
+package manifests
 
 import (
 	"fmt"
@@ -14,7 +16,7 @@ import (
 // read decodes a manifest, and fails if it has a field that the Kubernetes API does not.
 func read[T any](t *testing.T, name string) (object T) {
 	t.Helper()
-	text, err := os.ReadFile(name)
+	text, err := os.ReadFile("../../bench/kubernetes/" + name)
 	if err == nil {
 		err = yaml.UnmarshalStrict(text, &object)
 	}
