@@ -42,7 +42,7 @@ func (v series) rate() string { return fmt.Sprintf("%s %ss/s", units.Rate(v.Rate
 func (s *runPlotter) cost() (all []chart.Page) {
 	var rest chart.Stack
 	for i, t := range latency.Tables(s.record.Paths) {
-		network, paths := capitalize(latencytext.Network(s.record.Plan, t.Job.Network)), rowPaths(t.Acquire, t.Job)
+		network, paths := text.Capitalize(latencytext.Network(s.record.Plan, t.Job.Network)), rowPaths(t.Acquire, t.Job)
 		acquire, job := tailOf(t.Acquire, latency.SpanAcquire), tailOf(t.Job, latency.SpanJob)
 		body := s.rows(paths, paths.latency(acquire), paths.added(acquire), paths.jobMedian(t))
 		if i == 0 {
@@ -120,7 +120,7 @@ func rowPaths(all ...latency.Comparison) pathRows {
 }
 
 func (r pathRows) latency(v series) chart.Column {
-	return r.column(capitalize(string(v.metric))+" latency", series.total,
+	return r.column(text.Capitalize(string(v.metric))+" latency", series.total,
 		series{v.Comparison, v.metric, results.P50, "P50"}, series{v.Comparison, v.metric, results.P99, "P99"})
 }
 
@@ -225,5 +225,3 @@ func barOf(q latencytext.Quote, ns int64, interval *stats.Interval) chart.Bar {
 
 // brief returns a quote with its unit and without its interval.
 func brief(q latencytext.Quote) string { return latencytext.Quote{Value: q.Value}.String() }
-
-func capitalize(s string) string { return strings.ToUpper(s[:1]) + s[1:] }

@@ -27,7 +27,12 @@ func newSweepPlotter(s latencytext.Sweep) sweepPlotter {
 	return sweepPlotter{s, stylesOf(paths)}
 }
 
-const hollowNote = "A hollow dot missed the SLO or was inconclusive. Rates beyond the test setup's limit are left out."
+var symbols = map[latency.SLOOutcome]chart.Symbol{latency.SLOMissed: chart.Cross, latency.SLOInconclusive: chart.Ring}
+
+const (
+	symbolNote = "A cross missed the SLO, and a ring was inconclusive."
+	rateNote   = symbolNote + " Rates beyond the test setup's limit are left out."
+)
 
 func sweepFigures(r *latency.Record) []figure {
 	s := newSweepPlotter(latencytext.Sweep{Record: r})
@@ -45,16 +50,16 @@ func sweepFigures(r *latency.Record) []figure {
 	}
 	finding, _, _ := strings.Cut(s.Affordable(), ". ")
 	figures := pages("rate", page(text.JoinNonEmpty(". ", "The latency of the paths against the rate", finding),
-		hollowNote, panels))
+		rateNote, panels))
 	delayed := func(c latency.Capacity) bool { return c.WaitsForReplicas && c.Lag != nil }
 	if i := slices.IndexFunc(r.Capacity, delayed); i >= 0 {
 		note := fmt.Sprintf("The lag is the RTT between the primary and its replica. The latency includes the acquires that "+
-			"failed. A caller gives up after %s. A hollow dot did not meet the SLO, and * marks a computed value.",
-			units.Lease(r.Plan.OpTimeoutNS+r.Plan.AcquireTimeoutNS))
+			"failed. A caller waits up to %s for a connection. %s * marks a computed value.",
+			units.Lease(r.Plan.OpTimeoutNS+r.Plan.AcquireTimeoutNS), symbolNote)
 		if r.Capacity[i].Shared {
 			note += " On a blocked connection, the rollback takes further time."
 		}
-		figures = append(figures, pages("lag", page(s.LagLimits(r.Capacity[i]), note, s.lagPanels(r.Capacity[i])))...)
+		figures = append(figures, pages("lag", page(s.LagLimit(r.Capacity[i]), note, s.lagPanels(r.Capacity[i])))...)
 	}
 	return figures
 }
@@ -66,22 +71,22 @@ func RateSVG(sweep latencytext.Sweep) ([]byte, error) {
 		body = chart.Panels{newSweepPlotter(sweep).ratePanel(series[0])}
 		body[0].MinHeight = 120
 	}
-	return chart.Page{Body: body, Notes: []string{hollowNote}}.SVG()
+	return chart.Page{Body: body, Notes: []string{rateNote}}.SVG()
 }
 
 // line returns the latencies of a ladder. It leaves out the steps that only show the limit of the test machine.
 func (s sweepPlotter) line(c latency.Capacity, series latency.Series, x func(latency.Step) float64) chart.Line {
-	line := chart.Line{Name: s.Name(c.Name), Stroke: s.styles[c.Name].stroke(1.5), Dots: true}
+	line := chart.Line{Name: s.Label(c.Name), Stroke: s.styles[c.Name].stroke(1.5), Dots: true}
 	for _, other := range s.Capacity {
 		if series != latency.SeriesJob && other.LockOf == c.Name && other.Name != c.Name {
-			line.Name += ", " + s.Name(other.Name)
+			line.Name += ", " + s.Label(other.Name)
 		}
 	}
 	for _, step := range c.Ladder(series) {
 		if series != latency.SeriesLag && step.Bottleneck.Local() {
 			break
 		}
-		point := chart.Point{X: x(step), Y: float64(step.LatencyNS), Hollow: step.Outcome != latency.SLOMet}
+		point := chart.Point{X: x(step), Y: float64(step.LatencyNS), Symbol: symbols[step.Outcome]}
 		if step.LatencyNS == 0 {
 			point.Y = math.NaN()
 		}
@@ -153,9 +158,11 @@ func (s sweepPlotter) lagPanels(waiting latency.Capacity) chart.Panels {
 		return chart.Log("lag of the replica", chart.Duration, xs...)
 	})
 	if ns := waiting.PoolsRunOutNS; float64(ns) > lag(waiting.Lag[0]) && waiting.Lag[0].RatePerS == s.Plan.Sweep.Peak() {
-		above.Marks = []chart.Mark{{At: float64(ns), Name: "pools run out", Detail: units.Millis(ns, 2) + " ms*"}}
+		above.Marks = []chart.Mark{{At: float64(ns), Name: "pools run out", Detail: units.MillisDown(ns) + " ms*"}}
 	}
-	above.Marks = append(above.Marks, chart.Mark{At: timeout, Name: "WAIT times out", Detail: chart.Duration(timeout)})
+	if waiting.WaitTimeoutNS > 0 {
+		above.Marks = append(above.Marks, chart.Mark{At: timeout, Name: "WAIT times out", Detail: chart.Duration(timeout)})
+	}
 	percent := func(share float64) string { return fmt.Sprintf("%.0f %%", share) }
 	below := chart.Panel{Lines: shares, X: above.X, Y: chart.Linear("locks granted", percent, 100), MinHeight: 80}
 	for _, mark := range above.Marks {

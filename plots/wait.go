@@ -40,7 +40,10 @@ func (s *runPlotter) waitPanel(network latency.Conditions) chart.Panel {
 	lines := []chart.Line{{Name: "ideal queue", Stroke: chart.Stroke(3, chart.Gray)}}
 	utilizations := []float64{0}
 	add := func(line int, utilization float64, p99 latency.Latency) {
-		point := chart.Point{X: utilization, Y: math.NaN(), Hollow: p99.LowerBound}
+		point := chart.Point{X: utilization, Y: math.NaN()}
+		if p99.LowerBound {
+			point.Symbol = chart.Ring
+		}
 		if p99.ValueNS > 0 {
 			point.Y = float64(p99.ValueNS)
 		}

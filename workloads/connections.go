@@ -31,6 +31,7 @@ func OpenLedger(ctx context.Context, stack *env.Stack, s Settings, options ...le
 type connections struct {
 	redis        *redis.Client
 	redlockNodes redis.Quorum
+	borrowed     bool // these two belong to Settings.Pools
 	services     map[*lock.Service]lock.Client
 	requests     *atomic.Int64 // counts the requests to these services
 	db           *ledger.DB
@@ -38,22 +39,21 @@ type connections struct {
 
 // connect connects the path to the services.
 func (c *connections) connect(ctx context.Context, stack *env.Stack, p Path, services []*lock.Service,
-	s Settings) error {
-	config, err := p.redisConfig(stack, s)
-	if err != nil {
-		return err
-	}
-	c.requests = new(atomic.Int64)
+	s Settings) (err error) {
+	c.requests, c.borrowed = new(atomic.Int64), s.Pools != nil
 	c.services = map[*lock.Service]lock.Client{}
 	for _, service := range services {
 		switch service {
 		case Redis:
-			c.redis, err = redis.OpenWarm(ctx, config)
+			var clients redis.Quorum
+			if clients, err = p.openClients(ctx, stack, service, s); err == nil {
+				c.redis = clients[0]
+			}
 		case RedlockNodes:
 			if len(stack.RedlockNodes) == 0 {
 				return errors.New("no Redlock nodes: set --redlock host:port,…")
 			}
-			c.redlockNodes, err = redis.OpenQuorum(ctx, config, dialAddrs(stack, stack.RedlockNodes))
+			c.redlockNodes, err = p.openClients(ctx, stack, service, s)
 		default:
 			err = c.openService(ctx, stack, service, s)
 		}
@@ -62,6 +62,43 @@ func (c *connections) connect(ctx context.Context, stack *env.Stack, p Path, ser
 		}
 	}
 	return nil
+}
+
+// openClients returns the path's client of Redis, or those of the Redlock nodes. Without s.Pools, they are new and have
+// all their connections open.
+func (p Path) openClients(ctx context.Context, stack *env.Stack, service *lock.Service, s Settings,
+) (redis.Quorum, error) {
+	if s.Pools != nil {
+		return s.Pools.clients(ctx, stack, p, service, s)
+	}
+	config, err := p.redisConfig(stack, s)
+	if err != nil {
+		return nil, err
+	}
+	clients, err := newClients(stack, service, config)
+	if err != nil {
+		return nil, err
+	}
+	if err := warmUpClients(ctx, clients, clients[0].PoolSize()); err != nil {
+		return nil, errors.Join(err, clients.Close())
+	}
+	return clients, nil
+}
+
+func newClients(stack *env.Stack, service *lock.Service, config redis.Config) (redis.Quorum, error) {
+	if service == RedlockNodes {
+		return redis.NewQuorum(config, dialAddrs(stack, stack.RedlockNodes))
+	}
+	client, err := redis.New(config)
+	return redis.Quorum{client}, err
+}
+
+// warmUpClients opens some connections of each client. Of several nodes, a minority may be down.
+func warmUpClients(ctx context.Context, clients redis.Quorum, connections int) error {
+	if len(clients) == 1 {
+		return clients[0].WarmUp(ctx, connections)
+	}
+	return clients.Do(ctx, func(c *redis.Client) error { return c.WarmUp(ctx, connections) })
 }
 
 // openService connects to a lock service other than Redis.

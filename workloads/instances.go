@@ -22,6 +22,7 @@ func (p Path) openInstances(ctx context.Context, stack *env.Stack, s Settings, s
 	s.DB = session.db
 	lockers := balancer{session.Locker}
 	for len(lockers) < p.instances(s) {
+		s.instance++
 		other := new(Session)
 		session.others = append(session.others, other)
 		if err := p.open(ctx, stack, s, other); err != nil {

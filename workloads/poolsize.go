@@ -31,11 +31,13 @@ type Demand struct {
 	Need    int // with fewer, the pool and not the server would limit the load
 	Want    int // enough to ride out a stall of the server too; 0 for the default
 	Clients int // how many clients have such pools at the same time; 0 means 1
-	// Paths lists the paths that each client runs. It matters only for Redis, where each path has its own pool, so
-	// that one that hangs cannot take the connections of another.
+	// Paths lists the paths that each client runs. It matters only for Redis, where each path has its own pool, unless
+	// it borrows one from Settings.Pools.
 	Paths []Path `json:"-"`
 	// WaitNeed and WaitWant, unless they are 0, replace Need and Want for a path that waits for replicas.
 	WaitNeed, WaitWant int
+	// Combined lets the paths that wait for replicas borrow the same pools as the others, which saves connections.
+	Combined bool
 }
 
 // PoolSize returns the number of connections in the path's pool to one kind of server. The zero Path stands for
@@ -60,7 +62,7 @@ func (p Path) PoolSize(stack *env.Stack, s Settings, server env.Kind) (int, erro
 	if len(stack.Redis.Sentinels) > 0 || stack.Redis.IsCluster() {
 		// Each instance has one more connection: for the slot map, or to subscribe to a Sentinel, which has the same
 		// budget as Redis.
-		for _, path := range s.Demands[server].Paths {
+		for _, path := range s.poolOwners(server) {
 			needs, wants = needs+path.instances(s)-1, wants+path.instances(s)-1
 		}
 	}
@@ -98,28 +100,50 @@ func (p Path) poolRange(s Settings, server env.Kind) (need, want int) {
 		return 1, 1 // only for preflight checks: the library has its own pool
 	case p.service == RedlockNodes:
 		most = maxRedlockPool
-	case p.waitsForReplicas:
-		need, want = cmp.Or(d.WaitNeed, need), cmp.Or(d.WaitWant, want)
 	}
-	if n := p.instances(s); n > 1 && server == env.KindRedis {
-		const spare = 3 // by chance, an instance gets more than its share
-		need, want = need/n+spare, want/n+spare
+	if server == env.KindRedis {
+		need, want = p.demand(s)
 	}
 	want = min(max(min(cmp.Or(want, most), most), need), s.Workers)
 	return min(max(need, 1), want), want
 }
 
+// demand returns how many connections to Redis each instance of the path needs and wants.
+func (p Path) demand(s Settings) (need, want int) {
+	d := s.Demands[env.KindRedis]
+	need, want = d.Need, d.Want
+	if p.waitsForReplicas || d.Combined {
+		need, want = cmp.Or(d.WaitNeed, need), cmp.Or(d.WaitWant, want)
+	}
+	if n := p.instances(s); n > 1 {
+		const spare = 3 // by chance, an instance gets more than its share
+		return need/n + spare, want/n + spare
+	}
+	return need, want
+}
+
+// poolOwners returns the Paths of a server's Demand, without those that borrow the pools of an earlier one.
+func (s Settings) poolOwners(server env.Kind) (owners []Path) {
+	for _, p := range s.Demands[server].Paths {
+		lends := func(owner Path) bool { return owner.usesRedis() && owner.poolKind(s) == p.poolKind(s) }
+		if s.Pools == nil || p.client != nil || !slices.ContainsFunc(owners, lends) {
+			owners = append(owners, p)
+		}
+	}
+	return owners
+}
+
 // countPools adds up the pools of the Paths of a server's Demand. fixed is the total size of those that have a fixed
 // size, and needs and wants are the totals of the others.
 func (s Settings) countPools(server env.Kind) (fixed, needs, wants int) {
-	paths := s.Demands[server].Paths
+	paths := s.poolOwners(server)
 	for i, p := range paths {
 		switch {
 		case p.FixedPool(s) > 0:
 			fixed += p.instances(s) * p.FixedPool(s)
 		case p.client != nil && p.service == Redis && !slices.ContainsFunc(paths[:i], p.SharesClient):
 			fixed += libraryPool
-		case p.service == RedlockNodes || slices.Contains(p.Services(), Redis):
+		case p.usesRedis():
 			need, want := p.poolRange(s, server)
 			needs, wants = needs+p.instances(s)*need, wants+p.instances(s)*want
 		}
@@ -148,7 +172,7 @@ func (s Settings) openFiles(stack *env.Stack) (n int) {
 		}
 		return size
 	}
-	for _, p := range s.Demands[env.KindRedis].Paths {
+	for _, p := range s.poolOwners(env.KindRedis) {
 		if slices.Contains(p.Services(), Redis) {
 			n += len(stack.Redis.AllShards()) * files(p, env.KindRedis, s.RedisRTT)
 		}

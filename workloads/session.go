@@ -37,6 +37,8 @@ type Session struct {
 	sharedAdapter bool             // the adapter outlives the session
 	scriptless    bool             // lockcost itself runs no script for the path
 	ownsDB        bool
+
+	earlierLockWait, earlierLedgerWait time.Duration // of the sessions that had the same pools before
 }
 
 // Open opens the path on the stack. It establishes connections, loads scripts
@@ -56,6 +58,7 @@ func (p Path) Open(ctx context.Context, stack *env.Stack, s Settings) (*Session,
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("path %s: %w", p.Label(), err), session.Close())
 	}
+	session.earlierLockWait, session.earlierLedgerWait = session.PoolWaits()
 	return session, nil
 }
 
@@ -255,7 +258,7 @@ func (p Path) RemoveLocks(ctx context.Context, stack *env.Stack, s Settings, nam
 }
 
 // PoolWaits returns the total time that operations have waited for a free
-// connection, to the lock service and to the ledger.
+// connection since the session was opened, to the lock service and to the ledger.
 func (s *Session) PoolWaits() (lock, ledger time.Duration) {
 	for _, c := range s.pools() {
 		lock += c.PoolWait()
@@ -267,7 +270,7 @@ func (s *Session) PoolWaits() (lock, ledger time.Duration) {
 	if s.db != nil {
 		ledger = s.db.PoolWait()
 	}
-	return lock, ledger
+	return lock - s.earlierLockWait, ledger - s.earlierLedgerWait
 }
 
 // RoundTrips counts the round trips that a session has made.
@@ -323,10 +326,9 @@ func (s *Session) Close() error {
 	if s.watchdog != nil {
 		errs = append(errs, s.watchdog.Close())
 	}
-	if s.redis != nil {
-		errs = append(errs, s.redis.Close())
+	if !s.borrowed {
+		errs = append(errs, redis.Quorum(s.redisClients()).Close())
 	}
-	errs = append(errs, s.redlockNodes.Close())
 	for _, client := range s.services {
 		errs = append(errs, client.Close())
 	}

@@ -50,9 +50,13 @@ type Settings struct {
 	// Clients, if set, keeps the adapters of lock libraries running between sessions, and enables the measurements
 	// for clients.Trace. If it is nil, each session starts its own adapter.
 	Clients *Clients `json:"-"`
+	// Pools, if set, lends the sessions their connections to Redis. If it is nil, each session opens its own.
+	Pools *Pools `json:"-"`
 	// DB is a pool to the ledger that several sessions share; nil opens one for each.
 	DB *ledger.DB `json:"-"`
 	// SameProcessGroup keeps adapters in this process's group, so that they receive its
 	// signals.
 	SameProcessGroup bool
+
+	instance int // the one that is being opened, from 0
 }

@@ -1,6 +1,7 @@
 package cost
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"time"
@@ -8,6 +9,7 @@ import (
 	"lockcost/results"
 	"lockcost/results/latency"
 	"lockcost/results/latency/analysis"
+	"lockcost/workloads"
 )
 
 // The functions in this file decide what a sweep measures next. They depend only on its record, so an interrupted sweep
@@ -18,7 +20,7 @@ import (
 func nextRate(l latency.Ladder, sweep latency.Sweep) float64 {
 	met, beyond := l.Limit()
 	for _, rate := range sweep.RatesPerS {
-		if s := l.At(rate); s.RatePerS == 0 || s.RatePerS < rate && s.Bottleneck == latency.BottleneckNoise {
+		if s := l.At(rate); s.RatePerS == 0 || s.RatePerS < rate && s.Passing {
 			return rate
 		}
 	}
@@ -26,6 +28,8 @@ func nextRate(l latency.Ladder, sweep latency.Sweep) float64 {
 	switch bottom, top := l[0], l[len(l)-1]; {
 	case beyond == len(l) && top.RatePerS < sweep.MaxRatePerS:
 		return min(max(onGrid(2*top.RatePerS), lowestGuess), sweep.MaxRatePerS)
+	case beyond < len(l) && l[beyond].Passing:
+		return 0
 	case met < 0 && beyond < len(l) && bottom.RatePerS >= LowRate && dependsOnRate(bottom):
 		return onGrid(bottom.RatePerS / 2)
 	}
@@ -34,7 +38,7 @@ func nextRate(l latency.Ladder, sweep latency.Sweep) float64 {
 
 // dependsOnRate reports whether a lower rate might meet the SLO that a step has not met.
 func dependsOnRate(s latency.Step) bool {
-	return s.Doubt != latency.DoubtNoise && !slices.Contains([]latency.Bottleneck{
+	return s.Bottleneck != "" && !slices.Contains([]latency.Bottleneck{
 		latency.BottleneckLatency, latency.BottleneckReplica, latency.BottleneckErrors, latency.BottleneckFailover,
 	}, s.Bottleneck)
 }
@@ -105,11 +109,11 @@ func (p Plan) nextSteps(r *latency.Record, fits func(sweepStep) bool) []sweepSte
 			continue
 		}
 		if c.Lag == nil {
-			c.Lag = latency.Ladder{c.Lock[analysis.Sustained(c.Lock, sweep.Peak())]}
+			c.Lag = latency.Ladder{lagStart(c.Lock, sweep)}
 		}
 		top := c.Lag[len(c.Lag)-1]
 		step := sweepStep{path.Name, latency.SeriesLag, top.RatePerS, network}
-		if step.network.ReplicaRTTNS = int64(nextLag(c.Lag, p.WaitTimeout)); step.network.ReplicaRTTNS > 0 {
+		if step.network.ReplicaRTTNS = int64(nextLag(c.Lag, p.longestLag(path))); step.network.ReplicaRTTNS > 0 {
 			add(&lags, step)
 		} else if step.name = lagBaseline(r, top.RatePerS); step.name != "" && len(lags) == 0 && len(c.Lag) > 1 {
 			step.network.ReplicaRTTNS = top.ReplicaRTTNS
@@ -123,6 +127,23 @@ func (p Plan) nextSteps(r *latency.Record, fits func(sweepStep) bool) []sweepSte
 		return jobs
 	}
 	return lags
+}
+
+// lagStart returns the step of a lock at whose rate the replica is delayed. That is the highest of the user's rates at
+// which nothing has run out yet, or else a lower one.
+func lagStart(l latency.Ladder, sweep latency.Sweep) latency.Step {
+	for _, rate := range slices.Backward(sweep.RatesPerS) {
+		if s := l.At(rate); s.RatePerS == rate && s.Bottleneck == "" {
+			return s
+		}
+	}
+	return l[analysis.Sustained(l, sweep.Peak())]
+}
+
+// longestLag returns the lag around which the ladder of a path ends. That is the timeout of its WAIT, if it is known.
+func (p Plan) longestLag(path latency.SweptPath) time.Duration {
+	limit := time.Duration(analysis.SLOsOf(latency.SeriesLock, p.SLOs)[0].LimitNS)
+	return cmp.Or(time.Duration(path.WaitTimeoutNS), max(p.WaitTimeout, limit))
 }
 
 // lagBaseline returns the name of a lock that does not wait for replicas and has been measured at the rate, to show at
@@ -161,36 +182,57 @@ func (s sweepStep) conditions() latency.Conditions {
 	return c
 }
 
-// clearRounds is the number of rounds from which a miss can be clear, and a median is safe from one stall.
+// clearRounds is the number of rounds from which an overload is clear, and a median is safe from one stall.
 const clearRounds = 3
 
-// needsRound reports whether a step of a sweep needs another round. A clear miss ends it early, to spare the servers. A
-// step that has neither met the SLO nor clearly missed it gets up to twice the planned rounds, or three times at one of
-// the user's rates.
+// needsRound reports whether some steps of a sweep that are measured together need another round.
+//
+// A step has its planned rounds, unless an overload ends it after three. If it has then neither met the SLO nor missed
+// it in most rounds, it is extended once, and the verdict at the end of that stands.
+//
+// So a step has only two chances to meet the SLO, each with an error of stats.TailProbability.
 func (p Plan) needsRound(c latency.Comparison) bool {
-	entry, measured := *c.Paths[0], c.Rounds()
-	switch {
-	case p.lagsBeyondSLO(entry) && len(entry.Usable()) > 0:
-		return measured == 0
-	case measured < clearRounds || entry.Series == latency.SeriesWork:
-		return measured < clearRounds
+	all := func(is func(latency.Step) bool) bool {
+		return !slices.ContainsFunc(c.Paths, func(entry *latency.Path) bool { return !is(analysis.StepOf(*entry, p.SLOs)) })
 	}
-	switch step := analysis.StepOf(entry, p.SLOs); {
-	case step.Bottleneck != "" && step.Bottleneck != latency.BottleneckNoise && analysis.TooSlow(entry, step.SLOCheck):
-		return measured < p.Rounds && !step.Overloaded
-	case step.Outcome == latency.SLOMet:
-		return p.roundsLeft(c) > 0
-	case entry.Series != latency.SeriesLag && slices.Contains(p.Rates, entry.RatePerS):
-		return measured < 3*p.Rounds
-	}
-	return measured < 2*p.Rounds
+	overloaded := func(s latency.Step) bool { return s.Overloaded && !s.Passing }
+	decided := func(s latency.Step) bool { return s.Outcome == latency.SLOMet || s.Bottleneck != "" && !s.Passing }
+	planned, extended := p.stepRounds(*c.Paths[0])
+	done := c.Rounds()
+	return done < extended && (done != clearRounds || !all(overloaded)) && (done != planned || !all(decided))
 }
 
-// lagsBeyondSLO reports whether an entry's lock waits for a replica whose lag alone exceeds an SLO or the timeout. The
-// verdict is then certain, and a single round shows how many locks are still granted.
+// stepRounds returns how many rounds are planned for an entry of a sweep, and how many it has if it is extended.
+func (p Plan) stepRounds(entry latency.Path) (planned, extended int) {
+	switch {
+	case entry.Series == latency.SeriesWork: // it has no verdict
+		return clearRounds, clearRounds
+	case p.lagsBeyondSLO(entry): // the verdict is certain, and one round shows how many locks are still granted
+		return 1, 1
+	case p.atUsersRate(entry):
+		return p.Rounds, 3 * p.Rounds
+	}
+	return p.Rounds, 2 * p.Rounds
+}
+
+// atUsersRate reports whether an entry is a cell of the sweep's table.
+func (p Plan) atUsersRate(entry latency.Path) bool {
+	return (entry.Series == latency.SeriesLock || entry.Series == latency.SeriesJob) &&
+		slices.Contains(p.Rates, entry.RatePerS)
+}
+
+// lagsBeyondSLO is analysis.LagsBeyondSLO for an entry with an injected lag.
 func (p Plan) lagsBeyondSLO(entry latency.Path) bool {
-	return entry.Series == latency.SeriesLag && entry.Durability != nil && entry.Durability.Memory > 1 &&
-		slices.ContainsFunc(p.SLOs, func(slo latency.SLO) bool {
-			return entry.ReplicaRTTNS >= min(slo.LimitNS, int64(p.WaitTimeout))
-		})
+	return entry.Series == latency.SeriesLag && slices.ContainsFunc(p.Paths, func(path workloads.Path) bool {
+		swept := latency.SweptPath{WaitTimeoutNS: int64(p.waitTimeout(path))}
+		return path.Label() == entry.Name() && analysis.LagsBeyondSLO(swept, entry.ReplicaRTTNS, p.SLOs)
+	})
+}
+
+// waitTimeout returns the timeout of a path's WAIT, or 0 if it sends none or a lock library chooses it.
+func (p Plan) waitTimeout(path workloads.Path) time.Duration {
+	if !path.WaitsForReplicas() || path.Client() != nil {
+		return 0
+	}
+	return p.WaitTimeout
 }

@@ -1,10 +1,12 @@
 package cost
 
 import (
+	"math/rand/v2"
 	"slices"
 	"testing"
 	"time"
 
+	"lockcost/env/envtest"
 	"lockcost/results/latency"
 	"lockcost/results/latency/analysis"
 	"lockcost/results/resultstest"
@@ -100,6 +102,38 @@ func TestNeedsRound(t *testing.T) {
 		}
 		if len(entry.Runs) != c.want {
 			t.Errorf("%s: got %d rounds, want %d", name, len(entry.Runs), c.want)
+		}
+	}
+}
+
+// A path is slow in 1.05 % of its acquires, so its true P99 is just above the limit.
+func TestNeedsRound_RarelyMetByChance(t *testing.T) {
+	envtest.Long(t)
+	t.Parallel()
+	const sweeps, samples, slowRatio = 200, 500, 0.0105
+	plan := DefaultPlan().AsSweep([]float64{1000})
+	plan.Rounds, plan.SLOs = stats.MinRounds, []latency.SLO{DefaultSLO}
+	for _, burst := range []int{1, 5, 10} { // how many slow acquires come together
+		random, met := rand.New(rand.NewPCG(1, uint64(burst))), 0
+		for range sweeps {
+			entry := latency.Path{Series: latency.SeriesLock, Conditions: latency.Conditions{RatePerS: 1000}}
+			for plan.needsRound(latency.Comparison{Paths: []*latency.Path{&entry}}) {
+				var all []int64
+				for len(all) < samples {
+					ns := DefaultSLO.LimitNS / 5
+					if random.Float64() < slowRatio {
+						ns = DefaultSLO.LimitNS * 11 / 10
+					}
+					all = append(all, slices.Repeat([]int64{ns}, burst)...)
+				}
+				entry.Runs = append(entry.Runs, resultstest.Run(len(entry.Runs), all...))
+			}
+			if analysis.StepOf(entry, plan.SLOs).Outcome == latency.SLOMet {
+				met++
+			}
+		}
+		if t.Logf("bursts of %d: met in %d of %d sweeps", burst, met, sweeps); met > sweeps/20 {
+			t.Errorf("bursts of %d: want the SLO met in at most %d", burst, sweeps/20)
 		}
 	}
 }

@@ -32,6 +32,7 @@ type measurement struct {
 	stack     *env.Stack
 	meter     *usage.Meter
 	primary   *monitor.Primary
+	probe     *monitor.Probe
 	sessions  *sessions
 	namespace *dataset.Namespace
 	data      *dataset.Dataset
@@ -55,6 +56,9 @@ func (m *measurement) run(ctx context.Context) ([]latency.Run, error) {
 		return job.Classify(err)
 	}
 	plan.Observe = m.observe
+	if m.probe != nil {
+		plan.Stalls = m.probe.Moments
+	}
 	var endCount func(context.Context, *latency.Run, int64, int)
 	if len(m.schedule.Paths) == 1 { // the servers' counters cannot be split among paths
 		endCount = monitor.CountWork(ctx, m.meter, m.sessions.paths[0])
@@ -96,6 +100,7 @@ func (m *measurement) run(ctx context.Context) ([]latency.Run, error) {
 	}
 	seen.DisturbedRatio = recordings[0].DisturbedRatio
 	m.annotate(runs, failovers, seen)
+	m.addStalls(runs, recordings[0].CatchUpRatio)
 	m.audit(ctx, runs)
 	return runs, err
 }
@@ -184,6 +189,24 @@ func (m *measurement) annotate(runs []latency.Run, failovers []string, seen late
 		if lost := session.SessionsLost(); lost > 0 {
 			run.Warnings = append(run.Warnings,
 				fmt.Sprintf("sessions lost: %d, including the warm-up, each with all its locks", lost))
+		}
+	}
+}
+
+// addStalls adds what the probe has seen to the runs of the paths that lock in Redis.
+func (m *measurement) addStalls(runs []latency.Run, catchUp float64) {
+	seen := m.probe.Take()
+	seen.CatchUpRatio = catchUp
+	if m.stack.Owned { // Redis has to share its CPU here
+		seen.LengthsNS = slices.DeleteFunc(seen.LengthsNS, func(ns int64) bool { return analysis.Explains(runs, ns) })
+	}
+	for i, path := range m.schedule.Paths {
+		if path.Service() == workloads.Redis {
+			runs[i].ServerStalls = seen
+			continue
+		}
+		for _, metric := range latency.Metrics {
+			delete(runs[i].Spans, metric.Stalled())
 		}
 	}
 }

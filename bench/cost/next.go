@@ -95,7 +95,7 @@ func (p Plan) roundsLeft(c latency.Comparison) int {
 // limit, so that the round keeps its number of jobs.
 func (p Plan) duration(c latency.Comparison) time.Duration {
 	if p.sweeps() {
-		return p.stepDuration(*c.Paths[0])
+		return p.stepDuration(c)
 	}
 	usual, longest := p.Duration, p.Duration
 	if p.JobDuration > 0 && !measuresAcquire(c) {
@@ -111,6 +111,9 @@ func (p Plan) duration(c latency.Comparison) time.Duration {
 // soloDuration returns the measured time of a solo run.
 func (p Plan) soloDuration() time.Duration {
 	shortest, longest := 500*time.Millisecond, 5*time.Second
+	if p.sweeps() { // it is the only one to measure the CPU time of a path that takes turns
+		shortest = max(shortest, min(2*p.Duration, time.Second))
+	}
 	if p.Keys > 0 { // with hot keys, the rounds themselves are long enough to show an overload
 		longest = time.Second
 	}

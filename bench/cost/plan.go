@@ -56,7 +56,7 @@ type Plan struct {
 	Paths []workloads.Path // without ping, which is always measured as well
 	SLOs  []latency.SLO    // each path is checked against these
 	Rate  float64
-	// Rates, if set by AsSweep, makes the run a sweep. Each path is then measured alone at these rates, and at higher
+	// Rates, if set by AsSweep, makes the run a sweep. Each path is then measured at these rates, and at higher
 	// ones up to MaxRate until it misses an SLO.
 	Rates   []float64
 	MaxRate float64
@@ -197,7 +197,7 @@ func (p Plan) Conditions(n results.Network) latency.Conditions {
 	return c
 }
 
-// Schedule describes one uninterrupted period of load, with new keys and new connections. If it has several
+// Schedule describes one uninterrupted period of load, with new keys. If it has several
 // paths, they take turns in slices. A schedule with a single path is called a solo run.
 type Schedule struct {
 	Paths []workloads.Path
@@ -222,7 +222,7 @@ func (p Plan) load(s Schedule) load.Plan {
 	return load.Plan{
 		Rate: s.RatePerS, Arrivals: p.Arrivals, Seed: p.Seed + uint64(s.Round),
 		Warmup: warmup, Duration: s.Duration * time.Duration(len(s.Paths)), Slice: p.slice(s.Conditions),
-		Workers: p.workers(s.RatePerS), Timeout: p.OpTimeout + p.AcquireTimeout, Hold: p.Hold,
+		Workers: p.workers(s.RatePerS), Timeout: p.OpTimeout + p.AcquireTimeout, Hold: p.hold(s.Conditions),
 		Stages: job.Stages, Classify: job.Classify, Share: p.Share.toLoad(),
 	}
 }
@@ -238,9 +238,21 @@ const (
 	maxLedgerRoundTrips = 6
 )
 
+// hold returns how long a job pays. A sweep of the locks alone leaves that out if none of them does anything meanwhile,
+// so that they can take short turns.
+func (p Plan) hold(c latency.Conditions) time.Duration {
+	matters := func(path workloads.Path) bool {
+		return path.OwnsConnections() || path.Renews() || p.causeOfLoss(path) != ""
+	}
+	if p.sweeps() && c.Effect == latency.EffectNone && !slices.ContainsFunc(p.Paths, matters) {
+		return 0
+	}
+	return p.Hold
+}
+
 // jobTime returns the most time that a job spends in its payment and in injected RTTs.
 func (p Plan) jobTime(c latency.Conditions) time.Duration {
-	d := p.Hold + c.RTT(results.ReplicaRTT) + 2*c.RTT(results.ClientRTT)
+	d := p.hold(c) + c.RTT(results.ReplicaRTT) + 2*c.RTT(results.ClientRTT)
 	if c.Effect == latency.EffectCharge {
 		d += maxLedgerRoundTrips * c.RTT(results.LedgerRTT)
 	}

@@ -61,8 +61,8 @@ func (l poolLoad) redisDemand(c latency.Conditions, paths []workloads.Path) work
 	busy := 2 * (l.stack.Budgets[env.KindRedis].RTT + c.RTT(results.ClientRTT))
 	waiting := max(busy+c.RTT(results.ReplicaRTT), l.replicaWait)
 	connected := slices.Clone(paths)
-	for _, path := range l.plan.Paths { // a lock library stays connected between its schedules
-		if path.Client() != nil && !slices.ContainsFunc(connected, path.SharesClient) {
+	for _, path := range l.plan.measured() { // a path stays connected between its schedules
+		if !slices.ContainsFunc(paths, func(p workloads.Path) bool { return p.Label() == path.Label() }) {
 			connected = append(connected, path)
 		}
 	}

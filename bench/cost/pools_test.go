@@ -201,3 +201,56 @@ func TestOpen_ReplicaBeyondTheWaitTimeout(t *testing.T) {
 		t.Errorf("got %v, want %v", err, lock.ErrUnreplicated)
 	}
 }
+
+// dials returns how many connections the primary of a stack accepts during a call of f.
+func dials(t *testing.T, stack *env.Stack, f func()) int {
+	t.Helper()
+	admin := envtest.Client(t, stack, stack.Redis.Primary)
+	count := func() int {
+		n, err := strconv.Atoi(admin.InfoMap(t.Context(), "stats").Item("Stats", "total_connections_received"))
+		noError(t, err)
+		return n
+	}
+	before := count()
+	f()
+	return count() - before
+}
+
+func TestRun_DialsOnlyWhatItNeeds(t *testing.T) {
+	t.Parallel()
+	envtest.Long(t)
+	for name, c := range map[string]struct{ instances, pool, budget, most int }{
+		"large pools":          {40, 64, 0, 40 * 64 / 5},
+		"few free connections": {0, 0, 16, 4 * 16},
+	} {
+		servers := processtest.Start(t, env.Spec{Replicas: 1})
+		plan := runPlan(t, "setnx", "setnx-wait", "fencing", "idempotent")
+		plan.Instances, plan.Pool, plan.Duration = c.instances, c.pool, 100*time.Millisecond
+		backend := external.Backend{Redis: servers.Redis.Primary, MaxConnections: c.budget}
+		stack := envtest.StartWith(t, backend, env.Spec{}, processtest.SkipIfMissing)
+		if got := dials(t, servers, func() { runSweep(t, plan, stack) }); got > c.most {
+			t.Errorf("%s: Redis accepted %d connections, want at most %d", name, got, c.most)
+		}
+	}
+}
+
+func TestMeasure_OverloadedPoolKeepsItsConnections(t *testing.T) {
+	t.Parallel()
+	envtest.Long(t)
+	plan := faultPlan(mustFind(t, "setnx-wait:pool=5"))
+	plan.ReplicaRTTs = []time.Duration{50 * time.Millisecond} // so the pool carries half of the rate
+	plan.Rate, plan.WaitTimeout, plan.Warmup, plan.Duration = 200, 500*time.Millisecond, 2*time.Second, 2*time.Second
+	stack := processtest.Start(t, plan.Spec())
+	testbed := checkedTestbed(t, plan, stack)
+	noError(t, setProxies(t.Context(), stack, plan.Networks()[0])) // their calibration dials too
+	var run latency.Run
+	got := dials(t, stack, func() {
+		runs, err := testbed.Measure(t.Context(), schedule(plan, plan.Networks()[0]), func(experiment.Interval) {})
+		noError(t, err)
+		run = runs[0]
+	})
+	failed, offered := run.Failures(latency.SpanAcquire)
+	if int64(got) > offered/10 || failed > offered*3/4 || failed == 0 {
+		t.Errorf("got %d new connections and %d failures of %d, want hardly any and about half", got, failed, offered)
+	}
+}

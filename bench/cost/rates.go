@@ -150,12 +150,13 @@ type soloRuns []latency.Path
 // find returns the solo run that counts for an entry, or nil if another attempt is needed. That is the first one that
 // passed, or else the third, because a single stall can make an attempt fail.
 func (s soloRuns) find(entry latency.Path) *latency.Run {
+	const maxStalled = 0.02 // the slow command of another client would count as the CPU time of this path
 	attempts := 3
 	excuses := 8 // for all paths together: so many failures on a disturbed machine are not counted
 	for _, solo := range s {
-		passed := solo.Solo.Verdict == latency.Valid && !tooHighAlone(solo)
+		passed := solo.Solo.Verdict == latency.Valid && !tooHighAlone(solo) && solo.Solo.ServerStalls.Ratio() < maxStalled
 		switch {
-		case !passed && solo.Solo.Disturbance != "" && excuses > 0:
+		case !passed && solo.Solo.Disturbance != "" && excuses > 0 && solo.Series == "":
 			excuses--
 		case solo.Conditions == entry.Conditions && solo.Name() == entry.Name():
 			if attempts--; passed || attempts == 0 {

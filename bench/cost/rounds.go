@@ -29,6 +29,7 @@ func (p Plan) isolated(path workloads.Path, entry latency.Path, duration time.Du
 	background := slices.ContainsFunc(path.Services(), func(s *lock.Service) bool { return s.Sessions })
 	return background || path.Client() != nil || // servers and runtimes that keep working after a reply
 		path.Synced() || // needs different Redis settings than the other paths
+		analysis.QueuesSlowly(entry) ||
 		analysis.Saturated(entry) || // would leave a backlog for the next path
 		path.BlocksConnection(p.settings()) || // its queue takes longer than a slice to form
 		p.Keys > 0 || // would contend for the next path's locks
@@ -151,7 +152,9 @@ func (t *Testbed) arrange(c latency.Comparison) (number int, groups [][]*latency
 		for _, run := range entry.Runs {
 			number = max(number, run.Round+1)
 		}
-		if t.plan.isolated(t.Path(*entry), *entry, t.plan.duration(c)) {
+		path := t.Path(*entry)
+		mayDrainPool := path.WaitsForReplicas() && t.combinesPools(c.Conditions)
+		if mayDrainPool || t.plan.isolated(path, *entry, t.plan.duration(c)) {
 			groups = append(groups, []*latency.Path{entry})
 		} else {
 			groups[0] = append(groups[0], entry)

@@ -19,7 +19,6 @@ import (
 	"lockcost/results"
 	"lockcost/results/latency"
 	"lockcost/workloads"
-	"lockcost/workloads/ledger"
 	"lockcost/workloads/lock"
 	"lockcost/workloads/pool"
 	"lockcost/workloads/provider"
@@ -30,6 +29,7 @@ type servers struct {
 	plan      Plan
 	stack     *env.Stack
 	namespace *dataset.Namespace
+	pools     *workloads.Pools
 	provider  *provider.Process // nil unless Plan.callsProvider
 	// replicaWait is how long an acquire with WAIT and its release took on the user's servers, as measured by
 	// check. It is 0 if that was not measured.
@@ -45,20 +45,15 @@ func newNamespace(ctx context.Context, plan Plan, stack *env.Stack, sharedID str
 	})
 }
 
-// sessions are the open connections of a schedule. Each path has its own pool to Redis. They share one to the
-// ledger, which has few connections to spare, so that none gets a faster server thread than another. A job holds no
-// connection to the ledger while it waits for Redis.
+// sessions are the open paths of a schedule. They share one pool to the ledger, which has few connections to spare, so
+// that none gets a faster server thread than another. A job holds no connection to the ledger while it waits for Redis.
 type sessions struct {
-	paths  []*workloads.Session
-	ledger *ledger.DB // nil if no order is charged
+	paths []*workloads.Session
 }
 
 func (s *sessions) close() {
 	for _, session := range s.paths {
 		session.Close()
-	}
-	if s.ledger != nil {
-		s.ledger.Close()
 	}
 }
 
@@ -93,15 +88,29 @@ func (s servers) settings(c latency.Conditions) workloads.Settings {
 	return settings
 }
 
-func (s servers) demands(c latency.Conditions, paths []workloads.Path) map[env.Kind]workloads.Demand {
-	return poolLoad{plan: s.plan, stack: s.stack, replicaWait: s.replicaWait}.demands(c, paths)
+// pooledSettings returns the settings with which a schedule opens its paths. If their pools need too many connections,
+// it combines those of WAIT with the others. If that is not enough, the error wraps env.ErrBudget.
+func (s servers) pooledSettings(c latency.Conditions, paths ...workloads.Path) (workloads.Settings, error) {
+	settings := s.settings(c)
+	settings.Pools = s.pools
+	settings.Demands = poolLoad{plan: s.plan, stack: s.stack, replicaWait: s.replicaWait}.demands(c, paths)
+	if demand := settings.Demands[env.KindRedis]; settings.CheckDemands(s.stack) != nil {
+		demand.Combined = true
+		settings.Demands[env.KindRedis] = demand
+	}
+	return settings, settings.CheckDemands(s.stack)
+}
+
+// combinesPools reports whether the paths that wait for replicas have no pools of their own.
+func (s servers) combinesPools(c latency.Conditions) bool {
+	settings, _ := s.pooledSettings(c) // open reports the error
+	return settings.Demands[env.KindRedis].Combined
 }
 
 // checkDemands returns an error that wraps env.ErrBudget if a schedule would need too many connections.
 func (s servers) checkDemands(c latency.Conditions, paths ...workloads.Path) error {
-	settings := s.settings(c)
-	settings.Demands = s.demands(c, paths)
-	return settings.CheckDemands(s.stack)
+	_, err := s.pooledSettings(c, paths...)
+	return err
 }
 
 // configure sets the round-trip times of the proxies for network n. It also makes Redis sync every write if one
@@ -126,24 +135,25 @@ func (s servers) open(ctx context.Context, c latency.Conditions, paths ...worklo
 			return nil, err
 		}
 	}
-	settings := s.settings(c)
-	settings.Demands = s.demands(c, paths)
-	if err := settings.CheckDemands(s.stack); err != nil {
+	settings, err := s.pooledSettings(c, paths...)
+	if err != nil {
+		return nil, err
+	}
+	if err := s.pools.Resize(s.stack, settings); err != nil {
 		return nil, err
 	}
 	open := new(sessions)
 	defer func() {
 		if err != nil {
 			open.close()
+			s.pools.Close() // the others may be broken too
 		}
 	}()
 	if settings.Ledger {
-		if open.ledger, err = workloads.OpenLedger(ctx, s.stack, settings,
-			ledger.WithRTT(settings.LedgerRTT), s.namespace.Tables.Watch()); err != nil {
+		if settings.DB, err = s.pools.Ledger(ctx, s.stack, settings, s.namespace.Tables.Watch()); err != nil {
 			return nil, err
 		}
 	}
-	settings.DB = open.ledger
 	for _, path := range paths {
 		session, err := path.Open(ctx, s.stack, settings)
 		if err != nil {

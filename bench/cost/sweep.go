@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"lockcost/bench/internal/experiment"
@@ -35,13 +36,8 @@ func (p Plan) sweeps() bool { return p.Rates != nil }
 // withOwnPools returns the paths of a sweep, in which each that blocks a shared connection is followed by the way out:
 // the same path on a pool of its own. It adds none that the user has listed.
 func (p Plan) withOwnPools() (paths []workloads.Path) {
-	// The pool is large enough for any lag of the replica that the SLOs and WAIT's timeout allow.
-	use := p.WaitTimeout
-	for _, slo := range p.SLOs {
-		use = min(use, time.Duration(slo.LimitNS))
-	}
-	busy := slices.Max(p.Rates) / float64(max(p.Instances, 1)) * use.Seconds()
-	size := min(analysis.PoolFor(busy, p.SLOs), workloads.MaxPool)
+	rate := slices.Max(p.Rates) / float64(max(p.Instances, 1))
+	size := min(analysis.PoolForWait(rate, p.WaitTimeout, p.SLOs), workloads.MaxPool)
 	for _, path := range p.Paths {
 		paths = append(paths, path)
 		if path.BlocksConnection(p.settings()) && p.onOwnPool(path, slices.Concat(p.Paths, paths)) == "" {
@@ -78,7 +74,7 @@ func (p Plan) checkSweep() error {
 		experiment.ErrorIf(slices.ContainsFunc(p.Paths, func(path workloads.Path) bool { return path.Control }),
 			"--paths: the controls null and ping take no lock, so they have no capacity limit"),
 		experiment.ErrorIf(len(p.Networks()) > 1,
-			"--replica-rtt, --ledger-rtt, --client-rtt: a sweep takes one value of each"),
+			"--replica-rtt, --ledger-rtt, --client-rtt: a sweep takes one value of each; "+experiment.WhichReplica),
 	)
 	for i, slo := range p.SLOs {
 		lowest := float64(samplesFor(slo)) / longestStep.Seconds()
@@ -98,13 +94,15 @@ func (p Plan) checkSweep() error {
 // end at the slowest of them.
 func samplesFor(slo latency.SLO) int64 { return 2 * results.MinSamples(slo.Percentile) }
 
-// stepDuration returns the measured time in a round of a sweep's entry. It is longer than p.Duration if the SLOs need
-// more samples.
-func (p Plan) stepDuration(entry latency.Path) time.Duration {
-	rounds, duration := p.Rounds, p.Duration
-	if p.lagsBeyondSLO(entry) {
-		rounds = 1
+// stepDuration returns the measured time of each path in a round of a sweep. It is longer than p.Duration if the SLOs
+// need more samples, or if few paths take turns, so that the user's rates are always watched for about as long.
+func (p Plan) stepDuration(c latency.Comparison) time.Duration {
+	const turns = 3
+	entry, duration := *c.Paths[0], p.Duration
+	if entry.TakesTurns {
+		duration = max(duration, turns*duration/time.Duration(len(c.Paths)))
 	}
+	rounds, _ := p.stepRounds(entry)
 	for _, slo := range p.SLOs {
 		if seconds := float64(samplesFor(slo)) / entry.RatePerS / float64(rounds); entry.Series != latency.SeriesWork {
 			duration = max(duration, time.Duration(seconds*float64(time.Second)).Round(time.Millisecond))
@@ -120,7 +118,7 @@ func (t *Testbed) lagWarmup(entry latency.Path) time.Duration {
 	if entry.Series != latency.SeriesLag || !path.WaitsForReplicas() {
 		return 0
 	}
-	wait := min(entry.RTT(results.ReplicaRTT), p.WaitTimeout) + 2*entry.RTT(results.ClientRTT)
+	wait := min(entry.RTT(results.ReplicaRTT), cmp.Or(p.waitTimeout(path), p.OpTimeout)) + 2*entry.RTT(results.ClientRTT)
 	if path.SharesConnection(p.settings()) && !p.lagsBeyondSLO(entry) {
 		return 2 * wait // WAITs share acknowledgments there, so it carries more than a pool of one
 	}
@@ -141,7 +139,7 @@ func (t *Testbed) sweepPlan() *latency.Sweep {
 	sweep := &latency.Sweep{RatesPerS: t.plan.Rates, MaxRatePerS: t.plan.MaxRate, SLOs: t.plan.SLOs}
 	for _, path := range t.Paths {
 		swept := latency.SweptPath{
-			Name: path.Label(), WaitsForReplicas: path.WaitsForReplicas(),
+			Name: path.Label(), WaitsForReplicas: path.WaitsForReplicas(), WaitTimeoutNS: int64(t.plan.waitTimeout(path)),
 			HoldsTransaction: path.Guard().HoldsTransaction, Commits: path.Commits(),
 		}
 		if swept.Shared = path.SharesConnection(t.plan.settings()); swept.Shared {
@@ -171,43 +169,85 @@ func (t *Testbed) entryFor(s sweepStep) latency.Path {
 	return entry
 }
 
-// sweep measures steps until every ladder is complete. The steps that were added together take turns in their rounds,
-// so that a slow minute of the machine affects all paths alike. When ctx ends it returns without an error.
-func (r *runner) sweep(ctx context.Context) error {
-	plan := r.testbed.plan
-	pending, activity := latency.Comparisons(r.record.Paths), ""
-	for {
-		pending = slices.DeleteFunc(pending, func(c latency.Comparison) bool { return !plan.needsRound(c) })
-		if len(pending) == 0 {
-			done := len(r.record.Paths)
-			for _, step := range plan.nextSteps(r.record, r.fits) {
-				r.record.Paths = append(r.record.Paths, r.testbed.entryFor(step))
-			}
-			if pending = latency.Comparisons(r.record.Paths[done:]); len(pending) == 0 {
-				return nil
-			}
-			activity = describeSteps(pending)
+// sweep measures steps until every ladder is complete. The steps that were added together alternate their rounds, so
+// that a slow minute of the machine affects all paths alike. When ctx ends it returns without an error.
+func (r *runner) sweep(ctx context.Context) (err error) {
+	for from := 0; err == nil && ctx.Err() == nil; {
+		if err = r.finishSteps(ctx, latency.Comparisons(r.record.Paths[from:])); err != nil || ctx.Err() != nil {
+			break
 		}
-		activity = cmp.Or(activity, describeSteps(pending))
-		for _, c := range pending {
-			if err := r.round(ctx, c, experiment.Progress{Step: activity}); ctx.Err() != nil {
-				return nil
-			} else if err = cmp.Or(err, failedOver(c)); err != nil {
-				abort(c, err)
+		from = len(r.record.Paths)
+		if err = r.addSteps(ctx); from == len(r.record.Paths) {
+			break
+		}
+	}
+	if ctx.Err() != nil {
+		return nil
+	}
+	return err
+}
+
+// addSteps adds the entries of the next steps to the record. At one of the user's rates, each path first runs alone,
+// because taking turns would hide an overload.
+func (r *runner) addSteps(ctx context.Context) error {
+	plan := r.testbed.plan
+	var entries []latency.Path
+	for _, step := range plan.nextSteps(r.record, r.fits) {
+		entries = append(entries, r.testbed.entryFor(step))
+	}
+	for i, entry := range entries {
+		measured := func(e latency.Path) bool { return e.TakesTurns && e.Conditions == entry.Conditions }
+		if !plan.atUsersRate(entry) || slices.ContainsFunc(r.record.Paths, measured) {
+			continue
+		}
+		r.watch(experiment.Progress{Step: describeSteps(latency.Comparisons(entries))})
+		for r.solos.find(entry) == nil {
+			if err := r.solo(ctx, entry); err != nil {
 				return err
 			}
-			if runs := c.Paths[0].Runs; r.record.Count() == 1 && len(runs) == 1 {
-				r.warnIfBusy(runs[0])
+			if err := failedOver(*r.solos[len(r.solos)-1].Solo); err != nil {
+				return err
+			}
+		}
+		entries[i].Solo = r.solos.find(entry)
+		entries[i].TakesTurns = !analysis.Overloads(entries[i])
+	}
+	r.record.Paths = append(r.record.Paths, entries...)
+	return nil
+}
+
+// finishSteps measures rounds until none of the steps needs another.
+func (r *runner) finishSteps(ctx context.Context, steps []latency.Comparison) error {
+	var progress experiment.Progress
+	for {
+		steps = slices.DeleteFunc(steps, func(c latency.Comparison) bool { return !r.testbed.plan.needsRound(c) })
+		if len(steps) == 0 {
+			return nil
+		}
+		progress.Step = cmp.Or(progress.Step, describeSteps(steps))
+		for _, c := range steps {
+			err := r.round(ctx, c, progress)
+			if ctx.Err() != nil {
+				return nil
+			}
+			for _, entry := range c.Paths {
+				if err == nil {
+					err = failedOver(entry.Runs[len(entry.Runs)-1])
+				}
+			}
+			if err != nil {
+				abort(c, err)
+				return err
 			}
 		}
 	}
 }
 
-// failedOver returns an error if Redis has failed over in the latest round of a step. The steps that follow would
-// otherwise take its recovery for a limit.
-func failedOver(c latency.Comparison) error {
-	if runs := c.Paths[0].Runs; len(runs) > 0 && len(runs[len(runs)-1].Failovers) > 0 {
-		return fmt.Errorf("%s; resume the sweep with --out once Redis has recovered", runs[len(runs)-1].Failovers[0])
+// failedOver returns an error if Redis has failed over in a run. The steps that follow would otherwise take its
+// recovery for a limit.
+func failedOver(run latency.Run) error {
+	if len(run.Failovers) > 0 {
+		return fmt.Errorf("%s; resume the sweep with --out once Redis has recovered", run.Failovers[0])
 	}
 	return nil
 }
@@ -224,13 +264,15 @@ func (r *runner) fits(s sweepStep) bool {
 
 // describeSteps returns a line of progress, such as "lock alone: setnx at 1,000/s, fencing at 1,000/s".
 func describeSteps(steps []latency.Comparison) string {
-	line := steps[0].Effect.Title() + ":"
+	var parts []string
 	for _, c := range steps {
-		line += fmt.Sprintf(" %s at %s/s", c.Paths[0].Name(), units.Rate(c.RatePerS))
-		if c.Paths[0].Series == latency.SeriesLag {
-			line += " with a lag of " + units.Lease(c.ReplicaRTTNS)
+		for _, entry := range c.Paths {
+			part := fmt.Sprintf("%s at %s/s", entry.Name(), units.Rate(c.RatePerS))
+			if entry.Series == latency.SeriesLag {
+				part += " with a lag of " + units.Lease(c.ReplicaRTTNS)
+			}
+			parts = append(parts, part)
 		}
-		line += ","
 	}
-	return line[:len(line)-1]
+	return steps[0].Effect.Title() + ": " + strings.Join(parts, ", ")
 }

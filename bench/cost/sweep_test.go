@@ -15,6 +15,7 @@ import (
 	"lockcost/env"
 	"lockcost/env/envtest"
 	"lockcost/env/external"
+	"lockcost/env/poll"
 	"lockcost/env/process/processtest"
 	"lockcost/results"
 	"lockcost/results/latency"
@@ -68,11 +69,11 @@ func TestSweep_AdviceHolds(t *testing.T) {
 		t.Fatalf("with a pool of 3: got %+v, want a miss because of the pool", step)
 	}
 
-	plan.Pool = short.PoolNeeded
+	plan.Pool = short.LockPool.Size
 	capacity := runSweep(t, plan, stack).Capacity
 	wait, plain := capacity[0], capacity[1]
-	if step := wait.Lock.At(rate); step.Outcome != latency.SLOMet || plan.Pool > 12 {
-		t.Errorf("with the advised pool of %d: got %+v, want the SLO met with at most 12", plan.Pool, step)
+	if step := wait.Lock.At(rate); step.Outcome != latency.SLOMet || plan.Pool > 14 {
+		t.Errorf("with the advised pool of %d: got %+v, want the SLO met with at most 14", plan.Pool, step)
 	}
 	if last := wait.Lag[len(wait.Lag)-1]; last.ReplicaRTTNS <= int64(plan.WaitTimeout) || last.FailedRatio < 0.9 {
 		t.Errorf("at the longest lag: got %+v, want hardly any lock beyond the timeout", last)
@@ -120,7 +121,7 @@ func TestSweep_UsersServers(t *testing.T) {
 			defer func() { noError(t, stack.Close()) }()
 
 			c := runSweep(t, plan, stack).Capacity[0]
-			if c.RedisCPURatio == 0 || c.PoolNeeded == 0 || c.Lag != nil || (c.Job != nil) != spec.Ledger {
+			if c.RedisCPURatio == 0 || c.LockPool.Size == 0 || c.Lag != nil || (c.Job != nil) != spec.Ledger {
 				t.Errorf("got %+v, want Redis's CPU, a pool, no injected lag, and jobs if there is a ledger", c)
 			}
 			plan.Instances++
@@ -145,5 +146,32 @@ func TestSweep_StopsAtFailover(t *testing.T) {
 	})
 	if err == nil || !strings.Contains(err.Error(), "resume the sweep") || !record.Interrupted {
 		t.Errorf("got %v, want a sweep that can be resumed after the failover", err)
+	}
+}
+
+// busyScript keeps Redis from answering anybody for ARGV[1] microseconds.
+const busyScript = `local function now() local t = redis.call('TIME') return t[1] * 1e6 + t[2] end
+	local last = now() + ARGV[1]
+	while now() < last do end`
+
+func TestSweep_AnotherClientBlocksRedis(t *testing.T) {
+	envtest.Long(t)
+	envtest.Idle(t)
+	const stall = 100 * time.Millisecond
+	servers := processtest.Start(t, env.Spec{})
+	other := envtest.Client(t, servers, servers.Redis.Primary)
+	go func() {
+		for poll.Sleep(t.Context(), 15*stall) == nil {
+			other.Eval(t.Context(), busyScript, nil, stall.Microseconds())
+		}
+	}()
+	plan := oneRateSweep(t, 500, stall/4, "setnx", "fencing")
+	plan.SLOs[0].Percentile, plan.MaxRate = results.P99, 2000
+	capacity := runSweep(t, plan, connect(t, servers.Redis.Primary)).Capacity
+	for _, c := range capacity {
+		step := c.Lock.At(500)
+		if len(c.Lock) > 1 || step.Outcome != latency.SLOMissed || step.Bottleneck != latency.BottleneckServerStalls {
+			t.Errorf("%s: got %+v, want one step that has missed the SLO because of the stalls", c.Name, c.Lock)
+		}
 	}
 }

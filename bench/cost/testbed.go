@@ -33,6 +33,7 @@ type Testbed struct {
 	replicas  *int     // number of Redis replicas; nil if unknown
 	meter     *usage.Meter
 	primary   *monitor.Primary
+	probe     *monitor.Probe // nil except in a sweep
 	anomalies []latency.Anomaly
 	reports   results.ServerReports
 }
@@ -59,7 +60,7 @@ func openTestbed(ctx context.Context, plan Plan, stack *env.Stack) (*Testbed, er
 		return nil, err
 	}
 	return &Testbed{
-		servers: servers{plan: plan, stack: stack, namespace: namespace},
+		servers: servers{plan: plan, stack: stack, namespace: namespace, pools: new(workloads.Pools)},
 		skipped: plan.Skipped, meter: usage.NewMeter(stack),
 		replicas: monitor.ReplicaCount(ctx, stack), primary: monitor.WatchPrimary(ctx, stack.Redis),
 	}, nil
@@ -104,6 +105,9 @@ func (t *Testbed) prepare(ctx context.Context, watch func(step string)) (err err
 	}
 	notes, err := warmUp(ctx, t.servers, t.Paths, watch)
 	t.Environment.Notes = append(t.Environment.Notes, notes...)
+	if t.plan.sweeps() && t.plan.Uses(workloads.Redis) {
+		t.probe = monitor.StartProbe(ctx, t.stack)
+	}
 	return err
 }
 
@@ -112,17 +116,13 @@ func (t *Testbed) prepare(ctx context.Context, watch func(step string)) (err err
 func (t *Testbed) checkConnections() (err error) {
 	for _, network := range t.plan.Networks() {
 		c := t.plan.Conditions(network)
-		if !t.plan.sweeps() {
-			err = cmp.Or(err, t.checkDemands(c, t.Paths...))
-			continue
+		if t.plan.sweeps() {
+			c.RatePerS = slices.Max(t.plan.Rates)
 		}
-		c.RatePerS = slices.Max(t.plan.Rates)
-		if t.stack.Owned { // jobs run only at a low rate
+		if t.plan.sweeps() && t.stack.Owned { // jobs run only at a low rate
 			c.Effect = latency.EffectNone
 		}
-		for _, path := range t.Paths {
-			err = cmp.Or(err, t.checkDemands(c, path))
-		}
+		err = cmp.Or(err, t.checkDemands(c, t.Paths...))
 	}
 	return err
 }
@@ -147,6 +147,7 @@ func (t *Testbed) join(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	t.pools.Close() // that of the ledger is for the private tables
 	private := t.namespace
 	t.namespace = shared
 	return errors.Join(private.Remove(ctx), shared.Register(ctx))
@@ -154,6 +155,8 @@ func (t *Testbed) join(ctx context.Context) error {
 
 // Close removes lockcost's keys and tables, and nothing else.
 func (t *Testbed) Close(ctx context.Context) error {
+	t.probe.Close()
+	t.pools.Close()
 	err := t.namespace.Remove(ctx)
 	if err != nil {
 		t.namespace.Incidents = append(t.namespace.Incidents, err.Error())
@@ -269,9 +272,13 @@ func (t *Testbed) Measure(ctx context.Context, s Schedule, watch func(experiment
 
 	m := measurement{
 		plan: t.plan, schedule: s, synced: t.synced(s), stack: t.stack, meter: t.meter, primary: t.primary,
-		sessions: open, namespace: t.namespace, data: data, logs: logs, watch: watch,
+		probe: t.probe, sessions: open, namespace: t.namespace, data: data, logs: logs, watch: watch,
 	}
+	incidents := len(t.namespace.Incidents)
 	runs, err := m.run(ctx)
+	if len(t.namespace.Incidents) > incidents || slices.ContainsFunc(runs, spoilsConnections) {
+		t.pools.Close()
+	}
 	t.reports.Extend(t.askServers(ctx).Since(before)...)
 	t.anomalies = append(t.anomalies, m.anomalies...)
 	judged := t.Plan()
@@ -284,6 +291,12 @@ func (t *Testbed) Measure(ctx context.Context, s Schedule, watch func(experiment
 		analysis.SetVerdicts(&runs[i], toPath(s.Paths[i]), judged)
 	}
 	return runs, err
+}
+
+// spoilsConnections reports whether the next schedule needs new connections, because these may lead to a former
+// primary, or still have a queue of WAITs whose callers have given up.
+func spoilsConnections(run latency.Run) bool {
+	return len(run.Failovers) > 0 || run.Driver.BlocksConnection && run.Censored() > 0
 }
 
 func (t *Testbed) askServers(ctx context.Context) monitor.Snapshot {

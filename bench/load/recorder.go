@@ -18,7 +18,8 @@ type recorder struct {
 	watched   bool // see Plan.Noise
 	stages    []latency.SpanName
 
-	acquires, jobs   []timing // of the current interval
+	acquires, jobs   []timing                  // of the current interval
+	fastest          [spanStages]time.Duration // of all intervals, for addStalled
 	queued, excluded int64
 }
 
@@ -39,6 +40,8 @@ const (
 	spanJobQuiet
 	spanWriteQuiet
 	spanEffectQuiet
+	spanAcquireStalled
+	spanJobStalled
 	spanStages
 )
 
@@ -57,6 +60,7 @@ func newRecorder(job int, plan Plan, start time.Time) *recorder {
 		spanAcquireFailed: latency.SpanAcquireFailed, spanJobFailed: latency.SpanJobFailed,
 		spanAcquireQuiet: latency.SpanAcquireQuiet, spanJobQuiet: latency.SpanJobQuiet,
 		spanWriteQuiet: latency.SpanWriteQuiet, spanEffectQuiet: latency.SpanEffectQuiet,
+		spanAcquireStalled: latency.SpanAcquireStalled, spanJobStalled: latency.SpanJobStalled,
 	}
 	for _, name := range append(names, plan.Stages...) {
 		r.spans = append(r.spans, span{name: name, all: hlog.NewHistogram(), allAdjusted: hlog.NewHistogram()})
@@ -149,16 +153,33 @@ func (r *recorder) add(s sample, lag, queueing time.Duration, stalls []driverSta
 	r.addStages(s, queueing, stalls)
 }
 
-// addQuiet records what pickQuiet picks, and returns how many timings were due in a disturbance.
-func (r *recorder) addQuiet(span, partSpan int, all []timing, noise disturbances, stalls []period) (disturbed int) {
-	quiet, disturbed := pickQuiet(all, noise, stalls)
+// addQuiet records and returns what pickQuiet picks.
+func (r *recorder) addQuiet(span, partSpan int, all []timing, noise disturbances, stalls []period,
+) (quiet []timing, disturbed int) {
+	quiet, disturbed = pickQuiet(all, noise, stalls)
 	for _, t := range quiet {
 		r.spans[span].add(t.latency, t.stalled)
 		if t.part > 0 {
 			r.spans[partSpan].add(t.part, t.stalled)
 		}
 	}
-	return disturbed
+	return quiet, disturbed
+}
+
+// addStalled records what pickStalled picks among the timings of a metric.
+func (r *recorder) addStalled(span int, all []timing, stalls []period) (catchUp float64) {
+	fastest := fastestOf(all)
+	if earlier := r.fastest[span]; earlier > 0 && (fastest == 0 || earlier < fastest) { // a stall may fill an interval
+		fastest = earlier
+	}
+	r.fastest[span] = fastest
+	stalled, catchUp := pickStalled(all, fastest, stalls)
+	for _, t := range stalled {
+		if r.watched || !t.excluded {
+			r.spans[span].add(t.latency, t.stalled)
+		}
+	}
+	return catchUp
 }
 
 func (r *recorder) count(s sample, queueing time.Duration) {

@@ -1,5 +1,5 @@
 // Package review answers the questions of a capacity review for one service: which remedies can it afford, what
-// breaks first, can it lose a lock, what should change, and what harms its customers most?
+// must it provision, what breaks first, can it lose a lock, what should change, and what harms its customers most?
 //
 // It measures nothing itself. Run has package failover run the fault trials and package cost measure the
 // latencies, each in a directory of its own, and collects their results in an assessment.Review.
@@ -46,7 +46,8 @@ type Plan struct {
 // DefaultPlan returns the defaults of `lockcost review`. The caller adds the paths.
 func DefaultPlan() Plan {
 	p := Plan{Trials: 12, Rounds: 7, SLOs: []latency.SLO{cost.DefaultSLO}, Application: safety.Application{
-		Replicas: 1, DownAfterNS: int64(5 * time.Second), TTLNS: int64(workloads.DefaultLockSettings().TTL),
+		Replicas: 1, WaitReplicas: 1,
+		DownAfterNS: int64(5 * time.Second), TTLNS: int64(workloads.DefaultLockSettings().TTL),
 		ReplicaRTTNS: int64(time.Millisecond), LedgerRTTNS: int64(time.Millisecond),
 		ReplicationLagNS: int64(time.Second), HotShare: 1,
 		Traffic: safety.Traffic{
@@ -147,6 +148,8 @@ func (p Plan) Validate() error {
 			"--slow-hold %v: must exceed --hold; for no slow payments, set --slow-payments 0%%", time.Duration(p.SlowHoldNS)),
 		experiment.ErrorIf(p.Sweep == nil && len(analysis.SLOsOf(latency.SeriesLock, p.SLOs)) == 0,
 			"--slo: a review needs one for the acquire, such as p99=5ms, or a --sweep of your own servers"),
+		experiment.ErrorIf(p.WaitReplicas > max(p.Replicas, 1),
+			"--wait-replicas %d: needs as many --replicas", p.WaitReplicas),
 		p.checkHotKeys(),
 	); err != nil {
 		return err
@@ -208,6 +211,7 @@ func (p Plan) spec(plan cost.Plan) env.Spec {
 func (p Plan) run(paths []workloads.Path, rate float64) cost.Plan {
 	c := cost.DefaultPlan()
 	c.Paths, c.Rate, c.OneRate, c.Seed, c.LockSettings = paths, rate, true, p.Seed, p.lockSettings()
+	c.WaitReplicas = p.WaitReplicas
 	c.RelaxedLedger = true // do not sync commits: this machine's disk says nothing about the user's
 	c.ClientRTTs = []time.Duration{time.Duration(p.ClientRTTNS)}
 	if slices.ContainsFunc(paths, workloads.Path.WaitsForReplicas) { // the other paths do not depend on this RTT

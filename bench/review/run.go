@@ -152,7 +152,7 @@ func (r *review) estimate(stages []stage) (d time.Duration) {
 func (r *review) progress(p experiment.Progress) {
 	p.Last = "" // the user of a review does not know lockcost's labels for paths
 	p.Remaining = r.later + max(r.stage-time.Since(r.began), 0)
-	if p.Warning != "" || p.Unit != "" {
+	if p.Warning != "" || p.Unit != "" || p.Interval != nil { // a sweep cannot count its steps in advance
 		r.watch(p)
 	}
 }

@@ -1,6 +1,7 @@
 package latencytext
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -62,14 +63,14 @@ func (s Sweep) Verdicts(outcome latency.SLOOutcome) string {
 
 // cure says what a pool that has missed the SLO needs, or returns "" for another bottleneck.
 func (s Sweep) cure(c latency.Capacity, step latency.Step) string {
-	if step.Bottleneck != latency.BottleneckPool || c.PoolNeeded == 0 {
+	if step.Bottleneck != latency.BottleneckPool || c.LockPool.Size == 0 {
 		return ""
 	}
 	peak := s.Plan.Sweep.Peak()
-	if useNS := int64(1e9 * c.BusyConnections * float64(max(s.Plan.Instances, 1)) / peak); useNS > step.SLO.LimitNS {
+	if useNS := int64(1e9 * c.LockPool.Busy * float64(max(s.Plan.Instances, 1)) / peak); useNS > step.SLO.LimitNS {
 		return ", and may miss it with any pool, since Redis takes " + units.Duration(useNS) + " to acquire and release"
 	}
-	return fmt.Sprintf(", which needs %d* connections in each instance for %s", c.PoolNeeded, perSecond(peak))
+	return fmt.Sprintf(", which should have %d* connections in each instance for %s", c.LockPool.Size, perSecond(peak))
 }
 
 func whatDecidesStep(step latency.Step) string {
@@ -106,110 +107,200 @@ func (s Sweep) subject(names []string, singular, plural string) string {
 	if len(names) > 2 && len(names) == len(s.Capacity) {
 		return "All of them " + plural
 	}
-	return text.List(names, "and") + " " + english.PluralWord(len(names), singular, plural)
+	subject := text.List(names, "and")
+	if s.Names != nil {
+		subject = text.Capitalize(subject)
+	}
+	return subject + " " + english.PluralWord(len(names), singular, plural)
 }
 
-// BreaksFirst names the lowest limit that a path has reached, and says if the test machine has hidden others.
-func (s Sweep) BreaksFirst() string {
-	first := func(c latency.Capacity) (lowest latency.Step, hidden bool) {
-		lowest.RatePerS = math.Inf(1)
-		for _, l := range []latency.Ladder{c.Lock, c.Job} {
-			if _, beyond := l.Limit(); beyond < len(l) && l[beyond].Bottleneck.Local() {
-				hidden = true
-			} else if beyond < len(l) && l[beyond].RatePerS < lowest.RatePerS {
-				lowest = l[beyond]
+// Stalls describes the stalls of Redis that were longer than an SLO allows, or returns "" if there were none. Those at
+// the user's rates come first.
+func (s Sweep) Stalls() string {
+	var worst, longest latency.Step
+	for _, c := range s.Capacity {
+		for _, step := range slices.Concat(c.Lock, c.Job) {
+			switch given := slices.Contains(s.Plan.Sweep.RatesPerS, step.RatePerS); {
+			case step.Stalls.LongestNS() <= step.SLO.LimitNS || step.Bottleneck != "" && !step.Passing:
+			case step.Outcome == latency.SLOMet && step.Stalls.LongestNS() < int64(notablePause):
+			case given && step.Stalls.Ratio() > worst.Stalls.Ratio():
+				worst = step
+			case step.Stalls.LongestNS() > longest.Stalls.LongestNS():
+				longest = step
 			}
 		}
-		return lowest, hidden
 	}
-	rate, anyHidden := math.Inf(1), false
-	for _, c := range s.Capacity {
-		step, hidden := first(c)
-		rate, anyHidden = min(rate, step.RatePerS), anyHidden || hidden
+	if seen := worst.Stalls; seen.LengthsNS != nil {
+		long := slices.DeleteFunc(slices.Clone(seen.LengthsNS), func(ns int64) bool { return ns <= worst.SLO.LimitNS })
+		return fmt.Sprintf("Redis stalled %s in %.0f s, for up to %s ms, and did not even answer a PING. That counts "+
+			"against every lock; look for the cause with SLOWLOG GET and LATENCY DOCTOR.",
+			howOften(len(long)), float64(seen.WatchedNS)/1e9, units.MillisUp(seen.LongestNS()))
 	}
-	var sentences []string
-	for _, g := range s.groups(func(c latency.Capacity) string {
-		if step, _ := first(c); step.RatePerS == rate {
-			return cause(step.Bottleneck)
-		}
-		return ""
-	}) {
-		sentences = append(sentences, fmt.Sprintf("As the rate rises, the first limit found is %s: %s the SLO at %s.",
-			g.text, s.subject(g.names, "misses", "miss"), perSecond(rate)))
+	if ns := longest.Stalls.LongestNS(); ns > int64(notablePause) && s.Plan.External() {
+		return fmt.Sprintf("At %s, Redis stalled for %s ms; more --rounds would show whether it does at the given rates too.",
+			perSecond(longest.RatePerS), units.MillisUp(ns))
 	}
-	switch {
-	case anyHidden && sentences == nil:
-		return "As the rate rose, the test setup reached its limit before any lock did."
-	case anyHidden:
-		sentences = append(sentences, "A limit with ≥ is that of the test setup.")
-	case sentences == nil:
-		return "No limit was reached at the rates that were tried."
-	}
-	return strings.Join(sentences, " ")
+	return ""
 }
 
-// Lag returns a paragraph for each lock that waits for replicas, which says what happens when they fall behind.
-func (s Sweep) Lag() (paragraphs []string) {
+// BreaksFirst says what gives out first: whatever misses the SLO at the user's rates, then the replica, and then what
+// limits a higher rate.
+func (s Sweep) BreaksFirst() string {
+	rate, lag := s.rateLimit(), ""
+	for _, c := range s.waiting() {
+		if outcome, _ := analysis.Verdict(c, s.Plan.Sweep.RatesPerS[:1]); outcome != latency.SLOMissed {
+			lag = text.JoinNonEmpty(" ", lag, s.LagLimit(c))
+		}
+	}
+	if lag == "" || s.Verdicts(latency.SLOMissed) != "" {
+		return text.JoinNonEmpty(" ", rate, lag)
+	}
+	return "With WAIT, a lagging replica breaks the SLO first. " + lag + " " + rate
+}
+
+// rateLimit names the lowest limit that any path has reached, or else the rate up to which all have met the SLO.
+func (s Sweep) rateLimit() string {
+	first, safe := latency.Step{}, math.Inf(1)
+	var names []string
 	for _, c := range s.Capacity {
-		if !c.WaitsForReplicas || c.LockOf != c.Name {
+		for _, series := range s.Series() {
+			l := c.Ladder(series)
+			met, beyond := l.Limit()
+			if met >= 0 {
+				safe = min(safe, l[met].RatePerS)
+			} else if len(l) > 0 {
+				safe = 0
+			}
+			switch {
+			case beyond == len(l) || l[beyond].Bottleneck.Local():
+			case names == nil || l[beyond].RatePerS < first.RatePerS:
+				first, names = l[beyond], []string{s.Name(c.Name)}
+			case l[beyond].RatePerS == first.RatePerS && l[beyond].Bottleneck == first.Bottleneck:
+				names = slices.Compact(append(names, s.Name(c.Name)))
+			}
+		}
+	}
+	whose := " with " + text.List(names, "and")
+	if len(names) == len(s.Capacity) {
+		whose = ""
+	}
+	switch peak := s.Plan.Sweep.Peak(); {
+	case names != nil && first.Passing:
+		return fmt.Sprintf("The SLO fails first because of %s%s, and not because of the rate.",
+			cause(first.Bottleneck), whose)
+	case names != nil && first.RatePerS <= peak:
+		return fmt.Sprintf("The first limit is %s%s, which misses the SLO at %s.",
+			cause(first.Bottleneck), whose, perSecond(peak))
+	case safe == 0 || math.IsInf(safe, 1):
+		return "The test could not tell how much traffic all of them can take."
+	case names != nil:
+		return fmt.Sprintf("With more traffic, all meet the SLO up to %s, and the first limit found is %s%s.",
+			perSecond(safe), cause(first.Bottleneck), whose)
+	}
+	return "All meet the SLO up to at least " + perSecond(safe) + ", and the test did not reach their limits."
+}
+
+// waiting returns the locks that wait for replicas.
+func (s Sweep) waiting() []latency.Capacity {
+	return slices.DeleteFunc(slices.Clone(s.Capacity), func(c latency.Capacity) bool {
+		return !c.WaitsForReplicas || c.LockOf != c.Name
+	})
+}
+
+// LagLimit says in one sentence up to which lag of the replica a path meets the SLO.
+func (s Sweep) LagLimit(c latency.Capacity) string {
+	name := []string{s.Name(c.Name)}
+	met, _ := c.Lag.Limit()
+	missed := slices.IndexFunc(c.Lag, func(step latency.Step) bool { return step.Outcome == latency.SLOMissed })
+	lag := func(i int) string { return fmt.Sprintf("%g ms", float64(c.Lag[i].ReplicaRTTNS)/1e6) }
+	switch today := c.Lock.At(s.Plan.Sweep.Peak()); {
+	case missed == 0:
+		return s.subject(name, "misses", "") + " the SLO without any further lag."
+	case met >= 0 && missed > 0:
+		return fmt.Sprintf("%s the SLO at %s up to a replica lag of %s, and misses it at %s.",
+			s.subject(name, "meets", ""), perSecond(c.Lag[0].RatePerS), lag(met), lag(missed))
+	case met >= 0:
+		return fmt.Sprintf("%s the SLO at %s up to a replica lag of at least %s.",
+			s.subject(name, "meets", ""), perSecond(c.Lag[0].RatePerS), lag(met))
+	case missed > 0:
+		return fmt.Sprintf("%s known to meet the SLO at %s with any replica lag, and misses it at %s.",
+			s.subject(name, "is not", ""), perSecond(c.Lag[0].RatePerS), lag(missed))
+	case blocksConnection(c):
+		return s.subject(name, "blocks", "") + " its connection for as long as the replica lags."
+	case today.Outcome == latency.SLOMet && today.Interval != nil && c.WaitTimeoutNS > 0:
+		spare := c.WaitTimeoutNS
+		for _, check := range append([]latency.SLOCheck{today.SLOCheck}, today.Others...) {
+			spare = min(spare, min(check.SLO.LimitNS, c.WaitTimeoutNS)-check.Interval.HighNS)
+		}
+		if spare > 0 {
+			return fmt.Sprintf("%s as much longer as the replica lags, and with the advised pool has %s ms* to spare.",
+				s.subject(name, "takes", ""), units.MillisDown(spare))
+		}
+	}
+	return s.subject(name, "takes", "") + " as much longer as the replica lags."
+}
+
+// WithoutReplica says what becomes of lockcost's own WAIT if no replica answers, or returns "" if no path sends it.
+func (s Sweep) WithoutReplica() string {
+	subject := "Without a replica"
+	if n := s.Plan.WaitReplicas; n > 1 {
+		subject = fmt.Sprintf("With fewer than %d replicas", n)
+	}
+	own := slices.DeleteFunc(s.waiting(), func(c latency.Capacity) bool { return c.WaitTimeoutNS == 0 })
+	switch i := slices.IndexFunc(own, blocksConnection); {
+	case i >= 0:
+		return fmt.Sprintf("%s %s, no lock is granted, and each attempt blocks them all for %s.",
+			s.otherCommands(own[i]), subject, units.Lease(own[i].WaitTimeoutNS))
+	case len(own) > 0:
+		return subject + ", " + s.Name(own[0].Name) + " grants no lock."
+	}
+	return ""
+}
+
+// PoolTerms says under which conditions the advised pools are enough, or returns "" if there are none.
+func (s Sweep) PoolTerms() string {
+	if !slices.ContainsFunc(s.Capacity, func(c latency.Capacity) bool { return c.LockPool.Size+c.LedgerPool.Size > 0 }) {
+		return ""
+	}
+	terms, lag := "Callers must wait for a free connection instead of failing.", "a replica lag"
+	if s.Plan.External() {
+		lag = "a further replica lag"
+	}
+	var shortest int64
+	for _, c := range s.waiting() {
+		if c.PoolLagNS > 0 {
+			shortest = min(c.PoolLagNS, cmp.Or(shortest, c.PoolLagNS))
+		}
+	}
+	if shortest > 0 {
+		terms += fmt.Sprintf(" The advised pool for WAIT is large enough for %s of %s ms.", lag, units.MillisDown(shortest))
+	}
+	return terms
+}
+
+// Caveats returns a sentence for each thing that has disturbed or limited this sweep.
+func (s Sweep) Caveats() (notes []string) {
+	if s.CutShort != "" {
+		notes = append(notes, s.CutShort+".")
+	}
+	return text.NonEmpty(slices.Concat(notes, []string{s.Noise()}, serverNotes(s.Environment),
+		text.Clients(s.Environment)))
+}
+
+// background returns what explains the table, but changes no decision.
+func (s Sweep) background() (notes []string) {
+	for _, c := range s.waiting() {
+		if c.BusyWithoutReplica == 0 {
 			continue
 		}
-		paragraph := s.LagLimits(c)
-		if blocksConnection(c) {
-			paragraph += " " + s.otherCommands(c)
-		} else if c.BusyWithoutReplica > 0 {
-			paragraph += fmt.Sprintf(" Without a replica it grants no lock, and its timeouts of %s would need %s* "+
-				"connections in each instance.", units.Lease(s.Plan.WaitTimeoutNS), units.Rounded(c.BusyWithoutReplica))
+		note := fmt.Sprintf("If every WAIT timed out, %s would keep %s connections of each instance busy.",
+			s.Name(c.Name), units.Rounded(c.BusyWithoutReplica))
+		if c.PoolsRunOutNS > max(s.Plan.Networks[0].ReplicaRTTNS, 1) {
+			note += " The pools that were tested run out at an added replica lag of " +
+				units.MillisDown(c.PoolsRunOutNS) + " ms."
 		}
-		paragraphs = append(paragraphs, paragraph)
+		notes = append(notes, note)
 	}
-	return paragraphs
-}
-
-// LagLimits says in one sentence at which lag of the replica a path misses the SLO, and at which its pools run out.
-func (s Sweep) LagLimits(c latency.Capacity) string {
-	name, peak := s.Name(c.Name), s.Plan.Sweep.Peak()
-	sentence, rate := name+" takes as much longer as the replica lags", 0.0
-	if blocksConnection(c) {
-		sentence = name + " blocks its connection for as long as the replica lags"
-	}
-	met, _ := c.Lag.Limit()
-	missed := slices.IndexFunc(c.Lag, func(step latency.Step) bool {
-		return step.Outcome == latency.SLOMissed
-	})
-	if missed == 0 {
-		sentence = name + " misses the SLO without any further lag"
-	} else if missed > 0 {
-		rate = c.Lag[0].RatePerS
-		from := ""
-		if ns := c.Lag[0].ReplicaRTTNS; ns > 0 {
-			from = fmt.Sprintf(" from %g ms", float64(ns)/1e6)
-		}
-		sentence = fmt.Sprintf("At %s, %s misses the SLO once the replica's lag grows%s to %s",
-			perSecond(rate), name, from, units.Lease(min(c.Lag[missed].ReplicaRTTNS, c.Lag[missed].SLO.LimitNS)))
-		if met > 0 {
-			sentence += fmt.Sprintf(" (it is still met at %s)", units.Lease(c.Lag[met].ReplicaRTTNS))
-		}
-	}
-	pools, lag := ", and its pools ", units.Millis(c.PoolsRunOutNS, 2)+" ms*"
-	if rate != peak {
-		pools = ", and at " + perSecond(peak) + " its pools "
-	}
-	switch {
-	case c.PoolsRunOutNS == 0 && (s.Plan.Pool == 0 || c.PoolNeeded == 0):
-		return sentence + "."
-	case c.PoolsRunOutNS == 0:
-		return sentence + pools + "last until WAIT times out."
-	case c.PoolsRunOutNS <= max(s.Plan.Networks[0].ReplicaRTTNS, 1):
-		return sentence + pools + "run out without any further lag."
-	case s.Plan.External():
-		return sentence + pools + "run out at a further lag of " + lag + "."
-	}
-	return sentence + pools + "run out at a lag of " + lag + "."
-}
-
-// Caveats returns a sentence for each thing that a reader must know to use the table.
-func (s Sweep) Caveats() (notes []string) {
 	for _, g := range s.groups(func(c latency.Capacity) string {
 		if c.LockOf == c.Name || len(c.Lock) == 0 {
 			return ""
@@ -219,15 +310,12 @@ func (s Sweep) Caveats() (notes []string) {
 		notes = append(notes, s.subject(g.names, "takes", "take")+" the same lock as "+g.text+".")
 	}
 	if !s.Plan.External() && s.Plan.Effect == latency.EffectCharge {
-		note := "The database's own limit needs a sweep of the real servers."
-		if s.Plan.Durability != "strict" {
-			note += " This database did not fsync: each 1 ms for that keeps one more connection busy per 1,000 commits/s."
+		note := "The database's limit needs a sweep of the real servers. Its time here is that of the fastest job."
+		if !s.Plan.SyncsLedger() {
+			note += " It did not fsync, so its pool allows another " + units.Lease(int64(analysis.AssumedSync)) +
+				" for each commit."
 		}
 		notes = append(notes, note)
 	}
-	if s.CutShort != "" {
-		notes = append(notes, s.CutShort+".")
-	}
-	return text.NonEmpty(slices.Concat(notes, []string{s.Noise()}, serverNotes(s.Environment),
-		text.Clients(s.Environment)))
+	return notes
 }

@@ -25,20 +25,17 @@ func (s Sweep) Connections() string {
 		if n := s.Capacity[i].Pool; n > 0 {
 			size = " of " + units.Count(n, "connection")
 		}
-		format := "To keep the shared connection free, give the lock its own pool%s in each instance (%s)."
+		format := "To keep the shared connection free, give WAIT its own pool%s in each instance."
 		if outcome, _ := analysis.Verdict(s.Capacity[i], s.Plan.Sweep.RatesPerS); outcome != latency.SLOMet {
-			format = "A pool%s for the lock in each instance keeps the shared connection free, but did not meet the SLO (%s)."
-		} else if own := s.Capacity[i]; own.PoolNeeded > 0 && own.PoolNeeded < own.Pool {
-			format += " Unlike the pool needed, that has room for a lagging replica."
+			format = "A pool%s for WAIT in each instance keeps the shared connection free, but did not meet the SLO."
 		}
-		sentences = append(sentences, fmt.Sprintf(format, size, s.Name(c.OnOwnPool)))
+		sentences = append(sentences, fmt.Sprintf(format, size))
 	}
 	waits := func(c latency.Capacity) bool {
-		return c.WaitsForReplicas && (c.PoolNeeded > 0 || len(s.Environment.Clients) == 0)
+		return c.WaitTimeoutNS > 0
 	}
 	if !slices.ContainsFunc(s.Capacity, blocksConnection) && slices.ContainsFunc(s.Capacity, waits) {
-		return "The verdict on WAIT does not hold if all threads share one connection, as with Spring Boot, Lettuce or " +
-			"ioredis; --pool shared measures that."
+		return "The verdict on WAIT does not hold for the shared connection of Spring Boot, Lettuce or ioredis."
 	}
 	return text.JoinNonEmpty(" ", sentences...)
 }
@@ -46,7 +43,7 @@ func (s Sweep) Connections() string {
 // otherCommands says in one sentence what a path that blocks a shared connection does to the rest of the service.
 func (s Sweep) otherCommands(c latency.Capacity) string {
 	peak := s.Plan.Sweep.Peak()
-	sentence := "Every other command on that connection waits behind WAIT"
+	sentence := "Every other command on the shared connection waits behind WAIT"
 	switch step := c.Lock.At(peak); {
 	case step.PlainP99NS == 0 || step.Bottleneck.Local():
 	case step.Overloaded:
@@ -54,11 +51,6 @@ func (s Sweep) otherCommands(c latency.Capacity) string {
 	default:
 		sentence += fmt.Sprintf(", and at %s without further lag takes %s at P99",
 			perSecond(step.RatePerS), units.Duration(step.PlainP99NS))
-	}
-	sentence += "; without a replica, no lock is granted and each attempt blocks them all for " +
-		units.Lease(s.Plan.WaitTimeoutNS)
-	if peak/float64(max(s.Plan.Instances, 1))*float64(s.Plan.WaitTimeoutNS)/1e9 >= 1 {
-		sentence += ", so that they queue until they time out"
 	}
 	return sentence + "."
 }

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"fmt"
 	"io"
-	"math"
 	"slices"
+	"strings"
 
 	"lockcost/plots/text"
 	"lockcost/results/latency"
@@ -19,7 +19,10 @@ type Sweep struct {
 	Names map[string]string // what to call some of the paths instead of their names; may be nil
 }
 
-// Name returns what a path is called.
+// Label returns what a path is called in a table or a figure, which is its Name without an article.
+func (s Sweep) Label(path string) string { return strings.TrimPrefix(s.Name(path), "the ") }
+
+// Name returns what a path is called in a sentence.
 func (s Sweep) Name(path string) string { return cmp.Or(s.Names[path], path) }
 
 // WriteSweep writes the table and the findings of a summarized sweep. The details are its formulas and every step.
@@ -31,10 +34,7 @@ func WriteSweep(w io.Writer, r *latency.Record, details bool) error {
 	}
 	sections := []text.Section{anomalySection(r.Anomalies, r.Environment), header}
 	sections = append(sections, s.Sections()...)
-	sections = append(sections,
-		text.Section{Lead: text.NonEmpty(slices.Concat([]string{s.Affordable(), s.Connections(), s.BreaksFirst()}, s.Lag()))},
-		text.Section{Lead: text.NonEmpty(slices.Concat([]string{s.Legend() + " --details has the formulas."}, s.Caveats(),
-			[]string{abortedNote(r), failoverNote(r), heldUpNote(r), notRunNote(r.Plan), unavailableNote(r.Environment)}))})
+	sections = append(sections, text.Section{Lead: s.findings()})
 	if details {
 		sections = append(sections, s.Formulas(), s.steps(),
 			text.Section{
@@ -42,6 +42,27 @@ func WriteSweep(w io.Writer, r *latency.Record, details bool) error {
 			})
 	}
 	return text.Write(w, sections)
+}
+
+// findings returns the paragraphs below the tables.
+func (s Sweep) findings() []string {
+	connections := s.Connections()
+	if connections != "" && !slices.ContainsFunc(s.Capacity, blocksConnection) {
+		connections += " Measure that with --pool shared."
+	}
+	var lag []string
+	for _, c := range s.waiting() {
+		lag = append(lag, s.LagLimit(c))
+	}
+	r := s.Record
+	return text.NonEmpty(slices.Concat(
+		[]string{
+			text.JoinNonEmpty(" ", s.Affordable(), s.Stalls(), connections),
+			text.JoinNonEmpty(" ", append(lag, s.WithoutReplica())...),
+			text.JoinNonEmpty(" ", s.Legend(), s.PoolTerms()),
+		},
+		s.Caveats(),
+		[]string{abortedNote(r), failoverNote(r), heldUpNote(r), notRunNote(r.Plan), unavailableNote(r.Environment)}))
 }
 
 // Sections returns the tables for a terminal. One that is too wide is split in two.
@@ -150,7 +171,7 @@ func (s Sweep) addColumn(t *Table, above, below string, cell func(latency.Capaci
 	if t.Rows == nil {
 		t.Headings = [][2]string{{}}
 		for _, c := range s.Capacity {
-			t.Rows = append(t.Rows, []string{s.Name(c.Name)})
+			t.Rows = append(t.Rows, []string{s.Label(c.Name)})
 		}
 	}
 	if slices.ContainsFunc(s.Capacity, func(c latency.Capacity) bool { return cell(c) != text.Absent }) {
@@ -204,22 +225,20 @@ func (s Sweep) needs(series latency.Series) (t Table) {
 	}
 	all := s.Series()
 	if series == all[0] {
-		add("Redis", "CPU", func(c latency.Capacity) float64 { return c.RedisCPURatio },
-			func(ratio float64) string { return fmt.Sprintf("%.0f %%", max(100*ratio, 1)) })
-		add("pool", "needed*", func(c latency.Capacity) float64 { return float64(c.PoolNeeded) }, units.Rate)
+		add("Redis", "CPU", func(c latency.Capacity) float64 { return c.RedisCPURatio }, CPU)
+		add("Redis", "pool*", func(c latency.Capacity) float64 { return float64(c.LockPool.Size) }, units.Rate)
 	}
 	if series == all[len(all)-1] {
 		add("commits", "per s*", func(c latency.Capacity) float64 { return c.CommitsPerS }, units.Rate)
-		add("busy DB", "conns*", func(c latency.Capacity) float64 { return c.LedgerConnections },
-			func(n float64) string {
-				if s.Plan.External() {
-					return units.Rounded(n)
-				}
-				return "≥" + units.Rate(max(math.Floor(n), math.Floor(10*min(n, 1))/10))
-			})
+		add("DB", "pool*", func(c latency.Capacity) float64 { return float64(c.LedgerPool.Size) }, units.Rate)
+		add("DB pool if held", "while paying*", func(c latency.Capacity) float64 { return float64(c.HeldLedgerPool.Size) },
+			units.Rate)
 	}
 	return t
 }
+
+// CPU formats a share of one core as a whole percentage of at least 1.
+func CPU(ratio float64) string { return fmt.Sprintf("%.0f %%", max(100*ratio, 1)) }
 
 func perSecond(rate float64) string { return units.Rate(rate) + "/s" }
 
@@ -228,7 +247,10 @@ const Overloaded = "overloaded"
 
 // stepCell gives a step's percentile and verdict. It names the percentile if another SLO than the usual one decides.
 func stepCell(step latency.Step, usual latency.SLO) string {
-	value := units.Millis(step.ValueNS, 3) + " ms"
+	value := units.MillisUp(step.ValueNS) + " ms"
+	if step.Outcome == latency.SLOMet && 11*step.ValueNS > 10*step.SLO.LimitNS { // rounding up could cross the limit
+		value = units.Millis(step.ValueNS, 3) + " ms"
+	}
 	switch {
 	case step.Bottleneck.Local() || step.ValueNS == 0 && !step.Overloaded: // the latency is not the path's
 		return string(step.Outcome)
@@ -246,12 +268,12 @@ func stepCell(step latency.Step, usual latency.SLO) string {
 // found.
 func Limit(l latency.Ladder) string {
 	met, beyond := l.Limit()
-	switch found := beyond < len(l) && !l[beyond].Bottleneck.Local(); {
+	switch found := beyond < len(l) && !l[beyond].Bottleneck.Local() && !l[beyond].Passing; {
 	case len(l) == 0:
 		return text.Absent
 	case met < 0 && found:
 		return "<" + perSecond(l[beyond].RatePerS)
-	case met < 0:
+	case met < 0, beyond < len(l) && l[beyond].Passing && !l[beyond].Bottleneck.Local(): // it can come at any rate
 		return "unknown"
 	case found:
 		return perSecond(l[met].RatePerS)
@@ -290,6 +312,8 @@ func cause(b latency.Bottleneck) string {
 		return "the replica"
 	case latency.BottleneckLedger, latency.BottleneckLedgerCPU:
 		return "the database"
+	case latency.BottleneckServerStalls:
+		return "Redis's stalls"
 	case latency.BottleneckStalls:
 		return "latency spikes"
 	case latency.BottleneckLatency:
@@ -300,44 +324,37 @@ func cause(b latency.Bottleneck) string {
 
 // Legend explains the columns that say what to provision.
 func (s Sweep) Legend() string {
-	cpu := "the primary's share of one core"
+	legend := "* is computed for " + perSecond(s.Plan.Sweep.Peak()) + ", and a pool is for each instance."
 	if s.Plan.External() {
-		cpu += ", with its other clients"
+		legend += " Redis's CPU includes its other clients."
 	}
-	return fmt.Sprintf("The needs are for %s. The CPU is %s, the pool is for each instance, and the busy DB "+
-		"connections are the mean for all together. * marks a computed value.", perSecond(s.Plan.Sweep.Peak()), cpu)
+	return legend
 }
 
 // Formulas shows how the computed values follow from the measured ones.
 func (s Sweep) Formulas() text.Section {
-	peak, instances := s.Plan.Sweep.Peak(), max(s.Plan.Instances, 1)
-	product := func(result float64, divisor int) string {
-		if result == 0 {
+	rate := s.Plan.Sweep.Peak() / float64(max(s.Plan.Instances, 1))
+	product := func(busy float64) string {
+		if busy == 0 {
 			return text.Absent
 		}
-		formula := fmt.Sprintf("%s × %s ms", perSecond(peak), units.Millis(int64(1e9*result*float64(divisor)/peak), 3))
-		if divisor > 1 {
-			formula += fmt.Sprintf(" ÷ %d", divisor)
-		}
-		return fmt.Sprintf("%s = %.2f", formula, result)
+		return fmt.Sprintf("%s ms: %.2f busy", units.Millis(int64(1e9*busy/rate), 3), busy)
 	}
 	section := text.Section{
 		Title: "How the needs are computed",
-		Rows:  [][]string{{"", "busy connections to Redis", "busy connections to the DB", "commits per job"}},
-		Notes: []string{
-			"The mean number of busy connections is the rate times the measured time for which a job uses one (Little's " +
-				"law). For Redis, it is divided by the number of instances. For a database on the test machine, " +
-				"the time is that of the fastest job, which has not waited for a CPU.",
-			"The pool needed is the smallest in which at most 1 % of randomly arriving jobs wait for a connection, or " +
-				"fewer for an SLO above P99 (Erlang C). If the given pool is smaller and has met the SLO, it is that one. " +
-				"It has no room for other commands or for a lagging replica.",
-			"WAIT keeps its connection for as long as the replica lags. The pools run out when that brings the busy " +
-				"connections up to their size. Without a replica, each WAIT takes its whole timeout.",
-		},
+		Lead: []string{fmt.Sprintf("Each instance starts %s jobs a second. That rate times the time for which a job uses a "+
+			"connection is the mean number of busy connections (Little's law).", units.Rate(rate))},
+		Rows: [][]string{{"", "Redis", "DB", "DB if held while paying"}},
+		Notes: append([]string{
+			"An advised pool is the smallest in which at most 1 % of randomly arriving jobs wait for a connection, or fewer " +
+				"for an SLO above P99 (Erlang C). It assumes that the server takes twice as long as it did, or that a lock " +
+				"with WAIT takes as long as the SLO allows. It has no room for the service's other commands.",
+			"Redis's CPU is the primary's share of one core. It grows more slowly than the rate, so do not scale it.",
+		}, s.background()...),
 	}
 	for _, c := range s.Capacity {
 		section.Rows = append(section.Rows, []string{
-			s.Name(c.Name), product(c.BusyConnections, instances), product(c.LedgerConnections, 1), fmt.Sprint(c.Commits),
+			s.Label(c.Name), product(c.LockPool.Busy), product(c.LedgerPool.Busy), product(c.HeldLedgerPool.Busy),
 		})
 	}
 	return section

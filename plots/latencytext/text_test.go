@@ -78,3 +78,25 @@ func TestWriteSweep_Golden(t *testing.T) {
 	}
 	resultstest.Golden(t, "sweep.txt", out.String())
 }
+
+func TestWriteSweep_HealthyIsShort(t *testing.T) {
+	var out strings.Builder
+	if err := WriteSweep(&out, resultstest.Reference[latency.Record](t, "capacity/run.json"), false); err != nil {
+		t.Fatal(err)
+	}
+	if parts := strings.Split(out.String(), "\n\n"); len(parts) != 3 || strings.Count(parts[2], "\n") > 8 {
+		t.Errorf("got\n%swant the conditions, one table, and at most eight lines", &out)
+	}
+}
+
+func TestSweep_LagLimitIsTheSafeEnd(t *testing.T) {
+	s, c := Sweep{Record: resultstest.Sweep()}, latency.Capacity{}
+	for i, outcome := range []latency.SLOOutcome{"met", "met", "inconclusive", "inconclusive", "missed"} {
+		c.Lag = append(c.Lag, latency.Step{
+			SLOCheck: latency.SLOCheck{Outcome: outcome}, ReplicaRTTNS: []int64{1e6, 4e6, 5e6, 6.3e6, 13e6}[i],
+		})
+	}
+	if got, want := s.LagLimit(c), "up to a replica lag of 4 ms, and misses it at 13 ms."; !strings.HasSuffix(got, want) {
+		t.Errorf("got %q, want it to end with %q", got, want)
+	}
+}

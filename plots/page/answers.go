@@ -69,7 +69,7 @@ func (r review) assumed(value, flag string) string {
 	return value
 }
 
-// service returns what the user has said about the lock and its load, and the limits of the review.
+// service returns what the user has said about the lock, and the limits of the review.
 func (r review) service() string {
 	s := r.Service
 	lock, _, _ := strings.Cut(s.Path, ":")
@@ -95,8 +95,8 @@ func (r review) service() string {
 		has = text.List(all, "and")
 	}
 	return text.JoinNonEmpty(" ", fmt.Sprintf("We lock each order with %s %s, and have %s.", lock, lease, has),
-		strings.Join(text.Clients(r.Environment), " "), r.capacityConditions(),
-		"† marks a default that we have not confirmed. lockcost tested a model of our service on "+
+		strings.Join(text.Clients(r.Environment), " "),
+		"lockcost tested a model of our service on "+
 			r.StartedAt.Format(time.DateOnly)+", and not our code.")
 }
 

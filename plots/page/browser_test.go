@@ -45,6 +45,7 @@ func openPage(t *testing.T, r *assessment.Review) context.Context {
 func TestPage_Browser(t *testing.T) {
 	ctx := openPage(t, reference(t))
 	const screenHeight = 800
+	const noScrolling = `[...document.querySelectorAll("div.scroll")].every(d => d.scrollWidth <= d.clientWidth)`
 	for _, c := range []struct {
 		width           int64
 		what, condition string
@@ -54,8 +55,9 @@ func TestPage_Browser(t *testing.T) {
 		{1280, "nothing is loaded", `performance.getEntriesByType("resource").length == 0`},
 		{1280, "the figure is drawn", `document.querySelector(".rate").naturalWidth > 0`},
 		{1280, "a bar is drawn", `document.querySelector(".bar.unrecorded").offsetWidth > 100`},
+		{1000, "no table scrolls", noScrolling},
 		{400, "the page fits the width", `document.documentElement.scrollWidth <= document.documentElement.clientWidth`},
-		{400, "no table scrolls", `[...document.querySelectorAll("div.scroll")].every(d => d.scrollWidth <= d.clientWidth)`},
+		{400, "no table scrolls", noScrolling},
 	} {
 		if err := chromedp.Do(ctx, chromedp.EmulateViewport(c.width, screenHeight)); err != nil {
 			t.Fatal(err)

@@ -1,7 +1,9 @@
 package page
 
 import (
+	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -11,24 +13,51 @@ import (
 	"lockcost/results"
 	"lockcost/results/assessment"
 	"lockcost/results/latency"
+	"lockcost/results/latency/analysis"
 	"lockcost/results/safety"
 	"lockcost/results/units"
 )
 
-// sweep returns the review's sweep, with names for the paths that fit into a table and a figure.
+// sweep returns the review's sweep, with the names that README has for the paths, and with the service's payments.
 func (r review) sweep() latencytext.Sweep {
+	record := *r.Sweep
+	record.Capacity = slices.Clone(record.Capacity)
+	wait := waitName(record.Plan.WaitReplicas, record.Plan.WaitTimeoutNS)
 	names := map[string]string{
-		"setnx": "Plain lock", "setnx-wait": "WAIT", "fencing": "Fencing token", "idempotent": "Unique key",
-		"conditional": "Conditional UPDATE",
+		"setnx": "plain SETNX", "setnx-wait": wait, "fencing": "the fencing token", "idempotent": "the idempotent insert",
+		"conditional": "the conditional UPDATE",
 	}
-	for _, c := range r.Sweep.Capacity {
+	for i, c := range record.Capacity {
 		if c.Name == "setnx-wait" && c.Shared {
-			names[c.Name] = "WAIT on the shared connection"
+			names[c.Name] = wait + " (shared)"
 		} else if c.Name == "setnx-wait"+poolOption(c) {
-			names[c.Name] = fmt.Sprint("WAIT on a pool of ", c.Pool)
+			names[c.Name] = fmt.Sprintf("%s (pool of %d)", wait, c.Pool)
 		}
+		analysis.ProvisionLedger(&record.Capacity[i], record.Plan, r.meanPayment())
 	}
-	return latencytext.Sweep{Record: r.Sweep, Names: names}
+	return latencytext.Sweep{Record: &record, Names: names}
+}
+
+func waitName(replicas int, timeoutNS int64) string {
+	return fmt.Sprintf("SETNX + WAIT %d %d", replicas, time.Duration(timeoutNS).Milliseconds())
+}
+
+// meanPayment returns how long a payment takes on average. The slow ones count if the user has described them.
+func (r review) meanPayment() time.Duration {
+	s := r.Service
+	if slices.Contains(s.Defaults, "slow-payments") && slices.Contains(s.Defaults, "slow-hold") {
+		return time.Duration(s.HoldNS)
+	}
+	return time.Duration((1-s.SlowRatio)*float64(s.HoldNS) + s.SlowRatio*float64(s.SlowHoldNS)).Round(time.Millisecond)
+}
+
+// library returns the name of the service's lock library, or "".
+func (r review) library() string {
+	if len(r.Environment.Clients) == 0 {
+		return ""
+	}
+	name, _, _ := strings.Cut(r.Service.Path, ":")
+	return name
 }
 
 // poolOption returns the end of the name of a path that has a pool of its own.
@@ -36,24 +65,107 @@ func poolOption(c latency.Capacity) string { return fmt.Sprint(":pool=", c.Pool)
 
 // capacityAnswers returns the answers that come from the sweep.
 func (r review) capacityAnswers() []answer {
-	s := r.sweep()
+	s, withoutReplica := r.sweep(), ""
+	if r.library() == "" { // a library that sends WAIT may go on granting locks
+		withoutReplica = s.WithoutReplica()
+	}
 	return []answer{
-		{"Which remedies can we afford?", text.JoinNonEmpty(" ", s.Affordable(), s.Connections(), r.extraCommits())},
-		{"What breaks first?", text.JoinNonEmpty(" ", append(s.Lag(), s.BreaksFirst())...)},
+		{"Which remedies can we afford?", text.JoinNonEmpty(" ", r.affordable(), s.Connections(), r.recommendation())},
+		{"What must we provision?", text.JoinNonEmpty(" ", r.pools(), s.PoolTerms(), r.servers())},
+		{"What breaks first?", text.JoinNonEmpty(" ", s.BreaksFirst(), s.Stalls(), withoutReplica)},
 	}
 }
 
-// extraCommits names the remedies that need more of the database, which an SLO of the lock does not show.
-func (r review) extraCommits() string {
-	var sentences []string
-	for _, c := range r.Sweep.Capacity {
-		if c.Commits > 1 {
-			sentences = append(sentences, fmt.Sprintf("%s needs %d commits for each order instead of one.",
-				r.sweep().Name(c.Name), c.Commits))
+// affordable begins with the remedies that meet the SLO.
+func (r review) affordable() string {
+	s := r.sweep()
+	met, missed, open := s.Verdicts(latency.SLOMet), s.Verdicts(latency.SLOMissed), s.Verdicts(latency.SLOInconclusive)
+	switch {
+	case met != "":
+	case open == "":
+		met = "None meets the SLO as things are."
+	default:
+		met = "None is known to meet the SLO."
+	}
+	return text.JoinNonEmpty(" ", met, missed, open)
+}
+
+// recommendation names the change that has passed the trials, or returns "".
+func (r review) recommendation() string {
+	if r.Changed == nil || r.Service.NoProviderKeys || !r.Passes(r.Changed) {
+		return ""
+	}
+	return fmt.Sprintf("So that no order is %s, we should add %s.", r.twice(), r.changeTo(r.Changed))
+}
+
+// pools says how many connections each instance needs. Each number is the largest of the remedies that it stands for.
+func (r review) pools() string {
+	s := r.sweep()
+	var plain, wait, ledger int
+	var held latency.PoolAdvice
+	for _, c := range s.Capacity {
+		if c.WaitsForReplicas {
+			wait = max(wait, c.LockPool.Size)
+		} else {
+			plain = max(plain, c.LockPool.Size)
+		}
+		ledger = max(ledger, c.LedgerPool.Size)
+		held = latency.PoolAdvice{Busy: max(held.Busy, c.HeldLedgerPool.Busy), Size: max(held.Size, c.HeldLedgerPool.Size)}
+	}
+	var redis, database string
+	switch {
+	case plain > 0 && wait > 0:
+		redis = fmt.Sprintf("%d connections to Redis (%d with WAIT)", plain, wait)
+	case plain > 0:
+		redis = fmt.Sprintf("%d connections to Redis without WAIT", plain)
+	case wait > 0:
+		redis = fmt.Sprintf("%d connections to Redis if we use WAIT,", wait)
+	}
+	if ledger > 0 {
+		database = fmt.Sprintf("%d connections to the database", ledger)
+	}
+	if redis+database == "" {
+		return "The test could not size our pools."
+	}
+	sentence := fmt.Sprintf("For %s/s, each instance needs %s, besides those for its other work.",
+		units.Rate(s.Plan.Sweep.Peak()), strings.TrimSuffix(text.JoinNonEmpty(" and ", redis, database), ","))
+	if held.Size == 0 {
+		return sentence
+	}
+	work := "pays"
+	if r.Service.DatabaseOnly {
+		work = "works"
+	}
+	return fmt.Sprintf("%s If it holds its database connection while it %s for %s, as under @Transactional, it needs %d "+
+		"instead, of which %.0f are busy on average.",
+		sentence, work, r.assumed(setting(int64(r.meanPayment())), "hold"), held.Size, math.Ceil(held.Busy))
+}
+
+// servers says what the remedies ask of Redis and of the database.
+func (r review) servers() string {
+	s := r.sweep()
+	var cpu, commits float64
+	var more, sentences []string
+	for _, c := range s.Capacity {
+		cpu = max(cpu, c.RedisCPURatio)
+		if commits = cmp.Or(commits, c.CommitsPerS); c.CommitsPerS > commits {
+			more = append(more, units.Rate(c.CommitsPerS)+" with "+s.Name(c.Name))
 		}
 	}
+	if cpu > 0 {
+		sentences = append(sentences, "Redis used up to "+latencytext.CPU(cpu)+" of one core.")
+	}
+	if commits == 0 {
+		return strings.Join(sentences, " ")
+	}
+	sentences = append(sentences, text.JoinNonEmpty(", or ",
+		"The database must take "+units.Rate(commits)+" commits a second", text.List(more, "and"))+".")
+	if !s.Plan.External() {
+		sentences = append(sentences, "Whether ours can was not tested.")
+	}
 	if r.storesIntent() {
-		sentences = append(sentences, "The change below may also need a commit more than the table shows.")
+		sentences = append(sentences, "Storing a payment intent for the idempotency key can add "+
+			units.Rate(s.Plan.Sweep.Peak())+" more.")
 	}
 	return strings.Join(sentences, " ")
 }
@@ -86,24 +198,27 @@ func (r review) capacityConditions() string {
 	if r.SweepGiven {
 		mark = func(value, _ string) string { return value }
 	}
-	pools, each, client := "no given pool size", "", "go-redis"
+	pools, each := "no given pool size", ""
 	if plan.Instances > 1 {
 		each = " each"
 	}
 	if plan.SharedConnection {
-		pools, client = "one shared connection to Redis"+each, "a Go client"
+		pools = "one shared connection to Redis" + each
 	} else if plan.Pool > 0 {
 		pools = units.Count(plan.Pool, "connection") + " to Redis" + each
 	}
-	where := "our own servers on " + r.Sweep.StartedAt.Format(time.DateOnly)
+	where := "our own servers"
 	if !plan.External() {
 		where = fmt.Sprintf("a test machine with %s, %s", units.Count(r.Sweep.Environment.CPUs, "CPU"),
 			injected(plan.Networks[0], mark))
 	}
-	return fmt.Sprintf("We take %s orders a second today, and our SLO is %s. We have %s with %s. "+
-		"The table was measured with %s on %s.", r.assumed(units.Rate(r.Service.RatePerS), "rate"),
-		mark(r.sweep().SLOs(), "slo"), mark(units.Count(max(plan.Instances, 1), "instance"), "instances"),
-		mark(pools, "pool"), client, where)
+	model := "a model of our service"
+	if name := r.library(); name != "" {
+		model = "hand-written locks in place of our " + name + ", which has its own pools and timeouts,"
+	}
+	return fmt.Sprintf("We take %s orders a second today, on %s with %s. Our SLO is %s. lockcost measured %s on %s.",
+		r.assumed(units.Rate(r.Service.RatePerS), "rate"), mark(units.Count(max(plan.Instances, 1), "instance"), "instances"),
+		mark(pools, "pool"), mark(r.sweep().SLOs(), "slo"), model, where)
 }
 
 // injected describes the simulated network, as a phrase that begins with "with".
@@ -122,12 +237,17 @@ func injected(n results.Network, mark func(value, flag string) string) string {
 	return "with " + text.List(parts, "and")
 }
 
+const defaultsNote = "† marks a default that we have not confirmed."
+
 // capacityNote explains the tables.
 func (r review) capacityNote() string {
 	s := r.sweep()
-	tested := "“Prevents” comes from trials of " + nouns(r.screened(), "and") + ". A second record is a " +
-		"duplicate row in our database, and WAIT waits until the replica has the lock."
-	return strings.Join(append([]string{tested, s.Legend()}, s.Caveats()...), " ")
+	tested := "“Prevents” comes from trials of " + nouns(r.screened(), "and")
+	if s.Plan.WaitReplicas > 1 {
+		tested += ", with WAIT 1"
+	}
+	return strings.Join(slices.Concat([]string{tested + ".", s.Legend(), defaultsNote}, s.Caveats(),
+		[]string{"The test ran on " + s.StartedAt.Format(time.DateOnly) + "."}), " ")
 }
 
 // screened returns the faults with which every remedy was tested, as far as they can happen to the service.
@@ -160,12 +280,12 @@ func (r review) prevents(path string) string {
 		if len(spared) == 0 {
 			continue
 		}
-		finding = "a second record"
+		finding = "a duplicate row"
 		if harm == safety.ChargedTwice {
 			finding = "a second charge"
 		}
 		if remedy.With(harm) != nil {
-			finding += " in " + nouns(spared, "or") + ", but not in " + nouns(remedy.With(harm), "or")
+			finding += " only in " + nouns(spared, "or")
 		} else if n > 0 {
 			finding += ", but not a second charge"
 		}

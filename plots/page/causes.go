@@ -93,20 +93,20 @@ func (r review) formulas() text.Section {
 	return s
 }
 
-// sum formats terms as: 999 × 40 ms + 1 × 9 s = 49 charged twice.
+// sum formats terms as: 999 × 40 ms + 1 × 9 s ≈ 49 charged twice.
 func sum(terms assessment.Terms, harm string) string {
 	var parts []string
 	for _, term := range terms {
-		window := rounded(term.WindowNS)
+		window := withDigits(term.WindowNS, 4)
 		if time.Duration(term.WindowNS) == assessment.Day {
-			window = "1 day"
+			window = "86,400 s"
 		}
-		parts = append(parts, significant(term.RatePerS, 3)+" × "+window)
+		parts = append(parts, significant(term.RatePerS, 4)+" × "+window)
 	}
 	if parts == nil {
 		return ""
 	}
-	return strings.Join(parts, " + ") + " = " + amount(terms.Sum()) + " " + harm
+	return strings.Join(parts, " + ") + " ≈ " + amount(terms.Sum()) + " " + harm
 }
 
 // reason explains how a cause harms orders, and what determines the time window in its formula.
@@ -228,9 +228,11 @@ func (r review) header(first string) []string {
 }
 
 // rounded formats a measured time with two significant digits.
-func rounded(ns int64) string {
+func rounded(ns int64) string { return withDigits(ns, 2) }
+
+func withDigits(ns int64, digits int) string {
 	if ns >= int64(time.Second) {
-		return significant(time.Duration(ns).Seconds(), 2) + " s"
+		return significant(time.Duration(ns).Seconds(), digits) + " s"
 	}
-	return significant(float64(ns)/1e6, 2) + " ms"
+	return significant(float64(ns)/1e6, digits) + " ms"
 }

@@ -14,7 +14,7 @@ type barChart struct {
 }
 
 // bar is the bar of one cause. Twice and Unrecorded are the lengths of its two parts, in percent of the longest
-// bar of its chart.
+// bar of all charts.
 type bar struct {
 	Name, Label       string
 	Twice, Unrecorded float64
@@ -29,7 +29,7 @@ func (r review) charts() []barChart {
 func (r review) chart(title string, continuous bool) barChart {
 	c, longest := barChart{Title: title}, 0.0
 	for _, risk := range r.Today.Risks {
-		if risk.Cause.Continuous() == continuous && !risk.Unknown {
+		if !risk.Unknown {
 			longest = max(longest, risk.Orders())
 		}
 	}

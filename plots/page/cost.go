@@ -21,9 +21,8 @@ const providerKey = ":provider-key=yes"
 // remedies maps the paths of assessment.Review.Remedies to their names on the page. The map's keys omit the option
 // provider-key.
 var remedies = map[string]string{
-	"setnx-wait":        "WAIT for a replica",
 	"fencing":           "A fencing token",
-	"idempotent":        "A unique key on the charge",
+	"idempotent":        "An idempotent insert",
 	"setnx:guard=claim": "An expiring claim on the order before the payment",
 	"conditional":       "A conditional UPDATE",
 	"optimistic":        "The same without the lock",
@@ -57,6 +56,9 @@ func (r review) cost() text.Section {
 	for _, remedy := range r.Remedies[1:] {
 		path, keyed := strings.CutSuffix(remedy.Path, providerKey)
 		name := remedies[path]
+		if path == "setnx-wait" {
+			name = fmt.Sprint("SETNX + WAIT ", s.WaitReplicas)
+		}
 		if keyed && path == "conditional" {
 			name += " and an idempotency key"
 		}

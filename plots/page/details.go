@@ -137,7 +137,7 @@ func (r review) method() text.Section {
 			"Sentinel reacts after %s (down-after).", units.Count(r.Times.Crashes, "trial"), r.Times.PlannedFailovers,
 			r.assumed(setting(s.DownAfterNS), "down-after")),
 		"The table of faults comes from trials that use their own timing instead of ours, such as a short TTL and no " +
-			"waiting for a lock.",
+			"waiting for a lock. In all trials, lockcost's own WAIT asks for one replica.",
 		"To measure the costs, orders start on a schedule, whether or not earlier ones have finished, so the latencies " +
 			"include the servers' stalls. The remedies take turns in random order, so noise affects them alike.",
 	}}

@@ -33,6 +33,7 @@ const (
 
 const (
 	title         = "Review of our Redis lock"
+	safetyTitle   = "How safe is our lock?"
 	harmTitle     = "What does the most harm?"
 	figureTitle   = "The latency against the rate, with the SLO"
 	appendixTitle = "Appendix"
@@ -63,22 +64,24 @@ func (r review) appendix() []section {
 	return slices.DeleteFunc(append(all, section{Section: r.method()}), func(s section) bool { return s.Empty() })
 }
 
-// firstPage returns the sections that describe the service and answer the questions, with the capacity after its
-// answers. They can be handed over alone, so they must not refer to what follows.
-func (r review) firstPage(capacity []text.Section) []text.Section {
-	sections := func(answers []answer) (all []text.Section) {
-		for _, a := range answers {
-			all = append(all, text.Section{Title: a.Question, Lead: []string{a.Text}})
-		}
-		return all
+func sectionsOf(answers []answer) (all []text.Section) {
+	for _, a := range answers {
+		all = append(all, text.Section{Title: a.Question, Lead: []string{a.Text}})
 	}
-	head := text.Section{Title: title, Lead: append(r.alarms(), r.service())}
-	return slices.Concat([]text.Section{head}, sections(r.capacityAnswers()), capacity, sections(r.answers()))
+	return all
 }
 
-// secondPage returns the estimates of harm, with the charts as a table.
+// firstPage returns the answers about the capacity, followed by its tables. They can be handed over alone, so they must
+// not refer to what follows.
+func (r review) firstPage(capacity []text.Section) []text.Section {
+	head := text.Section{Title: title, Lead: append(r.alarms(), r.capacityConditions())}
+	return slices.Concat([]text.Section{head}, sectionsOf(r.capacityAnswers()), capacity)
+}
+
+// secondPage returns the answers that come from the faults, and the estimates of harm.
 func (r review) secondPage() []text.Section {
-	return []text.Section{{Title: harmTitle, Lead: r.estimates()}, r.chartTable()}
+	return slices.Concat([]text.Section{{Title: safetyTitle, Lead: []string{r.service()}}}, sectionsOf(r.answers()),
+		[]text.Section{{Title: harmTitle, Lead: r.estimates()}})
 }
 
 // WriteText writes the answers of a review for a terminal.
@@ -88,8 +91,8 @@ func WriteText(w io.Writer, record *assessment.Review) error {
 		return err
 	}
 	r := review{record}
-	capacity := append(r.sweep().Sections(), text.Section{Lead: []string{r.sweep().Legend()}})
-	return text.Write(w, append(r.firstPage(capacity), r.secondPage()[0]))
+	capacity := append(r.sweep().Sections(), text.Section{Lead: []string{r.sweep().Legend() + " " + defaultsNote}})
+	return text.Write(w, append(r.firstPage(capacity), r.secondPage()...))
 }
 
 // Save writes the page of a finished review into dir, as HTMLFile, MarkdownFile and FigureFile.
@@ -118,11 +121,13 @@ func (r review) writeMarkdown(w io.Writer) error {
 	capacity := append(r.capacity(), text.Section{
 		Lead: []string{r.capacityNote()}, Image: text.Image{File: FigureFile, Description: figureTitle},
 	})
-	if err := text.Markdown(w, append(r.firstPage(capacity), r.secondPage()...)); err != nil {
-		return err
-	}
-	if _, err := fmt.Fprintln(w); err != nil {
-		return err
+	for _, sheet := range [][]text.Section{r.firstPage(capacity), append(r.secondPage(), r.chartTable())} {
+		if err := text.Markdown(w, sheet); err != nil {
+			return err
+		}
+		if _, err := fmt.Fprintln(w); err != nil {
+			return err
+		}
 	}
 	appendix := []text.Section{{Title: appendixTitle}}
 	for _, s := range r.appendix() {
@@ -145,6 +150,7 @@ func (r review) writeHTML(w io.Writer, figure []byte) error {
 	}
 	return page.Execute(w, map[string]any{
 		"Title": title, "Style": template.CSS(pageStyle), "Alarms": r.alarms(), "Service": r.service(),
+		"Conditions": r.capacityConditions(), "SafetyTitle": safetyTitle,
 		"CapacityAnswers": r.capacityAnswers(), "Capacity": r.capacity(), "CapacityNote": r.capacityNote(),
 		"Figure":      template.URL("data:image/svg+xml;base64," + base64.StdEncoding.EncodeToString(figure)),
 		"FigureTitle": figureTitle, "HarmTitle": harmTitle, "Estimates": r.estimates(),
@@ -172,6 +178,12 @@ func shade(cell string) string {
 		return "bad"
 	case cell == "":
 		return "empty"
+	case cell == "does not apply", strings.HasPrefix(cell, "cannot be tested"):
+		return "void"
+	case strings.Contains(cell, string(latency.SLOInconclusive)):
+		return "open"
+	case strings.HasPrefix(cell, noHarm+","):
+		return "outage"
 	case cell == noHarm, strings.HasSuffix(cell, " "+string(latency.SLOMet)):
 		return "good"
 	}

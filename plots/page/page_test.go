@@ -105,12 +105,21 @@ func TestSave_Answers(t *testing.T) {
 			"expires during any payment that takes longer than 30 s; we expect at most 10 s†.",
 		}},
 		"what the remedies prevent": {func(*assessment.Review) {}, []string{
-			"| WAIT | a second charge in a crash with replication lag, but not in an eviction",
-			"| Fencing token | a second record, but not a second charge |",
+			"| SETNX + WAIT 1 100 | a second charge only in a crash with replication lag |",
+			"| fencing token | a duplicate row, but not a second charge |",
+		}},
+		"a connection that is held while paying": {func(r *assessment.Review) {
+			r.Sweep.Plan.Instances, r.Sweep.Plan.Sweep.RatesPerS, r.Service.HoldNS = 8, []float64{2200}, 120e6
+			for i := range r.Sweep.Capacity {
+				r.Sweep.Capacity[i].LedgerPool.Busy = 14.0 / 8
+			}
+		}, []string{"For 2,200/s, each instance needs", "35 are busy on average"}},
+		"two replicas": {func(r *assessment.Review) { r.Sweep.Plan.WaitReplicas, r.Environment.Clients = 2, nil }, []string{
+			"With fewer than 2 replicas, SETNX + WAIT 2 100 grants no lock.",
 		}},
 		"inconclusive remedy": {func(r *assessment.Review) {
 			r.Remedies[1].Safety.Cells[safety.ClassCrash] = safety.Cell{Inconclusive: true}
-		}, []string{"| WAIT | inconclusive for a crash", "Part of this review is inconclusive"}},
+		}, []string{"WAIT 1 100 | inconclusive for a crash", "Part of this review is inconclusive"}},
 		"inconclusive today": {func(r *assessment.Review) {
 			r.Today.Safety.Cells[safety.ClassEviction], r.Times.PlannedFailovers = safety.Cell{Inconclusive: true}, 0
 		}, []string{"The trials of an eviction were inconclusive.", "inconclusive for planned failovers"}},
@@ -204,5 +213,29 @@ func TestAmount(t *testing.T) {
 		if got := amount(n); got != want {
 			t.Errorf("amount(%v) = %q, want %q", n, got, want)
 		}
+	}
+}
+
+func TestSave_FirstSheet(t *testing.T) {
+	first, _, _ := strings.Cut(markdownOf(t, reference(t)), safetyTitle)
+	if n := len(regexp.MustCompile(`\S*\w\S*`).FindAllString(first, -1)); n > 560 {
+		t.Errorf("got %d words, want at most 560", n)
+	}
+	if strings.Contains(first, "grants no lock") {
+		t.Errorf("got\n%s\nwant nothing that is false for Redisson, which grants locks without a replica", first)
+	}
+}
+
+func TestSum_CanBeRepeated(t *testing.T) {
+	terms := assessment.Terms{{RatePerS: 699.3, WindowNS: 124e6}, {RatePerS: 0.7, WindowNS: 10.004e9}}
+	if got, want := sum(terms, "lost"), "699.3 × 124 ms + 0.7 × 10 s ≈ 94 lost"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestCharts_OneScale(t *testing.T) {
+	charts := review{reference(t)}.charts()
+	if event, daily := charts[0].Bars[1], charts[1].Bars[1]; event.Twice >= daily.Twice {
+		t.Errorf("got %+v and %+v, want a longer bar for more harm", event, daily)
 	}
 }

@@ -12,7 +12,7 @@ import (
 // Incidents returns what happened to the servers, as sentences.
 func Incidents(e results.Environment) (sentences []string) {
 	for _, s := range e.Incidents {
-		sentences = append(sentences, strings.ToUpper(s[:1])+strings.ReplaceAll(s[1:], "\n", "; ")+".")
+		sentences = append(sentences, Capitalize(strings.ReplaceAll(s, "\n", "; "))+".")
 	}
 	return sentences
 }
@@ -32,3 +32,6 @@ func SingleHostNote(env string) []string {
 	}
 	return []string{"All servers and the driver were on one machine. Trust the differences, not the absolute values."}
 }
+
+// Capitalize returns s, which must begin with an ASCII character, as the beginning of a sentence.
+func Capitalize(s string) string { return strings.ToUpper(s[:1]) + s[1:] }

@@ -213,13 +213,6 @@ var Reviews = store.Kind[Review]{
 		if !r.Interrupted && (r.Sweep == nil || r.Sweep.Plan.Sweep == nil) {
 			return fmt.Errorf("the review in %s lacks its sweep", dir)
 		}
-		if r.Sweep != nil { // without its rounds, this is all of its analysis that can be repeated
-			for _, c := range r.Sweep.Capacity {
-				analysis.ApplyBottlenecks(c.Lock)
-				analysis.ApplyBottlenecks(c.Job)
-				analysis.ApplyBottlenecks(c.Lag)
-			}
-		}
 		return nil
 	},
 	ResumeState: func(r *Review) (*[]string, bool) { return &r.Arguments, r.Interrupted },

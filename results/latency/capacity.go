@@ -6,8 +6,7 @@ import (
 	"lockcost/results"
 )
 
-// Sweep is the part of a Plan that only a sweep has. A sweep is a run at several rates, in which each path is measured
-// alone.
+// Sweep is the part of a Plan that only a sweep has. A sweep is a run at several rates.
 type Sweep struct {
 	RatesPerS   []float64   `json:"rates_per_s"` // the user's rates, in ascending order
 	MaxRatePerS float64     `json:"max_rate_per_s"`
@@ -26,6 +25,7 @@ type SweptPath struct {
 	LockOf           string       `json:"lock_of,omitempty"`
 	Redis            results.Role `json:"redis_role,omitempty"` // of the servers that grant its locks; "" if not Redis
 	WaitsForReplicas bool         `json:"waits_for_replicas,omitempty"`
+	WaitTimeoutNS    int64        `json:"wait_timeout_ns,omitempty"`   // of its WAIT; 0 if a lock library chooses it
 	HoldsTransaction bool         `json:"holds_transaction,omitempty"` // a connection to the ledger is busy while it pays
 	Commits          int          `json:"commits_per_job"`
 	Pool             int          `json:"pool,omitempty"` // of each instance; 0 unless its size is fixed
@@ -58,18 +58,27 @@ type Capacity struct {
 	// RedisCPURatio is the measured share of one CPU that the busiest primary used. On the user's servers it includes the
 	// work for other clients.
 	RedisCPURatio float64 `json:"redis_cpu_ratio"`
-	// BusyConnections is the mean number of connections to the lock that one instance uses, by Little's law. With a pool
-	// of PoolNeeded, too few operations wait for a connection to affect the SLO's percentile. If a smaller pool has met
-	// the SLO, it is the size of that.
-	BusyConnections float64 `json:"busy_connections"`
-	PoolNeeded      int     `json:"pool_needed"`
+	// LockPool has room for a lock server that takes twice as long. If the path waits for replicas, it has room for as
+	// much lag as the SLO allows instead, which is PoolLagNS. On the user's servers, that is in addition to today's lag.
+	LockPool  PoolAdvice `json:"lock_pool"`
+	PoolLagNS int64      `json:"pool_lag_ns"`
 	// PoolsRunOutNS is the lag of the replica, computed as an RTT, from which every connection of the pools is busy. It
 	// is 0 if WAIT times out before that.
 	PoolsRunOutNS int64 `json:"pools_run_out_ns"`
-	// BusyWithoutReplica is what BusyConnections would be if every WAIT timed out.
+	// BusyWithoutReplica is what LockPool.Busy would be if every WAIT timed out.
 	BusyWithoutReplica float64 `json:"busy_connections_without_replica"`
 	CommitsPerS        float64 `json:"commits_per_s"`
-	LedgerConnections  float64 `json:"busy_ledger_connections"` // the mean, for all instances together
+	// LedgerPool has room for a ledger that takes twice as long. HeldLedgerPool is that of a service that also holds its
+	// connection while it pays.
+	LedgerPool     PoolAdvice `json:"ledger_pool"`
+	HeldLedgerPool PoolAdvice `json:"held_ledger_pool"`
+}
+
+// PoolAdvice describes a pool that each instance of a service should have.
+type PoolAdvice struct {
+	Busy float64 `json:"busy_connections"` // the mean number in use, by Little's law
+	// With Size connections, too few callers have to wait for one to affect the percentile of an SLO.
+	Size int `json:"size"`
 }
 
 // Ladder returns the steps of a series.
@@ -84,7 +93,8 @@ type Ladder []Step
 type Step struct {
 	// SLOCheck is the check with the worst outcome, or the first of several such checks.
 	SLOCheck
-	ReplicaRTTNS int64 `json:"replica_rtt_ns"`
+	Others       []SLOCheck `json:"other_checks,omitempty"` // of the remaining SLOs
+	ReplicaRTTNS int64      `json:"replica_rtt_ns"`
 	// LatencyNS is the percentile of the first SLO. Unlike ValueNS, it counts a failed operation with the time that it
 	// took. It is 0 with too few samples.
 	LatencyNS int64 `json:"latency_ns"`
@@ -100,6 +110,10 @@ type Step struct {
 	Disturbed  bool `json:"disturbed,omitempty"` // see Path.Disturbed
 	// Bottleneck is set if the step is beyond the path's limit, or beyond what this machine can measure.
 	Bottleneck Bottleneck `json:"bottleneck,omitempty"`
+	// Passing is set if that bottleneck came and went, so that it says nothing about the rate.
+	Passing bool `json:"passing,omitempty"`
+	// Stalls are those of Redis while the step and any that took turns with it were measured.
+	Stalls ServerStalls `json:"server_stalls,omitzero"`
 }
 
 // Limit returns the index of the first step that has a bottleneck, or len(l), and that of the last step before it that

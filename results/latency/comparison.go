@@ -43,8 +43,10 @@ func Comparisons(paths []Path) []Comparison {
 	var all []Comparison
 	for i := range paths {
 		p := &paths[i]
-		at := slices.IndexFunc(all, func(c Comparison) bool { return c.Conditions == p.Conditions })
-		if at < 0 || p.Series != "" {
+		at := slices.IndexFunc(all, func(c Comparison) bool {
+			return c.Conditions == p.Conditions && (p.Series == "" || p.TakesTurns && c.Paths[0].TakesTurns)
+		})
+		if at < 0 {
 			at = len(all)
 			all = append(all, Comparison{Conditions: p.Conditions})
 		}

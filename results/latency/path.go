@@ -12,8 +12,10 @@ type Path struct {
 	Path    string            `json:"path"`
 	Options map[string]string `json:"options"`
 	Conditions
-	// Series is set in a sweep. The path then has rounds of its own, and is compared with no other.
-	Series Series `json:"series,omitempty"`
+	// Series is set in a sweep. The path then has rounds of its own, unless TakesTurns is set. That is so at the user's
+	// rates, for the paths that have not overloaded anything in their solo runs.
+	Series     Series `json:"series,omitempty"`
+	TakesTurns bool   `json:"takes_turns,omitempty"`
 	// Control is set for the paths null and ping. They take no lock and only show how long the driver and the
 	// network take by themselves, so no Cost is computed for them.
 	Control bool         `json:"control"`
@@ -31,8 +33,9 @@ type Path struct {
 	// Durability is nil for the controls.
 	Durability *Durability `json:"durability,omitempty"`
 	// Solo is a run of the path alone, before the rounds. It checks that the path sustains the
-	// rate and measures its resource usage, and counts in no percentile. It is nil for controls, in a sweep, in a run
-	// with several drivers, and for the acquires of a path whose jobs have sustained the rate.
+	// rate and measures its resource usage, and counts in no percentile. It is nil for controls, in a sweep at other
+	// rates than the user's, in a run with several drivers, and for the acquires of a path whose jobs have sustained the
+	// rate.
 	Solo *Run  `json:"solo,omitempty"`
 	Runs []Run `json:"runs"` // one for each round
 	// Summary holds the percentiles of the Usable runs, for each of PooledSpans.

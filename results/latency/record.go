@@ -128,6 +128,9 @@ type Share struct {
 // External reports whether the servers are the user's, and were not started by lockcost.
 func (p Plan) External() bool { return p.Env == results.ExternalEnv }
 
+// SyncsLedger reports whether the ledger of a sweep commits as one in production does.
+func (p Plan) SyncsLedger() bool { return p.External() || p.Durability == "strict" }
+
 // Settings returns the JSON encoding of each field of the plan, by its key.
 func (p Plan) Settings() map[string]string {
 	settings := map[string]string{}

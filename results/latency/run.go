@@ -8,7 +8,7 @@ import (
 )
 
 // Run holds the measurements of one path in one round. The paths of a round take turns in short time slices, and a
-// Run covers all the slices of its path. Each run uses new keys and new connections.
+// Run covers all the slices of its path. Each run uses new keys.
 //
 //	Offered   = Completed + Expired
 //	Completed = Granted + Held + Unreplicated + the sum of Errors
@@ -31,6 +31,10 @@ type Run struct {
 	// Disturbance is set if the noise was enough to change a P99.
 	Disturbance Disturbance `json:"disturbance,omitempty"`
 	Selection
+	// ServerStalls are those since the end of the previous schedule. Only a sweep looks for them.
+	ServerStalls ServerStalls `json:"server_stalls,omitzero"`
+	// CommonStalls are those of all paths in this round, which count in the place of its own. analysis.Summarize sets it.
+	CommonStalls []CommonStall `json:"-"`
 	Proxies
 	Usage
 	Contention *Contention `json:"contention,omitempty"` // only with hot keys
@@ -124,6 +128,10 @@ const (
 	SpanWriteQuiet   SpanName = "write_quiet"  // of the acquires in acquire_quiet
 	SpanEffectQuiet  SpanName = "effect_quiet" // of the jobs in job_quiet
 
+	// Those of the quiet acquires and jobs that one of the ServerStalls or its backlog held up.
+	SpanAcquireStalled SpanName = "acquire_stalled"
+	SpanJobStalled     SpanName = "job_stalled"
+
 	// The samples of acquire and job that belong to operations that failed.
 	SpanAcquireFailed SpanName = "acquire_failed"
 	SpanJobFailed     SpanName = "job_failed"
@@ -141,7 +149,7 @@ const MinWait = 10 * time.Millisecond
 // InAcquire reports whether the span ends with the acquire or earlier.
 func (s SpanName) InAcquire() bool {
 	return !slices.Contains([]SpanName{
-		SpanEffect, SpanEffectQuiet, SpanRelease, SpanJob, SpanJobIntended, SpanJobQuiet, SpanJobFailed,
+		SpanEffect, SpanEffectQuiet, SpanRelease, SpanJob, SpanJobIntended, SpanJobQuiet, SpanJobStalled, SpanJobFailed,
 	}, s)
 }
 
@@ -159,6 +167,9 @@ func (s SpanName) Intended() SpanName {
 
 // Failed returns the span that repeats those samples of SpanAcquire, SpanJob or SpanKeyWait whose operations failed.
 func (s SpanName) Failed() SpanName { return s + "_failed" }
+
+// Stalled returns the span that repeats those samples of SpanAcquire or SpanJob that a stall of Redis held up.
+func (s SpanName) Stalled() SpanName { return s + "_stalled" }
 
 // Quiet returns the span that has the quiet moments of SpanAcquire, SpanJob, SpanWrite or SpanEffect.
 func (s SpanName) Quiet() SpanName { return s + "_quiet" }

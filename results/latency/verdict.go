@@ -44,22 +44,23 @@ type Bottleneck string
 
 // The bottlenecks.
 const (
-	BottleneckPool      Bottleneck = "connection pool"
-	BottleneckBlocked   Bottleneck = "blocked connection" // WAIT holds up all callers that share it
-	BottleneckLockCPU   Bottleneck = "lock server CPU"
-	BottleneckLock      Bottleneck = "lock server" // acquires queue there, but its CPU is not known to be saturated
-	BottleneckReplica   Bottleneck = "replica"
-	BottleneckLedgerCPU Bottleneck = "ledger CPU"
-	BottleneckLedger    Bottleneck = "ledger" // jobs queue there, but its CPU is not known to be saturated
-	BottleneckKey       Bottleneck = "hot key"
-	BottleneckFailover  Bottleneck = "failover"
-	BottleneckErrors    Bottleneck = "errors"
-	BottleneckLatency   Bottleneck = "latency" // nothing is known to be saturated
-	BottleneckStalls    Bottleneck = "stalls"  // most operations were far within the limit
-	BottleneckMachine   Bottleneck = "machine" // the CPUs that all servers share when lockcost starts them
-	BottleneckBudget    Bottleneck = "budget"  // a pool whose size lockcost chose
-	BottleneckDriver    Bottleneck = "driver"  // its CPU or its workers
-	BottleneckNoise     Bottleneck = "noise"   // the machine was disturbed
+	BottleneckPool         Bottleneck = "connection pool"
+	BottleneckBlocked      Bottleneck = "blocked connection" // WAIT holds up all callers that share it
+	BottleneckLockCPU      Bottleneck = "lock server CPU"
+	BottleneckLock         Bottleneck = "lock server" // acquires queue there, but its CPU is not known to be saturated
+	BottleneckReplica      Bottleneck = "replica"
+	BottleneckLedgerCPU    Bottleneck = "ledger CPU"
+	BottleneckLedger       Bottleneck = "ledger" // jobs queue there, but its CPU is not known to be saturated
+	BottleneckKey          Bottleneck = "hot key"
+	BottleneckFailover     Bottleneck = "failover"
+	BottleneckErrors       Bottleneck = "errors"
+	BottleneckLatency      Bottleneck = "latency"       // nothing is known to be saturated
+	BottleneckStalls       Bottleneck = "stalls"        // most operations were far within the limit
+	BottleneckServerStalls Bottleneck = "server stalls" // see ServerStalls
+	BottleneckMachine      Bottleneck = "machine"       // the CPUs that all servers share when lockcost starts them
+	BottleneckBudget       Bottleneck = "budget"        // a pool whose size lockcost chose
+	BottleneckDriver       Bottleneck = "driver"        // its CPU or its workers
+	BottleneckNoise        Bottleneck = "noise"         // the machine was disturbed
 )
 
 // Local reports whether the bottleneck is lockcost or its machine, so that the servers' own limit is unknown.

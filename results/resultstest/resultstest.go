@@ -119,7 +119,10 @@ func Sweep() *latency.Record {
 			SLOs: []latency.SLO{{Span: latency.SpanAcquire, Percentile: results.P99, LimitNS: 5e6}},
 			Paths: []latency.SweptPath{
 				{Name: "setnx", LockOf: "setnx", Redis: results.RolePrimary, Commits: 1},
-				{Name: "setnx-wait", LockOf: "setnx-wait", Redis: results.RolePrimary, Commits: 1, WaitsForReplicas: true},
+				{
+					Name: "setnx-wait", LockOf: "setnx-wait", Redis: results.RolePrimary, Commits: 1,
+					WaitsForReplicas: true, WaitTimeoutNS: 100e6,
+				},
 				{Name: "idempotent", LockOf: "setnx", Redis: results.RolePrimary, Commits: 1},
 			},
 		},

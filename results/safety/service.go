@@ -21,6 +21,7 @@ type Application struct {
 	NoProviderKeys bool `json:"no_provider_keys,omitempty"`
 
 	Replicas     int   `json:"replicas"`
+	WaitReplicas int   `json:"wait_replicas,omitempty"` // how many of them WAIT asks for, except in the trials
 	DownAfterNS  int64 `json:"down_after_ns"`
 	ClientRTTNS  int64 `json:"client_rtt_ns"`
 	ReplicaRTTNS int64 `json:"replica_rtt_ns"`

@@ -91,6 +91,37 @@ func (t Tail) Interval(q float64) *Interval {
 		Including(t.Quantile(low, t.once())).Including(t.Quantile(min(high, 1), t.once()))
 }
 
+// BurstBound returns an upper confidence bound of the pooled quantile q that allows for slow samples that come in
+// bursts, or 0 if they do not. It needs at least two rounds.
+//
+// A run that has met few bursts by chance also varies little, which makes a bootstrap too sure of it. This is a score
+// test of the number of slower samples instead, whose variance is multiplied by the design effect of the rounds (Rao
+// and Scott, "A Simple Method for the Analysis of Clustered Binary Data", 1992).
+func (t Tail) BurstBound(q float64) int64 {
+	n, rounds := float64(t.Count()), float64(len(t.samples))
+	critical := distuv.StudentsT{Sigma: 1, Nu: rounds - 1}.Quantile(1 - TailProbability)
+	slower, total := make([]float64, len(t.samples)), 0.0
+	for i, b := range t.buckets {
+		slower[b.round] += float64(b.Count)
+		if total += float64(b.Count); total > n*(1-q) {
+			break
+		}
+		if total == 0 || i+1 < len(t.buckets) && t.buckets[i+1].NS == b.NS {
+			continue
+		}
+		var variance float64
+		for round, count := range slower {
+			variance += math.Pow(count-total*float64(t.samples[round])/n, 2) * rounds / (rounds - 1)
+		}
+		const bursty = 1.5 // a single slow sample has an effect of about 1
+		effect := variance / (total * (1 - total/n))
+		if effect > bursty && n*(1-q)-total < critical*math.Sqrt(effect*n*q*(1-q)) {
+			return b.NS
+		}
+	}
+	return 0
+}
+
 // Bootstrap returns the 95 % confidence interval of a statistic of n rounds, where n is at least 2. The statistic gets
 // how often each round occurs in a resample. The result is the same in every call.
 //

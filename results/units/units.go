@@ -102,6 +102,12 @@ func MillisUp(ns int64) string {
 	return fmt.Sprintf("%.*f", places, roundUp(ns, places))
 }
 
+// MillisDown formats a lower bound, which it rounds down to two significant digits.
+func MillisDown(ns int64) string {
+	places := decimals(ns, 2)
+	return strconv.FormatFloat(roundDown(ns, places), 'f', places, 64)
+}
+
 // MillisRange formats a confidence interval that excludes zero, such as "0.25 to 430". It rounds each end outward to
 // two significant digits, but not to zero.
 func MillisRange(low, high int64) string {

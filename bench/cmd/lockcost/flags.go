@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"lockcost/bench/internal/experiment"
 	"lockcost/plots/text"
 	"lockcost/results"
 	"lockcost/workloads"
@@ -149,7 +150,9 @@ func waitFlags(set *pflag.FlagSet, replicas *int, timeout *time.Duration) {
 	if replicas != nil {
 		set.IntVar(replicas, "wait-replicas", *replicas, "number of replicas that WAIT requires")
 	}
-	set.DurationVar(timeout, "wait-timeout", *timeout, "WAIT timeout in whole milliseconds")
+	if timeout != nil {
+		set.DurationVar(timeout, "wait-timeout", *timeout, "WAIT timeout in whole milliseconds")
+	}
 }
 
 func rateFlag(set *pflag.FlagSet, rate *float64) {
@@ -227,6 +230,19 @@ var hopEnds = map[results.Hop]string{
 // rttFlag defines the flag for the RTT of a hop, such as --replica-rtt.
 func rttFlag(set *pflag.FlagSet, hop results.Hop, rtt *time.Duration) {
 	set.DurationVar(rtt, string(hop), *rtt, "RTT to inject between "+hopEnds[hop])
+	if flag := set.Lookup(string(hop)); hop == results.ReplicaRTT {
+		flag.Value = oneReplicaRTT{flag.Value}
+	}
+}
+
+// oneReplicaRTT is a flag for a duration that says what to give in place of a list.
+type oneReplicaRTT struct{ pflag.Value }
+
+func (r oneReplicaRTT) Set(value string) error {
+	if strings.Contains(value, ",") {
+		return errors.New("want one RTT; " + experiment.WhichReplica)
+	}
+	return r.Value.Set(value)
 }
 
 // qualify appends to the help of a shared flag what is special about it in one command.

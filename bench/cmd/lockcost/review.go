@@ -46,7 +46,7 @@ func newReview(defaults review.Plan) *cobra.Command {
 		Use:   "review",
 		Short: "Answer a capacity review for your service, on one page",
 		Long: `Review writes a page about the service that its flags describe: which remedies can it afford, what
-breaks first, can it lose a lock, and what should change? It starts its own servers, takes about
+must it provision, what breaks first, and can it lose a lock? It starts its own servers, takes about
 5 minutes (10 with a lock library), and writes review.html, .md and .json. It tests a model of the
 service. To test the service itself, use lockcost check.`,
 		Example: `  lockcost review --rate 1000,3000 --instances 6 --pool 10 --replica-rtt 1.5ms --slo p99=10ms
@@ -81,6 +81,7 @@ func (f *reviewFlags) flags(c *cobra.Command) {
 		set.IntVar(&p.Retries, "retries", p.Retries, "retries of an unfinished order, even if it is still running")
 		duration(set, &p.RetryDelayNS, "retry-delay", "time between retries")
 		replicasFlag(set, &p.Replicas)
+		waitFlags(set, &p.WaitReplicas, nil)
 		rttFlag(set, results.ReplicaRTT, (*time.Duration)(&p.ReplicaRTTNS))
 		rttFlag(set, results.LedgerRTT, (*time.Duration)(&p.LedgerRTTNS))
 		f.outFlag(set)

@@ -42,7 +42,7 @@ limit of the whole job. It overloads them for seconds at a time, unless --max-ra
 		set.Var(&f.rates, "rate", "`list` of your rates in jobs per second, such as today's and next year's")
 		set.Float64Var(&p.MaxRate, "max-rate", 0, fmt.Sprintf("highest rate to try (default %d)", cost.DefaultMaxRate))
 		set.IntVar(&p.Rounds, "rounds", stats.MinRounds,
-			"number of rounds at each rate; up to three times as many while the verdict is open")
+			"number of rounds at each rate; up to three times as many if the verdict is then open")
 	})
 	f.flags(c)
 	group(c, groupLoad, func(set *pflag.FlagSet) {

@@ -61,3 +61,7 @@ func CheckWait(paths []workloads.Path, s workloads.LockSettings, timeoutFlag str
 			"--wait-timeout %v: must be below %s %v", s.WaitTimeout, timeoutFlag, s.OpTimeout),
 	)
 }
+
+// WhichReplica tells a user whose replicas are at different distances which RTT to give.
+const WhichReplica = "WAIT 1 takes as long as the nearest replica that is up, so give the RTT of the second nearest " +
+	"to plan for its loss, or with --wait-replicas 2"

@@ -24,8 +24,18 @@ type Line struct {
 // Point is a point of a line.
 type Point struct {
 	X, Y   float64 // Y is NaN if there is no value, which leaves a gap in the line
-	Hollow bool
+	Symbol Symbol
 }
+
+// Symbol is the shape of a Point.
+type Symbol int
+
+// The symbols.
+const (
+	Disk Symbol = iota
+	Ring
+	Cross
+)
 
 // YValues returns the Y values of all points, for sizing an axis.
 func YValues(lines ...Line) (all []float64) {
@@ -71,19 +81,26 @@ func (l Line) draw(c draw.Canvas, p *plot.Plot) {
 		if len(segment) > 1 {
 			(&plotter.Line{XYs: segment, LineStyle: l.Stroke}).Plot(c, p)
 		} else if !l.Dots {
-			l.drawDot(c, vg.Point{X: x(segment[0].X), Y: y(segment[0].Y)}, false)
+			l.drawDot(c, vg.Point{X: x(segment[0].X), Y: y(segment[0].Y)}, Disk)
 		}
 	}
 	for _, point := range l.Points {
 		if l.Dots && !math.IsNaN(point.Y) {
-			l.drawDot(c, vg.Point{X: x(point.X), Y: y(point.Y)}, point.Hollow)
+			l.drawDot(c, vg.Point{X: x(point.X), Y: y(point.Y)}, point.Symbol)
 		}
 	}
 }
 
-func (l Line) drawDot(c draw.Canvas, at vg.Point, hollow bool) {
+func (l Line) drawDot(c draw.Canvas, at vg.Point, symbol Symbol) {
+	if symbol == Cross {
+		const arm = 3.5
+		stroke := draw.LineStyle{Color: l.Stroke.Color, Width: 1.8}
+		c.StrokeLine2(stroke, at.X-arm, at.Y-arm, at.X+arm, at.Y+arm)
+		c.StrokeLine2(stroke, at.X-arm, at.Y+arm, at.X+arm, at.Y-arm)
+		return
+	}
 	c.DrawGlyph(draw.GlyphStyle{Color: l.Stroke.Color, Radius: 2.8, Shape: draw.CircleGlyph{}}, at)
-	if hollow {
+	if symbol == Ring {
 		c.DrawGlyph(draw.GlyphStyle{Color: color.White, Radius: 1.7, Shape: draw.CircleGlyph{}}, at)
 	}
 }

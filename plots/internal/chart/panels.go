@@ -181,7 +181,7 @@ func (p Panel) drawLabels(c draw.Canvas, area vg.Rectangle, x, y func(float64) v
 		}
 		c.StrokeLine2(line.Stroke, key, at, key+20, at)
 		if line.Dots {
-			line.drawDot(c, vg.Point{X: key + 10, Y: at}, false)
+			line.drawDot(c, vg.Point{X: key + 10, Y: at}, Disk)
 		}
 		name, detail, warning := line.textStyles()
 		text := truncate(name, line.Name, maxLabelWidth-4-warning.Width(line.Warning))

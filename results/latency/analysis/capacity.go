@@ -3,6 +3,7 @@ package analysis
 import (
 	"errors"
 	"slices"
+	"time"
 
 	"lockcost/results"
 	"lockcost/results/latency"
@@ -33,8 +34,10 @@ func sweepChecks(r *latency.Record) (checks []latency.SLOCheck) {
 	sweep, incomplete := r.Plan.Sweep, len(r.Plan.NotRun) > 0
 	for _, c := range r.Capacity {
 		for _, step := range slices.Concat(c.Lock, c.Job) {
-			if step.Path = c.Name; slices.Contains(sweep.RatesPerS, step.RatePerS) {
-				checks = append(checks, step.SLOCheck)
+			for _, check := range append([]latency.SLOCheck{step.SLOCheck}, step.Others...) {
+				if check.Path = c.Name; slices.Contains(sweep.RatesPerS, step.RatePerS) {
+					checks = append(checks, check)
+				}
 			}
 		}
 		_, decisive := Verdict(c, sweep.RatesPerS)
@@ -55,8 +58,7 @@ func CapacityOf(r *latency.Record, path latency.SweptPath) latency.Capacity {
 		Job: ladderOf(r, path.Name, latency.SeriesJob), Lag: ladderOf(r, path.LockOf, latency.SeriesLag),
 	}
 	for i := range c.Lag {
-		// No WAIT is faster than the replica, even if the timeouts that follow have overwhelmed the driver.
-		if s := &c.Lag[i]; path.WaitsForReplicas && s.ReplicaRTTNS >= min(s.SLO.LimitNS, r.Plan.WaitTimeoutNS) {
+		if s := &c.Lag[i]; LagsBeyondSLO(path, s.ReplicaRTTNS, r.Plan.Sweep.SLOs) {
 			s.Outcome, s.Doubt, s.Bottleneck = latency.SLOMissed, latency.NoDoubt, latency.BottleneckReplica
 		}
 	}
@@ -72,9 +74,62 @@ func CapacityOf(r *latency.Record, path latency.SweptPath) latency.Capacity {
 	}
 	if jobs = append(jobs, entriesOf(r, path.Name, latency.SeriesWork)...); len(jobs) > 0 {
 		c.CommitsPerS = peak * float64(path.Commits)
-		c.LedgerConnections = peak * ledgerUse(jobs[Sustained(c.Job, peak)], r.Plan)
+		c.LedgerPool.Busy = instanceRate(r.Plan) * ledgerUse(jobs[Sustained(c.Job, peak)], r.Plan)
+		ProvisionLedger(&c, r.Plan, time.Duration(r.Plan.HoldNS))
 	}
 	return c
+}
+
+// LagsBeyondSLO reports whether a lag alone makes a path miss an SLO, because no WAIT is faster than the replica. That
+// is never certain for a lock library, which may give up on the replica sooner and grant the lock.
+func LagsBeyondSLO(path latency.SweptPath, lagNS int64, slos []latency.SLO) bool {
+	return path.WaitTimeoutNS > 0 && lagNS >= longestWait(path.WaitTimeoutNS, slos)
+}
+
+// longestWait returns for how many nanoseconds WAIT may take before it times out or misses an SLO of the acquire.
+func longestWait(timeoutNS int64, slos []latency.SLO) int64 {
+	for _, slo := range SLOsOf(latency.SeriesLock, slos) {
+		timeoutNS = min(timeoutNS, slo.LimitNS)
+	}
+	return timeoutNS
+}
+
+// PoolForWait returns the pool that an instance needs at a rate if each WAIT takes as long as the SLOs allow.
+func PoolForWait(ratePerS float64, timeout time.Duration, slos []latency.SLO) int {
+	return PoolFor(ratePerS*float64(longestWait(int64(timeout), slos))/1e9, slos)
+}
+
+// instanceRate returns the jobs per second of one instance at the highest of the user's rates.
+func instanceRate(plan latency.Plan) float64 {
+	return plan.Sweep.Peak() / float64(max(plan.Instances, 1))
+}
+
+// slowdown is how many times as long a server may take before an advised pool is too small.
+const slowdown = 2
+
+// AssumedSync is the time that an advised pool allows for each commit, if the ledger was measured without fsync.
+const AssumedSync = 2 * time.Millisecond
+
+// ProvisionLedger advises the pools to the ledger, given c.LedgerPool.Busy and the mean duration of a payment.
+func ProvisionLedger(c *latency.Capacity, plan latency.Plan, payment time.Duration) {
+	if c.LedgerPool.Busy == 0 {
+		return
+	}
+	inSQL, paying := c.LedgerPool.Busy, instanceRate(plan)*payment.Seconds()
+	if c.HoldsTransaction {
+		inSQL -= instanceRate(plan) * float64(plan.HoldNS) / 1e9
+	}
+	slow := slowdown * inSQL
+	if !plan.SyncsLedger() {
+		slow += instanceRate(plan) * float64(c.Commits) * AssumedSync.Seconds()
+	}
+	c.LedgerPool.Size, c.HeldLedgerPool = PoolFor(slow, plan.Sweep.SLOs), latency.PoolAdvice{}
+	if payment > 0 {
+		c.HeldLedgerPool = latency.PoolAdvice{Busy: inSQL + paying, Size: PoolFor(slow+paying, plan.Sweep.SLOs)}
+	}
+	if payment > 0 && c.HoldsTransaction {
+		c.LedgerPool = c.HeldLedgerPool
+	}
 }
 
 // Sustained returns the index of the highest step up to a rate that has met the SLO within the ladder's limit, or 0 if
@@ -117,6 +172,9 @@ func provisionLock(c *latency.Capacity, entries []latency.Path, ladder latency.L
 		// The CPU time of an operation falls as the rate rises, so it must not be taken from another rate.
 		sustained := !ladder[i].Overloaded && ladder[i].FailedRatio <= MaxErrorRatio
 		if p.RatePerS == peak && sustained && c.Redis != "" {
+			if p.Runs[0].Interleaved > 1 && p.Solo != nil { // the CPU time cannot be split among paths that take turns
+				p.Runs = []latency.Run{*p.Solo}
+			}
 			c.RedisCPURatio = peak / 1e9 * medianOf(p, func(run latency.Run) (busiest float64) {
 				for node, ns := range run.CPUNS {
 					if results.RoleOf(node) == c.Redis {
@@ -133,13 +191,14 @@ func provisionLock(c *latency.Capacity, entries []latency.Path, ladder latency.L
 	if use == 0 || pools == 0 || slowMachine {
 		return
 	}
-	c.BusyConnections = peak * use / instances
-	c.PoolNeeded = PoolFor(c.BusyConnections, plan.Sweep.SLOs)
-	if step.RatePerS == peak && step.Outcome == latency.SLOMet {
-		c.PoolNeeded = min(c.PoolNeeded, int(pools/instances))
-	}
+	c.LockPool.Busy = peak * use / instances
+	c.LockPool.Size = PoolFor(slowdown*c.LockPool.Busy, plan.Sweep.SLOs)
 	if !c.WaitsForReplicas {
 		return
+	}
+	if spare := longestWait(plan.WaitTimeoutNS, plan.Sweep.SLOs) - stats.Nearest(1e9*use); spare > 0 {
+		c.LockPool.Size = PoolForWait(peak/instances, time.Duration(plan.WaitTimeoutNS), plan.Sweep.SLOs)
+		c.PoolLagNS = p.ReplicaRTTNS + spare
 	}
 	c.BusyWithoutReplica = peak * float64(plan.WaitTimeoutNS) / 1e9 / instances
 	// Each millisecond of lag keeps a connection busy for a millisecond longer.
@@ -150,8 +209,17 @@ func provisionLock(c *latency.Capacity, entries []latency.Path, ladder latency.L
 }
 
 // lockUse returns for how many seconds a job keeps a connection to its lock busy.
-func lockUse(p latency.Path) float64 {
-	return medianOf(p, func(run latency.Run) float64 { return float64(run.Driver.MeanUseNS) / 1e9 })
+func lockUse(p latency.Path) float64 { return medianOf(p, connectionUse) / 1e9 }
+
+// connectionUse returns for how many nanoseconds a job of a run kept a connection to its lock busy. If Redis has
+// stalled, the mean says little about the path, so it takes the medians.
+func connectionUse(run latency.Run) float64 {
+	acquire, ok := run.Spans[latency.SpanAcquireService].At(results.P50)
+	release, _ := run.Spans[latency.SpanRelease].At(results.P50)
+	if ok && run.ServerStalls.LengthsNS != nil {
+		return float64(min(acquire+release, run.Driver.MeanUseNS))
+	}
+	return float64(run.Driver.MeanUseNS)
 }
 
 // ledgerUse returns for how many seconds a job keeps a connection to the ledger busy. If the ledger shares this machine

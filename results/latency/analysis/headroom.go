@@ -76,10 +76,7 @@ func ServiceTime(p latency.Path) time.Duration {
 
 // queueing returns how much longer the median job of a run was at the ledger than the path's fastest.
 func queueing(p latency.Path, run latency.Run) time.Duration {
-	median, ok := valueOf(run, latency.SpanEffect, results.P50)
-	if quiet, enough := valueOf(run, latency.SpanEffectQuiet, results.P50); enough && !Busy(run.Noise) {
-		median = quiet // a burst of noise is no reason to lower the rate
-	}
+	median, ok := medianEffect(run)
 	fastest := fastestAtLedger(p)
 	if !ok || fastest == 0 {
 		return 0

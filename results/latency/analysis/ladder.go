@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"lockcost/results"
-	"lockcost/results/hlog"
 	"lockcost/results/latency"
 	"lockcost/results/stats"
 )
@@ -16,16 +15,68 @@ func ladderOf(r *latency.Record, name string, series latency.Series) (ladder lat
 	entries := entriesOf(r, name, series)
 	for _, p := range entries {
 		step := StepOf(p, r.Plan.Sweep.SLOs)
+		step.Stalls = sumStalls(stallsByRound(comparisonOf(r, p)))
 		if series != latency.SeriesLag {
 			step.Bottleneck = attribute(step, p, entries[0], r.Plan)
+			step.Passing = step.Passing && step.Bottleneck != latency.BottleneckPool
 		}
-		if n := len(ladder); n > 0 && ladder[n-1].Bottleneck == latency.BottleneckNoise {
+		if series == latency.SeriesLag || !slices.Contains(r.Plan.Sweep.RatesPerS, p.RatePerS) {
+			step = onlyIfLasting(step, p)
+		}
+		applyBottleneck(&step.SLOCheck, step)
+		for i := range step.Others {
+			applyBottleneck(&step.Others[i], step)
+		}
+		if n := len(ladder); n > 0 && ladder[n-1].Passing && ladder[n-1].Bottleneck.Local() {
 			ladder[n-1].Bottleneck = "" // the ladder has got past it
 		}
 		ladder = append(ladder, step)
 	}
-	ApplyBottlenecks(ladder)
 	return ladder
+}
+
+// onlyIfLasting keeps a passing event from ending the search for a limit. If Redis stalls in most rounds only from this
+// rate on, the load is the cause, as when it uses up a CPU quota.
+func onlyIfLasting(s latency.Step, p latency.Path) latency.Step {
+	switch {
+	case !s.Passing:
+	case !TooSlow(p, s.SLOCheck):
+		s.Outcome, s.Doubt, s.Bottleneck, s.Passing = latency.SLOInconclusive, latency.DoubtRareStall, "", false
+	case s.Bottleneck == latency.BottleneckServerStalls && s.Stalls.Ratio() > maxPassingStalls:
+		s.Bottleneck, s.Passing = latency.BottleneckLock, false
+	}
+	return s
+}
+
+// maxPassingStalls is the share of the time from which the stalls of Redis may be the work of a path's own load.
+const maxPassingStalls = 0.1
+
+// Overloads reports whether a solo run shows that its path cannot take turns with others, because it has fallen behind
+// or may have stalled Redis itself.
+func Overloads(p latency.Path) bool {
+	return Saturated(p) || p.Solo.ServerStalls.Ratio() > maxPassingStalls
+}
+
+// QueuesSlowly reports whether the path of a sweep came so close to the limit of a pool or a CPU in its solo run that
+// its queue takes longer than a slice to form.
+func QueuesSlowly(p latency.Path) bool {
+	if p.Solo == nil || p.Series == "" {
+		return false
+	}
+	_, busy := busyCPU(*p.Solo)
+	half := func(pool int, useNS float64) bool { return pool > 0 && 2*p.RatePerS*useNS/1e9 > float64(pool) }
+	return busy || half(p.Solo.Driver.PoolSize, connectionUse(*p.Solo)) ||
+		half(p.Solo.Driver.LedgerPoolSize, float64(p.Solo.Spans[latency.SpanEffect].MeanNS))
+}
+
+// comparisonOf returns an entry of a sweep together with those with which it took turns.
+func comparisonOf(r *latency.Record, p latency.Path) latency.Comparison {
+	for _, c := range latency.Comparisons(r.Paths) {
+		if p.TakesTurns && c.Paths[0].TakesTurns && c.Conditions == p.Conditions {
+			return c
+		}
+	}
+	return latency.Comparison{Paths: []*latency.Path{&p}}
 }
 
 // entriesOf returns the entries of one path and series that have been measured, in the order of their rate and lag.
@@ -60,34 +111,40 @@ func worse(a, b latency.SLOOutcome) bool {
 
 // StepOf checks an entry of a sweep with CheckSLO, and names the bottleneck if its load was too high.
 func StepOf(p latency.Path, slos []latency.SLO) latency.Step {
-	s := latency.Step{
-		ReplicaRTTNS: p.ReplicaRTTNS, LeftOutRatio: LeftOutRatio(p, latency.Metrics...), Noise: MeanNoise(p.Runs),
-	}
+	s := latency.Step{ReplicaRTTNS: p.ReplicaRTTNS}
 	for i, slo := range SLOsOf(p.Series, slos) {
 		check := CheckSLO(p, slo)
-		if worse(check.Outcome, s.Outcome) {
-			s.SLOCheck, s.Disturbed = check, p.Disturbed(check.Span)
+		if s.Others = append(s.Others, check); worse(check.Outcome, s.Outcome) {
+			s.SLOCheck = check
 		}
 		if i == 0 && check.ValueNS > 0 {
 			s.LatencyNS = sloTail(p.Usable(), check.Span, asObserved).Pooled(slo.Percentile.Quantile())
-			s.UnfilteredNS = sloTail(unfiltered(p).Usable(), check.Span, asObserved).Pooled(slo.Percentile.Quantile())
 		}
 	}
+	describeNoise(&s, p)
+	s.Others = slices.DeleteFunc(s.Others, func(c latency.SLOCheck) bool { return c.SLO == s.SLO })
 	if blocksConnection(p) {
 		s.PlainP99NS = p.Summary[latency.SpanWrite][results.P99].ValueNS
 	}
 	// The acquire can be fast at a rate that the rest of the job does not sustain.
-	s.Overloaded = mostRounds(p, func(run latency.Run) bool { return backlogged(run) && !excused(run, latency.SpanJob) })
-	switch lasting := TooSlow(p, s.SLOCheck); {
+	s.Overloaded = mostRounds(p, overloadedAnyway)
+	own := withoutStalls(p)
+	lasting := TooSlow(own, s.SLOCheck)
+	switch stalls := !lasting && stallsDecide(p, s.SLOCheck); {
+	case stalls && s.Outcome == latency.SLOMissed:
+		s.Bottleneck, s.Passing = latency.BottleneckServerStalls, true
+	case stalls:
+		s.Doubt = latency.DoubtRareStall
 	case s.Outcome != latency.SLOMissed && !lasting, s.Outcome == latency.SLOMet && !s.Overloaded:
 	case s.Doubt == latency.DoubtNoise:
-		s.Bottleneck = latency.BottleneckNoise
+		s.Bottleneck, s.Passing = latency.BottleneckNoise, true
 	case s.Doubt == latency.DoubtDriver:
 		s.Bottleneck = latency.BottleneckDriver
 	case s.Doubt == latency.DoubtHeadroom:
 		s.Bottleneck = latency.BottleneckMachine
 	default:
-		s.Bottleneck = causeOfMiss(p, s.SLOCheck, lasting)
+		s.Bottleneck = causeOfMiss(own, s.SLOCheck, lasting)
+		s.Passing = !lasting && s.Bottleneck != latency.BottleneckBlocked
 	}
 	return s
 }
@@ -116,7 +173,7 @@ func blocksConnection(p latency.Path) bool {
 }
 
 func asObserved(run latency.Run, span latency.SpanName) []stats.Bucket {
-	observed, _, _ := hlog.Buckets(run, span)
+	observed, _ := samplesOf(run, span)
 	return observed
 }
 
@@ -130,11 +187,13 @@ func slow(run latency.Run, c latency.SLOCheck) bool {
 	return run.Verdict == latency.Invalid || backlogged(run) || above(c, []latency.Run{run}, asMeasured)
 }
 
-// backlogged reports whether the jobs of a run ended more slowly than they arrived. In a short round, a brief pause
-// just before its end is enough for ReasonBacklog, so the queue must have grown by more than such a pause explains.
+// backlogged reports whether the jobs of a run ended more slowly than they arrived. In a short round, a pause or a
+// stall just before its end is enough for ReasonBacklog, so the queue must have grown by more than such a pause
+// explains.
 func backlogged(run latency.Run) bool {
 	const briefPause = 10 * time.Millisecond
-	grew := float64(run.Driver.InFlightAtEnd-run.Driver.InFlightAtStart) > run.RatePerS*briefPause.Seconds()
+	pause := briefPause + time.Duration(run.ServerStalls.LongestNS())
+	grew := float64(run.Driver.InFlightAtEnd-run.Driver.InFlightAtStart) > run.RatePerS*pause.Seconds()
 	return slices.ContainsFunc(run.Reasons, func(r latency.Reason) bool {
 		return r == latency.ReasonBacklog && grew || r == latency.ReasonTimeouts || r == latency.ReasonPoolTooSmall
 	})

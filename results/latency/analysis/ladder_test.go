@@ -110,8 +110,9 @@ func TestCapacity_Needs(t *testing.T) {
 	got := summarizedSweep(t, func(r *latency.Record) { r.Plan.HoldNS = 40e6 })[1]
 	got.SweptPath, got.Lock, got.Lag = latency.SweptPath{}, nil, nil
 	want := latency.Capacity{
-		RedisCPURatio: 0.18, BusyConnections: 1, PoolNeeded: 2, PoolsRunOutNS: 3.5e6, BusyWithoutReplica: 50,
-		CommitsPerS: 3000, LedgerConnections: 12,
+		RedisCPURatio: 0.18, LockPool: latency.PoolAdvice{Busy: 1, Size: 8}, PoolLagNS: 4.5e6,
+		PoolsRunOutNS: 3.5e6, BusyWithoutReplica: 50, CommitsPerS: 3000,
+		LedgerPool: latency.PoolAdvice{Busy: 2, Size: 12}, HeldLedgerPool: latency.PoolAdvice{Busy: 22, Size: 39},
 	}
 	if diff := cmp.Diff(want, got, cmpopts.EquateApprox(1e-9, 0)); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
@@ -119,9 +120,9 @@ func TestCapacity_Needs(t *testing.T) {
 	got = summarizedSweep(t, func(r *latency.Record) {
 		r.Plan.HoldNS, r.Plan.Sweep.Paths[1].HoldsTransaction, r.Plan.Sweep.RatesPerS = 40e6, true, []float64{5000}
 	})[1]
-	if got.PoolNeeded != 6 || math.Round(got.LedgerConnections) != 220 {
-		t.Errorf("at 5000/s with an open transaction: got a pool of %d and %v busy connections, want 6 and 220",
-			got.PoolNeeded, got.LedgerConnections)
+	if math.Round(6*got.LedgerPool.Busy) != 220 || got.LedgerPool != got.HeldLedgerPool {
+		t.Errorf("at 5000/s with an open transaction: got %+v and %+v, want a sixth of 220 busy connections in both",
+			got.LedgerPool, got.HeldLedgerPool)
 	}
 }
 
@@ -148,45 +149,6 @@ func TestPoolFor(t *testing.T) {
 	}
 }
 
-func TestBottleneck(t *testing.T) {
-	cpu := func(primary, ledger float64) map[string]float64 {
-		return map[string]float64{"primary": primary, "ledger": ledger}
-	}
-	slowEffect := map[latency.SpanName]results.Span{latency.SpanEffect: {MeanNS: 1e8}}
-	for want, run := range map[latency.Bottleneck]latency.Run{
-		latency.BottleneckLedgerCPU: {Usage: latency.Usage{CPUNS: cpu(200e3, 750e3)}},
-		latency.BottleneckLockCPU:   {Usage: latency.Usage{CPUNS: cpu(900e3, 0)}},
-		latency.BottleneckLedger: {
-			Usage:    latency.Usage{CPUNS: cpu(100e3, 200e3)},
-			Judgment: latency.Judgment{Verdict: latency.Saturated},
-			Spans:    slowEffect,
-		},
-		latency.BottleneckPool: {
-			Judgment: latency.Judgment{Verdict: latency.Saturated, Reasons: []latency.Reason{latency.ReasonPoolWait}},
-		},
-		latency.BottleneckLock: {
-			Judgment: latency.Judgment{Verdict: latency.Saturated, Reasons: []latency.Reason{latency.ReasonPoolWait}},
-			Driver:   latency.DriverStats{MinUseNS: 1e5, MeanUseNS: 1e8},
-		},
-		latency.BottleneckReplica: {
-			Judgment: latency.Judgment{
-				Verdict: latency.Saturated,
-				Reasons: []latency.Reason{latency.ReasonPoolWait, latency.ReasonUnreplicated},
-			},
-		},
-		latency.BottleneckDriver: {Judgment: latency.Judgment{Verdict: latency.Invalid}},
-		latency.BottleneckErrors: {
-			Judgment: latency.Judgment{Verdict: latency.Failing, Reasons: []latency.Reason{latency.ReasonErrors}},
-		},
-		latency.BottleneckLatency: {Usage: latency.Usage{CPUNS: cpu(100e3, 200e3)}},
-	} {
-		run.RatePerS, run.ServerCPUs = 1000, 1
-		if got := bottleneck(run, latency.SpanJob); got != want {
-			t.Errorf("got %q, want %q", got, want)
-		}
-	}
-}
-
 func TestStepOf_MetOnlyAfterExclusions(t *testing.T) {
 	p := resultstest.Path("setnx", repeat(6, 3350)...)
 	p.Runs[0].Driver.Excluded = 35
@@ -206,6 +168,33 @@ func TestStepOf_BriefPauseIsNoOverload(t *testing.T) {
 		}
 		if got := StepOf(p, []latency.SLO{p99of5ms}); got.Overloaded != want || (got.Bottleneck != "") != want {
 			t.Errorf("with %d ms of arrivals left: got %+v, want overloaded = %v", inFlight, got, want)
+		}
+	}
+}
+
+func TestSummarizeRecord_EverySLO(t *testing.T) {
+	r := resultstest.Sweep()
+	sweep := r.Plan.Sweep
+	sweep.SLOs = append(sweep.SLOs, latency.SLO{Span: latency.SpanAcquire, Percentile: results.P50, LimitNS: 4e6})
+	if err := SummarizeRecord(r); err != nil {
+		t.Fatal(err)
+	}
+	got, each := map[latency.SLO]int{}, len(sweep.Paths)*len(sweep.RatesPerS)
+	for _, c := range r.SLOChecks {
+		got[c.SLO]++
+	}
+	if got[sweep.SLOs[0]] != each || got[sweep.SLOs[1]] != each {
+		t.Errorf("got %v checks, want %d of each SLO", got, each)
+	}
+}
+
+func TestCapacity_LibraryHasItsOwnTimeout(t *testing.T) {
+	for timeoutNS, want := range map[int64]latency.SLOOutcome{100e6: latency.SLOMissed, 0: latency.SLOMet} {
+		lag := summarizedSweep(t, func(r *latency.Record) {
+			r.Plan.Sweep.SLOs[0].LimitNS, r.Plan.Sweep.Paths[1].WaitTimeoutNS = 400e6, timeoutNS
+		})[1].Lag
+		if got := lag[len(lag)-1]; got.Outcome != want {
+			t.Errorf("with a lag of 150 ms and a known timeout of %d ns: got %+v, want %q", timeoutNS, got, want)
 		}
 	}
 }

@@ -2,11 +2,14 @@ package analysis
 
 import (
 	"math"
+	"slices"
 	"strings"
 	"time"
 
 	"lockcost/results"
+	"lockcost/results/hlog"
 	"lockcost/results/latency"
+	"lockcost/results/stats"
 )
 
 // Noise cannot always be left out (see quiet.go). The functions in this file say how much of a result it can explain
@@ -126,6 +129,15 @@ func explainedDelay(n latency.Noise, metric latency.SpanName) int64 {
 	return int64(min(share, delayFactor)*float64(n.WindowNS)) + int64(delaySlack)
 }
 
+// Explains reports whether the noise during the runs of a schedule accounts for a stall of a Redis on this machine. It
+// does if the hypervisor took at least that much time, or if the stall was short and no quiet acquire shows it.
+func Explains(runs []latency.Run, stallNS int64) bool {
+	n := unrelated(runs[0].Noise)
+	shows := func(run latency.Run) bool { return 2*run.Spans[latency.SpanAcquireStalled].MaxNS > stallNS }
+	return float64(stallNS) <= n.StealRatio*float64(n.CPUs)*float64(n.WindowNS) ||
+		stallNS <= explainedDelay(n, latency.SpanAcquire) && !slices.ContainsFunc(runs, shows)
+}
+
 // noiseDelay returns the longest delay of a span that a run's noise can have caused, in nanoseconds. It is 0 if the
 // machine was not disturbed.
 func noiseDelay(run latency.Run, span latency.SpanName) int64 {
@@ -159,4 +171,88 @@ func unexplained(run latency.Run) bool {
 func causedByDelay(run latency.Run, kind string) bool {
 	return strings.HasSuffix(kind, "timeout") ||
 		run.TimedOut > 0 && (kind == "ledger-connection" || kind == "ledger-unresolved")
+}
+
+// overloadedAnyway reports whether the jobs of a run fell behind by more than its noise can explain.
+func overloadedAnyway(run latency.Run) bool { return backlogged(run) && !excused(run, latency.SpanJob) }
+
+// describeNoise adds to a step what was left out of its path, and what could not be. s.Others must have all checks.
+func describeNoise(s *latency.Step, p latency.Path) {
+	s.LeftOutRatio, s.Noise, s.Disturbed = LeftOutRatio(p, latency.Metrics...), MeanNoise(p.Runs), p.Disturbed(s.Span)
+	if s.LatencyNS > 0 {
+		first := s.Others[0]
+		s.UnfilteredNS = sloTail(unfiltered(p).Usable(), first.Span, asObserved).Pooled(first.SLO.Percentile.Quantile())
+	}
+}
+
+// aboveAtBest reports whether the percentile of a check would be above its limit without any noise, even if all the
+// operations that were left out had been fast.
+func aboveAtBest(p latency.Path, c latency.SLOCheck) bool {
+	rounds := [][]stats.Bucket{{{Count: leftOut(p, c.Span)}}}
+	for _, run := range p.Usable() {
+		rounds = append(rounds, withoutNoise(run, c.Span))
+	}
+	return stats.NewTail(rounds).Pooled(c.SLO.Percentile.Quantile()) > c.SLO.LimitNS
+}
+
+// noiseDecides reports whether the noise of the machine, and not the driver, is the reason to doubt slow operations.
+func noiseDecides(p latency.Path, c latency.SLOCheck) bool {
+	return p.Disturbed(c.Span) || c.ValueNS > c.SLO.LimitNS && leftOut(p, c.Span) > 2*CountOutcomes(&p).Excluded
+}
+
+// withExcluded also has the operations that followed a driver stall, and times all from their intended start. Where
+// disturbed moments or the backlog of a stalled Redis explain those stalls, they stay left out.
+func withExcluded(run latency.Run, span latency.SpanName) []stats.Bucket {
+	if run.Filtered(span) && float64(run.Driver.Excluded) < run.DisturbedRatio*float64(run.Offered) ||
+		run.Spans[span.Stalled()].Count > run.Driver.Excluded {
+		return asMeasured(run, span)
+	}
+	observed, _, _ := hlog.Buckets(run, span.Intended())
+	return withFailuresAt(latency.Never, observed, run, span)
+}
+
+// withoutNoise shortens each operation by all that driver stalls and noise can have added, but makes none faster than
+// the fastest.
+func withoutNoise(run latency.Run, span latency.SpanName) []stats.Bucket {
+	_, adjusted := samplesOf(run, span)
+	fastest, delay, failureNS := run.Spans[span].MinNS, noiseDelay(run, span), latency.Never
+	if excused(run, span) {
+		failureNS = fastest
+	}
+	filtered := run.Filtered(span) && !fellBehind(run, span)
+	const heavySteal = 0.02 // its backlogs run into each other, and outlast the moments that are left out
+	if filtered && span.InAcquire() && unrelated(run.Noise).StealRatio < heavySteal {
+		delay = 0
+	} else if !filtered && !span.InAcquire() { // noise that starves the ledger delays even the fastest job
+		fastest -= min(delay, run.Spans[latency.SpanEffect].MinNS)
+	}
+	buckets := withFailuresAt(failureNS, adjusted, run, span)
+	for i, b := range buckets {
+		if !filtered || b.NS > fastest+int64(latency.MinStall) { // see remainingNoise
+			buckets[i].NS = max(b.NS-delay, min(b.NS, fastest))
+		}
+	}
+	return buckets
+}
+
+// keyOrNoise names the bottleneck of a path whose hot key is overloaded, by whether it is so in the undisturbed runs.
+func keyOrNoise(p latency.Path) latency.Bottleneck {
+	p.Runs = filter(p.Runs, func(run latency.Run) bool { return run.Disturbance == "" })
+	if calm := hotKeyOf(p); calm == nil || calm.Utilization < 1 {
+		return latency.BottleneckNoise
+	}
+	return latency.BottleneckKey
+}
+
+// causeOfDelay reports whether a delay in a selected run was a stall of a server, or is explained by a disturbance. A
+// short delay on a quiet machine is neither.
+func causeOfDelay(run latency.Run, span latency.SpanName, ns int64) (stall, noise bool) {
+	n := remainingNoise(run, span)
+	stall = ns > explainedDelay(n, span)
+	return stall, !stall && Disturbance(n) != ""
+}
+
+// ambiguous reports whether a delay is explained only by noise that the servers may have caused.
+func ambiguous(run latency.Run, span latency.SpanName, ns int64) bool {
+	return run.Strained && ns <= explainedDelay(run.Noise, span)
 }

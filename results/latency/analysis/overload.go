@@ -23,11 +23,7 @@ func overload(p latency.Path, metric latency.SpanName) *Problem {
 	}
 	switch {
 	case p.HotKey != nil && p.HotKey.Utilization >= 1 && problem.Run.Verdict != latency.Failing:
-		problem.Bottleneck = latency.BottleneckKey
-		p.Runs = filter(p.Runs, func(run latency.Run) bool { return run.Disturbance == "" })
-		if calm := hotKeyOf(p); calm == nil || calm.Utilization < 1 {
-			problem.Bottleneck = latency.BottleneckNoise
-		}
+		problem.Bottleneck = keyOrNoise(p)
 	case !found:
 		return nil
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"lockcost/results"
+	"lockcost/results/hlog"
 	"lockcost/results/latency"
 	"lockcost/results/stats"
 )
@@ -180,4 +181,22 @@ func unfiltered(p latency.Path) latency.Path {
 		p.Runs[i].QuietOnly, p.Runs[i].LeftOut = nil, false
 	}
 	return p
+}
+
+// medianEffect returns the median time of a run's jobs at the ledger, if possible that of its quiet moments, because a
+// burst of noise is no reason to lower the rate.
+func medianEffect(run latency.Run) (_ bounds, ok bool) {
+	if quiet, enough := valueOf(run, latency.SpanEffectQuiet, results.P50); enough && !Busy(run.Noise) {
+		return quiet, true
+	}
+	return valueOf(run, latency.SpanEffect, results.P50)
+}
+
+// unfilteredHistogram returns all samples of a metric. It is empty unless some are missing from the Selected runs.
+func unfilteredHistogram(p latency.Path, span latency.SpanName) (*hlog.Histogram, error) {
+	if !slices.Contains(latency.Metrics, span) || leftOut(p, span) <= 0 {
+		return hlog.NewHistogram(), nil
+	}
+	all, _, err := hlog.MergeRuns(unfiltered(p).Usable(), span)
+	return all, err
 }

@@ -47,6 +47,9 @@ func CheckSLO(p latency.Path, slo latency.SLO) latency.SLOCheck {
 	if measured.Count() >= results.MinSamples(slo.Percentile) {
 		c.ValueNS, c.Interval = measured.Pooled(slo.Percentile.Quantile()), measured.Interval(slo.Percentile.Quantile())
 	}
+	if c.Interval != nil {
+		c.Interval.HighNS = max(c.Interval.HighNS, measured.BurstBound(slo.Percentile.Quantile()))
+	}
 	overloaded := overload(p, span)
 	if missed(p, c, overloaded) {
 		c.Outcome = latency.SLOMissed
@@ -58,36 +61,24 @@ func CheckSLO(p latency.Path, slo latency.SLO) latency.SLOCheck {
 	return c
 }
 
-// ApplyBottlenecks completes the verdicts of a sweep with what only a whole ladder shows. A step says nothing about its
-// path if lockcost or its machine was the limit. If anything else is overloaded, the queue outgrows any SLO.
-func ApplyBottlenecks(ladder latency.Ladder) {
-	for i := range ladder {
-		switch s := &ladder[i]; {
-		case s.Bottleneck == latency.BottleneckMachine:
-			s.Outcome, s.Doubt = latency.SLOInconclusive, latency.DoubtHeadroom
-		case s.Bottleneck == latency.BottleneckNoise:
-			s.Outcome, s.Doubt = latency.SLOInconclusive, latency.DoubtNoise
-		case s.Bottleneck.Local():
-			s.Outcome, s.Doubt = latency.SLOInconclusive, latency.DoubtDriver
-		case s.Bottleneck != "" && s.Overloaded:
-			s.Outcome, s.Doubt = latency.SLOMissed, latency.NoDoubt
-		}
+// applyBottleneck completes a verdict of a sweep. A step says nothing about its path if lockcost or its machine was the
+// limit. If anything else is overloaded, the queue outgrows any SLO.
+func applyBottleneck(c *latency.SLOCheck, s latency.Step) {
+	switch {
+	case s.Bottleneck == latency.BottleneckMachine:
+		c.Outcome, c.Doubt = latency.SLOInconclusive, latency.DoubtHeadroom
+	case s.Bottleneck == latency.BottleneckNoise:
+		c.Outcome, c.Doubt = latency.SLOInconclusive, latency.DoubtNoise
+	case s.Bottleneck.Local():
+		c.Outcome, c.Doubt = latency.SLOInconclusive, latency.DoubtDriver
+	case s.Bottleneck != "" && s.Overloaded:
+		c.Outcome, c.Doubt = latency.SLOMissed, latency.NoDoubt
 	}
 }
 
 func missed(p latency.Path, c latency.SLOCheck, overloaded *Problem) bool {
 	ownLimit := lacksHeadroom(p, c) || overloaded != nil && overloaded.Bottleneck == latency.BottleneckDriver
 	return poolTooSmall(p) || !ownLimit && c.ValueNS > c.SLO.LimitNS && aboveAtBest(p, c)
-}
-
-// aboveAtBest reports whether the percentile of a check would be above its limit without any noise, even if all the
-// operations that were left out had been fast.
-func aboveAtBest(p latency.Path, c latency.SLOCheck) bool {
-	rounds := [][]stats.Bucket{{{Count: leftOut(p, c.Span)}}}
-	for _, run := range p.Usable() {
-		rounds = append(rounds, withoutNoise(run, c.Span))
-	}
-	return stats.NewTail(rounds).Pooled(c.SLO.Percentile.Quantile()) > c.SLO.LimitNS
 }
 
 // lacksHeadroom reports whether operations queued only because all servers share the CPUs of this machine.
@@ -121,15 +112,10 @@ func doubt(p latency.Path, c latency.SLOCheck, overloaded *Problem) latency.Doub
 	return latency.NoDoubt
 }
 
-// noiseDecides reports whether the noise of the machine, and not the driver, is the reason to doubt slow operations.
-func noiseDecides(p latency.Path, c latency.SLOCheck) bool {
-	return p.Disturbed(c.Span) || c.ValueNS > c.SLO.LimitNS && leftOut(p, c.Span) > 2*CountOutcomes(&p).Excluded
-}
-
 // stalledOutsideRounds reports whether a server had a stall that is in no percentile, but could decide a check.
 func stalledOutsideRounds(p latency.Path, c latency.SLOCheck) bool {
 	return max(int64(HeldUp(p)), LongestLeftOut(p)) > c.SLO.LimitNS ||
-		p.Solo != nil && above(c, append(p.Usable(), *p.Solo), withoutNoise)
+		p.Solo != nil && p.Series == "" && above(c, append(p.Usable(), *p.Solo), withoutNoise)
 }
 
 // above reports whether the percentile of a check is above its limit in one view of some runs.
@@ -137,8 +123,7 @@ func above(c latency.SLOCheck, runs []latency.Run, samples sampleView) bool {
 	return sloTail(runs, c.Span, samples).Pooled(c.SLO.Percentile.Quantile()) > c.SLO.LimitNS
 }
 
-// A sampleView returns the latencies with which the operations of a run count against an SLO. A corrupt histogram has
-// no samples here; Summarize reports it.
+// A sampleView returns the latencies with which the operations of a run count against an SLO.
 type sampleView func(latency.Run, latency.SpanName) []stats.Bucket
 
 func sloTail(runs []latency.Run, span latency.SpanName, samples sampleView) stats.Tail {
@@ -150,55 +135,14 @@ func sloTail(runs []latency.Run, span latency.SpanName, samples sampleView) stat
 }
 
 func asMeasured(run latency.Run, span latency.SpanName) []stats.Bucket {
-	observed, _, _ := hlog.Buckets(run, span)
+	observed, _ := samplesOf(run, span)
 	return withFailuresAt(latency.Never, observed, run, span)
-}
-
-// withExcluded also has the operations that followed a driver stall, and times all from their intended start. Where
-// disturbed moments explain those stalls, they stay left out.
-func withExcluded(run latency.Run, span latency.SpanName) []stats.Bucket {
-	if run.Filtered(span) && float64(run.Driver.Excluded) < run.DisturbedRatio*float64(run.Offered) {
-		return asMeasured(run, span)
-	}
-	observed, _, _ := hlog.Buckets(run, span.Intended())
-	return withFailuresAt(latency.Never, observed, run, span)
-}
-
-// withoutNoise shortens each operation by all that driver stalls and noise can have added, but makes none faster than
-// the fastest.
-func withoutNoise(run latency.Run, span latency.SpanName) []stats.Bucket {
-	_, adjusted, _ := hlog.Buckets(run, span)
-	fastest, delay, failureNS := run.Spans[span].MinNS, noiseDelay(run, span), latency.Never
-	if excused(run, span) {
-		failureNS = fastest
-	}
-	filtered := run.Filtered(span) && !fellBehind(run, span)
-	if filtered && span.InAcquire() {
-		delay = 0
-	} else if !filtered && !span.InAcquire() { // noise that starves the ledger delays even the fastest job
-		fastest -= min(delay, run.Spans[latency.SpanEffect].MinNS)
-	}
-	buckets := withFailuresAt(failureNS, adjusted, run, span)
-	for i, b := range buckets {
-		if !filtered || b.NS > fastest+int64(latency.MinStall) { // see remainingNoise
-			buckets[i].NS = max(b.NS-delay, min(b.NS, fastest))
-		}
-	}
-	return buckets
 }
 
 // withFailuresAt gives each failed operation of a run the latency ns, in place of the sample that it may have in the
 // buckets. Those must be in ascending order, and are modified.
 func withFailuresAt(ns int64, buckets []stats.Bucket, run latency.Run, span latency.SpanName) []stats.Bucket {
 	waits, _, _ := hlog.Buckets(run, span.Failed())
-	var due int64 // counted from the intended start, a wait can be in a later bucket
-	for i := range buckets {
-		for ; len(waits) > 0 && waits[0].NS <= buckets[i].NS; waits = waits[1:] {
-			due += waits[0].Count
-		}
-		removed := min(due, buckets[i].Count)
-		buckets[i].Count, due = buckets[i].Count-removed, due-removed
-	}
 	failed, _ := run.Failures(span)
-	return append(buckets, stats.Bucket{NS: ns, Count: failed})
+	return append(without(buckets, waits), stats.Bucket{NS: ns, Count: failed})
 }

@@ -57,9 +57,8 @@ func FindStalls(paths []latency.Path, span latency.SpanName) (found Stalls) {
 				continue
 			}
 			longest := adjusted[len(adjusted)-1].NS
-			noise := remainingNoise(run, span)
-			stall := longest-median > explainedDelay(noise, span)
-			if !stall && Disturbance(noise) != "" {
+			stall, noise := causeOfDelay(run, span, longest-median)
+			if noise {
 				continue
 			}
 			if longest > max(stallFactor*normal, maxNormalTail*median, found.Slowest.NS) && !p.Control {
@@ -67,7 +66,7 @@ func FindStalls(paths []latency.Path, span latency.SpanName) (found Stalls) {
 			}
 			if stall && longest > max(stallFactor*normal, found.LongestNS) {
 				found.LongestNS, found.OthersHidden = longest, run.OthersHidden
-				found.Ambiguous = run.Strained && longest-median <= explainedDelay(run.Noise, span)
+				found.Ambiguous = ambiguous(run, span, longest-median)
 			}
 		}
 		if factor := float64(p99.LowNS) / float64(normal); factor > worst && !p.Control {
@@ -83,7 +82,7 @@ func HeldUp(p latency.Path) time.Duration {
 	const shortest = 500 * time.Millisecond
 	var times []time.Duration
 	for _, run := range p.Runs {
-		if run.UnloadedNS > 0 {
+		if run.UnloadedNS > 0 && 2*run.ServerStalls.LongestNS() < int64(shortest) { // or else it has its samples
 			times = append(times, time.Duration(run.UnloadedNS))
 		}
 	}

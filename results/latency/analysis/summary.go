@@ -4,7 +4,7 @@
 //   - verdict.go decides whether a round has kept up.
 //   - summary.go computes the percentiles, such as the P99 (Summarize), and cost.go their differences.
 //   - slo.go decides an SLO (CheckSLO), and overload.go names the cause of an overload.
-//   - ladder.go and capacity.go find the limits of a sweep.
+//   - ladder.go and capacity.go find the limits of a sweep, in which common.go gives all paths the same stalls.
 package analysis
 
 import (
@@ -31,6 +31,7 @@ func Summarize(paths []latency.Path) error {
 // SummarizeComparison is Summarize for the paths of one comparison.
 func SummarizeComparison(c latency.Comparison) (err error) {
 	selectSamples(c)
+	shareStalls(c)
 	for _, p := range c.Paths {
 		if p.Summary, err = percentilesOf(*p); err != nil {
 			return fmt.Errorf("%s: %w", p.Label(), err)
@@ -38,7 +39,7 @@ func SummarizeComparison(c latency.Comparison) (err error) {
 		p.Cost, p.HotKey = nil, hotKeyOf(*p)
 	}
 	for _, p := range c.Subjects() {
-		if p == c.Baseline() {
+		if p == c.Baseline() || p.Series != "" {
 			continue
 		}
 		if p.Cost, err = costs(p, c.Baseline()); err != nil {
@@ -61,11 +62,9 @@ func percentilesOf(path latency.Path) (map[latency.SpanName]map[results.Percenti
 		if err != nil {
 			return nil, err
 		}
-		everything := hlog.NewHistogram()
-		if slices.Contains(latency.Metrics, span) && leftOut(path, span) > 0 {
-			if everything, _, err = hlog.MergeRuns(unfiltered(path).Usable(), span); err != nil {
-				return nil, err
-			}
+		everything, err := unfilteredHistogram(path, span)
+		if err != nil {
+			return nil, err
 		}
 		latencies := map[results.Percentile]latency.Latency{}
 		for _, p := range results.Percentiles {

@@ -28,6 +28,7 @@ type Client struct {
 	name     string // the server, for error messages
 
 	readTimeout    time.Duration
+	minReplyTime   time.Duration
 	resolveTimeout time.Duration
 
 	roundTrips *roundTripCounter
@@ -70,6 +71,8 @@ func New(config Config) (*Client, error) {
 	}
 	if config.Shared {
 		c.gate, c.poolSize = pool.NewSemaphore(math.MaxInt32), 0
+	} else {
+		c.minReplyTime = config.MinReplyTime
 	}
 	switch {
 	case len(config.Cluster) > 0 && (len(config.Sentinels) > 0 || config.DB != 0):
@@ -131,6 +134,11 @@ const maxRedirects = 5
 // do sends a command to the primary that owns key, following redirections. If wait is not nil, it is sent after
 // each attempt, on the same connection. The error is the command's, or else that of wait.
 func (c *Client) do(ctx context.Context, key string, wait *waitCommand, args ...any) (*redis.Cmd, error) {
+	if deadline, ok := ctx.Deadline(); ok && c.minReplyTime > 0 && time.Until(deadline) < c.minReplyTime {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(context.WithoutCancel(ctx), c.minReplyTime)
+		defer cancel()
+	}
 	to := target{node: c.router.route(key)}
 	for redirects := 0; ; redirects++ {
 		cmd := redis.NewCmd(ctx, args...)

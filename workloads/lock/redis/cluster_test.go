@@ -295,7 +295,8 @@ func testClusterOverhead(t *testing.T, times *envtest.Times) {
 		},
 		{Cluster: startCluster(t, processtest.Installed, 0).Redis.Addrs(), PoolSize: 1},
 	} {
-		client := must(redis.OpenWarm(t.Context(), config))(t)
+		client := must(redis.New(config))(t)
+		noError(t, client.WarmUp(t.Context(), client.PoolSize()))
 		defer client.Close()
 		lockers = append(lockers, redis.NewSetNX(client))
 	}

@@ -44,6 +44,9 @@ type Config struct {
 	// earlier; 0 means defaultReadTimeout. It must be longer than WAIT's
 	// timeout.
 	ReadTimeout time.Duration
+	// MinReplyTime is how long a command on a pooled connection may take even if its context ends sooner. Giving up on a
+	// reply closes the connection. Under overload, callers get one just before their deadline, so each would dial anew.
+	MinReplyTime time.Duration
 	// ResolveTimeout limits the rollback of an operation whose outcome is unknown; 0 means
 	// defaultResolveTimeout. The rollback runs even if the operation's context is done.
 	ResolveTimeout time.Duration

@@ -16,8 +16,8 @@ const redlockDialTimeout = time.Second
 // Quorum holds one client per Redlock node. Its operations need a majority to succeed.
 type Quorum []*Client
 
-// OpenQuorum connects to each Redlock node in addrs as OpenWarm does. A minority of the nodes may be down.
-func OpenQuorum(ctx context.Context, config Config, addrs []string) (m Quorum, err error) {
+// NewQuorum creates a client for each Redlock node in addrs, without contacting them.
+func NewQuorum(config Config, addrs []string) (m Quorum, err error) {
 	config.Sentinels, config.Cluster = nil, nil
 	config.dialTimeout = redlockDialTimeout
 	for _, addr := range addrs {
@@ -27,9 +27,6 @@ func OpenQuorum(ctx context.Context, config Config, addrs []string) (m Quorum, e
 			return nil, errors.Join(err, m.Close())
 		}
 		m = append(m, client)
-	}
-	if err := m.Do(ctx, func(c *Client) error { return c.warmUp(ctx) }); err != nil {
-		return nil, errors.Join(err, m.Close())
 	}
 	return m, nil
 }

@@ -2,8 +2,8 @@ package redis
 
 import (
 	"context"
-	"errors"
 	"fmt"
+	"sync"
 
 	"github.com/redis/go-redis/v9"
 
@@ -11,27 +11,16 @@ import (
 	"lockcost/workloads/pool"
 )
 
-// OpenWarm is like Open, but also loads the lockers' scripts and opens all connections, so
-// that none of this is measured.
-func OpenWarm(ctx context.Context, config Config) (*Client, error) {
-	c, err := New(config)
-	if err != nil {
-		return nil, err
-	}
-	if err := c.warmUp(ctx); err != nil {
-		return nil, errors.Join(err, c.Close())
-	}
-	return c, nil
-}
-
-func (c *Client) warmUp(ctx context.Context) error {
+// WarmUp checks that every primary answers, loads the lockers' scripts, and sees to it that some connections to each
+// primary are open. It dials only those that are missing, and no more than the pool holds.
+func (c *Client) WarmUp(ctx context.Context, connections int) error {
 	if err := c.connect(ctx); err != nil {
 		return err
 	}
 	if err := c.LoadScripts(ctx); err != nil {
 		return err
 	}
-	return c.Fill(ctx)
+	return c.fill(ctx, min(connections, c.PoolSize()))
 }
 
 // LoadScripts caches the lockers' scripts on every primary, so that none is sent in full
@@ -56,9 +45,11 @@ func (c *Client) LoadScripts(ctx context.Context) error {
 }
 
 // Fill opens every connection to every primary, so that none is opened during a measurement.
-func (c *Client) Fill(ctx context.Context) error {
+func (c *Client) Fill(ctx context.Context) error { return c.fill(ctx, c.PoolSize()) }
+
+func (c *Client) fill(ctx context.Context, connections int) error {
 	for n := range c.router.tags() {
-		err := c.eachConnection(ctx, n, func(ctx context.Context, conn *redis.Conn) (func(), error) {
+		err := c.eachConnection(ctx, n, connections, func(ctx context.Context, conn *redis.Conn) (func(), error) {
 			return nil, ping(ctx, pooledLink{conn})
 		})
 		if err != nil {
@@ -68,13 +59,18 @@ func (c *Client) Fill(ctx context.Context) error {
 	return nil
 }
 
-// eachConnection calls f once with each connection to n. When all calls have returned, it
+// eachConnection calls f once with each of count connections to n. When all calls have returned, it
 // calls the functions that they returned, if any, while their connections are still reserved.
-func (c *Client) eachConnection(ctx context.Context, n *node,
+func (c *Client) eachConnection(ctx context.Context, n *node, count int,
 	f func(context.Context, *redis.Conn) (undo func(), err error)) error {
-	return pool.Fill(ctx, "Redis at "+n.name, c.PoolSize(), func(ctx context.Context) (func(), error) {
+	var handshake sync.Mutex
+	return pool.Fill(ctx, "Redis at "+n.name, count, func(ctx context.Context) (func(), error) {
 		if err := c.enter(ctx); err != nil {
 			return nil, err
+		}
+		if n.Options().TLSConfig != nil { // each takes a millisecond of Redis's only thread, so a burst would stall it
+			handshake.Lock()
+			defer handshake.Unlock()
 		}
 		conn := n.Conn()
 		undo, err := f(ctx, conn)

@@ -1,0 +1,67 @@
+package analysis
+
+import (
+	"testing"
+
+	"lockcost/results"
+	"lockcost/results/latency"
+	"lockcost/results/resultstest"
+)
+
+// stall holds up the acquires of a path's first round for some milliseconds, at one a millisecond. If the PING was held
+// up too, it is a stall of the server.
+func stall(p *latency.Path, ms int64, ofServer bool) {
+	var slow []int64
+	for i := range ms {
+		slow = append(slow, 1e6*(ms-i))
+	}
+	run := &p.Runs[0]
+	all := append(repeat(500-len(slow), 200e3), slow...)
+	run.Spans[latency.SpanAcquire] = resultstest.Run(0, all...).Spans[latency.SpanAcquire]
+	if ofServer {
+		run.Spans[latency.SpanAcquireStalled] = resultstest.Run(0, slow...).Spans[latency.SpanAcquire]
+		run.ServerStalls.LengthsNS = []int64{1e6 * ms}
+	}
+}
+
+func TestCapacity_WhoseStall(t *testing.T) {
+	const plain, wait, higherRate = 0, 4, 2 // entries
+	const met, open, missed = latency.SLOMet, latency.SLOInconclusive, latency.SLOMissed
+	for name, c := range map[string]struct {
+		change func([]latency.Path)
+		want   [2]latency.SLOOutcome
+		cause  latency.Bottleneck
+	}{
+		"Redis, in one path's turn": {func(p []latency.Path) { stall(&p[plain], 300, true) },
+			[2]latency.SLOOutcome{missed, missed}, latency.BottleneckServerStalls},
+		"Redis, between the turns": {func(p []latency.Path) { p[plain].Runs[0].ServerStalls.LengthsNS = []int64{300e6} },
+			[2]latency.SLOOutcome{missed, missed}, latency.BottleneckServerStalls},
+		"Redis, too briefly to decide": {func(p []latency.Path) { stall(&p[plain], 45, true) },
+			[2]latency.SLOOutcome{open, open}, ""},
+		"the replica": {func(p []latency.Path) { stall(&p[wait], 90, false) },
+			[2]latency.SLOOutcome{met, missed}, latency.BottleneckStalls},
+		"Redis, at a higher rate": {func(p []latency.Path) { stall(&p[higherRate], 300, true) },
+			[2]latency.SLOOutcome{met, met}, ""},
+	} {
+		capacity := summarizedSweep(t, func(r *latency.Record) {
+			r.Plan.Env, r.Plan.Pool = results.ExternalEnv, 0
+			for i := range r.Paths {
+				p := &r.Paths[i]
+				p.TakesTurns = p.RatePerS == 1000
+				for j := range p.Runs {
+					p.Runs[j].ServerStalls = latency.ServerStalls{WatchedNS: 1e9, Primaries: 1}
+				}
+			}
+			c.change(r.Paths)
+		})
+		a, b := capacity[0].Lock.At(1000), capacity[1].Lock.At(1000)
+		if got := [2]latency.SLOOutcome{a.Outcome, b.Outcome}; got != c.want || b.Bottleneck != c.cause {
+			t.Errorf("%s: got %q because of %q, want %q because of %q", name, got, b.Bottleneck, c.want, c.cause)
+		}
+		for _, step := range []latency.Step{a, b, capacity[0].Lock.At(8000)} {
+			if step.Bottleneck != "" && !step.Passing {
+				t.Errorf("%s: got %+v, want no limit of the rate", name, step)
+			}
+		}
+	}
+}
