@@ -86,9 +86,9 @@ func benchmark(b *testing.B, metric latency.SpanName) {
 	if records == nil { // now, because the names of the sub-benchmarks have the measured rates
 		records = append(records, measure(b, plan))
 	}
-	plan.JobRate = latency.Tables(records[0].Paths)[0].Job.RatePerS // so that the names hold for every repetition
+	plan.JobRate = latency.Tables(records[0].Entries)[0].Job.RatePerS // so that the names hold for every repetition
 	for _, path := range plan.Paths {
-		entry := latency.Path{Path: path.Name, Options: path.Options(), Conditions: plan.Conditions(results.Network{})}
+		entry := latency.Entry{Path: path.Name, Options: path.Options(), Conditions: plan.Conditions(results.Network{})}
 		if !entry.Measures(metric) {
 			continue
 		}
@@ -160,23 +160,23 @@ func failOn(b *testing.B, err error) {
 }
 
 // find returns the entry that has a metric of the named path, or nil if the path was skipped.
-func find(record *latency.Record, name string, metric latency.SpanName) *latency.Path {
-	for i, p := range record.Paths {
-		if p.Name() == name && p.Measures(metric) {
-			return &record.Paths[i]
+func find(record *latency.Record, name string, metric latency.SpanName) *latency.Entry {
+	for i, e := range record.Entries {
+		if e.Name() == name && e.Measures(metric) {
+			return &record.Entries[i]
 		}
 	}
 	return nil
 }
 
 func report(b *testing.B, record *latency.Record, name string, metric latency.SpanName) {
-	path := find(record, name, metric)
-	if path == nil {
+	entry := find(record, name, metric)
+	if entry == nil {
 		envtest.Missing(b, record.Plan.NotRun)
 		return
 	}
 	b.ReportMetric(0, "ns/op") // it would only restate the rate
-	for _, m := range runstore.BenchMetrics(*path, metric) {
+	for _, m := range runstore.BenchMetrics(*entry, metric) {
 		b.ReportMetric(m.Value, m.Unit)
 	}
 }

@@ -33,7 +33,7 @@ func tailOf(c latency.Comparison, metric latency.SpanName) series {
 }
 
 func (v series) measured() bool {
-	return slices.ContainsFunc(v.Paths, func(p *latency.Path) bool { return p.Measures(v.metric) })
+	return slices.ContainsFunc(v.Entries, func(e *latency.Entry) bool { return e.Measures(v.metric) })
 }
 
 func (v series) rate() string { return fmt.Sprintf("%s %ss/s", units.Rate(v.RatePerS), v.metric) }
@@ -41,7 +41,7 @@ func (v series) rate() string { return fmt.Sprintf("%s %ss/s", units.Rate(v.Rate
 // cost draws a slide about the first network, and a second page if there are other networks or a job.
 func (s *runPlotter) cost() (all []chart.Page) {
 	var rest chart.Stack
-	for i, t := range latency.Tables(s.record.Paths) {
+	for i, t := range latency.Tables(s.record.Entries) {
 		network, paths := text.Capitalize(latencytext.Network(s.record.Plan, t.Job.Network)), rowPaths(t.Acquire, t.Job)
 		acquire, job := tailOf(t.Acquire, latency.SpanAcquire), tailOf(t.Job, latency.SpanJob)
 		body := s.rows(paths, paths.latency(acquire), paths.added(acquire), paths.jobMedian(t))
@@ -70,7 +70,7 @@ func (s *runPlotter) slide(title, network string, body chart.Body) chart.Page {
 	if s.hasJob() {
 		note = "A job acquires the lock, charges an order in a SQL ledger, and unlocks."
 	}
-	if network != "" && latency.Tables(s.record.Paths)[0].Synced.Paths != nil {
+	if network != "" && latency.Tables(s.record.Entries)[0].Synced.Entries != nil {
 		servers = strings.Replace(servers, ", commits not synced", "", 1)
 		note += " With fsync, commits wait for the disk."
 	}
@@ -87,12 +87,12 @@ func (s *runPlotter) rows(paths pathRows, columns ...chart.Column) chart.Rows {
 	if len(body.Columns) == 0 {
 		body.Columns = columns[:1]
 	}
-	for _, p := range paths {
-		row := chart.Row{Name: p.Path, Detail: optionsOf(*p)}
-		if label := s.label(p); label != p.Name() {
-			row = chart.Row{Name: label, Detail: p.Name()}
+	for _, e := range paths {
+		row := chart.Row{Name: e.Path, Detail: optionsOf(*e)}
+		if label := s.label(e); label != e.Name() {
+			row = chart.Row{Name: label, Detail: e.Name()}
 		}
-		if p.IsClient() {
+		if e.IsClient() {
 			row.Detail = text.JoinNonEmpty(", ", row.Detail, "includes IPC")
 		}
 		body.Rows = append(body.Rows, row)
@@ -101,20 +101,20 @@ func (s *runPlotter) rows(paths pathRows, columns ...chart.Column) chart.Rows {
 }
 
 // pathRows has the path of each row.
-type pathRows []*latency.Path
+type pathRows []*latency.Entry
 
 // rowPaths returns each path of the comparisons once. It leaves out the controls, unless there is nothing else.
 func rowPaths(all ...latency.Comparison) pathRows {
 	var union latency.Comparison
 	for _, c := range all {
-		for _, p := range c.Paths {
-			if union.Find(p.Name()) == nil {
-				union.Paths = append(union.Paths, p)
+		for _, e := range c.Entries {
+			if union.Find(e.Name()) == nil {
+				union.Entries = append(union.Entries, e)
 			}
 		}
 	}
 	if union.Baseline() == nil {
-		return union.Paths
+		return union.Entries
 	}
 	return union.Subjects()
 }
@@ -135,7 +135,7 @@ func (r pathRows) added(all ...series) chart.Column {
 // jobMedian shows what each path adds to the job's P50, or the P50 itself if no cost is known.
 func (r pathRows) jobMedian(t latency.Table) chart.Column {
 	all := []series{{t.Job, latency.SpanJob, results.P50, ""}}
-	if t.Synced.Paths != nil {
+	if t.Synced.Entries != nil {
 		all[0].tag = "no fsync"
 		all = append(all, series{t.Synced, latency.SpanJob, results.P50, "fsync"})
 	}
@@ -145,7 +145,7 @@ func (r pathRows) jobMedian(t latency.Table) chart.Column {
 	return r.column("Job latency, P50", series.total, all...)
 }
 
-func (r pathRows) column(title string, draw func(series, *latency.Path) chart.Bar, all ...series) chart.Column {
+func (r pathRows) column(title string, draw func(series, *latency.Entry) chart.Bar, all ...series) chart.Column {
 	column := chart.Column{Title: title, Detail: "at " + all[0].rate(), Cells: make([][]chart.Bar, len(r))}
 	for _, v := range all {
 		if v.RatePerS != all[0].RatePerS {
@@ -153,9 +153,9 @@ func (r pathRows) column(title string, draw func(series, *latency.Path) chart.Ba
 		}
 		for i, row := range r {
 			bar := chart.Bar{Text: "not measured"}
-			if p := v.Find(row.Name()); p != nil && p.Measures(v.metric) {
-				bar = draw(v, p)
-				if failed := analysis.FailedRatio(*p, v.metric); failed > 0 {
+			if e := v.Find(row.Name()); e != nil && e.Measures(v.metric) {
+				bar = draw(v, e)
+				if failed := analysis.FailedRatio(*e, v.metric); failed > 0 {
 					bar.Note = text.JoinNonEmpty(", ", bar.Note, units.Percent(failed)+" failed")
 				}
 			} else if v.metric == latency.SpanAcquire && row.Lockless() {
@@ -169,8 +169,8 @@ func (r pathRows) column(title string, draw func(series, *latency.Path) chart.Ba
 }
 
 // total draws the percentile of a path.
-func (v series) total(p *latency.Path) chart.Bar {
-	measured, problem := p.Summary[v.metric][v.at], analysis.ProblemOf(*p, v.metric)
+func (v series) total(e *latency.Entry) chart.Bar {
+	measured, problem := e.Summary[v.metric][v.at], analysis.ProblemOf(*e, v.metric)
 	bar := barOf(latencytext.QuoteLatency(measured), measured.ValueNS, measured.Interval)
 	switch {
 	case problem != nil:
@@ -185,17 +185,17 @@ func (v series) total(p *latency.Path) chart.Bar {
 
 // added draws what a path adds to the percentile. A cost that is not resolved is not filled, because the lengths of
 // such bars would rank the paths by chance.
-func (v series) added(p *latency.Path) chart.Bar {
-	if p == v.Baseline() {
-		if analysis.ProblemOf(*p, v.metric) != nil {
-			return v.total(p)
+func (v series) added(e *latency.Entry) chart.Bar {
+	if e == v.Baseline() {
+		if analysis.ProblemOf(*e, v.metric) != nil {
+			return v.total(e)
 		}
-		return chart.Bar{Text: "baseline: " + v.total(p).Text}
+		return chart.Bar{Text: "baseline: " + v.total(e).Text}
 	}
-	quote, cost := latencytext.QuoteAdded(v.Comparison, p, v.metric, v.at), p.Cost[v.metric][v.at]
+	quote, cost := latencytext.QuoteAdded(v.Comparison, e, v.metric, v.at), e.Cost[v.metric][v.at]
 	switch {
-	case !v.known(p):
-		return chart.Bar{Text: quote.Value, Worst: analysis.ProblemOf(*p, v.metric).IsResult()}
+	case !v.known(e):
+		return chart.Bar{Text: quote.Value, Worst: analysis.ProblemOf(*e, v.metric).IsResult()}
 	case !cost.Resolved():
 		return barOf(quote, cost.BoundNS(), cost.Interval)
 	}
@@ -210,8 +210,8 @@ func (v series) added(p *latency.Path) chart.Bar {
 }
 
 // known reports whether a path has a cost, or at least a bound for it.
-func (v series) known(p *latency.Path) bool {
-	return p.Cost[v.metric][v.at].Interval != nil && latencytext.Comparable(v.Comparison, p, v.metric)
+func (v series) known(e *latency.Entry) bool {
+	return e.Cost[v.metric][v.at].Interval != nil && latencytext.Comparable(v.Comparison, e, v.metric)
 }
 
 // barOf returns a bar without a fill. The interval may be nil.

@@ -19,64 +19,64 @@ func edited(t *testing.T, change func(*latency.Record)) *latency.Record {
 	t.Helper()
 	r := resultstest.Reference[latency.Record](t, "charge/run.json")
 	r.Plan.Rounds = min(r.Plan.Rounds, 8)
-	for i, p := range r.Paths {
-		r.Paths[i].Runs = p.Runs[:min(len(p.Runs), r.Plan.Rounds)]
+	for i, e := range r.Entries {
+		r.Entries[i].Rounds = e.Rounds[:min(len(e.Rounds), r.Plan.Rounds)]
 	}
 	change(r)
-	if err := analysis.Summarize(r.Paths); err != nil {
+	if err := analysis.Summarize(r.Entries); err != nil {
 		t.Fatal(err)
 	}
 	return r
 }
 
-// eachRun returns a change to every run of the paths whose names begin with a prefix.
-func eachRun(prefix string, change func(*latency.Run)) func(*latency.Record) {
+// eachRound returns a change to every run of the paths whose names begin with a prefix.
+func eachRound(prefix string, change func(*latency.Round)) func(*latency.Record) {
 	return func(r *latency.Record) {
-		for _, p := range r.Paths {
-			for i := range p.Runs {
-				if strings.HasPrefix(p.Path, prefix) {
-					change(&p.Runs[i])
+		for _, e := range r.Entries {
+			for i := range e.Rounds {
+				if strings.HasPrefix(e.Path, prefix) {
+					change(&e.Rounds[i])
 				}
 			}
 		}
 	}
 }
 
-func disturb(run *latency.Run) {
-	run.Disturbance, run.StealRatio, run.DisturbedRatio = latency.Steal, 0.2, 1
+func disturb(round *latency.Round) {
+	round.Disturbance, round.StealRatio, round.DisturbedRatio = latency.Steal, 0.2, 1
 }
 
 // timeOut lets every WAIT time out, so that no lock is granted.
-func timeOut(run *latency.Run) { *run = resultstest.WithWaitTimeouts(400, run.Round) }
+func timeOut(round *latency.Round) { *round = resultstest.WithWaitTimeouts(400, round.Number) }
 
-func saturate(run *latency.Run) {
-	slow := resultstest.Run(run.Round, slices.Repeat([]int64{300e6, 400e6, 900e6}, 150)...)
-	run.Spans, run.Noise = slow.Spans, slow.Noise
-	run.Verdict, run.AcquireVerdict = latency.Saturated, latency.Saturated
-	run.Reasons = []latency.Reason{latency.ReasonPoolTooSmall}
-	run.AcquireReasons = run.Reasons
+func saturate(round *latency.Round) {
+	slow := resultstest.Round(round.Number, slices.Repeat([]int64{300e6, 400e6, 900e6}, 150)...)
+	round.Spans, round.Noise = slow.Spans, slow.Noise
+	round.Verdict, round.AcquireVerdict = latency.Saturated, latency.Saturated
+	round.Reasons = []latency.Reason{latency.ReasonPoolTooSmall}
+	round.AcquireReasons = round.Reasons
 }
 
 func tenPaths(r *latency.Record) {
-	for _, p := range r.Paths {
-		if name := p.Path; !p.Control && name != "setnx" {
+	for _, e := range r.Entries {
+		if name := e.Path; !e.Control && name != "setnx" {
 			for i := range 2 {
-				p.Path = fmt.Sprintf("%s-of-the-payment-service-v%d", name, i+1)
-				p.Options = map[string]string{"pool": "128", "round-trips": "2"}
-				r.Paths = append(r.Paths, p)
+				e.Path = fmt.Sprintf("%s-of-the-payment-service-v%d", name, i+1)
+				e.Options = map[string]string{"pool": "128", "round-trips": "2"}
+				r.Entries = append(r.Entries, e)
 			}
 		}
 	}
 }
 
 func TestCost_TitleAndPanels(t *testing.T) {
-	keep := func(is func(latency.Path) bool) func(*latency.Record) {
+	keep := func(is func(latency.Entry) bool) func(*latency.Record) {
 		return func(r *latency.Record) {
-			r.Paths = slices.DeleteFunc(r.Paths, func(p latency.Path) bool { return !is(p) })
+			r.Entries = slices.DeleteFunc(r.Entries, func(e latency.Entry) bool { return !is(e) })
 		}
 	}
-	firstNetwork := keep(func(p latency.Path) bool { return p.ClientRTTNS > 0 })
-	wait := latency.Tables(edited(t, firstNetwork).Paths)[0].Acquire.Find("setnx-wait").Cost[latency.SpanAcquire]
+	firstNetwork := keep(func(e latency.Entry) bool { return e.ClientRTTNS > 0 })
+	wait := latency.Tables(edited(t, firstNetwork).Entries)[0].Acquire.Find("setnx-wait").Cost[latency.SpanAcquire]
 	p99 := brief(latencytext.QuoteCost(wait[results.P99]))
 	for name, c := range map[string]struct {
 		change        func(*latency.Record)
@@ -84,14 +84,14 @@ func TestCost_TitleAndPanels(t *testing.T) {
 		panels, worst int
 	}{
 		"quiet":     {func(*latency.Record) {}, "1,000 acquires/s and 1 ms RTT, SETNX + WAIT 1 100 adds " + p99, 3, 0},
-		"disturbed": {eachRun("", disturb), "on a busy machine, SETNX + WAIT 1 100 adds ", 3, 0},
-		"saturated": {eachRun("setnx-wait", saturate), "WAIT 1 100 is overloaded; fencing token adds", 3, 5},
-		"baseline":  {eachRun("setnx", saturate), "2 paths are overloaded", 2, 8},
-		"failing":   {eachRun("setnx-wait", timeOut), "WAIT 1 100 is failing", 3, 5},
+		"disturbed": {eachRound("", disturb), "on a busy machine, SETNX + WAIT 1 100 adds ", 3, 0},
+		"saturated": {eachRound("setnx-wait", saturate), "WAIT 1 100 is overloaded; fencing token adds", 3, 5},
+		"baseline":  {eachRound("setnx", saturate), "2 paths are overloaded", 2, 8},
+		"failing":   {eachRound("setnx-wait", timeOut), "WAIT 1 100 is failing", 3, 5},
 		"ten-paths": {tenPaths, "the costliest of 9 alternatives adds " + p99, 3, 0},
-		"one-path":  {keep(func(p latency.Path) bool { return p.Path == "setnx" }), "P99 of plain SETNX is", 2, 0},
-		"control":   {keep(func(p latency.Path) bool { return p.Control }), "P99 of ping is", 2, 0},
-		"no-ledger": {keep(func(p latency.Path) bool { return p.Effect == latency.EffectNone }), "adds " + p99, 2, 0},
+		"one-path":  {keep(func(e latency.Entry) bool { return e.Path == "setnx" }), "P99 of plain SETNX is", 2, 0},
+		"control":   {keep(func(e latency.Entry) bool { return e.Control }), "P99 of ping is", 2, 0},
+		"no-ledger": {keep(func(e latency.Entry) bool { return e.Effect == latency.EffectNone }), "adds " + p99, 2, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -119,11 +119,11 @@ func TestCost_TitleAndPanels(t *testing.T) {
 
 func TestCost_PanelsHaveTheirOwnRates(t *testing.T) {
 	record := edited(t, func(r *latency.Record) {
-		for i, p := range r.Paths {
-			if p.LedgerSync {
-				r.Paths[i].RatePerS = 70
-			} else if p.JobOnly && !p.JobQueued {
-				r.Paths[i].RatePerS = 300
+		for i, e := range r.Entries {
+			if e.LedgerSync {
+				r.Entries[i].RatePerS = 70
+			} else if e.JobOnly && !e.JobQueued {
+				r.Entries[i].RatePerS = 300
 			}
 		}
 	})
@@ -138,7 +138,7 @@ func TestCost_PanelsHaveTheirOwnRates(t *testing.T) {
 }
 
 func TestRunFigures_PathWithoutGrants(t *testing.T) {
-	for _, f := range runFigures(edited(t, eachRun("setnx-wait", timeOut))) {
+	for _, f := range runFigures(edited(t, eachRound("setnx-wait", timeOut))) {
 		want := "FAILING"
 		if f.Slide {
 			want = "100 % failed"

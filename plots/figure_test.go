@@ -30,8 +30,8 @@ func load(t *testing.T, name string) *latency.Record {
 }
 
 // runsOf returns the runs in which a path's job was measured on the first network.
-func runsOf(r *latency.Record, path string) []latency.Run {
-	return latency.Tables(r.Paths)[0].Job.Find(path).Runs
+func runsOf(r *latency.Record, path string) []latency.Round {
+	return latency.Tables(r.Entries)[0].Job.Find(path).Rounds
 }
 
 // manyPaths returns a run of more paths than there are in any reference. One of them has no lock, and
@@ -40,15 +40,15 @@ func manyPaths(t *testing.T) *latency.Record {
 	t.Helper()
 	r := load(t, "remedies")
 	r.Interrupted = false
-	plain := slices.DeleteFunc(slices.Clone(r.Paths), func(p latency.Path) bool { return p.Name() != "setnx" })
+	plain := slices.DeleteFunc(slices.Clone(r.Entries), func(e latency.Entry) bool { return e.Name() != "setnx" })
 	for _, name := range []string{"watchdog", "postgres-advisory", "redlock", "etcd", "zookeeper", "curator"} {
-		for _, p := range plain {
-			p.Path = name
+		for _, e := range plain {
+			e.Path = name
 			if name == "curator" {
-				p.Summary = maps.Clone(p.Summary)
-				p.Summary[latency.SpanClientCall] = p.Summary[latency.SpanAcquire]
+				e.Summary = maps.Clone(e.Summary)
+				e.Summary[latency.SpanClientCall] = e.Summary[latency.SpanAcquire]
 			}
-			r.Paths = append(r.Paths, p)
+			r.Entries = append(r.Entries, e)
 		}
 	}
 	return r
@@ -94,24 +94,24 @@ func TestFigures_LabelsAndLayout(t *testing.T) {
 			}
 		}),
 		"run-long-names": run(func(r *latency.Record) {
-			for i := range r.Paths {
-				if r.Paths[i].Path == "fencing" {
-					r.Paths[i].Path = "a-name-that-does-not-fit-in-front-of-a-row-of-a-chart"
-					r.Paths[i].Options = map[string]string{"some-option": "yes", "another-option": "with-a-value-that-is-long",
+			for i := range r.Entries {
+				if r.Entries[i].Path == "fencing" {
+					r.Entries[i].Path = "a-name-that-does-not-fit-in-front-of-a-row-of-a-chart"
+					r.Entries[i].Options = map[string]string{"some-option": "yes", "another-option": "with-a-value-that-is-long",
 						"third": "1"}
 				}
 			}
 		}),
 		"run-one-lock-alone": run(func(r *latency.Record) {
 			r.Plan.Effect = latency.EffectNone
-			r.Paths = slices.DeleteFunc(r.Paths, func(p latency.Path) bool { return p.Path != "setnx" })
+			r.Entries = slices.DeleteFunc(r.Entries, func(e latency.Entry) bool { return e.Path != "setnx" })
 		}),
 		"sweep": sweep(func(*latency.Record) {}),
 		"sweep-inconclusive": sweep(func(c *latency.Record) {
 			c.Interrupted = true
-			c.Paths[0].Runs, c.Paths = c.Paths[0].Runs[:2], c.Paths[:1]
+			c.Entries[0].Rounds, c.Entries = c.Entries[0].Rounds[:2], c.Entries[:1]
 		}),
-		"sweep-empty":             sweep(func(c *latency.Record) { c.Paths = nil }),
+		"sweep-empty":             sweep(func(c *latency.Record) { c.Entries = nil }),
 		"failover-four-paths":     failover("quick", func(*safety.Failover) {}),
 		"failover-other-services": failover("services", func(*safety.Failover) {}),
 		"failover-empty":          failover("quick", func(f *safety.Failover) { *f = safety.Failover{} }),
@@ -167,8 +167,8 @@ func TestDraw_ErrorsNameFile(t *testing.T) {
 
 func TestStylesOf_Distinct(t *testing.T) {
 	variant := map[string]string{"a": "b"}
-	paths := []latency.Path{{Path: "mine"}, {Path: "mine", Options: variant}, {Path: "yours"}}
-	s := stylesOf(paths)
+	entries := []latency.Entry{{Path: "mine"}, {Path: "mine", Options: variant}, {Path: "yours"}}
+	s := stylesOf(entries)
 	if s["mine"] == s["yours"] || s["mine"] == s["mine:a=b"] || s["mine"].color != s["mine:a=b"].color {
 		t.Errorf("got %v, want different styles, and one color for the variants of a path", s)
 	}

@@ -19,13 +19,13 @@ const maxClause = 150
 
 // label names a default path for a reader who does not know lockcost. Other paths keep their names, as do those with
 // options, which may change what they send.
-func (s *runPlotter) label(p *latency.Path) string {
+func (s *runPlotter) label(e *latency.Entry) string {
 	return cmp.Or(map[string]string{
 		"setnx":      "plain SETNX",
 		"setnx-wait": fmt.Sprintf("SETNX + WAIT %d %d", s.record.Plan.WaitReplicas, s.record.Plan.WaitTimeoutNS/1e6),
 		"fencing":    "fencing token",
 		"idempotent": "idempotent insert",
-	}[p.Name()], p.Name())
+	}[e.Name()], e.Name())
 }
 
 // finding says in a sentence which paths of a table did not keep up, and what the others cost.
@@ -38,7 +38,7 @@ func (s *runPlotter) finding(t latency.Table) string {
 	if n := v.Network; !s.record.Plan.External() && n.ClientRTTNS > 0 && n.ClientRTTNS == n.ReplicaRTTNS {
 		where += fmt.Sprintf(" and %g ms RTT", float64(n.ClientRTTNS)/1e6)
 	}
-	if v.Paths[0].Disturbed(v.metric) {
+	if v.Entries[0].Disturbed(v.metric) {
 		where += " on a busy machine"
 	}
 	overloads, late := s.overloads(v), ""
@@ -52,14 +52,14 @@ func (s *runPlotter) finding(t latency.Table) string {
 // them look free.
 func (s *runPlotter) guardCosts(t latency.Table) []string {
 	v, how := series{t.Job, latency.SpanJob, results.P50, ""}, "With the SQL"
-	if t.Synced.Paths != nil {
+	if t.Synced.Entries != nil {
 		v.Comparison, how = t.Synced, "With the SQL and its fsync"
 	}
 	base := v.Baseline()
-	v.Paths = slices.DeleteFunc(v.Subjects(), func(p *latency.Path) bool {
-		return p != base && (p.Kind != results.KindGuarded || !v.known(p))
+	v.Entries = slices.DeleteFunc(v.Subjects(), func(e *latency.Entry) bool {
+		return e != base && (e.Kind != results.KindGuarded || !v.known(e))
 	})
-	if len(v.Paths) < 2 || base.Lockless() {
+	if len(v.Entries) < 2 || base.Lockless() {
 		return nil
 	}
 	return []string{fmt.Sprintf("That is the lock alone. %s, %s.", how, s.costs(v))}
@@ -68,9 +68,9 @@ func (s *runPlotter) guardCosts(t latency.Table) []string {
 // overloads returns a clause about the paths that are overloaded or failing, or "".
 func (s *runPlotter) overloads(v series) string {
 	var clauses []string
-	for _, p := range v.Subjects() {
-		if problem := analysis.ProblemOf(*p, v.metric); p.Measures(v.metric) && problem.IsResult() {
-			clauses = append(clauses, s.label(p)+" is "+latencytext.ProblemWord(problem))
+	for _, e := range v.Subjects() {
+		if problem := analysis.ProblemOf(*e, v.metric); e.Measures(v.metric) && problem.IsResult() {
+			clauses = append(clauses, s.label(e)+" is "+latencytext.ProblemWord(problem))
 		}
 	}
 	if len(clauses) > 1 && len(text.List(clauses, "and")) > maxClause/3 {
@@ -91,11 +91,11 @@ func (s *runPlotter) costs(v series) string {
 	}
 	var clauses []string
 	var costs []latency.Cost
-	for _, p := range paths[1:] {
-		if cost := p.Cost[v.metric][v.at]; v.known(p) {
-			clause := s.label(p) + " " + brief(latencytext.QuoteCost(cost))
+	for _, e := range paths[1:] {
+		if cost := e.Cost[v.metric][v.at]; v.known(e) {
+			clause := s.label(e) + " " + brief(latencytext.QuoteCost(cost))
 			if costs == nil {
-				clause = s.label(p) + " adds " + brief(latencytext.QuoteCost(cost)) + " to " + what
+				clause = s.label(e) + " adds " + brief(latencytext.QuoteCost(cost)) + " to " + what
 			}
 			clauses, costs = append(clauses, clause), append(costs, cost)
 		}

@@ -26,22 +26,22 @@ const maxLines = 8
 // distribution draws a panel for each comparison, or several panels if it has too many paths. Each of
 // them repeats the control and the baseline.
 func (s *runPlotter) distribution(title string, metric latency.SpanName) chart.Page {
-	styles := stylesOf(s.record.Paths)
+	styles := stylesOf(s.record.Entries)
 	var panels chart.Panels
 	end := 0.5
 	for _, c := range s.comparisons {
 		var shared, others []chart.Line
-		for _, p := range c.Paths {
-			h, _, _ := hlog.MergeRuns(p.Usable(), metric) // summarizing has checked the histograms
-			if !p.Measures(metric) || h.Count() == 0 {
+		for _, e := range c.Entries {
+			h, _, _ := hlog.MergeRounds(e.Usable(), metric) // summarizing has checked the histograms
+			if !e.Measures(metric) || h.Count() == 0 {
 				continue
 			}
 			end = max(end, highestQuantile(h.Count()))
 			line := chart.Line{
-				Name: p.Path, Detail: optionsOf(*p), Warning: warning(*p, metric),
-				Stroke: styles[p.Name()].stroke(1.7), Points: curveOf(h),
+				Name: e.Path, Detail: optionsOf(*e), Warning: warning(*e, metric),
+				Stroke: styles[e.Name()].stroke(1.7), Points: curveOf(h),
 			}
-			if p.Control || p == c.Baseline() {
+			if e.Control || e == c.Baseline() {
 				shared = append(shared, line)
 			} else {
 				others = append(others, line)

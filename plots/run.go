@@ -20,7 +20,7 @@ func runFigures(r *latency.Record) []figure {
 	if r.Plan.Sweep != nil {
 		return sweepFigures(r)
 	}
-	s := &runPlotter{r, latency.Comparisons(r.Paths)}
+	s := &runPlotter{r, latency.Comparisons(r.Entries)}
 	if r.Plan.Keys > 0 {
 		return pages("wait", s.wait())
 	}
@@ -45,15 +45,15 @@ func (s *runPlotter) hasJob() bool { return s.record.Plan.Effect == latency.Effe
 
 // warning returns the label for a metric of a path that cannot be trusted, or "" if it can. The text summary gives
 // the reason.
-func warning(p latency.Path, metric latency.SpanName) string {
-	if p.Control || analysis.ProblemOf(p, metric) == nil {
+func warning(e latency.Entry, metric latency.SpanName) string {
+	if e.Control || analysis.ProblemOf(e, metric) == nil {
 		return ""
 	}
-	return strings.ToUpper(latencytext.ProblemWord(analysis.ProblemOf(p, metric)))
+	return strings.ToUpper(latencytext.ProblemWord(analysis.ProblemOf(e, metric)))
 }
 
 // optionsOf returns a path's options, in a fixed order.
-func optionsOf(p latency.Path) string {
-	_, options, _ := strings.Cut(p.Name(), ":")
+func optionsOf(e latency.Entry) string {
+	_, options, _ := strings.Cut(e.Name(), ":")
 	return strings.ReplaceAll(options, ":", ", ")
 }

@@ -43,17 +43,17 @@ var fallbackColors = []color.Color{chart.SkyBlue, chart.Purple, chart.Black, cha
 
 // stylesOf assigns one style per path name, the same under all conditions. Variants of a
 // path share its color and differ in their dash pattern.
-func stylesOf(paths []latency.Path) map[string]style {
+func stylesOf(entries []latency.Entry) map[string]style {
 	byName, next := map[string]style{}, maps.Clone(fixedStyles)
-	for _, p := range paths {
-		if _, done := byName[p.Name()]; done {
+	for _, e := range entries {
+		if _, done := byName[e.Name()]; done {
 			continue
 		}
-		s, known := next[p.Path]
+		s, known := next[e.Path]
 		if spare := len(next) - len(fixedStyles); !known {
 			s = style{fallbackColors[spare%len(fallbackColors)], spare % len(dashPatterns)}
 		}
-		byName[p.Name()], next[p.Path] = s, style{s.color, (s.dashes + 1) % len(dashPatterns)}
+		byName[e.Name()], next[e.Path] = s, style{s.color, (s.dashes + 1) % len(dashPatterns)}
 	}
 	return byName
 }

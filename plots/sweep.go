@@ -20,11 +20,11 @@ type sweepPlotter struct {
 }
 
 func newSweepPlotter(s latencytext.Sweep) sweepPlotter {
-	var paths []latency.Path
+	var entries []latency.Entry
 	for _, c := range s.Capacity {
-		paths = append(paths, latency.Path{Path: c.Name})
+		entries = append(entries, latency.Entry{Path: c.Name})
 	}
-	return sweepPlotter{s, stylesOf(paths)}
+	return sweepPlotter{s, stylesOf(entries)}
 }
 
 var symbols = map[latency.SLOOutcome]chart.Symbol{latency.SLOMissed: chart.Cross, latency.SLOInconclusive: chart.Ring}

@@ -51,16 +51,16 @@ func (s *runPlotter) waitPanel(network latency.Conditions) chart.Panel {
 		slices.SortFunc(points, func(a, b chart.Point) int { return cmp.Compare(a.X, b.X) })
 		lines[line].Points, utilizations = points, append(utilizations, utilization)
 	}
-	styles := stylesOf(s.record.Paths)
-	for _, p := range s.record.Paths {
-		h := p.HotKey
-		p.RatePerS = 0
-		if h == nil || p.Conditions != network {
+	styles := stylesOf(s.record.Entries)
+	for _, e := range s.record.Entries {
+		h := e.HotKey
+		e.RatePerS = 0
+		if h == nil || e.Conditions != network {
 			continue
 		}
-		i := slices.IndexFunc(lines, func(l chart.Line) bool { return l.Name == p.Name() })
+		i := slices.IndexFunc(lines, func(l chart.Line) bool { return l.Name == e.Name() })
 		if i < 0 {
-			i, lines = len(lines), append(lines, chart.Line{Name: p.Name(), Stroke: styles[p.Name()].stroke(1.5), Dots: true})
+			i, lines = len(lines), append(lines, chart.Line{Name: e.Name(), Stroke: styles[e.Name()].stroke(1.5), Dots: true})
 		}
 		add(i, h.Utilization, h.Wait[results.P99])
 		if i == 1 {

@@ -11,16 +11,16 @@ import (
 	"lockcost/workloads"
 )
 
-// toRuns converts the recordings of one schedule to runs. It does not set their verdicts.
-func toRuns(recordings []*load.Recording, round int) []latency.Run {
+// toRounds converts the recordings of one schedule to rounds. It does not set their verdicts.
+func toRounds(recordings []*load.Recording, round int) []latency.Round {
 	var offered int64
 	for _, r := range recordings {
 		offered += r.Offered
 	}
-	runs := make([]latency.Run, len(recordings))
+	rounds := make([]latency.Round, len(recordings))
 	for i, r := range recordings {
-		runs[i] = latency.Run{
-			Round: round, Interleaved: len(recordings), StartedAt: r.WindowStart.UTC(),
+		rounds[i] = latency.Round{
+			Number: round, Interleaved: len(recordings), StartedAt: r.WindowStart.UTC(),
 			Interrupted: r.Interrupted, Spans: r.Recorded, Driver: r.Stats,
 			Counts: latency.Counts{
 				Offered: r.Offered, Completed: r.Completed, Expired: r.Expired, Granted: r.Done,
@@ -32,20 +32,20 @@ func toRuns(recordings []*load.Recording, round int) []latency.Run {
 			// InWindow counts the operations of all paths, because they share the servers' backlog. Divide it in
 			// proportion to the operations that each path was offered, but blame no path for more than it left unfinished.
 			completed := max(float64(r.InWindow)*float64(r.Offered)/float64(offered), float64(r.OnTime))
-			runs[i].AchievedPerS = completed * float64(len(recordings)) / r.Window.Seconds()
+			rounds[i].AchievedPerS = completed * float64(len(recordings)) / r.Window.Seconds()
 		}
 	}
-	return runs
+	return rounds
 }
 
-func toPath(p workloads.Path) latency.Path {
-	return latency.Path{Path: p.Name, Options: p.Options(), Kind: results.Kind(p.Kind), Control: p.Control,
-		Runs: []latency.Run{}}
+func toEntry(p workloads.Path) latency.Entry {
+	return latency.Entry{Path: p.Name, Options: p.Options(), Kind: results.Kind(p.Kind), Control: p.Control,
+		Rounds: []latency.Round{}}
 }
 
-// entry returns the latency.Path for the schedule's i-th path, without any runs.
-func (s Schedule) entry(i int) latency.Path {
-	entry := toPath(s.Paths[i])
+// entry returns the latency.Entry for the schedule's i-th path, without any rounds.
+func (s Schedule) entry(i int) latency.Entry {
+	entry := toEntry(s.Paths[i])
 	entry.Conditions = s.Conditions
 	return entry
 }

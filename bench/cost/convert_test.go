@@ -10,7 +10,7 @@ import (
 // agree.
 func TestToPath_MatchesCatalog(t *testing.T) {
 	for _, path := range workloads.Catalog() {
-		recorded := toPath(path)
+		recorded := toEntry(path)
 		if lockless := path.Service() == nil && !path.Control; recorded.Lockless() != lockless {
 			t.Errorf("%s: Lockless() = %v, want %v", path.Name, recorded.Lockless(), lockless)
 		}

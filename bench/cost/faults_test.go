@@ -35,13 +35,13 @@ const (
 )
 
 // measureWithFault measures the plan's first path once, with a fault.
-func measureWithFault(t *testing.T, stack *env.Stack, plan Plan, when int, inject func()) latency.Run {
+func measureWithFault(t *testing.T, stack *env.Stack, plan Plan, when int, inject func()) latency.Round {
 	t.Helper()
 	return measureOnNetwork(t, stack, plan, results.Network{}, when, inject)
 }
 
 func measureOnNetwork(t *testing.T, stack *env.Stack, plan Plan, n results.Network, when int,
-	inject func()) latency.Run {
+	inject func()) latency.Round {
 	t.Helper()
 	testbed, err := openTestbed(t.Context(), plan, stack)
 	if err != nil {
@@ -62,14 +62,14 @@ func measureOnNetwork(t *testing.T, stack *env.Stack, plan Plan, n results.Netwo
 	}
 	s := schedule(plan, n)
 	s.Paths = s.Paths[:1]
-	runs, err := testbed.Measure(t.Context(), s, func(experiment.Interval) {
+	rounds, err := testbed.Measure(t.Context(), s, func(experiment.Interval) {
 		once.Do(func() { injected.Go(inject) })
 	})
 	injected.Wait()
 	if err != nil {
 		t.Fatal(err)
 	}
-	return runs[0]
+	return rounds[0]
 }
 
 func schedule(plan Plan, n results.Network) Schedule {
@@ -86,9 +86,9 @@ func faultPlan(path workloads.Path) Plan {
 
 // reporter returns the function that reports a wrong verdict of these runs. It allows another attempt
 // only if the machine stalled in one of them: for a fifth of it, or just when it ended.
-func reporter(t *testing.T, times *envtest.Times, runs ...latency.Run) func(format string, args ...any) {
-	for _, run := range runs {
-		if run.Driver.Excluded > run.Offered/5 || run.Driver.InFlightAtEnd+run.Driver.LateAtEnd > 10 {
+func reporter(t *testing.T, times *envtest.Times, rounds ...latency.Round) func(format string, args ...any) {
+	for _, round := range rounds {
+		if round.Driver.Excluded > round.Offered/5 || round.Driver.InFlightAtEnd+round.Driver.LateAtEnd > 10 {
 			return times.Errorf
 		}
 	}
@@ -105,7 +105,7 @@ func TestMeasure_ServerStall(t *testing.T) {
 func testMeasureServerStall(t *testing.T, times *envtest.Times) {
 	stack := processtest.Start(t, env.Spec{})
 	var frozen time.Duration // 200 ms plus scheduling delays
-	run := measureWithFault(t, stack, faultPlan(mustFind(t, "setnx")), duringRun, func() {
+	round := measureWithFault(t, stack, faultPlan(mustFind(t, "setnx")), duringRun, func() {
 		if err := stack.Faults.Pause("primary"); err != nil {
 			t.Error(err)
 		}
@@ -116,11 +116,11 @@ func testMeasureServerStall(t *testing.T, times *envtest.Times) {
 		}
 		frozen = time.Since(start)
 	})
-	if run.Verdict == latency.Invalid {
-		reporter(t, times, run)("verdict %s: %v; want a usable run", run.Verdict, run.Reasons)
+	if round.Verdict == latency.Invalid {
+		reporter(t, times, round)("verdict %s: %v; want a usable run", round.Verdict, round.Reasons)
 		return
 	}
-	acquire := run.Spans[latency.SpanAcquire]
+	acquire := round.Spans[latency.SpanAcquire]
 	want := frozen - 30*time.Millisecond
 	if p99 := time.Duration(*acquire.P99NS); p99 < want-25*time.Millisecond || p99 > want+50*time.Millisecond {
 		times.Errorf("P99 = %v, want about %v", p99, want)
@@ -128,8 +128,8 @@ func testMeasureServerStall(t *testing.T, times *envtest.Times) {
 	if p90 := time.Duration(*acquire.P90NS); p90 > 50*time.Millisecond {
 		times.Errorf("P90 = %v, want it unaffected by the stall", p90)
 	}
-	if run.Offered != 3000 || run.Granted != 3000 {
-		t.Errorf("offered %d, granted %d, want all 3000", run.Offered, run.Granted)
+	if round.Offered != 3000 || round.Granted != 3000 {
+		t.Errorf("offered %d, granted %d, want all 3000", round.Offered, round.Granted)
 	}
 }
 
@@ -155,21 +155,21 @@ func TestMeasure_DriverStall(t *testing.T) {
 
 func testMeasureDriverStall(t *testing.T, times *envtest.Times) {
 	stack := processtest.Start(t, env.Spec{})
-	run := measureWithFault(t, stack, faultPlan(mustFind(t, "setnx")), duringRun, func() {
+	round := measureWithFault(t, stack, faultPlan(mustFind(t, "setnx")), duringRun, func() {
 		// A stopped process cannot resume itself, so a shell sends both signals.
 		_ = exec.Command("sh", "-c", "kill -STOP $PPID; sleep 0.2; kill -CONT $PPID").Run()
 	})
-	if run.Driver.Excluded == 0 {
+	if round.Driver.Excluded == 0 {
 		t.Error("no operation was excluded")
 	}
-	if run.Verdict != latency.Valid {
-		reporter(t, times, run)("verdict %s, %v; want a valid run", run.Verdict, run.Reasons)
+	if round.Verdict != latency.Valid {
+		reporter(t, times, round)("verdict %s, %v; want a valid run", round.Verdict, round.Reasons)
 		return
 	}
-	if pause := time.Duration(run.Driver.StallMaxNS); pause < 150*time.Millisecond {
+	if pause := time.Duration(round.Driver.StallMaxNS); pause < 150*time.Millisecond {
 		times.Errorf("longest driver stall = %v, want about 200ms", pause)
 	}
-	if p90 := time.Duration(*run.Spans[latency.SpanAcquire].P90NS); p90 > 100*time.Millisecond {
+	if p90 := time.Duration(*round.Spans[latency.SpanAcquire].P90NS); p90 > 100*time.Millisecond {
 		times.Errorf("acquire P90 = %v, want it unaffected by the driver stall", p90)
 	}
 }
@@ -185,21 +185,21 @@ func TestMeasure_TooFewWorkers(t *testing.T) {
 	plan.Workers = 4
 	plan.Duration = time.Second
 	plan.OpTimeout = time.Second
-	run := measureWithFault(t, stack, plan, beforeRun, func() {
+	round := measureWithFault(t, stack, plan, beforeRun, func() {
 		if err := stack.Faults.Pause("replica-1"); err != nil {
 			t.Error(err)
 		}
 	})
 	// On a noisy machine the verdict may be invalid, which outranks saturated.
-	if run.Verdict == latency.Valid {
-		t.Errorf("verdict %s: %v; want saturated or invalid", run.Verdict, run.Reasons)
+	if round.Verdict == latency.Valid {
+		t.Errorf("verdict %s: %v; want saturated or invalid", round.Verdict, round.Reasons)
 	}
-	if !slices.Contains(run.Reasons, latency.ReasonWorkers) {
-		t.Errorf("the reasons do not name the workers: %v", run.Reasons)
+	if !slices.Contains(round.Reasons, latency.ReasonWorkers) {
+		t.Errorf("the reasons do not name the workers: %v", round.Reasons)
 	}
-	if run.Driver.Queued == 0 || run.Offered != run.Completed+run.Expired {
+	if round.Driver.Queued == 0 || round.Offered != round.Completed+round.Expired {
 		t.Errorf("queued %d, offered %d, completed %d, expired %d",
-			run.Driver.Queued, run.Offered, run.Completed, run.Expired)
+			round.Driver.Queued, round.Offered, round.Completed, round.Expired)
 	}
 }
 
@@ -211,7 +211,7 @@ func TestMeasure_UnresponsiveRedis(t *testing.T) {
 	plan := faultPlan(mustFind(t, "setnx"))
 	plan.Rate = 200
 	plan.OpTimeout = 300 * time.Millisecond
-	run := measureWithFault(t, stack, plan, duringRun, func() {
+	round := measureWithFault(t, stack, plan, duringRun, func() {
 		if err := stack.Faults.Pause("primary"); err != nil {
 			t.Error(err)
 		}
@@ -220,11 +220,11 @@ func TestMeasure_UnresponsiveRedis(t *testing.T) {
 			t.Error(err)
 		}
 	})
-	if run.Verdict == latency.Valid || !slices.Contains(run.Reasons, latency.ReasonTimeouts) {
-		t.Errorf("verdict %s: %v; want timeouts", run.Verdict, run.Reasons)
+	if round.Verdict == latency.Valid || !slices.Contains(round.Reasons, latency.ReasonTimeouts) {
+		t.Errorf("verdict %s: %v; want timeouts", round.Verdict, round.Reasons)
 	}
-	if run.Censored() < run.Offered/3 {
-		t.Errorf("%d of %d operations timed out, want at least a third: %v", run.Censored(), run.Offered, run.Errors)
+	if round.Censored() < round.Offered/3 {
+		t.Errorf("%d of %d operations timed out, want at least a third: %v", round.Censored(), round.Offered, round.Errors)
 	}
 }
 
@@ -234,7 +234,7 @@ func TestMeasure_ReplicaRestart(t *testing.T) {
 	stack := processtest.Start(t, env.Spec{Replicas: 1})
 	plan := faultPlan(mustFind(t, "setnx-wait"))
 	plan.Duration, plan.WaitTimeout = 4*time.Second, 50*time.Millisecond
-	run := measureWithFault(t, stack, plan, duringRun, func() {
+	round := measureWithFault(t, stack, plan, duringRun, func() {
 		if err := stack.Faults.Kill("replica-1"); err != nil {
 			t.Error(err)
 		}
@@ -243,12 +243,12 @@ func TestMeasure_ReplicaRestart(t *testing.T) {
 			t.Error(err)
 		}
 	})
-	if run.Unreplicated == 0 || run.Granted < run.Offered/4 || len(run.Errors) > 0 {
-		t.Errorf("granted %d, unreplicated %d, errors %v of %d", run.Granted, run.Unreplicated, run.Errors, run.Offered)
+	if round.Unreplicated == 0 || round.Granted < round.Offered/4 || len(round.Errors) > 0 {
+		t.Errorf("granted %d, unreplicated %d, errors %v of %d", round.Granted, round.Unreplicated, round.Errors, round.Offered)
 	}
-	if run.Completed != run.Granted+run.Held+run.Unreplicated {
+	if round.Completed != round.Granted+round.Held+round.Unreplicated {
 		t.Errorf("completed %d is not granted %d + held %d + unreplicated %d",
-			run.Completed, run.Granted, run.Held, run.Unreplicated)
+			round.Completed, round.Granted, round.Held, round.Unreplicated)
 	}
 }
 
@@ -258,17 +258,17 @@ func TestMeasure_PoolExhausted(t *testing.T) {
 	stack := processtest.Start(t, env.Spec{Replicas: 1})
 	plan := faultPlan(mustFind(t, "setnx-wait:pool=1"))
 	plan.Rate, plan.OpTimeout, plan.Duration = 200, 300*time.Millisecond, 3*time.Second // enough for a P99
-	run := measureWithFault(t, stack, plan, beforeRun, func() {
+	round := measureWithFault(t, stack, plan, beforeRun, func() {
 		if err := stack.Faults.Pause("replica-1"); err != nil {
 			t.Error(err)
 		}
 	})
-	if run.Spans[latency.SpanPoolWait].MaxNS < int64(50*time.Millisecond) {
+	if round.Spans[latency.SpanPoolWait].MaxNS < int64(50*time.Millisecond) {
 		t.Errorf("pool wait is at most %v, with one connection and WAITs of 100 ms",
-			time.Duration(run.Spans[latency.SpanPoolWait].MaxNS))
+			time.Duration(round.Spans[latency.SpanPoolWait].MaxNS))
 	}
-	if !slices.Contains(run.Reasons, latency.ReasonPoolWait) {
-		t.Errorf("verdict %s does not name the pool: %v", run.Verdict, run.Reasons)
+	if !slices.Contains(round.Reasons, latency.ReasonPoolWait) {
+		t.Errorf("verdict %s does not name the pool: %v", round.Verdict, round.Reasons)
 	}
 }
 
@@ -280,19 +280,19 @@ func TestMeasure_Contention(t *testing.T) {
 	plan.Hold = 50 * time.Millisecond
 	plan.Rate = 200
 	plan.Duration, plan.OpTimeout = time.Second, 5*time.Second
-	run := measureWithFault(t, stack, plan, beforeRun, func() {})
-	if run.Held == 0 || run.Granted == 0 || run.Held+run.Granted != run.Offered {
-		t.Errorf("granted %d, held %d of %d", run.Granted, run.Held, run.Offered)
+	round := measureWithFault(t, stack, plan, beforeRun, func() {})
+	if round.Held == 0 || round.Granted == 0 || round.Held+round.Granted != round.Offered {
+		t.Errorf("granted %d, held %d of %d", round.Granted, round.Held, round.Offered)
 	}
 	// An operation that a driver stall has delayed is in neither span. On a busy machine, a refusal can be a wait.
-	waited := run.Spans[latency.SpanAcquireFailed].Count
-	acquired, refused := run.Spans[latency.SpanAcquire].Count-waited, run.Spans[latency.SpanRefused].Count+waited
-	if acquired > run.Granted || refused > run.Held || acquired+refused+run.Driver.Excluded != run.Offered {
+	waited := round.Spans[latency.SpanAcquireFailed].Count
+	acquired, refused := round.Spans[latency.SpanAcquire].Count-waited, round.Spans[latency.SpanRefused].Count+waited
+	if acquired > round.Granted || refused > round.Held || acquired+refused+round.Driver.Excluded != round.Offered {
 		t.Errorf("acquire has %d samples and refused %d, with %d excluded; want %d and %d",
-			acquired, refused, run.Driver.Excluded, run.Granted, run.Held)
+			acquired, refused, round.Driver.Excluded, round.Granted, round.Held)
 	}
-	if c := run.Contention; c.Granted+c.GaveUp != c.Jobs || c.Jobs < run.Offered {
-		t.Errorf("got %+v, want each of %d jobs to be granted or to give up", c, run.Offered)
+	if c := round.Contention; c.Granted+c.GaveUp != c.Jobs || c.Jobs < round.Offered {
+		t.Errorf("got %+v, want each of %d jobs to be granted or to give up", c, round.Offered)
 	}
 
 	plan.AcquireTimeout = 5 * time.Second

@@ -86,25 +86,25 @@ func nextLag(l latency.Ladder, waitTimeout time.Duration) time.Duration {
 // nextSteps returns the entries that a sweep adds once all those of its record are complete: the next step of each
 // lock, or after those, of each job, or finally of each lag.
 // A ladder ends early at a step that does not fit into the budget of connections.
-func (p Plan) nextSteps(r *latency.Record, fits func(sweepStep) bool) []sweepStep {
-	var locks, jobs, lags []sweepStep
+func (p Plan) nextSteps(r *latency.Record, fits func(stepID) bool) []stepID {
+	var locks, jobs, lags []stepID
 	sweep, network := *r.Plan.Sweep, p.Networks()[0]
-	add := func(to *[]sweepStep, s sweepStep) {
-		if s.rate > 0 && !slices.ContainsFunc(r.Paths, s.is) && !slices.Contains(*to, s) && fits(s) {
+	add := func(to *[]stepID, s stepID) {
+		if s.rate > 0 && !slices.ContainsFunc(r.Entries, s.is) && !slices.Contains(*to, s) && fits(s) {
 			*to = append(*to, s)
 		}
 	}
 	for _, path := range sweep.Paths {
 		c := analysis.CapacityOf(r, path)
 		if p.Ledger && r.Plan.External() {
-			add(&jobs, sweepStep{path.Name, latency.SeriesJob, nextRate(c.Job, sweep), network})
+			add(&jobs, stepID{path.Name, latency.SeriesJob, nextRate(c.Job, sweep), network})
 		} else if p.Ledger { // the ledger shares its CPUs with Redis, so the job's limit would be this machine's
-			add(&jobs, sweepStep{path.Name, latency.SeriesWork, LowRate, network})
+			add(&jobs, stepID{path.Name, latency.SeriesWork, LowRate, network})
 		}
 		if path.LockOf != path.Name || len(analysis.SLOsOf(latency.SeriesLock, p.SLOs)) == 0 {
 			continue
 		}
-		add(&locks, sweepStep{path.Name, latency.SeriesLock, nextRate(c.Lock, sweep), network})
+		add(&locks, stepID{path.Name, latency.SeriesLock, nextRate(c.Lock, sweep), network})
 		if !path.WaitsForReplicas || r.Plan.External() || len(c.Lock) == 0 {
 			continue
 		}
@@ -112,12 +112,12 @@ func (p Plan) nextSteps(r *latency.Record, fits func(sweepStep) bool) []sweepSte
 			c.Lag = latency.Ladder{lagStart(c.Lock, sweep)}
 		}
 		top := c.Lag[len(c.Lag)-1]
-		step := sweepStep{path.Name, latency.SeriesLag, top.RatePerS, network}
-		if step.network.ReplicaRTTNS = int64(nextLag(c.Lag, p.longestLag(path))); step.network.ReplicaRTTNS > 0 {
-			add(&lags, step)
-		} else if step.name = lagBaseline(r, top.RatePerS); step.name != "" && len(lags) == 0 && len(c.Lag) > 1 {
-			step.network.ReplicaRTTNS = top.ReplicaRTTNS
-			add(&lags, step)
+		id := stepID{path.Name, latency.SeriesLag, top.RatePerS, network}
+		if id.network.ReplicaRTTNS = int64(nextLag(c.Lag, p.longestLag(path))); id.network.ReplicaRTTNS > 0 {
+			add(&lags, id)
+		} else if id.name = lagBaseline(r, top.RatePerS); id.name != "" && len(lags) == 0 && len(c.Lag) > 1 {
+			id.network.ReplicaRTTNS = top.ReplicaRTTNS
+			add(&lags, id)
 		}
 	}
 	switch {
@@ -162,19 +162,19 @@ func lagBaseline(r *latency.Record, rate float64) string {
 	return ""
 }
 
-// A sweepStep identifies an entry of a sweep.
-type sweepStep struct {
+// A stepID identifies a latency.Step, and the entry that holds its rounds.
+type stepID struct {
 	name    string // of the path
 	series  latency.Series
 	rate    float64
 	network results.Network
 }
 
-func (s sweepStep) is(p latency.Path) bool {
-	return s == sweepStep{p.Name(), p.Series, p.RatePerS, p.Network}
+func (s stepID) is(e latency.Entry) bool {
+	return s == stepID{e.Name(), e.Series, e.RatePerS, e.Network}
 }
 
-func (s sweepStep) conditions() latency.Conditions {
+func (s stepID) conditions() latency.Conditions {
 	c := latency.Conditions{RatePerS: s.rate, Effect: latency.EffectNone, Network: s.network}
 	if s.series == latency.SeriesJob || s.series == latency.SeriesWork {
 		c.Effect = latency.EffectCharge
@@ -193,17 +193,17 @@ const clearRounds = 3
 // So a step has only two chances to meet the SLO, each with an error of stats.TailProbability.
 func (p Plan) needsRound(c latency.Comparison) bool {
 	all := func(is func(latency.Step) bool) bool {
-		return !slices.ContainsFunc(c.Paths, func(entry *latency.Path) bool { return !is(analysis.StepOf(*entry, p.SLOs)) })
+		return !slices.ContainsFunc(c.Entries, func(entry *latency.Entry) bool { return !is(analysis.StepOf(*entry, p.SLOs)) })
 	}
 	overloaded := func(s latency.Step) bool { return s.Overloaded && !s.Passing }
 	decided := func(s latency.Step) bool { return s.Outcome == latency.SLOMet || s.Bottleneck != "" && !s.Passing }
-	planned, extended := p.stepRounds(*c.Paths[0])
+	planned, extended := p.stepRounds(*c.Entries[0])
 	done := c.Rounds()
 	return done < extended && (done != clearRounds || !all(overloaded)) && (done != planned || !all(decided))
 }
 
 // stepRounds returns how many rounds are planned for an entry of a sweep, and how many it has if it is extended.
-func (p Plan) stepRounds(entry latency.Path) (planned, extended int) {
+func (p Plan) stepRounds(entry latency.Entry) (planned, extended int) {
 	switch {
 	case entry.Series == latency.SeriesWork: // it has no verdict
 		return clearRounds, clearRounds
@@ -216,13 +216,13 @@ func (p Plan) stepRounds(entry latency.Path) (planned, extended int) {
 }
 
 // atUsersRate reports whether an entry is a cell of the sweep's table.
-func (p Plan) atUsersRate(entry latency.Path) bool {
+func (p Plan) atUsersRate(entry latency.Entry) bool {
 	return (entry.Series == latency.SeriesLock || entry.Series == latency.SeriesJob) &&
 		slices.Contains(p.Rates, entry.RatePerS)
 }
 
 // lagsBeyondSLO is analysis.LagsBeyondSLO for an entry with an injected lag.
-func (p Plan) lagsBeyondSLO(entry latency.Path) bool {
+func (p Plan) lagsBeyondSLO(entry latency.Entry) bool {
 	return entry.Series == latency.SeriesLag && slices.ContainsFunc(p.Paths, func(path workloads.Path) bool {
 		swept := latency.SweptPath{WaitTimeoutNS: int64(p.waitTimeout(path))}
 		return path.Label() == entry.Name() && analysis.LagsBeyondSLO(swept, entry.ReplicaRTTNS, p.SLOs)

@@ -61,14 +61,14 @@ func TestNextLag(t *testing.T) {
 func TestNeedsRound_AfterNoise(t *testing.T) {
 	plan := DefaultPlan()
 	plan.Rounds, plan.SLOs = stats.MinRounds, []latency.SLO{DefaultSLO}
-	entry := latency.Path{Series: latency.SeriesLock}
-	c := latency.Comparison{Paths: []*latency.Path{&entry}}
+	entry := latency.Entry{Series: latency.SeriesLock}
+	c := latency.Comparison{Entries: []*latency.Entry{&entry}}
 	for plan.needsRound(c) {
-		run := resultstest.WithNoise(len(entry.Runs), slices.Repeat([]int64{1e6}, 600), nil)
-		if run.Round < plan.Rounds {
-			run = resultstest.WithNoise(run.Round, nil, slices.Repeat([]int64{1e6, 1e6, 9e6}, 200))
+		round := resultstest.WithNoise(len(entry.Rounds), slices.Repeat([]int64{1e6}, 600), nil)
+		if round.Number < plan.Rounds {
+			round = resultstest.WithNoise(round.Number, nil, slices.Repeat([]int64{1e6, 1e6, 9e6}, 200))
 		}
-		entry.Runs = append(entry.Runs, run)
+		entry.Rounds = append(entry.Rounds, round)
 		noError(t, analysis.SummarizeComparison(c))
 	}
 	if step := analysis.StepOf(entry, plan.SLOs); step.Outcome != latency.SLOMet || step.Disturbed {
@@ -81,27 +81,27 @@ func TestNeedsRound(t *testing.T) {
 	plan.Rounds, plan.SLOs = stats.MinRounds, []latency.SLO{DefaultSLO}
 	fast := slices.Repeat([]int64{1e6}, 500)
 	for name, c := range map[string]struct {
-		run  func(round int) latency.Run
-		want int
+		round func(round int) latency.Round
+		want  int
 	}{
-		"met":    {func(n int) latency.Run { return resultstest.Run(n, fast...) }, 6},
-		"missed": {func(n int) latency.Run { return resultstest.WithWaitTimeouts(50, n, fast...) }, 6},
-		"overloaded": {func(n int) latency.Run {
-			run := resultstest.Run(n, slices.Repeat([]int64{80e6}, 500)...)
-			run.Verdict, run.Reasons = latency.Saturated, []latency.Reason{latency.ReasonBacklog}
-			run.Driver.InFlightAtEnd = 80
-			return run
+		"met":    {func(n int) latency.Round { return resultstest.Round(n, fast...) }, 6},
+		"missed": {func(n int) latency.Round { return resultstest.WithWaitTimeouts(50, n, fast...) }, 6},
+		"overloaded": {func(n int) latency.Round {
+			round := resultstest.Round(n, slices.Repeat([]int64{80e6}, 500)...)
+			round.Verdict, round.Reasons = latency.Saturated, []latency.Reason{latency.ReasonBacklog}
+			round.Driver.InFlightAtEnd = 80
+			return round
 		}, 3},
-		"one stall": {func(n int) latency.Run {
-			return resultstest.Run(n, append(slices.Repeat([]int64{80e6}, 50*max(1-n, 0)), fast...)...)
+		"one stall": {func(n int) latency.Round {
+			return resultstest.Round(n, append(slices.Repeat([]int64{80e6}, 50*max(1-n, 0)), fast...)...)
 		}, 12},
 	} {
-		entry := latency.Path{Series: latency.SeriesLock}
-		for plan.needsRound(latency.Comparison{Paths: []*latency.Path{&entry}}) {
-			entry.Runs = append(entry.Runs, c.run(len(entry.Runs)))
+		entry := latency.Entry{Series: latency.SeriesLock}
+		for plan.needsRound(latency.Comparison{Entries: []*latency.Entry{&entry}}) {
+			entry.Rounds = append(entry.Rounds, c.round(len(entry.Rounds)))
 		}
-		if len(entry.Runs) != c.want {
-			t.Errorf("%s: got %d rounds, want %d", name, len(entry.Runs), c.want)
+		if len(entry.Rounds) != c.want {
+			t.Errorf("%s: got %d rounds, want %d", name, len(entry.Rounds), c.want)
 		}
 	}
 }
@@ -116,8 +116,8 @@ func TestNeedsRound_RarelyMetByChance(t *testing.T) {
 	for _, burst := range []int{1, 5, 10} { // how many slow acquires come together
 		random, met := rand.New(rand.NewPCG(1, uint64(burst))), 0
 		for range sweeps {
-			entry := latency.Path{Series: latency.SeriesLock, Conditions: latency.Conditions{RatePerS: 1000}}
-			for plan.needsRound(latency.Comparison{Paths: []*latency.Path{&entry}}) {
+			entry := latency.Entry{Series: latency.SeriesLock, Conditions: latency.Conditions{RatePerS: 1000}}
+			for plan.needsRound(latency.Comparison{Entries: []*latency.Entry{&entry}}) {
 				var all []int64
 				for len(all) < samples {
 					ns := DefaultSLO.LimitNS / 5
@@ -126,7 +126,7 @@ func TestNeedsRound_RarelyMetByChance(t *testing.T) {
 					}
 					all = append(all, slices.Repeat([]int64{ns}, burst)...)
 				}
-				entry.Runs = append(entry.Runs, resultstest.Run(len(entry.Runs), all...))
+				entry.Rounds = append(entry.Rounds, resultstest.Round(len(entry.Rounds), all...))
 			}
 			if analysis.StepOf(entry, plan.SLOs).Outcome == latency.SLOMet {
 				met++

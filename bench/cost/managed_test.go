@@ -52,10 +52,10 @@ func runDefaultPaths(t *testing.T, addr, want string) *latency.Record {
 		t.Fatal(err)
 	}
 	var got []string
-	for _, p := range record.Paths[1:] {
-		got = append(got, p.Path)
-		if o := analysis.CountOutcomes(&p); o.Granted == 0 || o.Errors > 0 {
-			t.Errorf("%s: outcomes = %+v, want grants and no errors", p.Path, o)
+	for _, e := range record.Entries[1:] {
+		got = append(got, e.Path)
+		if o := analysis.CountOutcomes(&e); o.Granted == 0 || o.Errors > 0 {
+			t.Errorf("%s: outcomes = %+v, want grants and no errors", e.Path, o)
 		}
 	}
 	if diff := cmp.Diff(strings.Fields(want), got); diff != "" {
@@ -189,7 +189,7 @@ func TestRun_HAProxyFailover(t *testing.T) {
 	if problems := latencytext.Problems(record); strings.Contains(problems, "overloaded") {
 		t.Errorf("problems = %q, want the failover not to count as saturation", problems)
 	}
-	if last := record.Paths[1].Runs[2]; last.Granted == 0 || last.Errors["redis-readonly"] > 0 {
+	if last := record.Entries[1].Rounds[2]; last.Granted == 0 || last.Errors["redis-readonly"] > 0 {
 		t.Errorf("after the failover: %d locks granted, errors %v; want the new primary in use", last.Granted, last.Errors)
 	}
 	checkNoKeys(t, servers.Redis.Replicas[0])

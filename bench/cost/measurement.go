@@ -43,9 +43,9 @@ type measurement struct {
 	anomalies []latency.Anomaly
 }
 
-// run generates the load and returns a run for each path, or nil if nothing was measured. The caller sets the
-// verdicts of the runs.
-func (m *measurement) run(ctx context.Context) ([]latency.Run, error) {
+// run generates the load and returns a round for each path, or nil if nothing was measured. The caller sets the
+// verdicts of the rounds.
+func (m *measurement) run(ctx context.Context) ([]latency.Round, error) {
 	stopProxies, err := monitor.WatchProxies(ctx, m.stack)
 	if err != nil {
 		return nil, err
@@ -59,7 +59,7 @@ func (m *measurement) run(ctx context.Context) ([]latency.Run, error) {
 	if m.probe != nil {
 		plan.Stalls = m.probe.Moments
 	}
-	var endCount func(context.Context, *latency.Run, int64, int)
+	var endCount func(context.Context, *latency.Round, int64, int)
 	if len(m.schedule.Paths) == 1 { // the servers' counters cannot be split among paths
 		endCount = monitor.CountWork(ctx, m.meter, m.sessions.paths[0])
 	}
@@ -80,34 +80,34 @@ func (m *measurement) run(ctx context.Context) ([]latency.Run, error) {
 
 	cleanup, cancel := context.WithTimeout(context.WithoutCancel(ctx), dataset.CleanupTimeout)
 	defer cancel()
-	runs := toRuns(recordings, m.schedule.Round)
+	rounds := toRounds(recordings, m.schedule.Round)
 	failovers := m.primary.Changes(cleanup)
-	err = errors.Join(err, stopProxies(cleanup, runs), m.sessions.err())
-	if len(runs) == 0 {
+	err = errors.Join(err, stopProxies(cleanup, rounds), m.sessions.err())
+	if len(rounds) == 0 {
 		return nil, err
 	}
 	// After Ctrl-C, fewer slots have run than planned, and only those have keys to remove.
 	m.data.Slots = recordings[0].Slots
 	if endCount != nil {
-		endCount(cleanup, &runs[0], recordings[0].Slots, max(plan.Share.Count, 1))
+		endCount(cleanup, &rounds[0], recordings[0].Slots, max(plan.Share.Count, 1))
 	}
 	err = errors.Join(err, m.logs.Close())
-	if runs[0].Interrupted && !slices.ContainsFunc(runs, func(r latency.Run) bool { return r.Offered > 0 }) {
+	if rounds[0].Interrupted && !slices.ContainsFunc(rounds, func(r latency.Round) bool { return r.Offered > 0 }) {
 		return nil, err
 	}
 	if hot := m.data.Hot; hot != nil {
-		hot.Record(&runs[0], recordings[0])
+		hot.Record(&rounds[0], recordings[0])
 	}
 	seen.DisturbedRatio = recordings[0].DisturbedRatio
-	m.annotate(runs, failovers, seen)
-	m.addStalls(runs, recordings[0].CatchUpRatio)
-	m.audit(ctx, runs)
-	return runs, err
+	m.annotate(rounds, failovers, seen)
+	m.addStalls(rounds, recordings[0].CatchUpRatio)
+	m.audit(ctx, rounds)
+	return rounds, err
 }
 
 // openLogs opens an interval log for each path of the schedule. It returns nil if s.LogDir is "".
 func openLogs(s Schedule) (*intervallog.Writer, error) {
-	var entries []latency.Path
+	var entries []latency.Entry
 	for i := range s.Paths {
 		entries = append(entries, s.entry(i))
 	}
@@ -129,7 +129,7 @@ func (m *measurement) observe(in load.Interval) error {
 }
 
 // audit adds an anomaly to m.anomalies for lost locks and for each kind of wrong data in the ledger.
-func (m *measurement) audit(ctx context.Context, runs []latency.Run) {
+func (m *measurement) audit(ctx context.Context, rounds []latency.Round) {
 	add := func(a latency.Anomaly) {
 		if a.Count > 0 {
 			m.anomalies = append(m.anomalies, a)
@@ -138,9 +138,9 @@ func (m *measurement) audit(ctx context.Context, runs []latency.Run) {
 	var done int64
 	var subjects []string
 	for i, path := range m.schedule.Paths {
-		done += runs[i].Granted
+		done += rounds[i].Granted
 		add(latency.Anomaly{
-			Kind: latency.LostLock, Count: runs[i].Errors[lock.Kind(lock.ErrLost)], Paths: []string{path.Label()},
+			Kind: latency.LostLock, Count: rounds[i].Errors[lock.Kind(lock.ErrLost)], Paths: []string{path.Label()},
 			Cause: m.plan.causeOfLoss(path),
 		})
 		if !path.Control {
@@ -158,8 +158,8 @@ func (m *measurement) audit(ctx context.Context, runs []latency.Run) {
 		add(latency.Anomaly{Kind: kind, Count: wrong[kind], Paths: subjects})
 	}
 	if err = cmp.Or(err, earlierErr); err != nil {
-		for i := range runs {
-			runs[i].AuditFailure = fmt.Sprintf("the ledger was not audited: %v", err)
+		for i := range rounds {
+			rounds[i].AuditFailure = fmt.Sprintf("the ledger was not audited: %v", err)
 		}
 	}
 }
@@ -173,40 +173,40 @@ func (p Plan) causeOfLoss(path workloads.Path) string {
 	return ""
 }
 
-// annotate adds the failovers, the noise and each session's pool statistics to the runs. It also
+// annotate adds the failovers, the noise and each session's pool statistics to the rounds. It also
 // warns of lost sessions.
-func (m *measurement) annotate(runs []latency.Run, failovers []string, seen latency.Noise) {
+func (m *measurement) annotate(rounds []latency.Round, failovers []string, seen latency.Noise) {
 	for i, session := range m.sessions.paths {
-		run := &runs[i]
-		run.RatePerS, run.ServerCPUs = m.schedule.RatePerS/float64(max(m.plan.Share.Count, 1)), len(m.stack.Pinned)
-		run.Driver.MinUseNS, run.Driver.MeanUseNS = m.tasks[i].Use.Nanoseconds()
-		run.Driver.BlocksConnection = m.schedule.Paths[i].BlocksConnection(m.plan.settings())
-		run.Failovers = failovers
-		run.Noise, run.Disturbance = seen, analysis.Disturbance(seen)
+		round := &rounds[i]
+		round.RatePerS, round.ServerCPUs = m.schedule.RatePerS/float64(max(m.plan.Share.Count, 1)), len(m.stack.Pinned)
+		round.Driver.MinUseNS, round.Driver.MeanUseNS = m.tasks[i].Use.Nanoseconds()
+		round.Driver.BlocksConnection = m.schedule.Paths[i].BlocksConnection(m.plan.settings())
+		round.Failovers = failovers
+		round.Noise, round.Disturbance = seen, analysis.Disturbance(seen)
 		lockWait, ledgerWait := session.PoolWaits()
-		run.Driver.PoolSize, run.Driver.PoolWaitNS = session.PoolSize, int64(lockWait)
-		run.Driver.LedgerPoolSize, run.Driver.LedgerPoolWaitNS = session.LedgerPoolSize, int64(ledgerWait)
+		round.Driver.PoolSize, round.Driver.PoolWaitNS = session.PoolSize, int64(lockWait)
+		round.Driver.LedgerPoolSize, round.Driver.LedgerPoolWaitNS = session.LedgerPoolSize, int64(ledgerWait)
 		if lost := session.SessionsLost(); lost > 0 {
-			run.Warnings = append(run.Warnings,
+			round.Warnings = append(round.Warnings,
 				fmt.Sprintf("sessions lost: %d, including the warm-up, each with all its locks", lost))
 		}
 	}
 }
 
-// addStalls adds what the probe has seen to the runs of the paths that lock in Redis.
-func (m *measurement) addStalls(runs []latency.Run, catchUp float64) {
+// addStalls adds what the probe has seen to the rounds of the paths that lock in Redis.
+func (m *measurement) addStalls(rounds []latency.Round, catchUp float64) {
 	seen := m.probe.Take()
 	seen.CatchUpRatio = catchUp
 	if m.stack.Owned { // Redis has to share its CPU here
-		seen.LengthsNS = slices.DeleteFunc(seen.LengthsNS, func(ns int64) bool { return analysis.Explains(runs, ns) })
+		seen.LengthsNS = slices.DeleteFunc(seen.LengthsNS, func(ns int64) bool { return analysis.Explains(rounds, ns) })
 	}
 	for i, path := range m.schedule.Paths {
 		if path.Service() == workloads.Redis {
-			runs[i].ServerStalls = seen
+			rounds[i].ServerStalls = seen
 			continue
 		}
 		for _, metric := range latency.Metrics {
-			delete(runs[i].Spans, metric.Stalled())
+			delete(rounds[i].Spans, metric.Stalled())
 		}
 	}
 }

@@ -22,20 +22,20 @@ func TestMeasure_SentinelFailover(t *testing.T) {
 	stack := processtest.Start(t, env.Spec{Replicas: 1, Sentinels: 3, DownAfter: 500 * time.Millisecond})
 	plan := faultPlan(mustFind(t, "setnx"))
 	plan.Rate, plan.Duration = 200, 8*time.Second
-	run := measureWithFault(t, stack, plan, duringRun, func() {
+	round := measureWithFault(t, stack, plan, duringRun, func() {
 		if err := stack.Faults.Kill("primary"); err != nil {
 			t.Error(err)
 		}
 	})
-	if run.Interrupted || run.Offered != 1600 || len(run.Errors) == 0 {
-		t.Errorf("%d of 1600 operations were offered, with the errors %v", run.Offered, run.Errors)
+	if round.Interrupted || round.Offered != 1600 || len(round.Errors) == 0 {
+		t.Errorf("%d of 1600 operations were offered, with the errors %v", round.Offered, round.Errors)
 	}
-	if run.Granted < 600 {
-		t.Errorf("%d locks granted, want at least 600", run.Granted)
+	if round.Granted < 600 {
+		t.Errorf("%d locks granted, want at least 600", round.Granted)
 	}
 	want := "the primary changed from " + stack.Redis.Primary + " to " + stack.Redis.Replicas[0] + " at "
-	if !anyHasPrefix(run.Failovers, want) {
-		t.Errorf("warnings %q, want %s…", run.Failovers, want)
+	if !anyHasPrefix(round.Failovers, want) {
+		t.Errorf("warnings %q, want %s…", round.Failovers, want)
 	}
 }
 

@@ -40,16 +40,16 @@ func testMeasureRTTs(t *testing.T, times *envtest.Times) {
 		}
 		stack := processtest.Start(t, plan.Spec())
 		for _, n := range plan.Networks() {
-			run := measureOnNetwork(t, stack, plan, n, beforeRun, func() {})
+			round := measureOnNetwork(t, stack, plan, n, beforeRun, func() {})
 			added := n.ReplicaRTTNS + n.ClientRTTNS
-			if p50 := *run.Spans[latency.SpanAcquire].P50NS; p50 < added || p50 > added+int64(testRTT)/2 {
+			if p50 := *round.Spans[latency.SpanAcquire].P50NS; p50 < added || p50 > added+int64(testRTT)/2 {
 				times.Errorf("%s, %+v: acquire P50 = %v, want just over %v", name, n, time.Duration(p50), time.Duration(added))
 			}
 			if name == "timer" {
 				n.ClientRTTNS = 0
 			}
-			checkProxy(t, run.ReplicaRTT, n.ReplicaRTTNS)
-			checkProxy(t, run.ClientRTT, n.ClientRTTNS)
+			checkProxy(t, round.ReplicaRTT, n.ReplicaRTTNS)
+			checkProxy(t, round.ClientRTT, n.ClientRTTNS)
 		}
 	}
 }
@@ -67,7 +67,7 @@ func TestMeasure_ProxyBypassed(t *testing.T) {
 	plan.Duration = 2 * time.Second
 	stack := processtest.Start(t, plan.Spec())
 	v := results.Network{ReplicaRTTNS: int64(testRTT)}
-	run := measureOnNetwork(t, stack, plan, v, duringRun, func() {
+	round := measureOnNetwork(t, stack, plan, v, duringRun, func() {
 		replica := redis.NewClient(stack.Redis.Options(stack.Redis.Replicas[0]))
 		defer replica.Close()
 		host, port, _ := strings.Cut(stack.Redis.Primary, ":")
@@ -75,9 +75,9 @@ func TestMeasure_ProxyBypassed(t *testing.T) {
 			t.Error(err)
 		}
 	})
-	if run.Verdict != latency.Invalid || !strings.Contains(run.ProxyFault, "replica-1") {
+	if round.Verdict != latency.Invalid || !strings.Contains(round.ProxyFault, "replica-1") {
 		t.Errorf("verdict %s, reasons %v, fault %q; want invalid because of replica-1",
-			run.Verdict, run.Reasons, run.ProxyFault)
+			round.Verdict, round.Reasons, round.ProxyFault)
 	}
 }
 

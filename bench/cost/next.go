@@ -11,32 +11,32 @@ import (
 // A planner decides what a run measures. It measures nothing itself, and never changes.
 type planner struct {
 	Plan
-	newEntries   func(latency.Conditions) []latency.Path // see Testbed.Entries
-	ownServers   bool                                    // lockcost has started the servers on this machine
-	oneServerCPU bool                                    // they share a single CPU
+	newEntries   func(latency.Conditions) []latency.Entry // see Testbed.Entries
+	ownServers   bool                                     // lockcost has started the servers on this machine
+	oneServerCPU bool                                     // they share a single CPU
 }
 
-// A step says what is measured next: a solo run, a round, or nothing if the run is complete.
-type step struct {
-	solo  *latency.Path       // the entry to measure alone
+// An action says what is measured next: a solo round, a round, or nothing if the run is complete.
+type action struct {
+	solo  *latency.Entry      // the entry to measure alone
 	round *latency.Comparison // the comparison to measure for one round; it points into entries
 
-	entries []latency.Path // the paths of the record from now on; nil until the solo runs have ended
-	left    []int          // how many more rounds each of their comparisons needs, as far as is known
+	entries []latency.Entry // the paths of the record from now on; nil until the solo rounds have ended
+	left    []int           // how many more rounds each of their comparisons needs, as far as is known
 }
 
-// next returns what is measured next, given the entries of the record and the solo runs so far. It changes neither.
+// next returns what is measured next, given the entries of the record and the solo rounds so far. It changes neither.
 //
 //  1. Each path runs alone, and the rate of the job is halved until it is not too high for any of them. That decides
 //     the entries (see chooseEntries). A resumed record has them already.
 //  2. The comparisons get their rounds one after the other (see analysis.RoundsLeft).
 //  3. If jobs queue in those rounds after all, a comparison at half the rate is inserted.
-func (p planner) next(entries []latency.Path, solos soloRuns) step {
+func (p planner) next(entries []latency.Entry, solos soloRounds) action {
 	entries = slices.Clone(entries)
 	if len(entries) == 0 {
-		var untested []latency.Path
+		var untested []latency.Entry
 		if entries, untested = p.chooseEntries(solos); len(untested) > 0 {
-			return step{solo: &untested[0]}
+			return action{solo: &untested[0]}
 		}
 	}
 	comparisons := latency.Comparisons(entries)
@@ -49,35 +49,35 @@ func (p planner) next(entries []latency.Path, solos soloRuns) step {
 		case p.tooHighInRounds(c) && (left[i] == 0 || showsOnlyQueue(c)):
 			return p.next(withHalfRate(entries, c), solos)
 		case left[i] > 0:
-			return step{round: &c, entries: entries, left: left}
+			return action{round: &c, entries: entries, left: left}
 		}
 	}
-	return step{entries: entries, left: left}
+	return action{entries: entries, left: left}
 }
 
 // showsOnlyQueue reports whether further rounds of a comparison whose jobs queue would show nothing but that queue.
 func showsOnlyQueue(c latency.Comparison) bool {
 	const enoughRounds = 4 // one slow round of four is not yet a queue
-	return c.Rounds() >= enoughRounds && !c.Paths[0].Disturbed(latency.SpanJob) && !measuresAcquire(c)
+	return c.Rounds() >= enoughRounds && !c.Entries[0].Disturbed(latency.SpanJob) && !measuresAcquire(c)
 }
 
 func measuresAcquire(c latency.Comparison) bool {
-	return slices.ContainsFunc(c.Paths, func(p *latency.Path) bool { return p.Measures(latency.SpanAcquire) })
+	return slices.ContainsFunc(c.Entries, func(e *latency.Entry) bool { return e.Measures(latency.SpanAcquire) })
 }
 
 // withHalfRate returns the entries with new ones after those of c, which measure its job at half the rate. It marks
 // those of c, which then count only for the acquire.
-func withHalfRate(entries []latency.Path, c latency.Comparison) []latency.Path {
-	var lowered []latency.Path
-	for _, p := range c.Paths {
-		entry := *p
+func withHalfRate(entries []latency.Entry, c latency.Comparison) []latency.Entry {
+	var lowered []latency.Entry
+	for _, e := range c.Entries {
+		entry := *e
 		entry.RatePerS /= 2
-		entry.JobOnly, entry.Runs = !c.LedgerSync, []latency.Run{}
+		entry.JobOnly, entry.Rounds = !c.LedgerSync, []latency.Round{}
 		lowered = append(lowered, entry)
-		p.JobQueued = true
+		e.JobQueued = true
 	}
-	first := slices.IndexFunc(entries, func(p latency.Path) bool { return p.Conditions == c.Conditions })
-	return slices.Insert(entries, first+len(c.Paths), lowered...)
+	first := slices.IndexFunc(entries, func(e latency.Entry) bool { return e.Conditions == c.Conditions })
+	return slices.Insert(entries, first+len(c.Entries), lowered...)
 }
 
 // roundsLeft returns how many more rounds a comparison needs.
@@ -108,7 +108,7 @@ func (p Plan) duration(c latency.Comparison) time.Duration {
 	return max(usual, min(sameJobs, longest))
 }
 
-// soloDuration returns the measured time of a solo run.
+// soloDuration returns the measured time of a solo round.
 func (p Plan) soloDuration() time.Duration {
 	shortest, longest := 500*time.Millisecond, 5*time.Second
 	if p.sweeps() { // it is the only one to measure the CPU time of a path that takes turns

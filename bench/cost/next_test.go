@@ -17,10 +17,10 @@ import (
 func testPlanner(t *testing.T, paths ...string) planner {
 	plan := runPlan(t, paths...)
 	plan.Rate, plan.Ledger = 1000, true
-	return planner{Plan: plan, ownServers: true, newEntries: func(c latency.Conditions) (entries []latency.Path) {
+	return planner{Plan: plan, ownServers: true, newEntries: func(c latency.Conditions) (entries []latency.Entry) {
 		for _, path := range plan.withControl() {
 			if c.Effect == latency.EffectCharge || !path.NeedsLedger() {
-				entry := toPath(path)
+				entry := toEntry(path)
 				entry.Conditions = c
 				entries = append(entries, entry)
 			}
@@ -32,10 +32,10 @@ func testPlanner(t *testing.T, paths ...string) planner {
 // outcome returns a run whose jobs take 1 ms at the ledger. A letter says what else happens: "D" the machine is
 // busy throughout, "q" jobs queue, "Q" both, "d" the disk takes 3 ms, "s" the ledger is saturated, "l" the lock is,
 // and "." nothing.
-func outcome(round int, letter byte) latency.Run {
+func outcome(number int, letter byte) latency.Round {
 	const ms = int64(time.Millisecond)
-	run := latency.Run{
-		Round:    round,
+	round := latency.Round{
+		Number:   number,
 		Judgment: latency.Judgment{Verdict: latency.Valid, AcquireVerdict: latency.Valid},
 	}
 	effect := resultstest.SpanOf(ms)
@@ -46,22 +46,22 @@ func outcome(round int, letter byte) latency.Run {
 	case 'd':
 		effect = resultstest.SpanOf(3 * ms)
 	case 's':
-		run.Verdict = latency.Saturated
+		round.Verdict = latency.Saturated
 	case 'l':
-		run.Verdict, run.AcquireVerdict = latency.Saturated, latency.Saturated
+		round.Verdict, round.AcquireVerdict = latency.Saturated, latency.Saturated
 	}
 	if letter == 'D' || letter == 'Q' {
-		run.Noise, run.Disturbance = latency.Noise{WindowNS: 1e9, CPUs: 2, StealRatio: 0.1, DisturbedRatio: 1}, latency.Steal
+		round.Noise, round.Disturbance = latency.Noise{WindowNS: 1e9, CPUs: 2, StealRatio: 0.1, DisturbedRatio: 1}, latency.Steal
 	}
-	run.Spans = map[latency.SpanName]results.Span{
+	round.Spans = map[latency.SpanName]results.Span{
 		latency.SpanEffect: effect, latency.SpanJob: resultstest.SpanOf(6 * ms),
 		latency.SpanAcquire: resultstest.SpanOf(2 * ms), latency.SpanAcquireService: resultstest.SpanOf(2 * ms),
 	}
-	return run
+	return round
 }
 
 // describe names what an entry measures, and at which rate.
-func describe(e latency.Path) string {
+func describe(e latency.Entry) string {
 	kind := "both"
 	switch {
 	case e.LedgerSync:
@@ -75,11 +75,11 @@ func describe(e latency.Path) string {
 }
 
 // play follows a planner to the end of a run. The i-th letters of solos and rounds are the outcomes of the i-th solo
-// run and round, and the remaining ones are ".". It returns the rates of the solo runs, and the rounds.
+// run and round, and the remaining ones are ".". It returns the rates of the solo rounds, and the rounds.
 func play(t *testing.T, p planner, solos, rounds string) (gotSolos, gotRounds []string) {
 	letter := func(letters string, i int) byte { return (letters + ".")[min(i, len(letters))] }
-	var entries []latency.Path
-	var done soloRuns
+	var entries []latency.Entry
+	var done soloRounds
 	for range 100 {
 		before := slices.Clone(entries)
 		s := p.next(entries, done)
@@ -88,14 +88,14 @@ func play(t *testing.T, p planner, solos, rounds string) (gotSolos, gotRounds []
 		}
 		switch entries = s.entries; {
 		case s.solo != nil:
-			run := outcome(0, letter(solos, len(done)))
-			s.solo.Solo = &run
+			round := outcome(0, letter(solos, len(done)))
+			s.solo.Solo = &round
 			done, gotSolos = append(done, *s.solo), append(gotSolos, fmt.Sprint(s.solo.RatePerS))
 		case s.round != nil:
-			for _, e := range s.round.Paths {
-				e.Runs = append(e.Runs, outcome(len(e.Runs), letter(rounds, len(gotRounds))))
+			for _, e := range s.round.Entries {
+				e.Rounds = append(e.Rounds, outcome(len(e.Rounds), letter(rounds, len(gotRounds))))
 			}
-			gotRounds = append(gotRounds, describe(*s.round.Paths[0]))
+			gotRounds = append(gotRounds, describe(*s.round.Entries[0]))
 		default:
 			return gotSolos, gotRounds
 		}
@@ -189,7 +189,7 @@ func TestPlanner_Next(t *testing.T) {
 			}
 			solos, rounds := play(t, p, c.solos, c.rounds)
 			if got := summarize(solos); got != c.wantSolos {
-				t.Errorf("solo runs at %q, want %q", got, c.wantSolos)
+				t.Errorf("solo rounds at %q, want %q", got, c.wantSolos)
 			}
 			if got := summarize(rounds); got != c.wantRounds {
 				t.Errorf("rounds %q, want %q", got, c.wantRounds)

@@ -45,12 +45,12 @@ func TestRun_LeavesOutDisturbedMoments(t *testing.T) {
 		noError(t, err)
 		record, err := runstore.Runs.Load(dir.Name())
 		noError(t, err)
-		setnx := record.Paths[1]
-		if len(setnx.Runs) != plan.Rounds {
-			t.Fatalf("got %d rounds, want the planned %d", len(setnx.Runs), plan.Rounds)
+		setnx := record.Entries[1]
+		if len(setnx.Rounds) != plan.Rounds {
+			t.Fatalf("got %d rounds, want the planned %d", len(setnx.Rounds), plan.Rounds)
 		}
-		if got := setnx.Runs[1].DisturbedRatio; got < 0.1 || got > 0.6 || setnx.Disturbed(latency.SpanAcquire) {
-			times.Errorf("the round has the noise %+v, want an eighth of it and the backlog left out", setnx.Runs[1].Noise)
+		if got := setnx.Rounds[1].DisturbedRatio; got < 0.1 || got > 0.6 || setnx.Disturbed(latency.SpanAcquire) {
+			times.Errorf("the round has the noise %+v, want an eighth of it and the backlog left out", setnx.Rounds[1].Noise)
 			return
 		}
 		intervals, err := hlog.Read(setnx, dir.Name())
@@ -79,7 +79,7 @@ func TestRun_MachineStaysDisturbed(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if cost := record.Paths[2].Cost[latency.SpanAcquire]; cost[results.P99].Rounds == 0 {
+	if cost := record.Entries[2].Cost[latency.SpanAcquire]; cost[results.P99].Rounds == 0 {
 		t.Errorf("got the costs %v, want one at P99", cost)
 	}
 	checkWarning(t, record, `[\d.]+ % of the CPU time, so the P99s and costs are probably too high`)
@@ -115,7 +115,7 @@ func TestRun_KeepsStallOfRedis(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				setnx := record.Paths[1]
+				setnx := record.Entries[1]
 				if p99 := time.Duration(setnx.Summary[latency.SpanAcquire][results.P99].ValueNS); p99 < stall/4 {
 					times.Errorf("P99 = %v, want a good part of %v", p99, stall)
 					return
@@ -141,7 +141,7 @@ func TestMeasure_SnapshotIsNoNoise(t *testing.T) {
 			t.Fatal(err)
 		}
 		var child time.Duration
-		run := measureWithFault(t, stack, plan, duringRun, func() {
+		round := measureWithFault(t, stack, plan, duringRun, func() {
 			start := time.Now()
 			client.BgSave(t.Context())
 			for client.InfoMap(t.Context(), "persistence").Item("Persistence", "rdb_bgsave_in_progress") == "1" {
@@ -149,10 +149,10 @@ func TestMeasure_SnapshotIsNoNoise(t *testing.T) {
 			}
 			child = time.Since(start)
 		})
-		if !run.Strained {
-			t.Errorf("got the noise %+v, want it marked as possibly caused by the snapshot", run.Noise)
+		if !round.Strained {
+			t.Errorf("got the noise %+v, want it marked as possibly caused by the snapshot", round.Noise)
 		}
-		if others := time.Duration(run.OtherProcessesRatio * float64(run.CPUs) * float64(run.WindowNS)); others > child/2 {
+		if others := time.Duration(round.OtherProcessesRatio * float64(round.CPUs) * float64(round.WindowNS)); others > child/2 {
 			times.Errorf("other processes ran for %v during a snapshot of %v", others, child)
 		}
 	})
@@ -163,8 +163,8 @@ func TestMeasure_OnlyTheDriverWithUsersServers(t *testing.T) {
 	envtest.Idle(t)
 	plan, stack := noisePlan(t)
 	users := &env.Stack{Backend: "external", Redis: stack.Redis}
-	run := measureWithFault(t, users, plan, beforeRun, func() { envtest.Disturb(t, 1) })
-	if run.OtherProcessesRatio > 0 || run.StealRatio > 0 {
-		t.Errorf("got the noise %+v, want only that of the driver", run.Noise)
+	round := measureWithFault(t, users, plan, beforeRun, func() { envtest.Disturb(t, 1) })
+	if round.OtherProcessesRatio > 0 || round.StealRatio > 0 {
+		t.Errorf("got the noise %+v, want only that of the driver", round.Noise)
 	}
 }

@@ -4,7 +4,7 @@
 // in which a job charges its order, and the driver is the load generator of package load.
 //
 // A measurement consists of rounds. In each round, the paths take turns in short slices of one Schedule, and
-// each path's result is a run (see latency.Run). A network is one combination of round-trip times (RTTs) that
+// each path's result is a latency.Round. A network is one combination of round-trip times (RTTs) that
 // lockcost adds to the connections. All results are saved in a record (see latency.Record).
 //
 // Start reading at Run. Each of these parts uses only those below it:
@@ -198,7 +198,7 @@ func (p Plan) Conditions(n results.Network) latency.Conditions {
 }
 
 // Schedule describes one uninterrupted period of load, with new keys. If it has several
-// paths, they take turns in slices. A schedule with a single path is called a solo run.
+// paths, they take turns in slices. A schedule with a single path is called a solo round.
 type Schedule struct {
 	Paths []workloads.Path
 	latency.Conditions

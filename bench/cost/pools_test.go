@@ -243,13 +243,13 @@ func TestMeasure_OverloadedPoolKeepsItsConnections(t *testing.T) {
 	stack := processtest.Start(t, plan.Spec())
 	testbed := checkedTestbed(t, plan, stack)
 	noError(t, setProxies(t.Context(), stack, plan.Networks()[0])) // their calibration dials too
-	var run latency.Run
+	var round latency.Round
 	got := dials(t, stack, func() {
-		runs, err := testbed.Measure(t.Context(), schedule(plan, plan.Networks()[0]), func(experiment.Interval) {})
+		rounds, err := testbed.Measure(t.Context(), schedule(plan, plan.Networks()[0]), func(experiment.Interval) {})
 		noError(t, err)
-		run = runs[0]
+		round = rounds[0]
 	})
-	failed, offered := run.Failures(latency.SpanAcquire)
+	failed, offered := round.Failures(latency.SpanAcquire)
 	if int64(got) > offered/10 || failed > offered*3/4 || failed == 0 {
 		t.Errorf("got %d new connections and %d failures of %d, want hardly any and about half", got, failed, offered)
 	}

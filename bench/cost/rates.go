@@ -41,7 +41,7 @@ func (p Plan) plannedConditions() (all []latency.Conditions) {
 
 // chooseEntries returns the entries of a new record, in the order in which they are measured. The choice is final
 // only if there are no untested entries, which have to run alone first.
-func (p planner) chooseEntries(solos soloRuns) (all, untested []latency.Path) {
+func (p planner) chooseEntries(solos soloRounds) (all, untested []latency.Entry) {
 	for _, c := range p.plannedConditions() {
 		if p.Share.Count > 0 { // all drivers must follow the same plan
 			all = append(all, p.newEntries(c)...)
@@ -68,7 +68,7 @@ func (p planner) chooseEntries(solos soloRuns) (all, untested []latency.Path) {
 				untested = append(untested, withoutSolo(acquires)...)
 			}
 			// Two rates may have been lowered to the same one.
-			if !slices.ContainsFunc(all, func(e latency.Path) bool { return e.Conditions == jobs[0].Conditions }) {
+			if !slices.ContainsFunc(all, func(e latency.Entry) bool { return e.Conditions == jobs[0].Conditions }) {
 				all = slices.Concat(all, acquires, jobs)
 			}
 		}
@@ -76,8 +76,8 @@ func (p planner) chooseEntries(solos soloRuns) (all, untested []latency.Path) {
 	return all, untested
 }
 
-// utilizationRates returns a rate for each of p.Utilizations, given a solo run of the first path.
-func (p Plan) utilizationRates(solo latency.Run) (rates []float64) {
+// utilizationRates returns a rate for each of p.Utilizations, given a solo round of the first path.
+func (p Plan) utilizationRates(solo latency.Round) (rates []float64) {
 	job, _ := solo.Spans[latency.SpanJob].At(results.P50) // use medians, because one stall could double a mean
 	acquire, _ := solo.Spans[latency.SpanAcquire].At(results.P50)
 	service := max(time.Duration(job-acquire), p.Hold, 100*time.Microsecond)
@@ -89,9 +89,9 @@ func (p Plan) utilizationRates(solo latency.Run) (rates []float64) {
 	return rates
 }
 
-// jobEntries returns the entries for the planned conditions, at a rate that is halved until no solo run shows it to be
-// too high.
-func (p planner) jobEntries(c latency.Conditions, solos soloRuns) []latency.Path {
+// jobEntries returns the entries for the planned conditions, at a rate that is halved until no solo round shows it to
+// be too high.
+func (p planner) jobEntries(c latency.Conditions, solos soloRounds) []latency.Entry {
 	const maxHalvings = 6
 	if p.JobRate > 0 {
 		c.RatePerS = p.JobRate
@@ -107,7 +107,7 @@ func (p planner) jobEntries(c latency.Conditions, solos soloRuns) []latency.Path
 
 // acquireEntries returns entries that measure only the acquire, at the planned rate and without the ledger, and marks
 // the same paths in jobs as JobOnly. It returns nil if the jobs can measure their acquires themselves, or have to.
-func (p planner) acquireEntries(c latency.Conditions, jobs []latency.Path, solos soloRuns) []latency.Path {
+func (p planner) acquireEntries(c latency.Conditions, jobs []latency.Entry, solos soloRounds) []latency.Entry {
 	// On a single CPU, an acquire may have to wait for the job before it. How often it does drifts with the speed of the
 	// machine, and a path with a longer job would seem to have a slower lock.
 	const maxSharedRate = 500 // a job takes up to 1.5 ms on a slow VM, so it ends before the next one is due
@@ -117,8 +117,8 @@ func (p planner) acquireEntries(c latency.Conditions, jobs []latency.Path, solos
 	}
 	c.Effect = latency.EffectNone
 	acquires := p.entries(c, solos)
-	hasAcquire := func(job latency.Path) bool {
-		return slices.ContainsFunc(acquires, func(e latency.Path) bool { return e.Name() == job.Name() })
+	hasAcquire := func(job latency.Entry) bool {
+		return slices.ContainsFunc(acquires, func(e latency.Entry) bool { return e.Name() == job.Name() })
 	}
 	if baseline := latency.Comparisons(jobs)[0].Baseline(); baseline != nil && !hasAcquire(*baseline) {
 		return nil // the path with which the others are compared cannot run without the ledger
@@ -129,8 +129,8 @@ func (p planner) acquireEntries(c latency.Conditions, jobs []latency.Path, solos
 	return acquires
 }
 
-// entries returns an entry for each path under the conditions, with its solo run if it has had one that counts.
-func (p planner) entries(c latency.Conditions, solos soloRuns) []latency.Path {
+// entries returns an entry for each path under the conditions, with its solo round if it has had one that counts.
+func (p planner) entries(c latency.Conditions, solos soloRounds) []latency.Entry {
 	entries := p.newEntries(c)
 	for i, e := range entries {
 		entries[i].NeedsHeadroom = !e.Control && p.ownServers && p.Keys == 0 && c.Effect == latency.EffectCharge
@@ -139,17 +139,17 @@ func (p planner) entries(c latency.Conditions, solos soloRuns) []latency.Path {
 	return entries
 }
 
-func withoutSolo(entries []latency.Path) []latency.Path {
-	return slices.DeleteFunc(slices.Clone(entries), func(e latency.Path) bool { return e.Control || e.Solo != nil })
+func withoutSolo(entries []latency.Entry) []latency.Entry {
+	return slices.DeleteFunc(slices.Clone(entries), func(e latency.Entry) bool { return e.Control || e.Solo != nil })
 }
 
-// soloRuns has an entry for every attempt to measure a path alone, in order, with the result in Solo. The paths run
+// soloRounds has an entry for every attempt to measure a path alone, in order, with the result in Solo. The paths run
 // alone because taking turns in short slices would hide that one of them cannot keep up.
-type soloRuns []latency.Path
+type soloRounds []latency.Entry
 
-// find returns the solo run that counts for an entry, or nil if another attempt is needed. That is the first one that
+// find returns the solo round that counts for an entry, or nil if another attempt is needed. That is the first one that
 // passed, or else the third, because a single stall can make an attempt fail.
-func (s soloRuns) find(entry latency.Path) *latency.Run {
+func (s soloRounds) find(entry latency.Entry) *latency.Round {
 	const maxStalled = 0.02 // the slow command of another client would count as the CPU time of this path
 	attempts := 3
 	excuses := 8 // for all paths together: so many failures on a disturbed machine are not counted
@@ -172,8 +172,8 @@ func (p Plan) mayHalve(c latency.Conditions) bool {
 	return c.Effect == latency.EffectCharge && p.JobRate == 0 && c.RatePerS/2*p.Duration.Seconds() >= 1
 }
 
-// tooHighAlone reports whether the solo run of an entry shows that its rate has to be lowered.
-func tooHighAlone(e latency.Path) bool {
+// tooHighAlone reports whether the solo round of an entry shows that its rate has to be lowered.
+func tooHighAlone(e latency.Entry) bool {
 	switch {
 	// On the user's servers, lower the rate only if the ledger is the bottleneck. If the lock is, that is a
 	// result to report.
@@ -191,12 +191,12 @@ func tooHighAlone(e latency.Path) bool {
 }
 
 // tooHighInRounds reports whether the job of a comparison has to be measured again at a lower rate, because this
-// machine has become slower since the solo runs.
+// machine has become slower since the solo rounds.
 func (p Plan) tooHighInRounds(c latency.Comparison) bool {
 	lowest := LowRate / 2.0 // a VM that loses much of its time to steal can queue even at LowRate
 	if c.LedgerSync {
 		lowest = minSyncedRate
 	}
-	return p.mayHalve(c.Conditions) && c.RatePerS/2 >= lowest && !c.Paths[0].JobQueued &&
-		slices.ContainsFunc(c.Subjects(), func(e *latency.Path) bool { return analysis.Queued(*e) })
+	return p.mayHalve(c.Conditions) && c.RatePerS/2 >= lowest && !c.Entries[0].JobQueued &&
+		slices.ContainsFunc(c.Subjects(), func(e *latency.Entry) bool { return analysis.Queued(*e) })
 }

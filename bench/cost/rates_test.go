@@ -33,10 +33,10 @@ func TestRun_JobAtLowerRate(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	table := latency.Tables(record.Paths)[0]
+	table := latency.Tables(record.Entries)[0]
 	acquire, job := table.Acquire.Baseline(), table.Job.Baseline()
-	if acquire.RatePerS != 300 || acquire.Effect != latency.EffectNone || acquire.Runs[0].Granted != 150 {
-		t.Errorf("acquire: %+v with %d grants, want 150 at 300/s without a job", acquire.Conditions, acquire.Runs[0].Granted)
+	if acquire.RatePerS != 300 || acquire.Effect != latency.EffectNone || acquire.Rounds[0].Granted != 150 {
+		t.Errorf("acquire: %+v with %d grants, want 150 at 300/s without a job", acquire.Conditions, acquire.Rounds[0].Granted)
 	}
 	var summary strings.Builder
 	noError(t, latencytext.WriteSummary(&summary, record))
@@ -56,7 +56,7 @@ func TestRun_AcquireIsNotMeasuredBesideABusyLedger(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	table := latency.Tables(record.Paths)[0]
+	table := latency.Tables(record.Entries)[0]
 	shared := len(record.Environment.Placement.ServerCPUs) == 1
 	if apart := table.Acquire.Effect == latency.EffectNone; apart != shared || table.Job.Baseline().JobOnly != shared {
 		t.Errorf("acquire measured without a job: %t; want that only if the servers share one CPU: %t", apart, shared)
@@ -102,7 +102,7 @@ func TestRun_QueueBeforeRoundsLowersTheRate(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		table := latency.Tables(record.Paths)[0]
+		table := latency.Tables(record.Entries)[0]
 		if table.Acquire.RatePerS != plan.Rate {
 			t.Errorf("acquire at %v/s, want %v/s", table.Acquire.RatePerS, plan.Rate)
 		}
@@ -133,7 +133,7 @@ func TestRun_QueueInRoundsLowersTheRate(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		table := latency.Tables(record.Paths)[0]
+		table := latency.Tables(record.Entries)[0]
 		acquire, job := table.Acquire.Find("setnx-wait"), table.Job.Find("setnx-wait")
 		if !acquire.JobQueued || job.Cost[latency.SpanJob][results.P50].Rounds == 0 {
 			times.Errorf("job at %v/s costs %v, want a queue at first and a cost afterwards", job.RatePerS, job.Cost)
@@ -163,8 +163,8 @@ func TestPlan_Duration(t *testing.T) {
 		{name: "synced commits", rate: 250, synced: true, want: 200 * ms},
 		{name: "synced commits on a slow disk", rate: 125, synced: true, want: 400 * ms},
 	} {
-		entry := latency.Path{JobOnly: c.jobOnly, Conditions: latency.Conditions{RatePerS: c.rate, LedgerSync: c.synced}}
-		if got := plan.duration(latency.Comparisons([]latency.Path{entry})[0]); got != c.want {
+		entry := latency.Entry{JobOnly: c.jobOnly, Conditions: latency.Conditions{RatePerS: c.rate, LedgerSync: c.synced}}
+		if got := plan.duration(latency.Comparisons([]latency.Entry{entry})[0]); got != c.want {
 			t.Errorf("%s is measured for %v, want %v", c.name, got, c.want)
 		}
 	}
@@ -174,8 +174,8 @@ func TestPlan_DurationWithOneRate(t *testing.T) {
 	const ms = time.Millisecond
 	plan := Plan{Rate: 500, Duration: 1250 * ms, JobRounds: JobRounds{OneRate: true}}
 	for rate, want := range map[float64]time.Duration{500: 1250 * ms, 250: 2500 * ms, 125: 3125 * ms} {
-		entry := latency.Path{Conditions: latency.Conditions{RatePerS: rate}}
-		if got := plan.duration(latency.Comparisons([]latency.Path{entry})[0]); got != want {
+		entry := latency.Entry{Conditions: latency.Conditions{RatePerS: rate}}
+		if got := plan.duration(latency.Comparisons([]latency.Entry{entry})[0]); got != want {
 			t.Errorf("%v/s is measured for %v, want %v", rate, got, want)
 		}
 	}

@@ -47,7 +47,7 @@ func reportOf(t *testing.T, testbed *Testbed, during func()) *latency.Record {
 	if _, err := testbed.Measure(t.Context(), s, func(experiment.Interval) { once() }); err != nil {
 		t.Fatal(err)
 	}
-	r := &latency.Record{Environment: testbed.Environment, Plan: testbed.Plan(), Paths: testbed.Entries(s.Conditions)}
+	r := &latency.Record{Environment: testbed.Environment, Plan: testbed.Plan(), Entries: testbed.Entries(s.Conditions)}
 	testbed.Report(&r.Anomalies, &r.Environment)
 	return r
 }

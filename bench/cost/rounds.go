@@ -25,7 +25,7 @@ const NoiseFilterEnv = noise.FilterEnv
 // isolated reports whether a path must be measured alone, instead of taking turns with the others in short
 // slices. It then gets a schedule of its own in each round, which begins with a warm-up and lasts until all its
 // operations have ended.
-func (p Plan) isolated(path workloads.Path, entry latency.Path, duration time.Duration) bool {
+func (p Plan) isolated(path workloads.Path, entry latency.Entry, duration time.Duration) bool {
 	background := slices.ContainsFunc(path.Services(), func(s *lock.Service) bool { return s.Sessions })
 	return background || path.Client() != nil || // servers and runtimes that keep working after a reply
 		path.Synced() || // needs different Redis settings than the other paths
@@ -41,7 +41,7 @@ func (p Plan) isolated(path workloads.Path, entry latency.Path, duration time.Du
 type runner struct {
 	testbed *Testbed
 	record  *latency.Record // its paths, if any, must come from Testbed.Entries
-	solos   soloRuns
+	solos   soloRounds
 	logDir  string
 	save    func() error // called before the first round, and after each schedule of a round
 	watch   func(experiment.Progress)
@@ -50,15 +50,15 @@ type runner struct {
 	expected time.Duration // the sum of roundLength over the rounds since start
 }
 
-// measure takes steps until the record is complete. When ctx ends it returns without an error.
+// measure takes actions until the record is complete. When ctx ends it returns without an error.
 func (r *runner) measure(ctx context.Context) error {
 	if r.testbed.plan.sweeps() {
 		return r.sweep(ctx)
 	}
 	planner := r.testbed.planner()
 	for ctx.Err() == nil {
-		s := planner.next(r.record.Paths, r.solos)
-		r.record.Paths = s.entries
+		s := planner.next(r.record.Entries, r.solos)
+		r.record.Entries = s.entries
 		var err error
 		switch {
 		case s.solo != nil:
@@ -79,23 +79,23 @@ func (r *runner) measure(ctx context.Context) error {
 }
 
 // solo measures the path of an entry alone and without hot keys.
-func (r *runner) solo(ctx context.Context, entry latency.Path) error {
+func (r *runner) solo(ctx context.Context, entry latency.Entry) error {
 	t := r.testbed
 	s := Schedule{Paths: []workloads.Path{t.Path(entry)}, Conditions: entry.Conditions, Duration: t.plan.soloDuration()}
-	runs, err := t.Measure(ctx, s, func(experiment.Interval) {})
+	rounds, err := t.Measure(ctx, s, func(experiment.Interval) {})
 	if err = cmp.Or(err, ctx.Err()); err != nil {
 		return err
 	}
-	entry.Solo = &runs[0]
+	entry.Solo = &rounds[0]
 	r.solos = append(r.solos, entry)
 	if len(r.solos) == 1 {
-		r.warnIfBusy(runs[0])
+		r.warnIfBusy(rounds[0])
 	}
 	return nil
 }
 
 // warnIfBusy gives the user the chance to end other work at the beginning of a measurement.
-func (r *runner) warnIfBusy(first latency.Run) {
+func (r *runner) warnIfBusy(first latency.Round) {
 	if analysis.Busy(first.Noise) {
 		r.watch(experiment.Progress{Warning: "this machine is busy because of " + first.Disturbance.Title() +
 			". If it stays busy, the measurement will take longer, and its P99s will probably be too high."})
@@ -120,9 +120,9 @@ func (r *runner) round(ctx context.Context, c latency.Comparison, progress exper
 		for _, entry := range group {
 			s.Paths = append(s.Paths, t.Path(*entry))
 		}
-		runs, err := t.Measure(ctx, s, func(in experiment.Interval) { r.watch(progress.WithInterval(in)) })
-		for i, run := range runs {
-			group[i].Runs = append(group[i].Runs, withoutUnusedHistograms(*group[i], run))
+		rounds, err := t.Measure(ctx, s, func(in experiment.Interval) { r.watch(progress.WithInterval(in)) })
+		for i, round := range rounds {
+			group[i].Rounds = append(group[i].Rounds, withoutUnusedHistograms(*group[i], round))
 		}
 		if err = errors.Join(err, analysis.SummarizeComparison(c), r.save()); err != nil || ctx.Err() != nil {
 			return err
@@ -131,31 +131,31 @@ func (r *runner) round(ctx context.Context, c latency.Comparison, progress exper
 	return nil
 }
 
-// withoutUnusedHistograms halves the size of a run whose entry measures only the acquire or only the job. The interval
-// logs keep all samples.
-func withoutUnusedHistograms(entry latency.Path, run latency.Run) latency.Run {
-	run.Spans = maps.Clone(run.Spans)
-	for name, span := range run.Spans {
+// withoutUnusedHistograms halves the size of a round whose entry measures only the acquire or only the job. The
+// interval logs keep all samples.
+func withoutUnusedHistograms(entry latency.Entry, round latency.Round) latency.Round {
+	round.Spans = maps.Clone(round.Spans)
+	for name, span := range round.Spans {
 		if !entry.Measures(name) {
 			span.Histogram, span.AdjustedHistogram = "", ""
-			run.Spans[name] = span
+			round.Spans[name] = span
 		}
 	}
-	return run
+	return round
 }
 
 // arrange returns the number of a comparison's next round, and the entries of each of its schedules, in random order.
 // Each isolated path gets a schedule of its own, and all other paths share one.
-func (t *Testbed) arrange(c latency.Comparison) (number int, groups [][]*latency.Path) {
-	groups = make([][]*latency.Path, 1)
-	for _, entry := range c.Paths {
-		for _, run := range entry.Runs {
-			number = max(number, run.Round+1)
+func (t *Testbed) arrange(c latency.Comparison) (number int, groups [][]*latency.Entry) {
+	groups = make([][]*latency.Entry, 1)
+	for _, entry := range c.Entries {
+		for _, round := range entry.Rounds {
+			number = max(number, round.Number+1)
 		}
 		path := t.Path(*entry)
 		mayDrainPool := path.WaitsForReplicas() && t.combinesPools(c.Conditions)
 		if mayDrainPool || t.plan.isolated(path, *entry, t.plan.duration(c)) {
-			groups = append(groups, []*latency.Path{entry})
+			groups = append(groups, []*latency.Entry{entry})
 		} else {
 			groups[0] = append(groups[0], entry)
 		}
@@ -165,38 +165,38 @@ func (t *Testbed) arrange(c latency.Comparison) (number int, groups [][]*latency
 	random := rand.New(rand.NewPCG(t.plan.Seed, uint64(number)))
 	shuffle(random, groups[0])
 	shuffle(random, groups)
-	return number, slices.DeleteFunc(groups, func(group []*latency.Path) bool { return len(group) == 0 })
+	return number, slices.DeleteFunc(groups, func(group []*latency.Entry) bool { return len(group) == 0 })
 }
 
 func shuffle[T any](random *rand.Rand, s []T) {
 	random.Shuffle(len(s), func(i, j int) { s[i], s[j] = s[j], s[i] })
 }
 
-// abort is called when err has ended the measurement. If a path's latest run was interrupted or had failed
-// operations, abort marks the runs of that round as interrupted, so that resuming repeats the round. This is
+// abort is called when err has ended the measurement. If a path's latest round was interrupted or had failed
+// operations, abort marks that round as interrupted for all paths, so that resuming repeats the round. This is
 // needed because a server that dies under load first causes failed operations, and causes err only when the
 // next schedule cannot connect.
 func abort(c latency.Comparison, err error) {
-	var latest []*latency.Run
-	for _, p := range c.Paths {
-		if last := len(p.Runs) - 1; last >= 0 {
-			latest = append(latest, &p.Runs[last])
+	var latest []*latency.Round
+	for _, e := range c.Entries {
+		if last := len(e.Rounds) - 1; last >= 0 {
+			latest = append(latest, &e.Rounds[last])
 		}
 	}
 	reason, _, _ := strings.Cut(err.Error(), "\n")
-	for _, run := range latest {
-		hit := func(r *latency.Run) bool {
-			return r.Round == run.Round && (r.Interrupted || r.Failed()+r.Unreplicated > 0)
+	for _, round := range latest {
+		hit := func(r *latency.Round) bool {
+			return r.Number == round.Number && (r.Interrupted || r.Failed()+r.Unreplicated > 0)
 		}
 		if slices.ContainsFunc(latest, hit) {
-			run.Interrupted, run.Aborted = true, reason
+			round.Interrupted, round.Aborted = true, reason
 		}
 	}
 }
 
 // roundLength returns for how long a round of the comparison sends load.
 func (p Plan) roundLength(c latency.Comparison) time.Duration {
-	paths, each := time.Duration(len(c.Paths)), p.duration(c)
+	paths, each := time.Duration(len(c.Entries)), p.duration(c)
 	if p.Share.Count > 0 { // each path has a schedule of its own
 		return paths * (startDelay + p.warmup(c.Conditions) + each)
 	}
@@ -207,7 +207,7 @@ func (p Plan) roundLength(c latency.Comparison) time.Duration {
 func (r *runner) progress(left []int) experiment.Progress {
 	p := experiment.Progress{Step: "measuring", Unit: "rounds"}
 	planned := 0
-	for i, c := range latency.Comparisons(r.record.Paths) {
+	for i, c := range latency.Comparisons(r.record.Entries) {
 		each := r.testbed.plan.roundLength(c)
 		if r.expected > 0 { // connecting, auditing and saving take time too
 			each = time.Duration(float64(each) * float64(time.Since(r.start)) / float64(r.expected))
@@ -215,7 +215,7 @@ func (r *runner) progress(left []int) experiment.Progress {
 		p.Done += c.Rounds()
 		p.Total += c.Rounds() + left[i]
 		p.Remaining += each * time.Duration(left[i])
-		if !c.Paths[0].JobQueued { // otherwise the next comparison takes its place
+		if !c.Entries[0].JobQueued { // otherwise the next comparison takes its place
 			planned += r.testbed.plan.Rounds
 		}
 	}

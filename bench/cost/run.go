@@ -70,7 +70,7 @@ func Run(
 		return nil
 	}
 	err = (&runner{testbed: t, record: record, logDir: dir.Name(), save: save, watch: watch}).measure(ctx)
-	if len(record.Paths) == 0 { // the solo runs did not end, so there is nothing to resume
+	if len(record.Entries) == 0 { // the solo rounds did not end, so there is nothing to resume
 		return record, cmp.Or(err, ctx.Err())
 	}
 	record.Interrupted = err != nil || ctx.Err() != nil

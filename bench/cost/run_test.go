@@ -98,7 +98,7 @@ func testRunServerStall(t *testing.T, times *envtest.Times) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	setnx := record.Paths[1]
+	setnx := record.Entries[1]
 	intervals, err := hlog.Read(setnx, dir.Name())
 	if err != nil {
 		t.Fatal(err)
@@ -143,18 +143,18 @@ func testRunLedgerStall(t *testing.T, times *envtest.Times) {
 	if problems := latencytext.Problems(record); problems != "" { // as after a stall in a third round
 		times.Errorf("got problems %q, want none", problems)
 	}
-	for _, p := range record.Paths[1:] {
-		if len(p.Runs) != plan.Rounds {
-			t.Errorf("%s: %d rounds, want %d", p.Path, len(p.Runs), plan.Rounds)
+	for _, e := range record.Entries[1:] {
+		if len(e.Rounds) != plan.Rounds {
+			t.Errorf("%s: %d rounds, want %d", e.Path, len(e.Rounds), plan.Rounds)
 		}
-		acquire, job := p.Summary[latency.SpanAcquire][results.P99], p.Summary[latency.SpanJob][results.P99]
+		acquire, job := e.Summary[latency.SpanAcquire][results.P99], e.Summary[latency.SpanJob][results.P99]
 		if job.ValueNS < int64(plan.OpTimeout/2) || acquire.LowerBound || 5*acquire.ValueNS > job.ValueNS {
 			times.Errorf("%s: acquire P99 %s, job P99 %s; want the stalls in the job alone",
-				p.Path, latencytext.Latency(acquire), latencytext.Latency(job))
+				e.Path, latencytext.Latency(acquire), latencytext.Latency(job))
 		}
 	}
 	for _, metric := range latency.Metrics {
-		if cost := record.Paths[2].Cost[metric][results.P50]; cost.Interval == nil || cost.DiffNS > int64(plan.OpTimeout/20) {
+		if cost := record.Entries[2].Cost[metric][results.P50]; cost.Interval == nil || cost.DiffNS > int64(plan.OpTimeout/20) {
 			times.Errorf("%s: cost %s, want that of a round without a stall", metric, latencytext.Cost(cost))
 		}
 	}
@@ -201,8 +201,8 @@ func TestRun_ResumeAfterServerDied(t *testing.T) {
 		func(experiment.Progress) {}); err != nil {
 		t.Fatal(err)
 	}
-	if setnx := &record.Paths[1]; len(setnx.Runs) != plan.Rounds+1 || analysis.CountOutcomes(setnx).Errors > 0 {
-		t.Errorf("%d runs with %+v, want the aborted one repeated", len(setnx.Runs), analysis.CountOutcomes(setnx))
+	if setnx := &record.Entries[1]; len(setnx.Rounds) != plan.Rounds+1 || analysis.CountOutcomes(setnx).Errors > 0 {
+		t.Errorf("%d runs with %+v, want the aborted one repeated", len(setnx.Rounds), analysis.CountOutcomes(setnx))
 	}
 	checkWarning(t, record, `^Round 2 was aborted and was repeated: .*connection refused`)
 }
@@ -239,17 +239,17 @@ func testRunExtraRoundTrips(t *testing.T, times *envtest.Times) {
 		t.Fatal(err)
 	}
 	for i, c := range cases {
-		p := record.Paths[2+i]
-		cost := p.Cost[latency.SpanJob][results.P50]
+		e := record.Entries[2+i]
+		cost := e.Cost[latency.SpanJob][results.P50]
 		if cost.Rounds == 0 || math.Abs(float64(cost.DiffNS)/float64(rtt)-c.rtts) > 0.4 {
 			times.Errorf("%s costs %s, want %v × the RTT of %v", c.path, latencytext.Cost(cost), c.rtts, rtt)
 		}
-		if got := latencytext.ExtraWork(p, record.Paths[1]); got != c.work {
+		if got := latencytext.ExtraWork(e, record.Entries[1]); got != c.work {
 			t.Errorf("%s: extra work = %q, want %q", c.path, got, c.work)
 		}
-		for _, run := range p.Runs {
-			if jobs := run.Spans[latency.SpanEffect].Count + run.Driver.Excluded; jobs != run.Offered || run.Interleaved != 7 {
-				t.Errorf("%s: %d jobs in %d operations, %d paths interleaved", c.path, jobs, run.Offered, run.Interleaved)
+		for _, round := range e.Rounds {
+			if jobs := round.Spans[latency.SpanEffect].Count + round.Driver.Excluded; jobs != round.Offered || round.Interleaved != 7 {
+				t.Errorf("%s: %d jobs in %d operations, %d paths interleaved", c.path, jobs, round.Offered, round.Interleaved)
 			}
 		}
 	}
@@ -281,7 +281,7 @@ func TestRun_LedgerSync(t *testing.T) {
 
 func TestPlan_Isolated(t *testing.T) {
 	plan := DefaultPlan()
-	entry := latency.Path{Conditions: plan.Conditions(results.Network{ReplicaRTTNS: 1e6, LedgerRTTNS: 1e6})}
+	entry := latency.Entry{Conditions: plan.Conditions(results.Network{ReplicaRTTNS: 1e6, LedgerRTTNS: 1e6})}
 	for path, want := range map[string]bool{"fencing": false, "redlock": false, "zookeeper": true, "redisson": true,
 		"waitaof": true} {
 		if got := plan.isolated(mustFind(t, path), entry, plan.Duration); got != want {

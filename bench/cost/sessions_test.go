@@ -24,13 +24,13 @@ func TestMeasure_SessionLost(t *testing.T) {
 				plan.TTL = ttl // otherwise it is long enough to survive a stall of the machine
 				plan.Duration += 3 * ttl
 			}
-			run := measureWithFault(t, stack, plan, duringRun, func() {
+			round := measureWithFault(t, stack, plan, duringRun, func() {
 				if lose {
 					pauseNode(t, stack, node, 2*ttl)
 				}
 			})
-			if anyHasPrefix(run.Warnings, "sessions lost: ") != lose {
-				t.Errorf("%s, session lost = %v: got warnings %q", path, lose, run.Warnings)
+			if anyHasPrefix(round.Warnings, "sessions lost: ") != lose {
+				t.Errorf("%s, session lost = %v: got warnings %q", path, lose, round.Warnings)
 			}
 		}
 	}

@@ -34,18 +34,18 @@ func starvedWorker() reexec.Worker {
 		if err := syscall.Setpriority(syscall.PRIO_PGRP, 0, 10); err != nil {
 			return err
 		}
-		run, err := measureStarved(ctx, &env.Stack{Backend: "external", Redis: redis})
+		round, err := measureStarved(ctx, &env.Stack{Backend: "external", Redis: redis})
 		if err != nil {
 			return err
 		}
-		return reexec.Serve(c, run, func(any) (any, error) { return nil, nil })
+		return reexec.Serve(c, round, func(any) (any, error) { return nil, nil })
 	})
 }
 
-func measureStarved(ctx context.Context, stack *env.Stack) (latency.Run, error) {
+func measureStarved(ctx context.Context, stack *env.Stack) (latency.Round, error) {
 	path, err := workloads.Find("setnx")
 	if err != nil {
-		return latency.Run{}, err
+		return latency.Round{}, err
 	}
 	plan := DefaultPlan()
 	plan.Ledger = false
@@ -53,13 +53,13 @@ func measureStarved(ctx context.Context, stack *env.Stack) (latency.Run, error) 
 	plan.Warmup, plan.Duration = 200*time.Millisecond, 3*time.Second
 	testbed, err := openTestbed(ctx, plan, stack)
 	if err != nil {
-		return latency.Run{}, err
+		return latency.Round{}, err
 	}
-	runs, err := testbed.Measure(ctx, schedule(plan, results.Network{}), func(experiment.Interval) {})
+	rounds, err := testbed.Measure(ctx, schedule(plan, results.Network{}), func(experiment.Interval) {})
 	if err = errors.Join(err, testbed.Close(ctx)); err != nil {
-		return latency.Run{}, err
+		return latency.Round{}, err
 	}
-	return runs[0], nil
+	return rounds[0], nil
 }
 
 func TestMeasure_StarvedDriver(t *testing.T) {
@@ -70,16 +70,16 @@ func TestMeasure_StarvedDriver(t *testing.T) {
 		envtest.Missing(t, "this test needs two CPUs and CPU affinity")
 	}
 	stack := processtest.Start(t, env.Spec{Pin: cpus[1:]})
-	var run latency.Run
+	var round latency.Round
 	p, err := reexec.Start(t.Context(), reexec.Options{Worker: "starved driver", Config: stack.Redis, CPUs: cpus[:1]},
-		&run)
+		&round)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer p.Close()
-	if run.Verdict != latency.Invalid {
-		text, _ := json.Marshal(run)
-		t.Errorf("verdict = %s, want invalid: %v\n%s", run.Verdict, run.Reasons, text)
+	if round.Verdict != latency.Invalid {
+		text, _ := json.Marshal(round)
+		t.Errorf("verdict = %s, want invalid: %v\n%s", round.Verdict, round.Reasons, text)
 	}
-	t.Log(run.Reasons)
+	t.Log(round.Reasons)
 }

@@ -46,7 +46,7 @@ func (l *notingLocker) TryLock(ctx context.Context, key string, ttl time.Duratio
 
 // measureNoted runs the plan's only path for one round, during which it calls fault. It returns the summarized path,
 // and the acquires after the warm-up as they were noted.
-func measureNoted(t *testing.T, plan Plan, fault func(*env.Stack)) (latency.Path, []notedCall) {
+func measureNoted(t *testing.T, plan Plan, fault func(*env.Stack)) (latency.Entry, []notedCall) {
 	t.Helper()
 	stack := processtest.Start(t, plan.Spec())
 	testbed, err := openTestbed(t.Context(), plan, stack)
@@ -71,15 +71,15 @@ func measureNoted(t *testing.T, plan Plan, fault func(*env.Stack)) (latency.Path
 	if err != nil {
 		t.Fatal(err)
 	}
-	paths := []latency.Path{s.entry(0)}
-	paths[0].Runs = toRuns([]*load.Recording{recording}, 0)
-	if err := analysis.Summarize(paths); err != nil {
+	entries := []latency.Entry{s.entry(0)}
+	entries[0].Rounds = toRounds([]*load.Recording{recording}, 0)
+	if err := analysis.Summarize(entries); err != nil {
 		t.Fatal(err)
 	}
 	for slot := range load.WarmupSlots(task.Plan) {
 		locker.calls = slices.DeleteFunc(locker.calls, func(c notedCall) bool { return c.key == task.Key(slot) })
 	}
-	return paths[0], locker.calls
+	return entries[0], locker.calls
 }
 
 func TestSummary_AgreesWithEveryOperation(t *testing.T) {
@@ -88,7 +88,7 @@ func TestSummary_AgreesWithEveryOperation(t *testing.T) {
 	plan := faultPlan(mustFind(t, "setnx-wait"))
 	plan.Warmup, plan.Duration, plan.ReplicaRTTs = 0, 5*time.Second, []time.Duration{1500 * time.Microsecond}
 	t.Run("replica pauses", func(t *testing.T) {
-		path, calls := measureNoted(t, plan, func(stack *env.Stack) {
+		entry, calls := measureNoted(t, plan, func(stack *env.Stack) {
 			time.Sleep(time.Second)
 			err := stack.Faults.Pause("replica-1")
 			time.Sleep(250 * time.Millisecond)
@@ -96,16 +96,16 @@ func TestSummary_AgreesWithEveryOperation(t *testing.T) {
 				t.Error(err)
 			}
 		})
-		checkAgreement(t, path, calls)
+		checkAgreement(t, entry, calls)
 	})
 	t.Run("pool too small", func(t *testing.T) {
 		plan.Paths[0] = mustFind(t, "setnx-wait:pool=1")
-		path, calls := measureNoted(t, plan, func(*env.Stack) {})
-		checkAgreement(t, path, calls)
+		entry, calls := measureNoted(t, plan, func(*env.Stack) {})
+		checkAgreement(t, entry, calls)
 	})
 }
 
-func checkAgreement(t *testing.T, path latency.Path, calls []notedCall) {
+func checkAgreement(t *testing.T, entry latency.Entry, calls []notedCall) {
 	t.Helper()
 	var times []time.Duration
 	var wantFailed int64
@@ -116,14 +116,14 @@ func checkAgreement(t *testing.T, path latency.Path, calls []notedCall) {
 		}
 	}
 	slices.Sort(times)
-	n, run := int64(len(times)), path.Runs[0]
-	failed, offered := analysis.Failures(path, latency.SpanAcquire)
-	samples, excluded := run.Spans[latency.SpanAcquire].Count, run.Driver.Excluded
+	n, round := int64(len(times)), entry.Rounds[0]
+	failed, offered := analysis.Failures(entry, latency.SpanAcquire)
+	samples, excluded := round.Spans[latency.SpanAcquire].Count, round.Driver.Excluded
 	if wantFailed == 0 || failed != wantFailed || offered != n || samples+excluded != n {
 		t.Errorf("%d of %d failed, with %d samples and %d excluded; want %d of %d, and at least one",
 			failed, offered, samples, excluded, wantFailed, n)
 	}
-	for at, l := range path.Summary[latency.SpanAcquire] {
+	for at, l := range entry.Summary[latency.SpanAcquire] {
 		// The operations that were excluded after a stall of the driver can have had any rank.
 		rank := int64(math.Round(at.Quantile()*float64(samples))) - 1
 		low, high := times[rank], times[min(rank+excluded, n-1)]
@@ -132,7 +132,7 @@ func checkAgreement(t *testing.T, path latency.Path, calls []notedCall) {
 		}
 	}
 	slo := latency.SLO{Span: latency.SpanAcquire, Percentile: results.P99, LimitNS: 30e6}
-	if check := analysis.CheckSLO(path, slo); check.Outcome != latency.SLOMissed {
+	if check := analysis.CheckSLO(entry, slo); check.Outcome != latency.SLOMissed {
 		t.Errorf("got %+v, want a miss", check)
 	}
 }

@@ -98,9 +98,9 @@ func samplesFor(slo latency.SLO) int64 { return 2 * results.MinSamples(slo.Perce
 // need more samples, or if few paths take turns, so that the user's rates are always watched for about as long.
 func (p Plan) stepDuration(c latency.Comparison) time.Duration {
 	const turns = 3
-	entry, duration := *c.Paths[0], p.Duration
+	entry, duration := *c.Entries[0], p.Duration
 	if entry.TakesTurns {
-		duration = max(duration, turns*duration/time.Duration(len(c.Paths)))
+		duration = max(duration, turns*duration/time.Duration(len(c.Entries)))
 	}
 	rounds, _ := p.stepRounds(entry)
 	for _, slo := range p.SLOs {
@@ -113,7 +113,7 @@ func (p Plan) stepDuration(c latency.Comparison) time.Duration {
 
 // lagWarmup returns the extra warm-up for an entry with a lagging replica, or 0 for any other. If the lag exhausts the
 // pools, their queue grows until its operations time out. Before that, nearly every lock would still be granted.
-func (t *Testbed) lagWarmup(entry latency.Path) time.Duration {
+func (t *Testbed) lagWarmup(entry latency.Entry) time.Duration {
 	path, p := t.Path(entry), t.plan
 	if entry.Series != latency.SeriesLag || !path.WaitsForReplicas() {
 		return 0
@@ -162,9 +162,9 @@ func (t *Testbed) sweepPlan() *latency.Sweep {
 }
 
 // entryFor returns a new entry for a step of a sweep.
-func (t *Testbed) entryFor(s sweepStep) latency.Path {
+func (t *Testbed) entryFor(s stepID) latency.Entry {
 	entries := t.Entries(s.conditions())
-	entry := entries[slices.IndexFunc(entries, func(e latency.Path) bool { return e.Name() == s.name })]
+	entry := entries[slices.IndexFunc(entries, func(e latency.Entry) bool { return e.Name() == s.name })]
 	entry.Series = s.series
 	return entry
 }
@@ -173,11 +173,11 @@ func (t *Testbed) entryFor(s sweepStep) latency.Path {
 // that a slow minute of the machine affects all paths alike. When ctx ends it returns without an error.
 func (r *runner) sweep(ctx context.Context) (err error) {
 	for from := 0; err == nil && ctx.Err() == nil; {
-		if err = r.finishSteps(ctx, latency.Comparisons(r.record.Paths[from:])); err != nil || ctx.Err() != nil {
+		if err = r.finishSteps(ctx, latency.Comparisons(r.record.Entries[from:])); err != nil || ctx.Err() != nil {
 			break
 		}
-		from = len(r.record.Paths)
-		if err = r.addSteps(ctx); from == len(r.record.Paths) {
+		from = len(r.record.Entries)
+		if err = r.addSteps(ctx); from == len(r.record.Entries) {
 			break
 		}
 	}
@@ -191,13 +191,13 @@ func (r *runner) sweep(ctx context.Context) (err error) {
 // because taking turns would hide an overload.
 func (r *runner) addSteps(ctx context.Context) error {
 	plan := r.testbed.plan
-	var entries []latency.Path
-	for _, step := range plan.nextSteps(r.record, r.fits) {
-		entries = append(entries, r.testbed.entryFor(step))
+	var entries []latency.Entry
+	for _, id := range plan.nextSteps(r.record, r.fits) {
+		entries = append(entries, r.testbed.entryFor(id))
 	}
 	for i, entry := range entries {
-		measured := func(e latency.Path) bool { return e.TakesTurns && e.Conditions == entry.Conditions }
-		if !plan.atUsersRate(entry) || slices.ContainsFunc(r.record.Paths, measured) {
+		measured := func(e latency.Entry) bool { return e.TakesTurns && e.Conditions == entry.Conditions }
+		if !plan.atUsersRate(entry) || slices.ContainsFunc(r.record.Entries, measured) {
 			continue
 		}
 		r.watch(experiment.Progress{Step: describeSteps(latency.Comparisons(entries))})
@@ -212,7 +212,7 @@ func (r *runner) addSteps(ctx context.Context) error {
 		entries[i].Solo = r.solos.find(entry)
 		entries[i].TakesTurns = !analysis.Overloads(entries[i])
 	}
-	r.record.Paths = append(r.record.Paths, entries...)
+	r.record.Entries = append(r.record.Entries, entries...)
 	return nil
 }
 
@@ -230,9 +230,9 @@ func (r *runner) finishSteps(ctx context.Context, steps []latency.Comparison) er
 			if ctx.Err() != nil {
 				return nil
 			}
-			for _, entry := range c.Paths {
+			for _, entry := range c.Entries {
 				if err == nil {
-					err = failedOver(entry.Runs[len(entry.Runs)-1])
+					err = failedOver(entry.Rounds[len(entry.Rounds)-1])
 				}
 			}
 			if err != nil {
@@ -243,17 +243,17 @@ func (r *runner) finishSteps(ctx context.Context, steps []latency.Comparison) er
 	}
 }
 
-// failedOver returns an error if Redis has failed over in a run. The steps that follow would otherwise take its
+// failedOver returns an error if Redis has failed over in a round. The steps that follow would otherwise take its
 // recovery for a limit.
-func failedOver(run latency.Run) error {
-	if len(run.Failovers) > 0 {
-		return fmt.Errorf("%s; resume the sweep with --out once Redis has recovered", run.Failovers[0])
+func failedOver(round latency.Round) error {
+	if len(round.Failovers) > 0 {
+		return fmt.Errorf("%s; resume the sweep with --out once Redis has recovered", round.Failovers[0])
 	}
 	return nil
 }
 
 // fits reports whether the connections that a step needs are available. If they are not, it notes that in the record.
-func (r *runner) fits(s sweepStep) bool {
+func (r *runner) fits(s stepID) bool {
 	t := r.testbed
 	err := t.checkDemands(s.conditions(), t.Path(t.entryFor(s)))
 	if err != nil {
@@ -266,7 +266,7 @@ func (r *runner) fits(s sweepStep) bool {
 func describeSteps(steps []latency.Comparison) string {
 	var parts []string
 	for _, c := range steps {
-		for _, entry := range c.Paths {
+		for _, entry := range c.Entries {
 			part := fmt.Sprintf("%s at %s/s", entry.Name(), units.Rate(c.RatePerS))
 			if entry.Series == latency.SeriesLag {
 				part += " with a lag of " + units.Lease(c.ReplicaRTTNS)

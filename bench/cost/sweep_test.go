@@ -92,12 +92,12 @@ func TestSweep_CommitsAgreeWithLedger(t *testing.T) {
 	}
 	plan := oneRateSweep(t, LowRate, time.Second/2, paths...)
 	plan.Ledger, plan.Warmup = true, 0
-	for _, p := range runSweep(t, plan, processtest.Start(t, plan.Spec())).Paths {
-		if p.Series != latency.SeriesWork {
+	for _, e := range runSweep(t, plan, processtest.Start(t, plan.Spec())).Entries {
+		if e.Series != latency.SeriesWork {
 			continue
 		}
-		if got, want := mustFind(t, p.Name()).Commits(), *analysis.WorkOf(p).Commits; float64(got) != math.Round(want) {
-			t.Errorf("%s: Commits() = %d, but the ledger counted %.2f", p.Name(), got, want)
+		if got, want := mustFind(t, e.Name()).Commits(), *analysis.WorkOf(e).Commits; float64(got) != math.Round(want) {
+			t.Errorf("%s: Commits() = %d, but the ledger counted %.2f", e.Name(), got, want)
 		}
 	}
 }

@@ -184,14 +184,14 @@ func (t *Testbed) planner() planner {
 	}
 }
 
-// Entries returns an entry for each path that can run under the conditions. An entry is the latency.Path in
-// which a record stores that path's runs. It has no runs yet.
-func (t *Testbed) Entries(c latency.Conditions) (entries []latency.Path) {
+// Entries returns an entry for each path that can run under the conditions. An entry is the latency.Entry in
+// which a record stores that path's rounds. It has none yet.
+func (t *Testbed) Entries(c latency.Conditions) (entries []latency.Entry) {
 	for _, path := range t.Paths {
 		if path.NeedsLedger() && c.Effect != latency.EffectCharge || path.Control && c.LedgerSync {
 			continue
 		}
-		entry := toPath(path)
+		entry := toEntry(path)
 		entry.Conditions = c
 		entry.Durability = t.durability(path, c)
 		entries = append(entries, entry)
@@ -230,15 +230,15 @@ func (t *Testbed) synced(s Schedule) bool {
 }
 
 // Path returns the path that belongs to an entry, which must come from Entries.
-func (t *Testbed) Path(entry latency.Path) workloads.Path {
+func (t *Testbed) Path(entry latency.Entry) workloads.Path {
 	return t.Paths[slices.IndexFunc(t.Paths, func(p workloads.Path) bool { return p.Label() == entry.Name() })]
 }
 
-// Measure runs a schedule and returns a run for each of its paths, with a verdict. It calls watch with each
-// interval. The runs are nil if nothing was measured, for example because ctx has ended. If Measure returns
-// both runs and an error, the runs can still be used.
+// Measure runs a schedule and returns a round for each of its paths, with a verdict. It calls watch with each
+// interval. The rounds are nil if nothing was measured, for example because ctx has ended. If Measure returns
+// both rounds and an error, the rounds can still be used.
 func (t *Testbed) Measure(ctx context.Context, s Schedule, watch func(experiment.Interval),
-) (_ []latency.Run, err error) {
+) (_ []latency.Round, err error) {
 	if ctx.Err() != nil {
 		return nil, nil
 	}
@@ -275,8 +275,8 @@ func (t *Testbed) Measure(ctx context.Context, s Schedule, watch func(experiment
 		probe: t.probe, sessions: open, namespace: t.namespace, data: data, logs: logs, watch: watch,
 	}
 	incidents := len(t.namespace.Incidents)
-	runs, err := m.run(ctx)
-	if len(t.namespace.Incidents) > incidents || slices.ContainsFunc(runs, spoilsConnections) {
+	rounds, err := m.run(ctx)
+	if len(t.namespace.Incidents) > incidents || slices.ContainsFunc(rounds, spoilsConnections) {
 		t.pools.Close()
 	}
 	t.reports.Extend(t.askServers(ctx).Since(before)...)
@@ -284,19 +284,19 @@ func (t *Testbed) Measure(ctx context.Context, s Schedule, watch func(experiment
 	judged := t.Plan()
 	judged.RatePerS = s.RatePerS
 	judged.DurationNS = int64(s.Duration)
-	for i := range runs {
-		if !t.stack.Owned && !s.Hot && !runs[i].Interrupted { // the queue of a hot key takes any time to drain
-			runs[i].UnloadedNS = int64(unloaded + time.Since(runs[i].StartedAt) - plan.Duration)
+	for i := range rounds {
+		if !t.stack.Owned && !s.Hot && !rounds[i].Interrupted { // the queue of a hot key takes any time to drain
+			rounds[i].UnloadedNS = int64(unloaded + time.Since(rounds[i].StartedAt) - plan.Duration)
 		}
-		analysis.SetVerdicts(&runs[i], toPath(s.Paths[i]), judged)
+		analysis.SetVerdicts(&rounds[i], toEntry(s.Paths[i]), judged)
 	}
-	return runs, err
+	return rounds, err
 }
 
 // spoilsConnections reports whether the next schedule needs new connections, because these may lead to a former
 // primary, or still have a queue of WAITs whose callers have given up.
-func spoilsConnections(run latency.Run) bool {
-	return len(run.Failovers) > 0 || run.Driver.BlocksConnection && run.Censored() > 0
+func spoilsConnections(round latency.Round) bool {
+	return len(round.Failovers) > 0 || round.Driver.BlocksConnection && round.Censored() > 0
 }
 
 func (t *Testbed) askServers(ctx context.Context) monitor.Snapshot {

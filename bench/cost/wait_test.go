@@ -18,9 +18,9 @@ func TestMeasure_WaitSpan(t *testing.T) {
 	plan.ReplicaRTTs = []time.Duration{testRTT}
 	stack := processtest.Start(t, plan.Spec())
 	v := plan.Networks()[0]
-	run := measureOnNetwork(t, stack, plan, v, beforeRun, func() {})
-	wait, acquire := run.Spans[latency.SpanWait], run.Spans[latency.SpanAcquireService]
-	if wait.Count < run.Granted/2 || *wait.P50NS < int64(testRTT)*9/10 || wait.MeanNS >= acquire.MeanNS {
+	round := measureOnNetwork(t, stack, plan, v, beforeRun, func() {})
+	wait, acquire := round.Spans[latency.SpanWait], round.Spans[latency.SpanAcquireService]
+	if wait.Count < round.Granted/2 || *wait.P50NS < int64(testRTT)*9/10 || wait.MeanNS >= acquire.MeanNS {
 		t.Errorf("WAIT span = %+v, want one RTT and less than the acquire %+v", wait, acquire)
 	}
 }

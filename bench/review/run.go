@@ -201,7 +201,7 @@ func (r *review) measureHotKeys(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	r.record.HotKey = run.Paths[0].HotKey
+	r.record.HotKey = run.Entries[0].HotKey
 	r.record.Anomalies = append(r.record.Anomalies, run.Anomalies...)
 	return nil
 }
@@ -221,9 +221,9 @@ func (r *review) measureCost(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	comparison := latency.Tables(run.Paths)[0].Job
-	for i, path := range comparison.Subjects() {
-		r.record.Remedies[i].SetCost(*path)
+	comparison := latency.Tables(run.Entries)[0].Job
+	for i, entry := range comparison.Subjects() {
+		r.record.Remedies[i].SetCost(*entry)
 	}
 	r.record.CostRatePerS = comparison.RatePerS
 	r.record.Anomalies = append(r.record.Anomalies, run.Anomalies...)

@@ -22,11 +22,11 @@ func answer(r *latency.Record) string {
 	}
 	g, at := groups[0], results.P99
 	var costs, unknown []string
-	for _, p := range g.Subjects()[1:] {
-		if cost := p.Cost[g.metric][at]; cost.Interval != nil && Comparable(g.Comparison, p, g.metric) {
-			costs = append(costs, p.Name()+" adds "+Cost(cost))
-		} else if analysis.ProblemOf(*p, g.metric) == nil { // a problem has a sentence of its own
-			unknown = append(unknown, p.Name())
+	for _, e := range g.Subjects()[1:] {
+		if cost := e.Cost[g.metric][at]; cost.Interval != nil && Comparable(g.Comparison, e, g.metric) {
+			costs = append(costs, e.Name()+" adds "+Cost(cost))
+		} else if analysis.ProblemOf(*e, g.metric) == nil { // a problem has a sentence of its own
+			unknown = append(unknown, e.Name())
 		}
 	}
 	if costs == nil {
@@ -44,7 +44,7 @@ func answer(r *latency.Record) string {
 // networkPhrase tells a network from the others of a record in few words, which begin with a space. It returns "" if
 // there are no others.
 func networkPhrase(r *latency.Record, n results.Network) string {
-	tables, plain := latency.Tables(r.Paths), results.Network{}
+	tables, plain := latency.Tables(r.Entries), results.Network{}
 	switch {
 	case len(tables) == 1:
 		return ""

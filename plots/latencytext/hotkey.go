@@ -41,14 +41,14 @@ func hotKeyTables(r *latency.Record) []string {
 
 func hotKeyTable(r *latency.Record, header []string, cells func(*latency.HotKey) []string) []string {
 	var groups []rowGroup
-	for _, c := range latency.Comparisons(r.Paths) {
+	for _, c := range latency.Comparisons(r.Entries) {
 		g := rowGroup{heading: Conditions(r.Plan, c.Conditions)}
-		for _, p := range c.Paths {
+		for _, e := range c.Entries {
 			values := slices.Repeat([]string{text.Absent}, len(header)-1)
-			if p.HotKey != nil {
-				values = cells(p.HotKey)
+			if e.HotKey != nil {
+				values = cells(e.HotKey)
 			}
-			g.rows = append(g.rows, append([]string{p.Name()}, values...))
+			g.rows = append(g.rows, append([]string{e.Name()}, values...))
 		}
 		groups = append(groups, g)
 	}
@@ -58,20 +58,20 @@ func hotKeyTable(r *latency.Record, header []string, cells func(*latency.HotKey)
 // hotKeyNotes says what limits each path, and explains the columns.
 func hotKeyNotes(r *latency.Record) []string {
 	var limits, sleepers, slowed []string
-	for _, c := range latency.Comparisons(r.Paths) {
-		for _, p := range c.Paths {
-			h := p.HotKey
+	for _, c := range latency.Comparisons(r.Entries) {
+		for _, e := range c.Entries {
+			h := e.HotKey
 			if h == nil {
 				continue
 			}
-			if h.LimitPerS > 0 && c.Conditions == r.Paths[0].Conditions {
-				limits = append(limits, units.Rounded(h.LimitPerS)+"/s with "+p.Name())
+			if h.LimitPerS > 0 && c.Conditions == r.Entries[0].Conditions {
+				limits = append(limits, units.Rounded(h.LimitPerS)+"/s with "+e.Name())
 			}
-			if h.Busy > max(0.8, 1.25*h.Utilization) && !slices.Contains(slowed, p.Name()) {
-				slowed = append(slowed, p.Name())
+			if h.Busy > max(0.8, 1.25*h.Utilization) && !slices.Contains(slowed, e.Name()) {
+				slowed = append(slowed, e.Name())
 			}
-			if h.Sleeps && !slices.Contains(sleepers, p.Name()) {
-				sleepers = append(sleepers, p.Name())
+			if h.Sleeps && !slices.Contains(sleepers, e.Name()) {
+				sleepers = append(sleepers, e.Name())
 			}
 		}
 	}

@@ -16,15 +16,15 @@ const notableRatio = 0.01
 
 // Noise says how busy the machine was if that is in the P99s of a summarized record, and how much was left out. It
 // returns "" if neither can have changed a P99.
-func Noise(r *latency.Record) string { return text.JoinNonEmpty(" ", disturbed(r), leftOut(r.Paths)) }
+func Noise(r *latency.Record) string { return text.JoinNonEmpty(" ", disturbed(r), leftOut(r.Entries)) }
 
 // leftOut says how many samples are in no percentile, and why. It returns "" if they are too few to decide a P99.
-func leftOut(paths []latency.Path) string {
+func leftOut(entries []latency.Entry) string {
 	var highest float64
 	var noise latency.Noise
-	for _, p := range paths {
-		if ratio := analysis.LeftOutRatio(p, latency.Metrics...); ratio > highest {
-			highest, noise = ratio, analysis.MeanNoise(p.Runs)
+	for _, e := range entries {
+		if ratio := analysis.LeftOutRatio(e, latency.Metrics...); ratio > highest {
+			highest, noise = ratio, analysis.MeanNoise(e.Rounds)
 		}
 	}
 	return leftOutNote(highest, noise)
@@ -32,11 +32,11 @@ func leftOut(paths []latency.Path) string {
 
 // leftOutOfSummary is leftOut with a pointer to the details. It also mentions a long delay of an acquire, which is
 // rarely the machine's alone.
-func leftOutOfSummary(paths []latency.Path) string {
-	note := leftOut(paths)
+func leftOutOfSummary(entries []latency.Entry) string {
+	note := leftOut(entries)
 	var longestNS int64
-	for _, p := range paths {
-		longestNS = max(longestNS, analysis.LongestLeftOut(p))
+	for _, e := range entries {
+		longestNS = max(longestNS, analysis.LongestLeftOut(e))
 	}
 	if longestNS > 0 {
 		note = text.JoinNonEmpty(" ", note, "An acquire that was left out took "+units.Duration(longestNS)+".")
@@ -79,12 +79,12 @@ func (s Sweep) Noise() string {
 
 // disturbed warns of noise that could not be left out of the P99s in the summary, or returns "".
 func disturbed(r *latency.Record) string {
-	var runs []latency.Run
+	var rounds []latency.Round
 	var affected []string
 	groups := slices.DeleteFunc(metricGroups(r), func(g metricGroup) bool { return g.LedgerSync })
 	for _, g := range groups {
-		if i := slices.IndexFunc(g.Paths, func(p *latency.Path) bool { return p.Disturbed(g.metric) }); i >= 0 {
-			runs = append(runs, g.Paths[i].Selected()...)
+		if i := slices.IndexFunc(g.Entries, func(e *latency.Entry) bool { return e.Disturbed(g.metric) }); i >= 0 {
+			rounds = append(rounds, g.Entries[i].Selected()...)
 			affected = append(affected, "the "+string(g.metric)+networkPhrase(r, g.Network))
 		}
 	}
@@ -95,7 +95,7 @@ func disturbed(r *latency.Record) string {
 	case len(affected) < len(groups):
 		where = " of " + text.List(affected, "and")
 	}
-	return howBusy(analysis.MeanNoise(runs)) + ", so the P99s and costs" + where + " are probably too high."
+	return howBusy(analysis.MeanNoise(rounds)) + ", so the P99s and costs" + where + " are probably too high."
 }
 
 // howBusy begins a sentence with the amount of the main kind of noise.
@@ -122,16 +122,16 @@ func disturbedRounds(c latency.Comparison) text.Section {
 	rows := [][]string{
 		{"round", "disturbed", "other processes", "steal", "throttled", "unrelated writes", "driver paused"},
 	}
-	byRound := map[int][]latency.Run{}
-	for _, p := range c.Paths {
-		for _, run := range p.Runs {
-			byRound[run.Round] = append(byRound[run.Round], run)
+	byRound := map[int][]latency.Round{}
+	for _, e := range c.Entries {
+		for _, round := range e.Rounds {
+			byRound[round.Number] = append(byRound[round.Number], round)
 		}
 	}
-	for _, first := range c.Paths[0].Runs {
-		if n := analysis.MeanNoise(byRound[first.Round]); analysis.Disturbance(n) != "" {
+	for _, first := range c.Entries[0].Rounds {
+		if n := analysis.MeanNoise(byRound[first.Number]); analysis.Disturbance(n) != "" {
 			rows = append(rows, []string{
-				fmt.Sprint(first.Round + 1), units.Percent(n.DisturbedRatio), units.Percent(n.OtherProcessesRatio),
+				fmt.Sprint(first.Number + 1), units.Percent(n.DisturbedRatio), units.Percent(n.OtherProcessesRatio),
 				units.Percent(n.StealRatio), units.Percent(n.ThrottledRatio), writeRate(n), units.Percent(n.DriverPauseRatio),
 			})
 		}

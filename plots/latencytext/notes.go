@@ -30,7 +30,7 @@ func ledgerHint(r *latency.Record) string {
 	switch {
 	case r.Plan.Effect != latency.EffectCharge:
 		return "There was no ledger, so only the locks were measured."
-	case r.Plan.LedgerSync || r.Plan.External() || ledgerCommits(r.Paths) != "not synced":
+	case r.Plan.LedgerSync || r.Plan.External() || ledgerCommits(r.Entries) != "not synced":
 		return ""
 	}
 	return "Use --ledger-sync to include fsync."
@@ -39,15 +39,15 @@ func ledgerHint(r *latency.Record) string {
 // extraWork returns a sentence that lists the round trips and commits that each path adds to the baseline. They
 // are the same on every network, and unlike the latencies they carry over to any other system.
 func extraWork(r *latency.Record) string {
-	tables := latency.Tables(r.Paths)
+	tables := latency.Tables(r.Entries)
 	if len(tables) == 0 {
 		return ""
 	}
 	c := tables[0].Job
 	var clauses []string
-	for _, p := range c.Subjects() {
-		if extra := ExtraWork(*p, *c.Baseline()); extra != "" {
-			clauses = append(clauses, p.Name()+" "+extra)
+	for _, e := range c.Subjects() {
+		if extra := ExtraWork(*e, *c.Baseline()); extra != "" {
+			clauses = append(clauses, e.Name()+" "+extra)
 		}
 	}
 	if clauses == nil {
@@ -60,9 +60,9 @@ func extraWork(r *latency.Record) string {
 	return sentence
 }
 
-// ExtraWork describes the round trips and commits by which a job of p differs from one of base, such as "adds 1
+// ExtraWork describes the round trips and commits by which a job of e differs from one of base, such as "adds 1
 // ledger round trip and 1 commit". It returns "" if no difference was counted.
-func ExtraWork(p, base latency.Path) string {
+func ExtraWork(e, base latency.Entry) string {
 	var more, fewer []string
 	add := func(noun string, n, baseline *float64) {
 		if n == nil || baseline == nil {
@@ -74,7 +74,7 @@ func ExtraWork(p, base latency.Path) string {
 			fewer = append(fewer, units.Count(-extra, noun))
 		}
 	}
-	a, b := analysis.WorkOf(p), analysis.WorkOf(base)
+	a, b := analysis.WorkOf(e), analysis.WorkOf(base)
 	add("Redis round trip", a.RedisRoundTrips, b.RedisRoundTrips)
 	add("replica round trip", a.ReplicaRoundTrips, b.ReplicaRoundTrips)
 	add("ledger round trip", a.LedgerRoundTrips, b.LedgerRoundTrips)
@@ -83,10 +83,10 @@ func ExtraWork(p, base latency.Path) string {
 }
 
 // ledgerCommits returns how the ledger made its commits, such as "synced" or "not synced", or "" without a ledger.
-func ledgerCommits(paths []latency.Path) string {
-	for _, p := range paths {
-		if p.Durability != nil && p.Durability.Ledger != "" {
-			return p.Durability.Ledger
+func ledgerCommits(entries []latency.Entry) string {
+	for _, e := range entries {
+		if e.Durability != nil && e.Durability.Ledger != "" {
+			return e.Durability.Ledger
 		}
 	}
 	return ""
@@ -96,8 +96,8 @@ func ledgerCommits(paths []latency.Path) string {
 func legend(r *latency.Record) string {
 	var cells []string
 	for _, g := range metricGroups(r) {
-		for _, p := range g.Paths {
-			cells = append(cells, g.row(p)...)
+		for _, e := range g.Entries {
+			cells = append(cells, g.row(e)...)
 		}
 	}
 	table := strings.Join(cells, " ")

@@ -19,19 +19,19 @@ func Problems(r *latency.Record) string { return strings.Join(problemNotes(r), "
 
 // problemNotes explains the first problem of each kind, and names the other paths that have one like it.
 func problemNotes(r *latency.Record) (notes []string) {
-	for problems := analysis.Problems(r.Paths); len(problems) > 0; {
+	for problems := analysis.Problems(r.Entries); len(problems) > 0; {
 		first := problems[0]
 		var others []string
 		problems = slices.DeleteFunc(problems[1:], func(p *analysis.Problem) bool {
 			alike := p.Kind == first.Kind && p.Bottleneck == first.Bottleneck
-			if alike && p.Path.Name() != first.Path.Name() && !slices.Contains(others, p.Path.Name()) {
-				others = append(others, p.Path.Name())
+			if alike && p.Entry.Name() != first.Entry.Name() && !slices.Contains(others, p.Entry.Name()) {
+				others = append(others, p.Entry.Name())
 			}
 			return alike
 		})
-		note := fmt.Sprintf("The %s of %s%s is %s: %s.", first.Metric, first.Path.Name(),
-			networkPhrase(r, first.Path.Network), ProblemWord(first), explainProblem(first))
-		if first.Bottleneck == latency.BottleneckPool && first.Path.Options["pool"] == "" && r.Plan.Pool == 0 {
+		note := fmt.Sprintf("The %s of %s%s is %s: %s.", first.Metric, first.Entry.Name(),
+			networkPhrase(r, first.Entry.Network), ProblemWord(first), explainProblem(first))
+		if first.Bottleneck == latency.BottleneckPool && first.Entry.Options["pool"] == "" && r.Plan.Pool == 0 {
 			note += " lockcost chose that size; set another with --pool."
 		}
 		if others != nil {
@@ -60,31 +60,31 @@ func explainProblem(p *analysis.Problem) string {
 	case analysis.Overloaded:
 		return explainOverload(p)
 	case analysis.Unaudited:
-		return p.Run.AuditFailure
+		return p.Round.AuditFailure
 	case analysis.NoHeadroom:
-		return explainQueue(p.Path)
-	case analysis.InvalidRuns:
-		return explainVerdict(p.Run, p.Metric)
+		return explainQueue(p.Entry)
+	case analysis.InvalidRounds:
+		return explainVerdict(p.Round, p.Metric)
 	case analysis.TooFewSamples:
 		return fmt.Sprintf("a %s needs %d samples, so raise --duration", p.Needed.Title(), results.MinSamples(p.Needed))
 	}
 	return "it was not measured"
 }
 
-func explainQueue(p latency.Path) string {
-	waits := analysis.QueueWaits(p)
+func explainQueue(e latency.Entry) string {
+	waits := analysis.QueueWaits(e)
 	return fmt.Sprintf("this machine was so busy that jobs queued at the ledger for about %s in %d of %s",
-		units.Duration(int64(stats.Median(waits))), len(waits), units.Count(len(p.Usable()), "round"))
+		units.Duration(int64(stats.Median(waits))), len(waits), units.Count(len(e.Usable()), "round"))
 }
 
 func explainOverload(p *analysis.Problem) string {
-	run, failed := p.Run, units.Percent(analysis.FailedRatio(p.Path, p.Metric))
-	lockCPU, _, ledgerCPU := analysis.CPUTimes(run)
+	round, failed := p.Round, units.Percent(analysis.FailedRatio(p.Entry, p.Metric))
+	lockCPU, _, ledgerCPU := analysis.CPUTimes(round)
 	cpu := func(whose string, ns float64) string {
 		text := fmt.Sprintf("%s CPU is the limit, because %s/s × %s needs %.2f CPUs",
-			whose, units.Rate(run.RatePerS), units.Duration(int64(ns)), run.RatePerS*ns/1e9)
-		if run.ServerCPUs > 0 {
-			text += fmt.Sprintf(", and all servers share %d on this machine", run.ServerCPUs)
+			whose, units.Rate(round.RatePerS), units.Duration(int64(ns)), round.RatePerS*ns/1e9)
+		if round.ServerCPUs > 0 {
+			text += fmt.Sprintf(", and all servers share %d on this machine", round.ServerCPUs)
 		} else {
 			text += ", including the work for any other clients"
 		}
@@ -92,11 +92,11 @@ func explainOverload(p *analysis.Problem) string {
 	}
 	switch p.Bottleneck {
 	case latency.BottleneckNoise:
-		return "this machine did not sustain the rate because of " + cmp.Or(run.Disturbance, latency.OtherProcesses).Title()
+		return "this machine did not sustain the rate because of " + cmp.Or(round.Disturbance, latency.OtherProcesses).Title()
 	case latency.BottleneckPool:
-		return "its pool is too small, because " + poolArithmetic(run)
+		return "its pool is too small, because " + poolArithmetic(round)
 	case latency.BottleneckBlocked:
-		return "each WAIT blocks the shared connection, so give the lock a pool (" + explainVerdict(run, p.Metric) + ")"
+		return "each WAIT blocks the shared connection, so give the lock a pool (" + explainVerdict(round, p.Metric) + ")"
 	case latency.BottleneckLockCPU:
 		return cpu("the lock server's", lockCPU)
 	case latency.BottleneckLedgerCPU:
@@ -104,59 +104,59 @@ func explainOverload(p *analysis.Problem) string {
 	case latency.BottleneckReplica:
 		return "the replica did not acknowledge in time, and " + failed + " of the operations failed"
 	case latency.BottleneckErrors:
-		return fmt.Sprintf("%s of the operations failed (%s)", failed, analysis.CountOutcomes(&p.Path).Kinds())
+		return fmt.Sprintf("%s of the operations failed (%s)", failed, analysis.CountOutcomes(&p.Entry).Kinds())
 	case latency.BottleneckFailover:
-		return run.Failovers[0]
+		return round.Failovers[0]
 	case latency.BottleneckKey:
-		h := p.Path.HotKey
+		h := p.Entry.HotKey
 		return fmt.Sprintf("the key is the limit, because it serves at most %s jobs/s, and %s arrive",
 			units.Rounded(h.LimitPerS), units.Rounded(h.Utilization*h.LimitPerS))
 	case latency.BottleneckDriver:
 		return fmt.Sprintf("lockcost's load generator is the limit, with %s of its CPU and %s (%s)",
-			units.Percent(min(run.Driver.CPUBusyRatio, 1)), units.Count(run.Driver.Workers, "worker"),
-			explainVerdict(run, p.Metric))
+			units.Percent(min(round.Driver.CPUBusyRatio, 1)), units.Count(round.Driver.Workers, "worker"),
+			explainVerdict(round, p.Metric))
 	}
-	return fmt.Sprintf("the %s did not keep up (%s)", p.Bottleneck, explainVerdict(run, p.Metric))
+	return fmt.Sprintf("the %s did not keep up (%s)", p.Bottleneck, explainVerdict(round, p.Metric))
 }
 
 // poolArithmetic applies Little's law to the lock's pool. It prefers the fastest operation, which no noise has slowed.
-func poolArithmetic(run latency.Run) string {
-	rate, stats := units.Rate(run.RatePerS), run.Driver
+func poolArithmetic(round latency.Round) string {
+	rate, stats := units.Rate(round.RatePerS), round.Driver
 	pool := units.Count(stats.PoolSize, "connection")
 	for _, ns := range []int64{stats.MinUseNS, stats.MeanUseNS} {
-		if run.RatePerS*float64(ns)/1e9 > float64(stats.PoolSize) {
+		if round.RatePerS*float64(ns)/1e9 > float64(stats.PoolSize) {
 			return fmt.Sprintf("%s/s × %s needs more than %s", rate, units.Duration(ns), pool)
 		}
 	}
 	return fmt.Sprintf("%s/s × %s leaves most operations waiting for its %s", rate, units.Duration(stats.MeanUseNS), pool)
 }
 
-// explainVerdict gives the main reason for the verdict of a run's span.
-func explainVerdict(run latency.Run, span latency.SpanName) string {
-	verdict, reasons := run.VerdictOf(span)
+// explainVerdict gives the main reason for the verdict of a round's span.
+func explainVerdict(round latency.Round, span latency.SpanName) string {
+	verdict, reasons := round.VerdictOf(span)
 	phrase := "a round was " + string(verdict)
 	if verdict == latency.Saturated && slices.Contains(reasons, latency.ReasonTimeouts) {
-		phrase = explainReason(latency.ReasonTimeouts, run, span)
+		phrase = explainReason(latency.ReasonTimeouts, round, span)
 	} else if len(reasons) > 0 {
-		phrase = explainReason(reasons[0], run, span)
+		phrase = explainReason(reasons[0], round, span)
 	}
 	var drivers []string
-	for _, number := range run.VerdictDrivers {
+	for _, number := range round.VerdictDrivers {
 		drivers = append(drivers, fmt.Sprint("driver ", number))
 	}
 	return text.JoinNonEmpty(", ", phrase, clause("seen by", drivers))
 }
 
-func explainReason(reason latency.Reason, run latency.Run, span latency.SpanName) string {
-	stats := run.Driver
-	failed, timedOut := run.FailedIn(span)
+func explainReason(reason latency.Reason, round latency.Round, span latency.SpanName) string {
+	stats := round.Driver
+	failed, timedOut := round.FailedIn(span)
 	share := func(n int64) string {
-		return units.Int(n) + " of a round's " + units.Count(int(run.Offered), "operation")
+		return units.Int(n) + " of a round's " + units.Count(int(round.Offered), "operation")
 	}
-	achieved := fmt.Sprintf("%s/s of %s/s were achieved", units.Rate(run.AchievedPerS), units.Rate(run.RatePerS))
+	achieved := fmt.Sprintf("%s/s of %s/s were achieved", units.Rate(round.AchievedPerS), units.Rate(round.RatePerS))
 	switch reason {
 	case latency.ReasonProxy:
-		return run.ProxyFault
+		return round.ProxyFault
 	case latency.ReasonOverflow:
 		return fmt.Sprintf("%d samples were outside the histograms' range", stats.Overflow)
 	case latency.ReasonDriverStalls:
@@ -166,17 +166,17 @@ func explainReason(reason latency.Reason, run latency.Run, span latency.SpanName
 	case latency.ReasonBacklog:
 		return achieved
 	case latency.ReasonTimeouts:
-		return share(timedOut+run.Expired) + " timed out"
+		return share(timedOut+round.Expired) + " timed out"
 	case latency.ReasonWorkers:
 		return share(stats.Queued) + " waited for a worker"
 	case latency.ReasonRedisCPU:
 		return "Redis was busy nearly all of the time"
 	case latency.ReasonPoolTooSmall, latency.ReasonPoolWait:
-		return poolArithmetic(run)
+		return poolArithmetic(round)
 	case latency.ReasonLedgerPoolWait:
 		return "most jobs waited for lockcost's " + units.Count(stats.LedgerPoolSize, "connection") + " to the ledger"
 	case latency.ReasonUnreplicated:
-		return "too few replicas acknowledged " + share(run.Unreplicated)
+		return "too few replicas acknowledged " + share(round.Unreplicated)
 	}
 	return share(failed-timedOut) + " failed"
 }

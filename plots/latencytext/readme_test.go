@@ -14,22 +14,22 @@ import (
 
 func TestREADME_CostTable(t *testing.T) {
 	record := resultstest.Reference[latency.Record](t, "charge/run.json")
-	network := latency.Tables(record.Paths)[0]
+	network := latency.Tables(record.Entries)[0]
 	titles := map[string]string{
 		"setnx": "plain SETNX", "setnx-wait": "SETNX + `WAIT 1 100`", "fencing": "fencing token",
 		"idempotent": "idempotent insert",
 	}
 	var table string
-	for _, p := range network.Acquire.Subjects() {
+	for _, e := range network.Acquire.Subjects() {
 		var added, job, work string
-		if p.Cost != nil {
-			added = text.Bold(Cost(p.Cost[latency.SpanAcquire][results.P99]))
-			job = Cost(network.Synced.Find(p.Name()).Cost[latency.SpanJob][results.P50])
-			extra := ExtraWork(*network.Job.Find(p.Name()), *network.Job.Baseline())
+		if e.Cost != nil {
+			added = text.Bold(Cost(e.Cost[latency.SpanAcquire][results.P99]))
+			job = Cost(network.Synced.Find(e.Name()).Cost[latency.SpanJob][results.P50])
+			extra := ExtraWork(*network.Job.Find(e.Name()), *network.Job.Baseline())
 			work = cmp.Or(strings.TrimPrefix(extra, "adds "), "no round trip or commit")
 		}
-		acquire := p.Summary[latency.SpanAcquire]
-		table += fmt.Sprintf("| %s (%s) | %s | %s | %s | %s | %s |\n", titles[p.Path], text.Code(p.Name()),
+		acquire := e.Summary[latency.SpanAcquire]
+		table += fmt.Sprintf("| %s (%s) | %s | %s | %s | %s | %s |\n", titles[e.Path], text.Code(e.Name()),
 			QuoteLatency(acquire[results.P50]), QuoteLatency(acquire[results.P99]), added, job, work)
 	}
 	resultstest.Table(t, "../../README.md", table)

@@ -18,7 +18,7 @@ import (
 // WriteDetails writes the tables and notes that follow the summary of a summarized record.
 func WriteDetails(w io.Writer, r *latency.Record) error {
 	sections := []text.Section{runHeader(r)}
-	for _, c := range latency.Comparisons(r.Paths) {
+	for _, c := range latency.Comparisons(r.Entries) {
 		sections = append(sections,
 			text.Section{Lead: []string{"== " + Conditions(r.Plan, c.Conditions)}},
 			latencies(c, "Acquire latency", latency.SpanAcquire), latencies(c, "WAIT alone", latency.SpanWait),
@@ -41,7 +41,7 @@ func runHeader(r *latency.Record) text.Section {
 		lead = append(lead, "Distributed: "+drivers)
 	}
 	lead = append(lead, text.JoinNonEmpty("; ", r.Environment.Topology, r.Environment.TLS,
-		fsyncSettings(r.Plan, r.Environment, r.Paths)))
+		fsyncSettings(r.Plan, r.Environment, r.Entries)))
 	if r.Interrupted {
 		lead = append(lead, "INTERRUPTED: partial results.")
 	}
@@ -64,12 +64,12 @@ func contention(plan latency.Plan) string {
 }
 
 // fsyncSettings describes the servers' fsync settings, or returns "" if they are unknown.
-func fsyncSettings(plan latency.Plan, e results.Environment, paths []latency.Path) string {
+func fsyncSettings(plan latency.Plan, e results.Environment, entries []latency.Entry) string {
 	var parts []string
 	if level := plan.Durability; level != "" {
 		parts = append(parts, "durability "+level)
 	}
-	if commits := ledgerCommits(paths); commits != "" {
+	if commits := ledgerCommits(entries); commits != "" {
 		parts = append(parts, text.JoinNonEmpty(", ", "ledger commits "+commits, commitWait(e)))
 	}
 	return strings.Join(parts, ", ")
@@ -78,17 +78,17 @@ func fsyncSettings(plan latency.Plan, e results.Environment, paths []latency.Pat
 // latencies returns a table of one span, with a row for each path and percentile.
 func latencies(c latency.Comparison, title string, span latency.SpanName) text.Section {
 	rows := [][]string{{"path", "", "all rounds", "typical round", "intended start", "added, in ms"}}
-	filtered := slices.ContainsFunc(c.Paths, func(p *latency.Path) bool {
-		return p.Summary[span][results.P50].UnfilteredNS > 0
+	filtered := slices.ContainsFunc(c.Entries, func(e *latency.Entry) bool {
+		return e.Summary[span][results.P50].UnfilteredNS > 0
 	})
 	if filtered {
 		rows[0] = slices.Replace(rows[0], 2, 3, "quiet moments", "all moments")
 	}
-	for _, p := range c.Paths {
-		name := p.Name()
+	for _, e := range c.Entries {
+		name := e.Name()
 		for _, at := range []results.Percentile{results.P50, results.P99, results.P999} {
-			l, ok := p.Summary[span][at]
-			if !ok || !p.Measures(span) {
+			l, ok := e.Summary[span][at]
+			if !ok || !e.Measures(span) {
 				continue
 			}
 			pooled, typical, intended := Latency(l), text.Absent, text.Absent
@@ -96,9 +96,9 @@ func latencies(c latency.Comparison, title string, span latency.SpanName) text.S
 				typical = units.Duration(l.TypicalNS)
 			}
 			if span.Intended() != span {
-				intended = Latency(p.Summary[span.Intended()][at])
+				intended = Latency(e.Summary[span.Intended()][at])
 			}
-			row := []string{name, at.Title(), pooled, typical, intended, QuoteCost(p.Cost[span][at]).Cell()}
+			row := []string{name, at.Title(), pooled, typical, intended, QuoteCost(e.Cost[span][at]).Cell()}
 			if filtered {
 				row = slices.Insert(row, 3, units.Duration(cmp.Or(l.UnfilteredNS, l.ValueNS)))
 			}
@@ -111,12 +111,12 @@ func latencies(c latency.Comparison, title string, span latency.SpanName) text.S
 
 func outcomes(c latency.Comparison) text.Section {
 	rows := [][]string{{"path", "operations", "granted", "held", "errors", "acquires left out", "jobs left out"}}
-	for _, p := range c.Paths {
-		o := analysis.CountOutcomes(p)
+	for _, e := range c.Entries {
+		o := analysis.CountOutcomes(e)
 		rows = append(rows, []string{
-			p.Name(), units.Int(o.Offered), units.Int(o.Granted), units.Int(o.Held), units.Int(o.Errors),
-			units.Percent(analysis.LeftOutRatio(*p, latency.SpanAcquire)),
-			units.Percent(analysis.LeftOutRatio(*p, latency.SpanJob)),
+			e.Name(), units.Int(o.Offered), units.Int(o.Granted), units.Int(o.Held), units.Int(o.Errors),
+			units.Percent(analysis.LeftOutRatio(*e, latency.SpanAcquire)),
+			units.Percent(analysis.LeftOutRatio(*e, latency.SpanJob)),
 		})
 	}
 	return text.Section{Title: "Outcomes", Rows: rows}
@@ -132,13 +132,13 @@ func work(r *latency.Record) text.Section {
 		return fmt.Sprintf("%.0f", *n)
 	}
 	rows := [][]string{{"path", "lock is in", "Redis round trips", "replica round trips", "ledger round trips", "commits"}}
-	for _, p := range r.Paths {
-		listed := slices.ContainsFunc(rows, func(row []string) bool { return row[0] == p.Name() })
-		if listed || p.Control || p.Effect != r.Plan.Effect {
+	for _, e := range r.Entries {
+		listed := slices.ContainsFunc(rows, func(row []string) bool { return row[0] == e.Name() })
+		if listed || e.Control || e.Effect != r.Plan.Effect {
 			continue
 		}
-		w := analysis.WorkOf(p)
-		rows = append(rows, []string{p.Name(), p.Durability.String(), count(w.RedisRoundTrips), count(w.ReplicaRoundTrips),
+		w := analysis.WorkOf(e)
+		rows = append(rows, []string{e.Name(), e.Durability.String(), count(w.RedisRoundTrips), count(w.ReplicaRoundTrips),
 			count(w.LedgerRoundTrips), count(w.Commits)})
 	}
 	return text.Section{Title: "Work per operation", Rows: rows}
@@ -146,15 +146,15 @@ func work(r *latency.Record) text.Section {
 
 // notes lists the verdicts, warnings and caveats of a record.
 func notes(r *latency.Record) (notes []string) {
-	for _, p := range r.Paths {
-		notes = append(notes, findings(p)...)
-		o := analysis.CountOutcomes(&p)
+	for _, e := range r.Entries {
+		notes = append(notes, findings(e)...)
+		o := analysis.CountOutcomes(&e)
 		if o.Errors > 0 {
-			notes = append(notes, fmt.Sprintf("Errors of %s: %s.", p.Label(), o.Kinds()))
+			notes = append(notes, fmt.Sprintf("Errors of %s: %s.", e.Label(), o.Kinds()))
 		}
-		if p.JobQueued && analysis.Queued(p) {
+		if e.JobQueued && analysis.Queued(e) {
 			notes = append(notes, fmt.Sprintf("The job of %s at %s/s is not shown, because %s.",
-				p.Label(), units.Rate(p.RatePerS), explainQueue(p)))
+				e.Label(), units.Rate(e.RatePerS), explainQueue(e)))
 		}
 	}
 	notes = append(notes, "“Intended start” measures from the time at which a job was due, as wrk2 does. It "+
@@ -162,15 +162,15 @@ func notes(r *latency.Record) (notes []string) {
 	return append(append(notes, text.SingleHostNote(r.Plan.Env)...), r.Environment.Notes...)
 }
 
-// findings returns the first verdict or warning of each kind that a path's runs had, with the
-// number of those runs. The kind is the text before the colon.
-func findings(p latency.Path) (notes []string) {
+// findings returns the first verdict or warning of each kind that a path's rounds had, with the
+// number of those rounds. The kind is the text before the colon.
+func findings(e latency.Entry) (notes []string) {
 	var kinds []string
 	byKind := map[string][]string{}
-	for _, run := range p.Runs {
-		found := slices.Concat(run.Failovers, run.Warnings)
-		if len(run.Reasons) > 0 && !run.Interrupted && run.Disturbance == "" {
-			found = append(found, string(run.Verdict)+": "+explainVerdict(run, latency.SpanJob))
+	for _, round := range e.Rounds {
+		found := slices.Concat(round.Failovers, round.Warnings)
+		if len(round.Reasons) > 0 && !round.Interrupted && round.Disturbance == "" {
+			found = append(found, string(round.Verdict)+": "+explainVerdict(round, latency.SpanJob))
 		}
 		for _, finding := range found {
 			kind, _, _ := strings.Cut(finding, ":")
@@ -182,7 +182,7 @@ func findings(p latency.Path) (notes []string) {
 	}
 	for _, kind := range kinds {
 		all := byKind[kind]
-		notes = append(notes, fmt.Sprintf("%s, in %s: %s.", p.Label(), units.Count(len(all), "run"), all[0]))
+		notes = append(notes, fmt.Sprintf("%s, in %s: %s.", e.Label(), units.Count(len(all), "run"), all[0]))
 	}
 	return notes
 }

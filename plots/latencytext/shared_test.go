@@ -19,16 +19,16 @@ func TestWriteSweep_SharedConnection(t *testing.T) {
 	shared.Shared, shared.OnOwnPool, sweep.Paths[1].Pool = true, "setnx-wait", r.Plan.Pool
 	sweep.Paths = slices.Insert(sweep.Paths, 1, shared)
 	for rate, slowNS := range map[float64]int64{1000: 4e6, 3000: 14e6} {
-		p := latency.Path{Path: "setnx-wait", Options: map[string]string{"pool": "shared"}, Series: latency.SeriesLock}
-		p.RatePerS, p.Network = rate, r.Plan.Networks[0]
-		for round := range r.Plan.Rounds {
-			run := resultstest.Run(round, slices.Repeat([]int64{2e6, 2e6, slowNS}, 200)...)
-			writes := resultstest.Run(round, slices.Repeat([]int64{slowNS / 2}, 600)...)
-			run.Spans[latency.SpanWrite] = writes.Spans[latency.SpanJob]
-			run.Driver.BlocksConnection = true
-			p.Runs = append(p.Runs, run)
+		e := latency.Entry{Path: "setnx-wait", Options: map[string]string{"pool": "shared"}, Series: latency.SeriesLock}
+		e.RatePerS, e.Network = rate, r.Plan.Networks[0]
+		for number := range r.Plan.Rounds {
+			round := resultstest.Round(number, slices.Repeat([]int64{2e6, 2e6, slowNS}, 200)...)
+			writes := resultstest.Round(number, slices.Repeat([]int64{slowNS / 2}, 600)...)
+			round.Spans[latency.SpanWrite] = writes.Spans[latency.SpanJob]
+			round.Driver.BlocksConnection = true
+			e.Rounds = append(e.Rounds, round)
 		}
-		r.Paths = append(r.Paths, p)
+		r.Entries = append(r.Entries, e)
 	}
 	var out strings.Builder
 	if err := errors.Join(analysis.SummarizeRecord(r), WriteSweep(&out, r, false)); err != nil {

@@ -49,7 +49,7 @@ func servers(r *latency.Record) string {
 			parts = append(parts, s.Kind+" "+cmp.Or(version, "(version unknown)")+replication(r))
 		case role == results.RoleLedger:
 			ledger := s.Kind + " " + version
-			if commits := ledgerCommits(r.Paths); commits != "" {
+			if commits := ledgerCommits(r.Entries); commits != "" {
 				ledger += ", commits " + commits
 			}
 			parts = append(parts, text.JoinNonEmpty(", ", ledger, commitWait(r.Environment)))
@@ -63,7 +63,7 @@ func servers(r *latency.Record) string {
 func Headline(r *latency.Record) string {
 	parts := []string{servers(r)}
 	rounds := r.Plan.Rounds
-	for _, c := range latency.Comparisons(r.Paths) {
+	for _, c := range latency.Comparisons(r.Entries) {
 		if !c.Superseded() {
 			rounds = min(rounds, c.Rounds())
 		}
@@ -105,14 +105,14 @@ type metricGroup struct {
 // metricGroups returns the acquire, the job and the job with synced commits of each network, as far as they were
 // measured. Only the acquire has the control.
 func metricGroups(r *latency.Record) (groups []metricGroup) {
-	for _, t := range latency.Tables(r.Paths) {
+	for _, t := range latency.Tables(r.Entries) {
 		for _, g := range []metricGroup{
 			{t.Acquire, latency.SpanAcquire}, {t.Job, latency.SpanJob}, {t.Synced, latency.SpanJob},
 		} {
-			g.Paths = slices.DeleteFunc(slices.Clone(g.Paths), func(p *latency.Path) bool {
-				return !p.Measures(g.metric) || p.Control && g.metric == latency.SpanJob
+			g.Entries = slices.DeleteFunc(slices.Clone(g.Entries), func(e *latency.Entry) bool {
+				return !e.Measures(g.metric) || e.Control && g.metric == latency.SpanJob
 			})
-			if len(g.Paths) > 0 {
+			if len(g.Entries) > 0 {
 				groups = append(groups, g)
 			}
 		}
@@ -131,40 +131,40 @@ func (g metricGroup) heading(plan latency.Plan) string {
 }
 
 // row returns the name of a path, its P50 and P99, what it adds to them, and the share of its operations that failed.
-func (g metricGroup) row(p *latency.Path) []string {
+func (g metricGroup) row(e *latency.Entry) []string {
 	var levels, costs [2]string
 	for i, at := range []results.Percentile{results.P50, results.P99} {
 		if g.LedgerSync && at.InTail() { // that tail is the disk's, and the rounds are too short for it
 			break
 		}
-		levels[i] = QuoteLatency(p.Summary[g.metric][at]).Cell()
-		if p.Cost != nil {
-			costs[i] = QuoteAdded(g.Comparison, p, g.metric, at).Cell()
+		levels[i] = QuoteLatency(e.Summary[g.metric][at]).Cell()
+		if e.Cost != nil {
+			costs[i] = QuoteAdded(g.Comparison, e, g.metric, at).Cell()
 		}
 	}
-	return []string{p.Name(), levels[0], levels[1], costs[0], costs[1], units.Percent(analysis.FailedRatio(*p, g.metric))}
+	return []string{e.Name(), levels[0], levels[1], costs[0], costs[1], units.Percent(analysis.FailedRatio(*e, g.metric))}
 }
 
 // Comparable reports whether neither a path nor the baseline of its comparison has a problem in a metric.
-func Comparable(c latency.Comparison, p *latency.Path, metric latency.SpanName) bool {
-	return analysis.ProblemOf(*p, metric) == nil && analysis.ProblemOf(*c.Baseline(), metric) == nil
+func Comparable(c latency.Comparison, e *latency.Entry, metric latency.SpanName) bool {
+	return analysis.ProblemOf(*e, metric) == nil && analysis.ProblemOf(*c.Baseline(), metric) == nil
 }
 
 // QuoteAdded quotes what a path adds to a percentile of the baseline. If they are not Comparable, a word says why.
-func QuoteAdded(c latency.Comparison, p *latency.Path, metric latency.SpanName, at results.Percentile) Quote {
-	switch problem := analysis.ProblemOf(*p, metric); {
+func QuoteAdded(c latency.Comparison, e *latency.Entry, metric latency.SpanName, at results.Percentile) Quote {
+	switch problem := analysis.ProblemOf(*e, metric); {
 	case problem != nil:
 		return Quote{Value: ProblemWord(problem)}
-	case !Comparable(c, p, metric):
+	case !Comparable(c, e, metric):
 		return Quote{Value: "inconclusive"}
 	}
-	return QuoteCost(p.Cost[metric][at])
+	return QuoteCost(e.Cost[metric][at])
 }
 
 // summaryTable returns the metricGroups as one table. It has columns for the costs only if paths are compared.
 func summaryTable(r *latency.Record) []string {
 	columns := func(row []string) []string {
-		if slices.ContainsFunc(r.Paths, func(p latency.Path) bool { return p.Cost != nil }) {
+		if slices.ContainsFunc(r.Entries, func(e latency.Entry) bool { return e.Cost != nil }) {
 			return row
 		}
 		return slices.Delete(row, 3, 5)
@@ -172,8 +172,8 @@ func summaryTable(r *latency.Record) []string {
 	var groups []rowGroup
 	for _, g := range metricGroups(r) {
 		group := rowGroup{heading: g.heading(r.Plan)}
-		for _, p := range g.Paths {
-			group.rows = append(group.rows, columns(g.row(p)))
+		for _, e := range g.Entries {
+			group.rows = append(group.rows, columns(g.row(e)))
 		}
 		groups = append(groups, group)
 	}
@@ -185,13 +185,13 @@ func summaryTable(r *latency.Record) []string {
 // if no path uses a library.
 func clientTable(r *latency.Record) []string {
 	rows := [][]string{{"lock client, P50", "lock call", "plain SET", "IPC (included above; twice in a job)"}}
-	for _, p := range r.Paths {
-		if !p.IsClient() || !p.Measures(latency.SpanAcquire) {
+	for _, e := range r.Entries {
+		if !e.IsClient() || !e.Measures(latency.SpanAcquire) {
 			continue
 		}
-		row := []string{p.Label()}
+		row := []string{e.Label()}
 		for _, span := range []latency.SpanName{latency.SpanClientCall, latency.SpanClientPlain, latency.SpanClientIPC} {
-			row = append(row, Latency(p.Summary[span][results.P50]))
+			row = append(row, Latency(e.Summary[span][results.P50]))
 		}
 		rows = append(rows, row)
 	}
@@ -203,7 +203,7 @@ func clientTable(r *latency.Record) []string {
 
 // BaselineName names the path that the others are compared with.
 func BaselineName(r *latency.Record) string {
-	for _, c := range latency.Comparisons(r.Paths) {
+	for _, c := range latency.Comparisons(r.Entries) {
 		if base := c.Baseline(); base != nil {
 			return base.Name()
 		}

@@ -13,7 +13,7 @@ import (
 	"lockcost/results/units"
 )
 
-// Sweep puts the Capacity of a summarized sweep into tables and sentences. It does not need the record's Paths.
+// Sweep puts the Capacity of a summarized sweep into tables and sentences. It does not need the record's Entries.
 type Sweep struct {
 	*latency.Record
 	Names map[string]string // what to call some of the paths instead of their names; may be nil

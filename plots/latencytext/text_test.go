@@ -16,12 +16,12 @@ import (
 func degrade(t *testing.T, r *latency.Record) *latency.Record {
 	t.Helper()
 	r.Interrupted = true
-	r.Paths = append(r.Paths, resultstest.FailingPath())
+	r.Entries = append(r.Entries, resultstest.FailingEntry())
 	r.Plan.NotRun = []string{"waitaof: this Redis has no WAITAOF"}
-	bad := &r.Paths[2].Runs[1]
+	bad := &r.Entries[2].Rounds[1]
 	bad.Verdict, bad.Reasons = latency.Invalid, []latency.Reason{latency.ReasonDriverStalls}
 	bad.Driver.Excluded, bad.Warnings = 300, []string{"drift: it went up"}
-	if err := analysis.Summarize(r.Paths); err != nil {
+	if err := analysis.Summarize(r.Entries); err != nil {
 		t.Fatal(err)
 	}
 	return r
@@ -56,9 +56,9 @@ func TestWrite_ReferenceWidth(t *testing.T) {
 func TestWriteDetails_Golden(t *testing.T) {
 	r := fourPaths()
 	r.Plan.Arrivals, r.Plan.DurationNS = "constant", 5e8
-	eachPath(r, func(p *latency.Path) {
-		p.Network.LedgerRTTNS = 1e6
-		p.Durability = &latency.Durability{Ledger: "not synced"}
+	eachPath(r, func(e *latency.Entry) {
+		e.Network.LedgerRTTNS = 1e6
+		e.Durability = &latency.Durability{Ledger: "not synced"}
 	})
 	var out strings.Builder
 	if err := WriteDetails(&out, degrade(t, r)); err != nil {

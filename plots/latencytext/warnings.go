@@ -17,25 +17,25 @@ import (
 
 // Warnings returns a sentence for each thing that disturbed or limits the numbers of a summarized record.
 func Warnings(r *latency.Record) []string {
-	var paths []*latency.Path
-	for _, c := range latency.Comparisons(r.Paths) {
-		paths = append(paths, c.Subjects()...)
+	var entries []*latency.Entry
+	for _, c := range latency.Comparisons(r.Entries) {
+		entries = append(entries, c.Subjects()...)
 	}
 	var stalls string
 	if r.Plan.Keys == 0 { // a long wait for a hot key is not a stall
 		stalls = stallNote(r)
 	}
 	return text.NonEmpty([]string{
-		errorNote(paths), abortedNote(r), failoverNote(r), lowerRateNote(r),
-		utilizationNote(r, paths), rttNote(paths), stalls, heldUpNote(r),
-		disturbed(r), leftOutOfSummary(r.Paths),
+		errorNote(entries), abortedNote(r), failoverNote(r), lowerRateNote(r),
+		utilizationNote(r, entries), rttNote(entries), stalls, heldUpNote(r),
+		disturbed(r), leftOutOfSummary(r.Entries),
 		notRunNote(r.Plan), unavailableNote(r.Environment), releaseNote(r),
 		strings.Join(serverNotes(r.Environment), " "),
 	})
 }
 
-func errorNote(paths []*latency.Path) string {
-	all := analysis.CountOutcomes(paths...)
+func errorNote(entries []*latency.Entry) string {
+	all := analysis.CountOutcomes(entries...)
 	if all.Errors == 0 {
 		return ""
 	}
@@ -43,26 +43,26 @@ func errorNote(paths []*latency.Path) string {
 }
 
 func abortedNote(r *latency.Record) string {
-	for _, p := range r.Paths {
-		for _, run := range p.Runs {
-			if run.Aborted == "" {
+	for _, e := range r.Entries {
+		for _, round := range e.Rounds {
+			if round.Aborted == "" {
 				continue
 			}
 			outcome := "was repeated"
 			if r.Interrupted {
 				outcome = "is repeated on resume"
 			}
-			return fmt.Sprintf("Round %d was aborted and %s: %s.", run.Round+1, outcome, run.Aborted)
+			return fmt.Sprintf("Round %d was aborted and %s: %s.", round.Number+1, outcome, round.Aborted)
 		}
 	}
 	return ""
 }
 
 func failoverNote(r *latency.Record) string {
-	for _, p := range r.Paths {
-		for _, run := range p.Runs {
-			if len(run.Failovers) > 0 {
-				return fmt.Sprintf("Failover in round %d: %s.", run.Round+1, run.Failovers[0])
+	for _, e := range r.Entries {
+		for _, round := range e.Rounds {
+			if len(round.Failovers) > 0 {
+				return fmt.Sprintf("Failover in round %d: %s.", round.Number+1, round.Failovers[0])
 			}
 		}
 	}
@@ -72,8 +72,8 @@ func failoverNote(r *latency.Record) string {
 // LowerRate says why the job was measured below the planned rate on the user's servers, or returns "". On servers that
 // lockcost has started, a lower rate only reflects this machine.
 func LowerRate(r *latency.Record) string {
-	lowered := func(p latency.Path) bool { return p.RatePerS < r.Plan.RatePerS && !p.Control }
-	if !r.Plan.External() || !slices.ContainsFunc(r.Paths, lowered) {
+	lowered := func(e latency.Entry) bool { return e.RatePerS < r.Plan.RatePerS && !e.Control }
+	if !r.Plan.External() || !slices.ContainsFunc(r.Entries, lowered) {
 		return ""
 	}
 	return fmt.Sprintf("the ledger did not sustain %s jobs/s", units.Rate(r.Plan.RatePerS))
@@ -88,12 +88,12 @@ func lowerRateNote(r *latency.Record) string {
 
 // utilizationNote warns if the lock servers were busy enough for acquires to queue for their CPUs. Jobs that queue
 // at the ledger are reported by analysis.Queued instead.
-func utilizationNote(r *latency.Record, paths []*latency.Path) string {
+func utilizationNote(r *latency.Record, entries []*latency.Entry) string {
 	const busy = 0.7
 	cpus, highest := float64(len(r.Environment.Placement.ServerCPUs)), 0.0
-	for _, p := range paths {
-		if !p.NeedsHeadroom {
-			highest = max(highest, analysis.ServerCPUs(*p))
+	for _, e := range entries {
+		if !e.NeedsHeadroom {
+			highest = max(highest, analysis.ServerCPUs(*e))
 		}
 	}
 	if cpus == 0 || highest < busy*cpus {
@@ -104,15 +104,15 @@ func utilizationNote(r *latency.Record, paths []*latency.Path) string {
 }
 
 // rttNote warns of a proxy that missed its RTT in most rounds.
-func rttNote(paths []*latency.Path) string {
-	for _, p := range paths {
+func rttNote(entries []*latency.Entry) string {
+	for _, e := range entries {
 		var warnings []string
-		for _, run := range p.Runs {
-			warnings = append(warnings, cmp.Or(run.ReplicaRTT.Warning(results.ReplicaRTT),
-				run.ClientRTT.Warning(results.ClientRTT)))
+		for _, round := range e.Rounds {
+			warnings = append(warnings, cmp.Or(round.ReplicaRTT.Warning(results.ReplicaRTT),
+				round.ClientRTT.Warning(results.ClientRTT)))
 		}
 		warnings = text.NonEmpty(warnings)
-		if 2*len(warnings) > len(p.Runs) {
+		if 2*len(warnings) > len(e.Rounds) {
 			return "The injected delay missed its target in most rounds; " + warnings[0] + "."
 		}
 	}
@@ -131,7 +131,7 @@ func stallNote(r *latency.Record) string {
 	var reportedNS int64
 	subject, caveat := "A server", ""
 	for _, span := range latency.Metrics {
-		s := analysis.FindStalls(r.Paths, span)
+		s := analysis.FindStalls(r.Entries, span)
 		// The ledger runs at a low priority, so its short pauses matter only if they raise a P99.
 		notable := span == latency.SpanAcquire || s.LongestNS > int64(notablePause) || s.Worst != nil
 		if notable && s.LongestNS > 2*reportedNS {
@@ -147,7 +147,7 @@ func stallNote(r *latency.Record) string {
 		} else if o := s.Slowest; o.NS > max(2*reportedNS, o.MedianNS+int64(notablePause)) {
 			reportedNS = o.NS
 			outliers = append(outliers, fmt.Sprintf("%s of %s took %s (%s times its P50)",
-				span, o.Path.Name(), units.Duration(o.NS), units.Int(o.NS/o.MedianNS)))
+				span, o.Entry.Name(), units.Duration(o.NS), units.Int(o.NS/o.MedianNS)))
 		}
 		if s.Worst == nil || example != "" || s.Worst.Disturbed(span) {
 			continue
@@ -170,8 +170,8 @@ func stallNote(r *latency.Record) string {
 
 func heldUpNote(r *latency.Record) string {
 	var longest time.Duration
-	for _, p := range r.Paths {
-		longest = max(longest, analysis.HeldUp(p))
+	for _, e := range r.Entries {
+		longest = max(longest, analysis.HeldUp(e))
 	}
 	if longest == 0 {
 		return ""

@@ -42,7 +42,7 @@ type Review struct {
 	Remedies     []Remedy `json:"remedies"`
 	CostRatePerS float64  `json:"cost_rate_per_s"` // rate at which Remedies were measured
 
-	// Sweep is the record of the remedies' capacity, without its Paths. SweepGiven is set if it was measured apart from
+	// Sweep is the record of the remedies' capacity, without its Entries. SweepGiven is set if it was measured apart from
 	// the review, with settings of its own.
 	Sweep      *latency.Record `json:"sweep"`
 	SweepGiven bool            `json:"sweep_given,omitempty"`
@@ -58,7 +58,7 @@ var ScreenedFaults = []safety.FaultClass{safety.ClassCrash, safety.ClassEviction
 
 // SetSweep makes a summarized sweep that of the review.
 func (r *Review) SetSweep(sweep latency.Record, given bool) {
-	sweep.Paths = nil
+	sweep.Entries = nil
 	r.Sweep, r.SweepGiven = &sweep, given
 }
 
@@ -157,7 +157,7 @@ type Remedy struct {
 	// Cost is the latency that the remedy adds to a job that does not call the payment provider.
 	Cost    map[results.Percentile]latency.Cost `json:"cost,omitempty"`
 	Problem analysis.ProblemKind                `json:"problem,omitempty"` // why Cost is inconclusive
-	// Disturbed is set if Cost is probably too high (see latency.Path.Disturbed). LeftOutRatio is the share of the
+	// Disturbed is set if Cost is probably too high (see latency.Entry.Disturbed). LeftOutRatio is the share of the
 	// samples, 0 to 1, that it leaves out because they were disturbed.
 	LeftOutRatio float64    `json:"left_out_ratio,omitempty"`
 	Disturbed    bool       `json:"disturbed,omitempty"`
@@ -165,10 +165,10 @@ type Remedy struct {
 }
 
 // SetCost copies the cost and the work of a summarized path.
-func (r *Remedy) SetCost(p latency.Path) {
-	r.Work, r.Cost = analysis.WorkOf(p), p.Cost[latency.SpanJob]
-	r.Disturbed, r.LeftOutRatio = p.Disturbed(latency.SpanJob), analysis.LeftOutRatio(p, latency.SpanJob)
-	if problem := analysis.ProblemOf(p, latency.SpanJob); problem != nil {
+func (r *Remedy) SetCost(e latency.Entry) {
+	r.Work, r.Cost = analysis.WorkOf(e), e.Cost[latency.SpanJob]
+	r.Disturbed, r.LeftOutRatio = e.Disturbed(latency.SpanJob), analysis.LeftOutRatio(e, latency.SpanJob)
+	if problem := analysis.ProblemOf(e, latency.SpanJob); problem != nil {
 		r.Problem = problem.Kind
 	}
 }

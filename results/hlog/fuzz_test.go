@@ -10,9 +10,9 @@ import (
 )
 
 func FuzzRead(f *testing.F) {
-	p := latency.Path{Path: "setnx-wait"}
+	e := latency.Entry{Path: "setnx-wait"}
 	dir := writeTestLog(f)
-	file := filepath.Join(dir, p.FileName())
+	file := filepath.Join(dir, e.FileName())
 	seed, err := os.ReadFile(file)
 	if err != nil {
 		f.Fatal(err)
@@ -23,7 +23,7 @@ func FuzzRead(f *testing.F) {
 		if err := os.WriteFile(file, content, 0o644); err != nil {
 			t.Fatal(err)
 		}
-		intervals, err := Read(p, dir)
+		intervals, err := Read(e, dir)
 		if err != nil && !strings.Contains(err.Error(), file+", line ") {
 			t.Errorf("got %q, want an error that names the file and line", err)
 		}

@@ -192,12 +192,12 @@ func Record(name latency.SpanName, observed, adjusted *Histogram) results.Span {
 	return span
 }
 
-// MergeRuns merges the histograms that Record stored for one span of several runs.
+// MergeRounds merges the histograms that Record stored for one span of several rounds.
 // It returns an error if one of them is corrupt.
-func MergeRuns(runs []latency.Run, name latency.SpanName) (observed, adjusted *Histogram, err error) {
+func MergeRounds(rounds []latency.Round, name latency.SpanName) (observed, adjusted *Histogram, err error) {
 	observed, adjusted = NewHistogram(), NewHistogram()
-	for _, run := range runs {
-		all, short, err := decode(run, name)
+	for _, round := range rounds {
+		all, short, err := decode(round, name)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -207,10 +207,10 @@ func MergeRuns(runs []latency.Run, name latency.SpanName) (observed, adjusted *H
 	return observed, adjusted, nil
 }
 
-// Buckets returns the occupied buckets of the histograms that Record stored for one span of a run, in ascending order.
-// It returns an error if one of them is corrupt.
-func Buckets(run latency.Run, name latency.SpanName) (observed, adjusted []stats.Bucket, err error) {
-	all, short, err := decode(run, name)
+// Buckets returns the occupied buckets of the histograms that Record stored for one span of a round, in ascending
+// order. It returns an error if one of them is corrupt.
+func Buckets(round latency.Round, name latency.SpanName) (observed, adjusted []stats.Bucket, err error) {
+	all, short, err := decode(round, name)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -228,9 +228,9 @@ func (s *Samples) buckets() (all []stats.Bucket) {
 	return all
 }
 
-// decode returns the samples that Record stored for one span of a run.
-func decode(run latency.Run, name latency.SpanName) (observed, adjusted *Samples, err error) {
-	span := run.Spans[name]
+// decode returns the samples that Record stored for one span of a round.
+func decode(round latency.Round, name latency.SpanName) (observed, adjusted *Samples, err error) {
+	span := round.Spans[name]
 	if span.Histogram == "" {
 		return newSamples(), newSamples(), nil
 	}
@@ -240,7 +240,7 @@ func decode(run latency.Run, name latency.SpanName) (observed, adjusted *Samples
 		short, err = hdrhistogram.DecodePacked([]byte(span.AdjustedHistogram))
 	}
 	if err != nil {
-		return nil, nil, fmt.Errorf("the %s histogram of round %d is corrupt: %w", name, run.Round, err)
+		return nil, nil, fmt.Errorf("the %s histogram of round %d is corrupt: %w", name, round.Number, err)
 	}
 	return &Samples{all, span.MaxNS}, &Samples{short, span.MaxNS}, nil
 }

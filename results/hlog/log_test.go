@@ -35,8 +35,8 @@ func writeTestLog(t testing.TB) string {
 	t.Helper()
 	dir := t.TempDir()
 	for run, rttNS := range []int64{0, int64(time.Millisecond)} {
-		p := latency.Path{Path: "setnx-wait", Conditions: replicaAt(rttNS)}
-		l := RunLog{Dir: dir, File: p.FileName(), Round: run, Conditions: p.Conditions,
+		e := latency.Entry{Path: "setnx-wait", Conditions: replicaAt(rttNS)}
+		l := RunLog{Dir: dir, File: e.FileName(), Round: run, Conditions: e.Conditions,
 			Start: logStart.Add(time.Duration(run) * 10 * time.Second)}
 		if err := l.Open(); err != nil {
 			t.Fatal(err)
@@ -58,7 +58,7 @@ func all(Interval) bool { return true }
 
 func TestLog_RoundTrip(t *testing.T) {
 	dir := writeTestLog(t)
-	remote, err := Read(latency.Path{Path: "setnx-wait", Conditions: replicaAt(1_000_000)}, dir)
+	remote, err := Read(latency.Entry{Path: "setnx-wait", Conditions: replicaAt(1_000_000)}, dir)
 	if err != nil || len(remote) != 4 {
 		t.Fatalf("at 1ms: %d intervals, %v; want 2 seconds of 2 spans", len(remote), err)
 	}
@@ -70,7 +70,7 @@ func TestLog_RoundTrip(t *testing.T) {
 	if h := Pool(remote[2:3], all); h.Count() != 4 || h.max != 1_000_000 || h.min != 1001 {
 		t.Errorf("got count %d, min %d, max %d; want 4, 1001, 1000000", h.Count(), h.min, h.max)
 	}
-	near, err := Read(latency.Path{Path: "setnx-wait"}, dir)
+	near, err := Read(latency.Entry{Path: "setnx-wait"}, dir)
 	if err != nil || len(near) != 4 || near[0].Round != 0 {
 		t.Errorf("on loopback: %d intervals, %v; want run 0's four", len(near), err)
 	}
@@ -83,7 +83,7 @@ func TestRead_Truncated(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	remote := latency.Path{Path: "setnx-wait", Conditions: replicaAt(1_000_000)}
+	remote := latency.Entry{Path: "setnx-wait", Conditions: replicaAt(1_000_000)}
 	for cut := 1; cut < 200; cut += 7 {
 		if err := os.WriteFile(path, content[:len(content)-cut], 0o644); err != nil {
 			t.Fatal(err)
@@ -120,8 +120,8 @@ func TestRead_CorruptHistogram(t *testing.T) {
 		if err := os.WriteFile(path, corrupt, 0o644); err != nil {
 			t.Fatal(err)
 		}
-		_, near := Read(latency.Path{Path: "setnx-wait"}, dir)
-		_, remote := Read(latency.Path{Path: "setnx-wait", Conditions: replicaAt(1_000_000)}, dir)
+		_, near := Read(latency.Entry{Path: "setnx-wait"}, dir)
+		_, remote := Read(latency.Entry{Path: "setnx-wait", Conditions: replicaAt(1_000_000)}, dir)
 		if near == nil && remote == nil {
 			t.Errorf("a log corrupt at byte %d was read without an error", at)
 		}
@@ -129,7 +129,7 @@ func TestRead_CorruptHistogram(t *testing.T) {
 }
 
 func TestRead_CorruptLineRemoved(t *testing.T) {
-	dir, near := writeTestLog(t), latency.Path{Path: "setnx-wait"}
+	dir, near := writeTestLog(t), latency.Entry{Path: "setnx-wait"}
 	path := filepath.Join(dir, near.FileName())
 	content, err := os.ReadFile(path)
 	if err != nil {

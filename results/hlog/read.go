@@ -22,14 +22,14 @@ import (
 //
 // A truncated last line, as left by a killed driver, is ignored. Other corruption is an
 // error that names the line.
-func Read(p latency.Path, dir string) ([]Interval, error) {
-	path := filepath.Join(dir, p.FileName())
+func Read(e latency.Entry, dir string) ([]Interval, error) {
+	path := filepath.Join(dir, e.FileName())
 	file, err := os.Open(path)
 	if err != nil {
 		return nil, disk.WrapError("read the interval log", path, err)
 	}
 	defer file.Close()
-	r := &reader{conditions: conditionsTag(p.Conditions), starts: map[int]time.Time{}}
+	r := &reader{conditions: conditionsTag(e.Conditions), starts: map[int]time.Time{}}
 	lines := bufio.NewReaderSize(file, 64<<10)
 	for n := 1; ; n++ {
 		line, err := lines.ReadString('\n')

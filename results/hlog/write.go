@@ -40,7 +40,7 @@ const (
 // RunLog writes one run's part of its path's interval log. Call Open first.
 type RunLog struct {
 	Dir        string
-	File       string // see latency.Path.FileName
+	File       string // see latency.Entry.FileName
 	Round      int
 	Conditions latency.Conditions
 	Start      time.Time // start of the measured window

@@ -19,7 +19,7 @@ func (s Sweep) Peak() float64 { return slices.Max(s.RatesPerS) }
 
 // SweptPath describes one path of a sweep.
 type SweptPath struct {
-	Name string `json:"name"` // see Path.Name
+	Name string `json:"name"` // see Entry.Name
 	// LockOf names the first path that takes the same lock, which may be this one. Only that path's lock is measured,
 	// so that chance cannot give one lock two limits. It is "" if the path cannot run without the ledger.
 	LockOf           string       `json:"lock_of,omitempty"`
@@ -35,7 +35,7 @@ type SweptPath struct {
 	OnOwnPool string `json:"on_own_pool,omitempty"`
 }
 
-// Series says why a sweep has measured a Path.
+// Series says why a sweep has measured an Entry.
 type Series string
 
 // The series.
@@ -107,7 +107,7 @@ type Step struct {
 	PlainP99NS int64 `json:"plain_command_p99_ns,omitempty"`
 	// Overloaded is set if most rounds fell behind, so that a longer run would be slower.
 	Overloaded bool `json:"overloaded,omitempty"`
-	Disturbed  bool `json:"disturbed,omitempty"` // see Path.Disturbed
+	Disturbed  bool `json:"disturbed,omitempty"` // see Entry.Disturbed
 	// Bottleneck is set if the step is beyond the path's limit, or beyond what this machine can measure.
 	Bottleneck Bottleneck `json:"bottleneck,omitempty"`
 	// Passing is set if that bottleneck came and went, so that it says nothing about the rate.

@@ -34,55 +34,55 @@ func (c Conditions) suffix() string {
 // rankings are computed only between the paths of one Comparison.
 type Comparison struct {
 	Conditions
-	Paths []*Path // including the control
+	Entries []*Entry // including the control
 }
 
 // Comparisons groups paths by their conditions, in order of first appearance. The
 // result points into paths.
-func Comparisons(paths []Path) []Comparison {
+func Comparisons(entries []Entry) []Comparison {
 	var all []Comparison
-	for i := range paths {
-		p := &paths[i]
+	for i := range entries {
+		e := &entries[i]
 		at := slices.IndexFunc(all, func(c Comparison) bool {
-			return c.Conditions == p.Conditions && (p.Series == "" || p.TakesTurns && c.Paths[0].TakesTurns)
+			return c.Conditions == e.Conditions && (e.Series == "" || e.TakesTurns && c.Entries[0].TakesTurns)
 		})
 		if at < 0 {
 			at = len(all)
-			all = append(all, Comparison{Conditions: p.Conditions})
+			all = append(all, Comparison{Conditions: e.Conditions})
 		}
-		all[at].Paths = append(all[at].Paths, p)
+		all[at].Entries = append(all[at].Entries, e)
 	}
 	return all
 }
 
 // Baseline returns the path that the others are compared with, which is the first that is not a control (see
-// Path.Control). It returns nil if there is none.
-func (c Comparison) Baseline() *Path {
-	for _, p := range c.Paths {
-		if !p.Control {
-			return p
+// Entry.Control). It returns nil if there is none.
+func (c Comparison) Baseline() *Entry {
+	for _, e := range c.Entries {
+		if !e.Control {
+			return e
 		}
 	}
 	return nil
 }
 
 // Subjects returns the paths without the control.
-func (c Comparison) Subjects() []*Path {
-	return slices.DeleteFunc(slices.Clone(c.Paths), func(p *Path) bool { return p.Control })
+func (c Comparison) Subjects() []*Entry {
+	return slices.DeleteFunc(slices.Clone(c.Entries), func(e *Entry) bool { return e.Control })
 }
 
-// Superseded reports whether a later comparison replaces all results of this one (see Path.JobQueued).
+// Superseded reports whether a later comparison replaces all results of this one (see Entry.JobQueued).
 func (c Comparison) Superseded() bool {
-	return c.Paths[0].JobQueued && !slices.ContainsFunc(c.Paths, func(p *Path) bool { return p.Measures(SpanAcquire) })
+	return c.Entries[0].JobQueued && !slices.ContainsFunc(c.Entries, func(e *Entry) bool { return e.Measures(SpanAcquire) })
 }
 
 // Rounds returns how many rounds every path has completed.
 func (c Comparison) Rounds() int {
 	rounds := math.MaxInt
-	for _, p := range c.Paths {
+	for _, e := range c.Entries {
 		n := 0
-		for _, run := range p.Runs {
-			if !run.Interrupted {
+		for _, round := range e.Rounds {
+			if !round.Interrupted {
 				n++
 			}
 		}

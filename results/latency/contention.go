@@ -77,6 +77,6 @@ type HotKey struct {
 	Payments float64 `json:"payments_per_grant"`
 	// Sleeps means that the key stood free while its waiters slept between two attempts.
 	Sleeps bool `json:"sleeps"`
-	// Disturbed is Path.Disturbed of the wait, for a review.
+	// Disturbed is Entry.Disturbed of the wait, for a review.
 	Disturbed bool `json:"disturbed,omitempty"`
 }

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Noise is what else the driver's machine did during a run. None of it is derived from a latency or from the
+// Noise is what else the driver's machine did during a round. None of it is derived from a latency or from the
 // servers' own work, so a stall of a server is not noise. A field is 0 if it is unknown. With the user's own servers,
 // only the pauses and the throttling of the driver are known.
 type Noise struct {
@@ -73,7 +73,7 @@ func (d Disturbance) Title() string {
 	return "pauses of the load generator"
 }
 
-// Selection says which samples of a run count. analysis.Summarize sets it.
+// Selection says which samples of a round count. analysis.Summarize sets it.
 type Selection struct {
 	// QuietOnly lists the Metrics of which only the quiet moments count (see SpanName.Quiet).
 	QuietOnly []SpanName `json:"quiet_only,omitempty"`
@@ -87,32 +87,32 @@ type Selection struct {
 // Filtered reports whether the disturbed moments are left out of a span.
 func (s Selection) Filtered(span SpanName) bool { return slices.Contains(s.QuietOnly, span) }
 
-// Selected returns the path's runs as their Selection describes them, with the chosen spans in the place of the
+// Selected returns the path's rounds as their Selection describes them, with the chosen spans in the place of the
 // Metrics.
-func (p Path) Selected() (runs []Run) {
-	for _, run := range p.Runs {
-		if run.LeftOut {
+func (e Entry) Selected() (rounds []Round) {
+	for _, round := range e.Rounds {
+		if round.LeftOut {
 			continue
 		}
-		run.Spans = maps.Clone(run.Spans)
+		round.Spans = maps.Clone(round.Spans)
 		for _, metric := range Metrics {
-			if run.Filtered(metric) {
-				run.Spans[metric] = run.Spans[metric.Quiet()]
-			} else if span, ok := run.Spans[metric.Intended()]; ok && run.FromIntended {
-				span.TimedOutNS = run.Spans[metric].TimedOutNS
-				run.Spans[metric], run.Driver.Excluded = span, 0
+			if round.Filtered(metric) {
+				round.Spans[metric] = round.Spans[metric.Quiet()]
+			} else if span, ok := round.Spans[metric.Intended()]; ok && round.FromIntended {
+				span.TimedOutNS = round.Spans[metric].TimedOutNS
+				round.Spans[metric], round.Driver.Excluded = span, 0
 			}
 		}
-		if run.Filtered(SpanAcquire) {
-			run.Spans[SpanWrite] = run.Spans[SpanWrite.Quiet()]
+		if round.Filtered(SpanAcquire) {
+			round.Spans[SpanWrite] = round.Spans[SpanWrite.Quiet()]
 		}
-		runs = append(runs, run)
+		rounds = append(rounds, round)
 	}
-	return runs
+	return rounds
 }
 
 // Disturbed reports whether a span of the path includes disturbances of the machine that could not be left out. Its
 // percentiles above the median are then probably too high.
-func (p Path) Disturbed(span SpanName) bool {
-	return slices.ContainsFunc(p.Runs, func(r Run) bool { return r.Disturbance != "" && !r.LeftOut && !r.Filtered(span) })
+func (e Entry) Disturbed(span SpanName) bool {
+	return slices.ContainsFunc(e.Rounds, func(r Round) bool { return r.Disturbance != "" && !r.LeftOut && !r.Filtered(span) })
 }

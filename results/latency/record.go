@@ -7,7 +7,7 @@
 //     contain each other, as they do in a trace.
 //   - A hop is a link to which lockcost can add an RTT: from the client to the lock service, from
 //     the primary to its replicas, or from the client to the ledger.
-//   - A solo run is one in which a path has the servers to itself, instead of taking turns with others.
+//   - A solo round is one in which a path has the servers to itself, instead of taking turns with others.
 package latency
 
 import (
@@ -34,11 +34,11 @@ type Record struct {
 	Environment results.Environment `json:"environment"`
 	Driver      Driver              `json:"driver"`
 	Plan        Plan                `json:"plan"`
-	Anomalies   []Anomaly           `json:"anomalies,omitempty"`  // including those of solo runs and invalid runs
+	Anomalies   []Anomaly           `json:"anomalies,omitempty"`  // including those of solo rounds and invalid rounds
 	SLOChecks   []SLOCheck          `json:"slo_checks,omitempty"` // for each SLO and path, once the run is complete
 	Capacity    []Capacity          `json:"capacity,omitempty"`   // for each path of a sweep
 	CutShort    string              `json:"cut_short,omitempty"`  // why a sweep could not climb to a limit
-	Paths       []Path              `json:"paths"`
+	Entries     []Entry             `json:"paths"`
 }
 
 // Driver records whether the driver, which is the process that generates the load, busy-polled or slept while
@@ -154,10 +154,10 @@ func (e Effect) Title() string {
 	return "lock alone"
 }
 
-// Count is the number of runs of all paths.
+// Count is the number of rounds of all paths.
 func (r *Record) Count() (n int) {
-	for _, p := range r.Paths {
-		n += len(p.Runs)
+	for _, e := range r.Entries {
+		n += len(e.Rounds)
 	}
 	return n
 }

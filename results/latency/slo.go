@@ -107,7 +107,7 @@ const Never int64 = 1<<53 - 1
 // SLOCheck is the verdict on one SLO for one path on one network, with the evidence.
 type SLOCheck struct {
 	SLO         SLO         `json:"slo"`
-	Path        string      `json:"path"` // see Path.Label; "" with DoubtNotRun
+	Path        string      `json:"path"` // see Entry.Label; "" with DoubtNotRun
 	Span        SpanName    `json:"span"` // that of the SLO, or what replaces the acquire for this path
 	RatePerS    float64     `json:"rate_per_s"`
 	Outcome     SLOOutcome  `json:"outcome"`

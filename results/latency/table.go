@@ -7,14 +7,14 @@ import (
 // Table holds the results for one network as the reports show them, with a row for each path. It joins
 // up to three comparisons, which may differ in their rates. If the job was measured again, it has the last result.
 type Table struct {
-	// Acquire and Job are the same comparison, unless they were measured separately (see Path.JobOnly).
+	// Acquire and Job are the same comparison, unless they were measured separately (see Entry.JobOnly).
 	Acquire, Job Comparison
 	Synced       Comparison // the job with synced commits; it has no paths if that was not measured
 }
 
 // Tables groups the comparisons of a run without hot keys by their network.
-func Tables(paths []Path) (tables []Table) {
-	for _, c := range Comparisons(paths) {
+func Tables(entries []Entry) (tables []Table) {
+	for _, c := range Comparisons(entries) {
 		i := slices.IndexFunc(tables, func(t Table) bool { return t.Job.Network == c.Network })
 		switch {
 		case i < 0:
@@ -29,10 +29,10 @@ func Tables(paths []Path) (tables []Table) {
 }
 
 // Find returns the path with the given Name, or nil if the comparison lacks it.
-func (c Comparison) Find(name string) *Path {
-	for _, p := range c.Paths {
-		if p.Name() == name {
-			return p
+func (c Comparison) Find(name string) *Entry {
+	for _, e := range c.Entries {
+		if e.Name() == name {
+			return e
 		}
 	}
 	return nil

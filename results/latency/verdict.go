@@ -1,6 +1,6 @@
 package latency
 
-// Verdict classifies whether the numbers of a run can be trusted.
+// Verdict classifies whether the numbers of a round can be trusted.
 type Verdict string
 
 // The verdicts. See analysis.Classify.
@@ -11,12 +11,12 @@ const (
 	Invalid   Verdict = "invalid"   // the driver or a proxy was at fault
 )
 
-// A Reason is an observation that keeps a run from being Valid. Its numbers are in the Run.
+// A Reason is an observation that keeps a round from being Valid. Its numbers are in the Round.
 type Reason string
 
 // The reasons for Invalid.
 const (
-	ReasonProxy        Reason = "proxy"         // see Run.ProxyFault
+	ReasonProxy        Reason = "proxy"         // see Round.ProxyFault
 	ReasonOverflow     Reason = "overflow"      // samples were outside the histograms' range
 	ReasonDriverStalls Reason = "driver-stalls" // most operations were excluded
 	ReasonDriverLate   Reason = "driver-late"   // operations did not start although workers were idle

@@ -36,11 +36,11 @@ func SpanOf(ns int64) results.Span {
 	return results.Span{Count: 6000, MinNS: ns, MeanNS: ns, P50NS: &ns, P90NS: &ns, P99NS: &ns, P999NS: &ns, MaxNS: ns}
 }
 
-// FailingPath returns a path that refused every call, so it has no granted
+// FailingEntry returns a path that refused every call, so it has no granted
 // operations.
-func FailingPath() latency.Path {
-	return latency.Path{Path: "etcd",
-		Runs: []latency.Run{{
+func FailingEntry() latency.Entry {
+	return latency.Entry{Path: "etcd",
+		Rounds: []latency.Round{{
 			Judgment: latency.Judgment{Verdict: latency.Failing, Reasons: []latency.Reason{latency.ReasonErrors}},
 			Counts: latency.Counts{
 				Offered: 6000, Completed: 6000,
@@ -51,61 +51,61 @@ func FailingPath() latency.Path {
 		}}}
 }
 
-// Run returns a valid run in which both the acquire and the job have these samples, in
+// Round returns a valid round in which both the acquire and the job have these samples, in
 // nanoseconds.
-func Run(round int, samples ...int64) latency.Run {
+func Round(number int, samples ...int64) latency.Round {
 	h := hlog.NewHistogram()
 	for _, ns := range samples {
 		h.Record(ns)
 	}
 	n := h.Count()
-	run := latency.Run{
-		Round: round, StartedAt: time.Unix(int64(10*round), 0), RatePerS: 1000,
+	round := latency.Round{
+		Number: number, StartedAt: time.Unix(int64(10*number), 0), RatePerS: 1000,
 		Spans:    map[latency.SpanName]results.Span{},
 		Judgment: latency.Judgment{Verdict: latency.Valid},
 		Counts:   latency.Counts{Offered: n, Completed: n, Granted: n},
 	}
 	for _, span := range latency.Metrics {
-		run.Spans[span] = hlog.Record(span, h, h)
+		round.Spans[span] = hlog.Record(span, h, h)
 	}
-	return run
+	return round
 }
 
-// WithWaitTimeouts returns a run like that of Run, with n more operations whose WAIT timed out after 100 ms.
-func WithWaitTimeouts(n, round int, samples ...int64) latency.Run {
+// WithWaitTimeouts returns a round like that of Round, with n more operations whose WAIT timed out after 100 ms.
+func WithWaitTimeouts(n, number int, samples ...int64) latency.Round {
 	waits := slices.Repeat([]int64{100e6}, n)
-	run := Run(round, slices.Concat(samples, waits)...)
-	run.Granted, run.Unreplicated = int64(len(samples)), int64(n)
-	run.Verdict, run.Reasons = latency.Failing, []latency.Reason{latency.ReasonUnreplicated}
+	round := Round(number, slices.Concat(samples, waits)...)
+	round.Granted, round.Unreplicated = int64(len(samples)), int64(n)
+	round.Verdict, round.Reasons = latency.Failing, []latency.Reason{latency.ReasonUnreplicated}
 	for _, span := range latency.Metrics {
-		run.Spans[span.Failed()] = Run(round, waits...).Spans[span]
+		round.Spans[span.Failed()] = Round(number, waits...).Spans[span]
 	}
-	return run
+	return round
 }
 
-// WithNoise returns a run of two seconds on two CPUs like that of Run. Other processes have disturbed some of its
+// WithNoise returns a round of two seconds on two CPUs like that of Round. Other processes have disturbed some of its
 // samples, and have kept one CPU busy for as large a share of the time.
-func WithNoise(round int, quiet, disturbed []int64) latency.Run {
-	run := Run(round, slices.Concat(quiet, disturbed)...)
-	ratio := float64(len(disturbed)) / float64(run.Offered)
-	run.Noise = latency.Noise{WindowNS: 2e9, CPUs: 2, DisturbedRatio: ratio, OtherProcessesRatio: ratio / 2}
+func WithNoise(number int, quiet, disturbed []int64) latency.Round {
+	round := Round(number, slices.Concat(quiet, disturbed)...)
+	ratio := float64(len(disturbed)) / float64(round.Offered)
+	round.Noise = latency.Noise{WindowNS: 2e9, CPUs: 2, DisturbedRatio: ratio, OtherProcessesRatio: ratio / 2}
 	if ratio > 0 {
-		run.Disturbance = latency.OtherProcesses
+		round.Disturbance = latency.OtherProcesses
 	}
 	for _, span := range latency.Metrics {
-		run.Spans[span.Quiet()] = Run(round, quiet...).Spans[span]
+		round.Spans[span.Quiet()] = Round(number, quiet...).Spans[span]
 	}
-	return run
+	return round
 }
 
-// Path returns a path at 1000 jobs a second with a round for each latency, in microseconds.
+// Entry returns a path at 1000 jobs a second with a round for each latency, in microseconds.
 // Each round has 500 equal samples.
-func Path(name string, micros ...int64) latency.Path {
-	p := latency.Path{Path: name, Conditions: latency.Conditions{RatePerS: 1000, Effect: latency.EffectCharge}}
+func Entry(name string, micros ...int64) latency.Entry {
+	e := latency.Entry{Path: name, Conditions: latency.Conditions{RatePerS: 1000, Effect: latency.EffectCharge}}
 	for round, us := range micros {
-		p.Runs = append(p.Runs, Run(round, slices.Repeat([]int64{us * 1000}, 500)...))
+		e.Rounds = append(e.Rounds, Round(round, slices.Repeat([]int64{us * 1000}, 500)...))
 	}
-	return p
+	return e
 }
 
 // Sweep returns an unsummarized sweep of six instances with two connections each, and an SLO of 5 ms at P99. The plain
@@ -131,16 +131,16 @@ func Sweep() *latency.Record {
 		Locking: latency.Locking{WaitTimeoutNS: 100e6},
 	}}
 	add := func(name string, series latency.Series, rate float64, micros, poolMicros int64) {
-		p := Path(name, slices.Repeat([]int64{micros + poolMicros}, stats.MinRounds)...)
-		p.Series, p.RatePerS, p.Network = series, rate, network
-		for i := range p.Runs {
-			run := &p.Runs[i]
-			run.RatePerS, run.AchievedPerS, run.ServerCPUs = rate, rate, 1
-			run.CPUNS = map[string]float64{"primary": 60e3, "replica-1": 35e3}
-			run.Driver = latency.DriverStats{PoolSize: 12, MeanUseNS: 1000 * micros}
-			run.Spans[latency.SpanPoolWait], run.Spans[latency.SpanEffect] = SpanOf(1000*poolMicros), SpanOf(1000*micros)
+		e := Entry(name, slices.Repeat([]int64{micros + poolMicros}, stats.MinRounds)...)
+		e.Series, e.RatePerS, e.Network = series, rate, network
+		for i := range e.Rounds {
+			round := &e.Rounds[i]
+			round.RatePerS, round.AchievedPerS, round.ServerCPUs = rate, rate, 1
+			round.CPUNS = map[string]float64{"primary": 60e3, "replica-1": 35e3}
+			round.Driver = latency.DriverStats{PoolSize: 12, MeanUseNS: 1000 * micros}
+			round.Spans[latency.SpanPoolWait], round.Spans[latency.SpanEffect] = SpanOf(1000*poolMicros), SpanOf(1000*micros)
 		}
-		r.Paths = append(r.Paths, p)
+		r.Entries = append(r.Entries, e)
 	}
 	for i, rate := range []float64{1000, 3000, 8000, 10_000} {
 		add("setnx", latency.SeriesLock, rate, []int64{200, 300, 900, 8000}[i], 0)

@@ -47,16 +47,16 @@ func fuzzRecord[R any](f *testing.F, kind store.Kind[R], seed *R, writers ...fun
 
 func FuzzLoad_Run(f *testing.F) {
 	fuzzRecord(f, runstore.Runs, &latency.Record{
-		Schema: latency.Schema,
-		Plan:   latency.Plan{Load: latency.Load{RatePerS: 1000, Rounds: 1}, Effect: latency.EffectCharge},
-		Paths:  []latency.Path{resultstest.Path("setnx", 100), resultstest.Path("fencing", 150)},
+		Schema:  latency.Schema,
+		Plan:    latency.Plan{Load: latency.Load{RatePerS: 1000, Rounds: 1}, Effect: latency.EffectCharge},
+		Entries: []latency.Entry{resultstest.Entry("setnx", 100), resultstest.Entry("fencing", 150)},
 	}, latencytext.WriteSummary, latencytext.WriteDetails)
 }
 
 func FuzzLoad_Sweep(f *testing.F) {
 	seed := resultstest.Sweep()
-	seed.Paths = seed.Paths[4:5]
-	seed.Paths[0].Runs = seed.Paths[0].Runs[:1]
+	seed.Entries = seed.Entries[4:5]
+	seed.Entries[0].Rounds = seed.Entries[0].Rounds[:1]
 	fuzzRecord(f, runstore.Runs, seed, func(w io.Writer, r *latency.Record) error {
 		if r.Plan.Sweep == nil {
 			return nil

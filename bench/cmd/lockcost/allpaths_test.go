@@ -29,22 +29,22 @@ func TestRun_AllPathsOnHotKeys(t *testing.T) {
 		"--nodes", "redlock=3", "--out", dir, "--quiet")
 	record := must(runstore.Runs.Load(dir))(t)
 	seen := map[string]bool{}
-	for _, p := range record.Paths {
-		seen[p.Path] = true
-		if p.Kind == "" || !p.Control && !strings.Contains(table, p.Path) {
-			t.Errorf("%s: got kind %q, want a kind and a row in the summary", p.Label(), p.Kind)
+	for _, e := range record.Entries {
+		seen[e.Path] = true
+		if e.Kind == "" || !e.Control && !strings.Contains(table, e.Path) {
+			t.Errorf("%s: got kind %q, want a kind and a row in the summary", e.Label(), e.Kind)
 		}
-		if run := p.Runs[0]; run.Granted == 0 {
-			t.Errorf("%s: got no grants, want some; errors: %v", p.Label(), run.Errors)
+		if round := e.Rounds[0]; round.Granted == 0 {
+			t.Errorf("%s: got no grants, want some; errors: %v", e.Label(), round.Errors)
 		}
-		lockless := p.Control || p.Lockless()
-		if p.Control != (p.Durability == nil) || lockless != (p.Durability.String() == "no lock") ||
-			!p.Control && p.Durability.Ledger == "" {
+		lockless := e.Control || e.Lockless()
+		if e.Control != (e.Durability == nil) || lockless != (e.Durability.String() == "no lock") ||
+			!e.Control && e.Durability.Ledger == "" {
 			t.Errorf("%s: got durability %+v, want none for a control, else the ledger's and \"no lock\" = %v",
-				p.Label(), p.Durability, lockless)
+				e.Label(), e.Durability, lockless)
 		}
-		if failure := p.Runs[0].AuditFailure; failure != "" {
-			t.Errorf("%s: got audit failure %q, want none", p.Label(), failure)
+		if failure := e.Rounds[0].AuditFailure; failure != "" {
+			t.Errorf("%s: got audit failure %q, want none", e.Label(), failure)
 		}
 	}
 	if record.Anomalies != nil {
@@ -73,11 +73,11 @@ func TestRun_WaitAOF(t *testing.T) {
 		callDone(t, "run", "--paths", "setnx,waitaof", "--redis-server", v.Program(t), "--ledger-engine", "none",
 			"--rate", "100", "--rounds", "1", "--duration", "1s", "--warmup", "0s", "--out", dir, "--quiet")
 		record := must(runstore.Runs.Load(dir))(t)
-		for _, p := range record.Paths {
+		for _, e := range record.Entries {
 			want := map[string]int{"setnx": 0, "waitaof": 2}
-			if disks, owned := want[p.Path]; owned && (p.Runs[0].Granted == 0 || p.Durability.Disk != disks) {
+			if disks, owned := want[e.Path]; owned && (e.Rounds[0].Granted == 0 || e.Durability.Disk != disks) {
 				t.Errorf("%s: %s: got %d grants on %d disks, want some on %d",
-					v.Name, p.Path, p.Runs[0].Granted, p.Durability.Disk, disks)
+					v.Name, e.Path, e.Rounds[0].Granted, e.Durability.Disk, disks)
 			}
 		}
 	}

@@ -21,11 +21,11 @@ func runHot(t *testing.T, args string) (summary string, byPath map[string]*laten
 	table, _ := callDone(t, append([]string{"run", "--out", dir, "--quiet"}, strings.Fields(args)...)...)
 	checkPlot(t, dir, table, "wait")
 	record, byPath := must(runstore.Runs.Load(dir))(t), map[string]*latency.HotKey{}
-	for _, p := range record.Paths {
-		if p.HotKey == nil {
-			t.Fatalf("%s had no job on a hot key:\n%s", p.Name(), table)
+	for _, e := range record.Entries {
+		if e.HotKey == nil {
+			t.Fatalf("%s had no job on a hot key:\n%s", e.Name(), table)
 		}
-		byPath[p.Name()] = p.HotKey
+		byPath[e.Name()] = e.HotKey
 	}
 	t.Log(table)
 	return strings.Join(strings.Fields(table), " "), byPath

@@ -88,11 +88,11 @@ func TestJob_WaitsForLateDriverAndMerges(t *testing.T) {
 		t.Errorf("got %d summaries, interrupted %v, anomalies %v and %d runs; want one summary of two complete runs",
 			summaries, record.Interrupted, record.Anomalies, record.Count())
 	}
-	for _, p := range record.Paths {
-		for _, r := range p.Runs {
+	for _, e := range record.Entries {
+		for _, r := range e.Rounds {
 			if r.Offered != podRate || r.Offered != r.Completed+r.Expired || r.Held > 0 || r.AuditFailure != "" {
 				t.Errorf("%s: got %d offered, %d completed, %d expired, %d held, audit %q; want %d jobs with their own keys",
-					p.Label(), r.Offered, r.Completed, r.Expired, r.Held, r.AuditFailure, podRate)
+					e.Label(), r.Offered, r.Completed, r.Expired, r.Held, r.AuditFailure, podRate)
 			}
 		}
 	}
@@ -121,8 +121,8 @@ func TestJob_LostDriver(t *testing.T) {
 			pods := []*pod{c.start(t, 0), c.start(t, 1), c.start(t, 2)}
 			envtest.Eventually(t, "the first run", func() error {
 				for number := 1; number <= len(pods); number++ {
-					if r, err := runstore.Runs.Load(merge.DriverDir(c.run, number)); err != nil || len(r.Paths[0].Runs) == 0 ||
-						r.Paths[0].Runs[0].Interrupted {
+					if r, err := runstore.Runs.Load(merge.DriverDir(c.run, number)); err != nil || len(r.Entries[0].Rounds) == 0 ||
+						r.Entries[0].Rounds[0].Interrupted {
 						return fmt.Errorf("driver %d has not completed it", number)
 					}
 				}
@@ -136,10 +136,10 @@ func TestJob_LostDriver(t *testing.T) {
 			if !record.Interrupted || !strings.Contains(strings.Join(record.Environment.Incidents, ";"), want) {
 				t.Errorf("got interrupted %v and incidents %q, want %q", record.Interrupted, record.Environment.Incidents, want)
 			}
-			for _, p := range record.Paths {
-				for _, r := range p.Runs {
+			for _, e := range record.Entries {
+				for _, r := range e.Rounds {
 					if r.Offered != podRate {
-						t.Errorf("%s: the merged record has a run with %d of %d jobs", p.Label(), r.Offered, podRate)
+						t.Errorf("%s: the merged record has a run with %d of %d jobs", e.Label(), r.Offered, podRate)
 					}
 				}
 			}

@@ -37,7 +37,7 @@ func measured(t *testing.T, args ...string) *latency.Record {
 	if status != exitOK && status != exitInconclusive || record == nil {
 		t.Fatalf("%q: exit status %d, want results:\n%s", args, status, output)
 	}
-	checkGranted(t, record.Paths)
+	checkGranted(t, record.Entries)
 	return record
 }
 
@@ -147,7 +147,7 @@ func TestRun_StaysWithinTheLedgersLimit(t *testing.T) {
 		must(0, env.ExecLedger(t.Context(), s.Ledger, statements...))(t)
 		// At this rate, the measured RTT adds no connection to those that the load needs.
 		args := []string{"--redis", s.Redis.Primary, "--ledger", dsn.String(), "--paths", "setnx", "--rate", "10"}
-		if size := measured(t, args...).Paths[1].Runs[0].Driver.LedgerPoolSize; size < 4 || size > 6 {
+		if size := measured(t, args...).Entries[1].Rounds[0].Driver.LedgerPoolSize; size < 4 || size > 6 {
 			t.Errorf("%s 30: a pool of %d, want a third of what is free", c.want, size)
 		}
 		refused(t, exitFailed, "has (a )?"+c.want+" 30.*--max-connections",
@@ -208,8 +208,8 @@ func TestRun_StallShowsWithASmallPool(t *testing.T) {
 		"--duration", "4s", "--op-timeout", "5s")
 	record := must(runstore.Runs.Load(dir))(t)
 	var p99 time.Duration
-	for _, p := range record.Paths { // the stall may span a slice of each
-		p99 = max(p99, time.Duration(p.Summary[latency.SpanAcquire][results.P99].ValueNS))
+	for _, e := range record.Entries { // the stall may span a slice of each
+		p99 = max(p99, time.Duration(e.Summary[latency.SpanAcquire][results.P99].ValueNS))
 	}
 	if p99 < stall/2 {
 		t.Errorf("acquire P99 = %v after a stall of %v, want at least half of that", p99, stall)

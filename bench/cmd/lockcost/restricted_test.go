@@ -22,9 +22,9 @@ func runLocks(t *testing.T, paths []string, flags ...string) (summary string) {
 	summary, _ = callDone(t, append([]string{"run", "--quiet", "--out", out, "--rounds=1", "--rate=100",
 		"--duration=300ms", "--warmup=0"}, flags...)...)
 	var granted []string
-	for _, p := range must(runstore.Runs.Load(out))(t).Paths {
-		if run := p.Runs[0]; !p.Control && run.Granted > 0 && run.Failed() == run.TimedOut {
-			granted = append(granted, p.Name())
+	for _, e := range must(runstore.Runs.Load(out))(t).Entries {
+		if round := e.Rounds[0]; !e.Control && round.Granted > 0 && round.Failed() == round.TimedOut {
+			granted = append(granted, e.Name())
 		}
 	}
 	if !slices.Equal(granted, paths) {

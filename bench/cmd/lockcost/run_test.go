@@ -42,14 +42,14 @@ func TestRun_SavedResults(t *testing.T) {
 	table, _ := callDone(t, "run", "--out", dir, "--rate", "100", "--op-timeout", "5s", "--rounds", "2",
 		"--duration", "500ms", "--warmup", "100ms", "--quiet")
 	record := must(runstore.Runs.Load(dir))(t)
-	if len(record.Paths) != 5 || record.Interrupted {
-		t.Errorf("got %d paths, interrupted %v; want 5, false", len(record.Paths), record.Interrupted)
+	if len(record.Entries) != 5 || record.Interrupted {
+		t.Errorf("got %d paths, interrupted %v; want 5, false", len(record.Entries), record.Interrupted)
 	}
 	if record.Anomalies != nil {
 		t.Errorf("got anomalies %v, want none", record.Anomalies)
 	}
-	for _, p := range record.Paths {
-		checkPath(t, dir, p)
+	for _, e := range record.Entries {
+		checkPath(t, dir, e)
 	}
 	checkPlot(t, dir, table, "cost", "percentiles")
 }
@@ -77,39 +77,39 @@ func checkPlot(t *testing.T, dir, table string, figures ...string) {
 
 // matchesGrants reports whether n is the number of grants, less those excluded after
 // driver stalls.
-func matchesGrants(r latency.Run, n int64) bool {
+func matchesGrants(r latency.Round, n int64) bool {
 	return n <= r.Granted && n >= r.Granted-r.Driver.Excluded
 }
 
-func checkPath(t *testing.T, dir string, p latency.Path) {
+func checkPath(t *testing.T, dir string, e latency.Entry) {
 	t.Helper()
-	if len(p.Runs) != 2 {
-		t.Errorf("%s: %d runs, want 2", p.Label(), len(p.Runs))
+	if len(e.Rounds) != 2 {
+		t.Errorf("%s: %d runs, want 2", e.Label(), len(e.Rounds))
 	}
-	intervals, err := hlog.Read(p, dir)
+	intervals, err := hlog.Read(e, dir)
 	if err != nil {
 		t.Error(err)
 	}
-	for _, r := range p.Runs {
+	for _, r := range e.Rounds {
 		var errors int64
 		for _, n := range r.Errors {
 			errors += n
 		}
 		if r.Offered != 50 || r.Offered != r.Completed+r.Expired || r.Completed != r.Granted+r.Held+r.Unreplicated+errors {
-			t.Errorf("%s: the outcomes do not add up to 50: %+v", p.Label(), r)
+			t.Errorf("%s: the outcomes do not add up to 50: %+v", e.Label(), r)
 		}
 		if r.Granted < 45 {
-			t.Errorf("%s: only %d of 50 granted: %v", p.Label(), r.Granted, r.Errors)
+			t.Errorf("%s: only %d of 50 granted: %v", e.Label(), r.Granted, r.Errors)
 		}
 		if !matchesGrants(r, r.Spans[latency.SpanEffect].Count) {
-			t.Errorf("%s: %d effects of %d grants", p.Label(), r.Spans[latency.SpanEffect].Count, r.Granted)
+			t.Errorf("%s: %d effects of %d grants", e.Label(), r.Spans[latency.SpanEffect].Count, r.Granted)
 		}
-		logged := hlog.Pool(intervals, func(i hlog.Interval) bool { return i.Round == r.Round && i.Span == latency.SpanJob })
+		logged := hlog.Pool(intervals, func(i hlog.Interval) bool { return i.Round == r.Number && i.Span == latency.SpanJob })
 		if !matchesGrants(r, logged.Count()) {
-			t.Errorf("%s: the interval log has %d operations of %d", p.Label(), logged.Count(), r.Granted)
+			t.Errorf("%s: the interval log has %d operations of %d", e.Label(), logged.Count(), r.Granted)
 		}
 		if r.AuditFailure != "" {
-			t.Errorf("%s: got audit failure %q, want none", p.Label(), r.AuditFailure)
+			t.Errorf("%s: got audit failure %q, want none", e.Label(), r.AuditFailure)
 		}
 	}
 }
@@ -142,11 +142,11 @@ func TestRun_JSON(t *testing.T) {
 	if err := json.Unmarshal([]byte(stdout), &printed); err != nil {
 		t.Fatal(err)
 	}
-	if printed.Schema != latency.Schema || printed.Plan.Effect != latency.EffectNone || len(printed.Paths) != 3 {
+	if printed.Schema != latency.Schema || printed.Plan.Effect != latency.EffectNone || len(printed.Entries) != 3 {
 		t.Fatalf("got schema %s, effect %s, %d paths; want %s, %s, 3",
-			printed.Schema, printed.Plan.Effect, len(printed.Paths), latency.Schema, latency.EffectNone)
+			printed.Schema, printed.Plan.Effect, len(printed.Entries), latency.Schema, latency.EffectNone)
 	}
-	for _, r := range printed.Paths[2].Runs {
+	for _, r := range printed.Entries[2].Rounds {
 		if _, there := r.Spans[latency.SpanEffect]; there || r.Granted == 0 {
 			t.Errorf("fencing without a ledger: %d locks, an effect span: %v", r.Granted, there)
 		}
@@ -241,7 +241,7 @@ func TestRun_Resume(t *testing.T) {
 		t.Errorf("got interrupted %v, %d runs saved; want true, at least 4", record.Interrupted, savedRuns(dir))
 	}
 	checkNoLeftovers(t, dir, temp)
-	runs, before := savedRuns(dir), record.Paths[0].Runs[0]
+	runs, before := savedRuns(dir), record.Entries[0].Rounds[0]
 	wantUsageError(t, "cannot resume: --rounds was 12, now 5", "run", "--out", dir, "--rounds", "5")
 	failing := exec.Command(program, "run", "--out", dir, "--quiet")
 	failing.Env = append(os.Environ(), "TMPDIR="+filepath.Join(dir, "nowhere"))
@@ -250,14 +250,14 @@ func TestRun_Resume(t *testing.T) {
 	}
 	callDone(t, "run", "--out", dir, "--quiet")
 	record = must(runstore.Runs.Load(dir))(t)
-	for _, p := range record.Paths {
-		if len(p.Runs) < record.Plan.Rounds {
-			t.Errorf("resumed: %s has %d of %d runs", p.Label(), len(p.Runs), record.Plan.Rounds)
+	for _, e := range record.Entries {
+		if len(e.Rounds) < record.Plan.Rounds {
+			t.Errorf("resumed: %s has %d of %d runs", e.Label(), len(e.Rounds), record.Plan.Rounds)
 		}
 	}
-	if record.Interrupted || record.Paths[0].Runs[0].StartedAt != before.StartedAt {
+	if record.Interrupted || record.Entries[0].Rounds[0].StartedAt != before.StartedAt {
 		t.Errorf("resumed: interrupted %v, and the first run began at %v",
-			record.Interrupted, record.Paths[0].Runs[0].StartedAt)
+			record.Interrupted, record.Entries[0].Rounds[0].StartedAt)
 	}
 }
 

@@ -70,11 +70,11 @@ func TestREADME_Recommendation(t *testing.T) {
 		t.Errorf("%s does not pass every fault: %+v", recommended, matrix)
 	}
 	work := map[string]float64{}
-	for _, p := range latency.Comparisons(must(runstore.Runs.Load(referenceDir + "remedies"))(t).Paths)[0].Subjects() {
-		w := analysis.WorkOf(*p)
+	for _, e := range latency.Comparisons(must(runstore.Runs.Load(referenceDir + "remedies"))(t).Entries)[0].Subjects() {
+		w := analysis.WorkOf(*e)
 		for _, n := range []*float64{w.RedisRoundTrips, w.ReplicaRoundTrips, w.LedgerRoundTrips, w.Commits} {
 			if n != nil {
-				work[p.Name()] += math.Round(*n)
+				work[e.Name()] += math.Round(*n)
 			}
 		}
 	}

@@ -17,8 +17,8 @@ func loggedJobs(dir string) (n int64) {
 	if err != nil {
 		return 0
 	}
-	for _, p := range record.Paths {
-		intervals, _ := hlog.Read(p, dir) // the log may not exist yet
+	for _, e := range record.Entries {
+		intervals, _ := hlog.Read(e, dir) // the log may not exist yet
 		n += hlog.Pool(intervals, func(i hlog.Interval) bool { return i.Span == latency.SpanJobIntended }).Count()
 	}
 	return n
@@ -44,15 +44,15 @@ func TestRun_InterruptKeepsPartialRound(t *testing.T) {
 	if c.ProcessState.ExitCode() != exitInterrupted {
 		t.Fatalf("status %d, want 130: %s", c.ProcessState.ExitCode(), stderr)
 	}
-	run := must(runstore.Runs.Load(dir))(t).Paths[0].Runs[0]
-	if run.Granted == 0 || !run.Interrupted {
-		t.Errorf("want an interrupted run with grants, got %+v", run)
+	round := must(runstore.Runs.Load(dir))(t).Entries[0].Rounds[0]
+	if round.Granted == 0 || !round.Interrupted {
+		t.Errorf("want an interrupted run with grants, got %+v", round)
 	}
 	// On a busy machine the driver stalls, and the jobs that it then starts late are recorded apart.
-	jobs, intended := run.Spans[latency.SpanJob].Count, run.Spans[latency.SpanJobIntended].Count
-	if jobs == 0 || jobs+run.Driver.Excluded != run.Granted || intended != run.Granted {
+	jobs, intended := round.Spans[latency.SpanJob].Count, round.Spans[latency.SpanJobIntended].Count
+	if jobs == 0 || jobs+round.Driver.Excluded != round.Granted || intended != round.Granted {
 		t.Errorf("got %d jobs, %d excluded ones and %d latencies from the intended start; want all %d grants recorded",
-			jobs, run.Driver.Excluded, intended, run.Granted)
+			jobs, round.Driver.Excluded, intended, round.Granted)
 	}
 	checkPlots(t, dir)
 	checkNoLeftovers(t, "", temp)

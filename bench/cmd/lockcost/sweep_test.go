@@ -85,9 +85,9 @@ func TestSweep_Resume(t *testing.T) {
 			if ladder := after.Capacity[0].Lock; after.Interrupted || ladder.At(400).RatePerS == 0 {
 				t.Errorf("after resuming: got interrupted %v, %+v; want false and a whole ladder", after.Interrupted, ladder)
 			}
-			for i, p := range before.Paths {
-				if len(p.Runs) > 0 && !after.Paths[i].Runs[0].StartedAt.Equal(p.Runs[0].StartedAt) {
-					t.Errorf("%s at %v/s was lost", p.Label(), p.RatePerS)
+			for i, e := range before.Entries {
+				if len(e.Rounds) > 0 && !after.Entries[i].Rounds[0].StartedAt.Equal(e.Rounds[0].StartedAt) {
+					t.Errorf("%s at %v/s was lost", e.Label(), e.RatePerS)
 				}
 			}
 		})

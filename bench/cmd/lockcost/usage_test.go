@@ -35,7 +35,7 @@ func callDone(t *testing.T, args ...string) (stdout, stderr string) {
 	if status == exitInconclusive {
 		switch dir := args[slices.Index(args, "--out")+1]; args[0] {
 		case "run", "sweep":
-			checkGranted(t, must(runstore.Runs.Load(dir))(t).Paths)
+			checkGranted(t, must(runstore.Runs.Load(dir))(t).Entries)
 		default:
 			t.Fatalf("lockcost %q is inconclusive: %s", args, stderr)
 		}
@@ -44,15 +44,15 @@ func callDone(t *testing.T, args ...string) (stdout, stderr string) {
 }
 
 // checkGranted checks that there are paths, and that each has completed some jobs.
-func checkGranted(t *testing.T, paths []latency.Path) {
+func checkGranted(t *testing.T, entries []latency.Entry) {
 	t.Helper()
-	if len(paths) == 0 {
+	if len(entries) == 0 {
 		t.Error("no path was measured")
 	}
-	for _, p := range paths {
-		granted := func(r latency.Run) bool { return r.Granted > 0 }
-		if p.Series != latency.SeriesLag && !slices.ContainsFunc(p.Runs, granted) {
-			t.Errorf("%s has completed no job", p.Label())
+	for _, e := range entries {
+		granted := func(r latency.Round) bool { return r.Granted > 0 }
+		if e.Series != latency.SeriesLag && !slices.ContainsFunc(e.Rounds, granted) {
+			t.Errorf("%s has completed no job", e.Label())
 		}
 	}
 }

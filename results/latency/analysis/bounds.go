@@ -24,9 +24,9 @@ func (w bounds) limit() float64 {
 	return w.high
 }
 
-// valueOf returns the bounds of a run's percentile. The upper bound is the measured value, and the lower bound is
+// valueOf returns the bounds of a round's percentile. The upper bound is the measured value, and the lower bound is
 // the value without driver stalls. ok is false if there are too few samples.
-func valueOf(r latency.Run, name latency.SpanName, p results.Percentile) (value bounds, ok bool) {
+func valueOf(r latency.Round, name latency.SpanName, p results.Percentile) (value bounds, ok bool) {
 	span := r.Spans[name]
 	high, ok := span.At(p)
 	low, stalled := span.AdjustedNS[p]
@@ -39,16 +39,16 @@ func valueOf(r latency.Run, name latency.SpanName, p results.Percentile) (value 
 
 // fellBehind reports whether a longer run would have measured higher values, because
 // a backlog grew.
-func fellBehind(r latency.Run, span latency.SpanName) bool {
+func fellBehind(r latency.Round, span latency.SpanName) bool {
 	verdict, _ := r.VerdictOf(span)
 	return verdict == latency.Saturated
 }
 
-// medianOfRounds returns the median of the runs' own percentiles, or 0 if no run has one.
-func medianOfRounds(runs []latency.Run, span latency.SpanName, p results.Percentile) int64 {
+// medianOfRounds returns the median of the rounds' own percentiles, or 0 if no round has one.
+func medianOfRounds(rounds []latency.Round, span latency.SpanName, p results.Percentile) int64 {
 	var values []float64
-	for _, run := range runs {
-		if value, ok := valueOf(run, span, p); ok {
+	for _, round := range rounds {
+		if value, ok := valueOf(round, span, p); ok {
 			values = append(values, value.middle())
 		}
 	}

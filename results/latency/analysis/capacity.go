@@ -14,7 +14,7 @@ import (
 // the user's rates.
 func SummarizeRecord(r *latency.Record) error {
 	sweep := r.Plan.Sweep
-	if err := Summarize(r.Paths); err != nil || sweep == nil {
+	if err := Summarize(r.Entries); err != nil || sweep == nil {
 		return err
 	}
 	if len(sweep.RatesPerS) == 0 || len(sweep.SLOs) == 0 || len(r.Plan.Networks) != 1 {
@@ -166,17 +166,17 @@ func PoolFor(busy float64, slos []latency.SLO) int {
 }
 
 // provisionLock computes what a lock needs at the highest of the user's rates, from a ladder and its entries.
-func provisionLock(c *latency.Capacity, entries []latency.Path, ladder latency.Ladder, plan latency.Plan) {
+func provisionLock(c *latency.Capacity, entries []latency.Entry, ladder latency.Ladder, plan latency.Plan) {
 	peak, instances := plan.Sweep.Peak(), float64(max(plan.Instances, 1))
-	for i, p := range entries {
+	for i, e := range entries {
 		// The CPU time of an operation falls as the rate rises, so it must not be taken from another rate.
 		sustained := !ladder[i].Overloaded && ladder[i].FailedRatio <= MaxErrorRatio
-		if p.RatePerS == peak && sustained && c.Redis != "" {
-			if p.Runs[0].Interleaved > 1 && p.Solo != nil { // the CPU time cannot be split among paths that take turns
-				p.Runs = []latency.Run{*p.Solo}
+		if e.RatePerS == peak && sustained && c.Redis != "" {
+			if e.Rounds[0].Interleaved > 1 && e.Solo != nil { // the CPU time cannot be split among paths that take turns
+				e.Rounds = []latency.Round{*e.Solo}
 			}
-			c.RedisCPURatio = peak / 1e9 * medianOf(p, func(run latency.Run) (busiest float64) {
-				for node, ns := range run.CPUNS {
+			c.RedisCPURatio = peak / 1e9 * medianOf(e, func(round latency.Round) (busiest float64) {
+				for node, ns := range round.CPUNS {
 					if results.RoleOf(node) == c.Redis {
 						busiest = max(busiest, ns)
 					}
@@ -185,8 +185,8 @@ func provisionLock(c *latency.Capacity, entries []latency.Path, ladder latency.L
 			})
 		}
 	}
-	p, step := entries[Sustained(ladder, peak)], ladder[Sustained(ladder, peak)]
-	use, pools := lockUse(p), float64(p.Runs[0].Driver.PoolSize)
+	e, step := entries[Sustained(ladder, peak)], ladder[Sustained(ladder, peak)]
+	use, pools := lockUse(e), float64(e.Rounds[0].Driver.PoolSize)
 	slowMachine := step.Bottleneck.Local() || step.Outcome == latency.SLOInconclusive && step.ValueNS > step.SLO.LimitNS
 	if use == 0 || pools == 0 || slowMachine {
 		return
@@ -198,48 +198,48 @@ func provisionLock(c *latency.Capacity, entries []latency.Path, ladder latency.L
 	}
 	if spare := longestWait(plan.WaitTimeoutNS, plan.Sweep.SLOs) - stats.Nearest(1e9*use); spare > 0 {
 		c.LockPool.Size = PoolForWait(peak/instances, time.Duration(plan.WaitTimeoutNS), plan.Sweep.SLOs)
-		c.PoolLagNS = p.ReplicaRTTNS + spare
+		c.PoolLagNS = e.ReplicaRTTNS + spare
 	}
 	c.BusyWithoutReplica = peak * float64(plan.WaitTimeoutNS) / 1e9 / instances
 	// Each millisecond of lag keeps a connection busy for a millisecond longer.
-	runOut := p.ReplicaRTTNS + stats.Nearest(1e9*(pools/peak-use))
-	if (plan.Pool > 0 || p.Options["pool"] != "") && runOut < plan.WaitTimeoutNS {
+	runOut := e.ReplicaRTTNS + stats.Nearest(1e9*(pools/peak-use))
+	if (plan.Pool > 0 || e.Options["pool"] != "") && runOut < plan.WaitTimeoutNS {
 		c.PoolsRunOutNS = max(runOut, 1)
 	}
 }
 
 // lockUse returns for how many seconds a job keeps a connection to its lock busy.
-func lockUse(p latency.Path) float64 { return medianOf(p, connectionUse) / 1e9 }
+func lockUse(e latency.Entry) float64 { return medianOf(e, connectionUse) / 1e9 }
 
-// connectionUse returns for how many nanoseconds a job of a run kept a connection to its lock busy. If Redis has
+// connectionUse returns for how many nanoseconds a job of a round kept a connection to its lock busy. If Redis has
 // stalled, the mean says little about the path, so it takes the medians.
-func connectionUse(run latency.Run) float64 {
-	acquire, ok := run.Spans[latency.SpanAcquireService].At(results.P50)
-	release, _ := run.Spans[latency.SpanRelease].At(results.P50)
-	if ok && run.ServerStalls.LengthsNS != nil {
-		return float64(min(acquire+release, run.Driver.MeanUseNS))
+func connectionUse(round latency.Round) float64 {
+	acquire, ok := round.Spans[latency.SpanAcquireService].At(results.P50)
+	release, _ := round.Spans[latency.SpanRelease].At(results.P50)
+	if ok && round.ServerStalls.LengthsNS != nil {
+		return float64(min(acquire+release, round.Driver.MeanUseNS))
 	}
-	return float64(run.Driver.MeanUseNS)
+	return float64(round.Driver.MeanUseNS)
 }
 
 // ledgerUse returns for how many seconds a job keeps a connection to the ledger busy. If the ledger shares this machine
 // or is overloaded, the mean would mostly be a queue, so it takes the fastest job. It returns 0 if this machine was too
 // busy even for that.
-func ledgerUse(p latency.Path, plan latency.Plan) float64 {
+func ledgerUse(e latency.Entry, plan latency.Plan) float64 {
 	if !plan.External() {
-		if p.Runs = filter(p.Selected(), func(run latency.Run) bool { return !backlogged(run) }); p.Runs == nil {
+		if e.Rounds = filter(e.Selected(), func(round latency.Round) bool { return !backlogged(round) }); e.Rounds == nil {
 			return 0
 		}
 	}
 	var paying int64 // SpanEffect does not include the payment
-	holds := func(s latency.SweptPath) bool { return s.Name == p.Name() && s.HoldsTransaction }
+	holds := func(s latency.SweptPath) bool { return s.Name == e.Name() && s.HoldsTransaction }
 	if slices.ContainsFunc(plan.Sweep.Paths, holds) {
 		paying = plan.HoldNS
 	}
-	return medianOf(p, func(run latency.Run) float64 {
-		ns := run.Spans[latency.SpanEffect].MeanNS
-		if !plan.External() || backlogged(run) {
-			ns = run.Spans[latency.SpanEffect].MinNS
+	return medianOf(e, func(round latency.Round) float64 {
+		ns := round.Spans[latency.SpanEffect].MeanNS
+		if !plan.External() || backlogged(round) {
+			ns = round.Spans[latency.SpanEffect].MinNS
 		}
 		return float64(ns+paying) / 1e9
 	})

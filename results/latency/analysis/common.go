@@ -11,7 +11,7 @@ import (
 // Chance decides which path has its turn when Redis stalls, or whether any has. So a sweep takes the operations that a
 // stall has held up out of each path, and gives every path of the comparison the same share of such operations instead.
 
-// shareStalls sets the CommonStalls of every run.
+// shareStalls sets the CommonStalls of every round.
 func shareStalls(c latency.Comparison) {
 	byRound := stallsByRound(c)
 	total := sumStalls(byRound)
@@ -27,10 +27,10 @@ func shareStalls(c latency.Comparison) {
 			}
 		}
 	}
-	for _, p := range c.Paths {
-		for i, run := range p.Runs {
-			if run.ServerStalls.WatchedNS > 0 {
-				p.Runs[i].CommonStalls = common[run.Round]
+	for _, e := range c.Entries {
+		for i, round := range e.Rounds {
+			if round.ServerStalls.WatchedNS > 0 {
+				e.Rounds[i].CommonStalls = common[round.Number]
 			}
 		}
 	}
@@ -39,10 +39,10 @@ func shareStalls(c latency.Comparison) {
 // stallsByRound returns the stalls of each schedule of a comparison, by the number of its round.
 func stallsByRound(c latency.Comparison) map[int][]latency.ServerStalls {
 	byRound, listed := map[int][]latency.ServerStalls{}, map[int64]bool{}
-	for _, p := range c.Paths {
-		for _, run := range p.Runs {
-			if start := run.StartedAt.UnixNano(); run.ServerStalls.WatchedNS > 0 && run.Aborted == "" && !listed[start] {
-				byRound[run.Round], listed[start] = append(byRound[run.Round], run.ServerStalls), true
+	for _, e := range c.Entries {
+		for _, round := range e.Rounds {
+			if start := round.StartedAt.UnixNano(); round.ServerStalls.WatchedNS > 0 && round.Aborted == "" && !listed[start] {
+				byRound[round.Number], listed[start] = append(byRound[round.Number], round.ServerStalls), true
 			}
 		}
 	}
@@ -60,21 +60,21 @@ func sumStalls(byRound map[int][]latency.ServerStalls) (total latency.ServerStal
 	return total
 }
 
-// samplesOf is hlog.Buckets with the CommonStalls of a run in the place of its own stalls. A corrupt histogram has no
+// samplesOf is hlog.Buckets with the CommonStalls of a round in the place of its own stalls. A corrupt histogram has no
 // samples here; Summarize reports it.
-func samplesOf(run latency.Run, span latency.SpanName) (observed, adjusted []stats.Bucket) {
-	observed, adjusted, _ = hlog.Buckets(run, span)
-	stalled, stalledAdjusted, _ := hlog.Buckets(run, span.Stalled())
-	common := heldUp(run, span)
+func samplesOf(round latency.Round, span latency.SpanName) (observed, adjusted []stats.Bucket) {
+	observed, adjusted, _ = hlog.Buckets(round, span)
+	stalled, stalledAdjusted, _ := hlog.Buckets(round, span.Stalled())
+	common := heldUp(round, span)
 	return append(without(observed, stalled), common...), append(without(adjusted, stalledAdjusted), common...)
 }
 
-// heldUp returns the operations of a run that its CommonStalls hold up. They arrive evenly, so their delays are spread
-// evenly from the whole length of a stall down to nothing.
-func heldUp(run latency.Run, span latency.SpanName) (buckets []stats.Bucket) {
+// heldUp returns the operations of a round that its CommonStalls hold up. They arrive evenly, so their delays are
+// spread evenly from the whole length of a stall down to nothing.
+func heldUp(round latency.Round, span latency.SpanName) (buckets []stats.Bucket) {
 	const parts = 100
-	samples, owed := run.Spans[span], 0.5
-	for _, s := range run.CommonStalls {
+	samples, owed := round.Spans[span], 0.5
+	for _, s := range round.CommonStalls {
 		// A stall also catches the operations that have begun before it, such as a job at its release.
 		ratio := s.Ratio * (1 + float64(min(samples.MinNS, s.LengthNS))/float64(s.LengthNS))
 		for i := range int64(parts) {
@@ -101,17 +101,17 @@ func without(buckets, samples []stats.Bucket) []stats.Bucket {
 }
 
 // withoutStalls returns a copy of a path as it would be on a Redis that never stalls.
-func withoutStalls(p latency.Path) latency.Path {
-	p.Runs = slices.Clone(p.Runs)
-	for i := range p.Runs {
-		p.Runs[i].CommonStalls = nil
+func withoutStalls(e latency.Entry) latency.Entry {
+	e.Rounds = slices.Clone(e.Rounds)
+	for i := range e.Rounds {
+		e.Rounds[i].CommonStalls = nil
 	}
-	return p
+	return e
 }
 
 // onlyStalls is the sampleView of a path that takes no time unless Redis stalls.
-func onlyStalls(run latency.Run, span latency.SpanName) []stats.Bucket {
-	buckets, rest := heldUp(run, span), run.Spans[span].Count
+func onlyStalls(round latency.Round, span latency.SpanName) []stats.Bucket {
+	buckets, rest := heldUp(round, span), round.Spans[span].Count
 	for _, b := range buckets {
 		rest -= b.Count
 	}
@@ -119,9 +119,9 @@ func onlyStalls(run latency.Run, span latency.SpanName) []stats.Bucket {
 }
 
 // stallsDecide reports whether the stalls of Redis are the reason why a path has not met an SLO.
-func stallsDecide(p latency.Path, c latency.SLOCheck) bool {
-	if c.Outcome == latency.SLOMet || sloTail(p.Usable(), c.Span, onlyStalls).Pooled(1) <= c.SLO.LimitNS {
+func stallsDecide(e latency.Entry, c latency.SLOCheck) bool {
+	if c.Outcome == latency.SLOMet || sloTail(e.Usable(), c.Span, onlyStalls).Pooled(1) <= c.SLO.LimitNS {
 		return false
 	}
-	return above(c, p.Usable(), onlyStalls) || !above(c, withoutStalls(p).Usable(), asMeasured)
+	return above(c, e.Usable(), onlyStalls) || !above(c, withoutStalls(e).Usable(), asMeasured)
 }

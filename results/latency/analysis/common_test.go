@@ -10,17 +10,17 @@ import (
 
 // stall holds up the acquires of a path's first round for some milliseconds, at one a millisecond. If the PING was held
 // up too, it is a stall of the server.
-func stall(p *latency.Path, ms int64, ofServer bool) {
+func stall(e *latency.Entry, ms int64, ofServer bool) {
 	var slow []int64
 	for i := range ms {
 		slow = append(slow, 1e6*(ms-i))
 	}
-	run := &p.Runs[0]
+	round := &e.Rounds[0]
 	all := append(repeat(500-len(slow), 200e3), slow...)
-	run.Spans[latency.SpanAcquire] = resultstest.Run(0, all...).Spans[latency.SpanAcquire]
+	round.Spans[latency.SpanAcquire] = resultstest.Round(0, all...).Spans[latency.SpanAcquire]
 	if ofServer {
-		run.Spans[latency.SpanAcquireStalled] = resultstest.Run(0, slow...).Spans[latency.SpanAcquire]
-		run.ServerStalls.LengthsNS = []int64{1e6 * ms}
+		round.Spans[latency.SpanAcquireStalled] = resultstest.Round(0, slow...).Spans[latency.SpanAcquire]
+		round.ServerStalls.LengthsNS = []int64{1e6 * ms}
 	}
 }
 
@@ -28,31 +28,31 @@ func TestCapacity_WhoseStall(t *testing.T) {
 	const plain, wait, higherRate = 0, 4, 2 // entries
 	const met, open, missed = latency.SLOMet, latency.SLOInconclusive, latency.SLOMissed
 	for name, c := range map[string]struct {
-		change func([]latency.Path)
+		change func([]latency.Entry)
 		want   [2]latency.SLOOutcome
 		cause  latency.Bottleneck
 	}{
-		"Redis, in one path's turn": {func(p []latency.Path) { stall(&p[plain], 300, true) },
+		"Redis, in one path's turn": {func(e []latency.Entry) { stall(&e[plain], 300, true) },
 			[2]latency.SLOOutcome{missed, missed}, latency.BottleneckServerStalls},
-		"Redis, between the turns": {func(p []latency.Path) { p[plain].Runs[0].ServerStalls.LengthsNS = []int64{300e6} },
+		"Redis, between the turns": {func(e []latency.Entry) { e[plain].Rounds[0].ServerStalls.LengthsNS = []int64{300e6} },
 			[2]latency.SLOOutcome{missed, missed}, latency.BottleneckServerStalls},
-		"Redis, too briefly to decide": {func(p []latency.Path) { stall(&p[plain], 45, true) },
+		"Redis, too briefly to decide": {func(e []latency.Entry) { stall(&e[plain], 45, true) },
 			[2]latency.SLOOutcome{open, open}, ""},
-		"the replica": {func(p []latency.Path) { stall(&p[wait], 90, false) },
+		"the replica": {func(e []latency.Entry) { stall(&e[wait], 90, false) },
 			[2]latency.SLOOutcome{met, missed}, latency.BottleneckStalls},
-		"Redis, at a higher rate": {func(p []latency.Path) { stall(&p[higherRate], 300, true) },
+		"Redis, at a higher rate": {func(e []latency.Entry) { stall(&e[higherRate], 300, true) },
 			[2]latency.SLOOutcome{met, met}, ""},
 	} {
 		capacity := summarizedSweep(t, func(r *latency.Record) {
 			r.Plan.Env, r.Plan.Pool = results.ExternalEnv, 0
-			for i := range r.Paths {
-				p := &r.Paths[i]
-				p.TakesTurns = p.RatePerS == 1000
-				for j := range p.Runs {
-					p.Runs[j].ServerStalls = latency.ServerStalls{WatchedNS: 1e9, Primaries: 1}
+			for i := range r.Entries {
+				e := &r.Entries[i]
+				e.TakesTurns = e.RatePerS == 1000
+				for j := range e.Rounds {
+					e.Rounds[j].ServerStalls = latency.ServerStalls{WatchedNS: 1e9, Primaries: 1}
 				}
 			}
-			c.change(r.Paths)
+			c.change(r.Entries)
 		})
 		a, b := capacity[0].Lock.At(1000), capacity[1].Lock.At(1000)
 		if got := [2]latency.SLOOutcome{a.Outcome, b.Outcome}; got != c.want || b.Bottleneck != c.cause {

@@ -10,27 +10,27 @@ import (
 )
 
 // costs returns what a summarized path adds to the percentiles of a summarized baseline.
-func costs(p, base *latency.Path) (map[latency.SpanName]map[results.Percentile]latency.Cost, error) {
+func costs(e, base *latency.Entry) (map[latency.SpanName]map[results.Percentile]latency.Cost, error) {
 	all := map[latency.SpanName]map[results.Percentile]latency.Cost{}
 	for _, span := range latency.Metrics {
-		if !p.Measures(span) || !base.Measures(span) || mostlyFailed(p.Usable(), span) || mostlyFailed(base.Usable(), span) {
+		if !e.Measures(span) || !base.Measures(span) || mostlyFailed(e.Usable(), span) || mostlyFailed(base.Usable(), span) {
 			continue
 		}
-		if span == latency.SpanJob && (Queued(*p) || Queued(*base)) {
+		if span == latency.SpanJob && (Queued(*e) || Queued(*base)) {
 			continue
 		}
 		all[span] = map[results.Percentile]latency.Cost{}
-		runs, baseRuns := paired(p.Usable(), base.Usable())
+		rounds, baseRounds := paired(e.Usable(), base.Usable())
 		for _, at := range results.Percentiles {
 			var c latency.Cost
 			var err error
 			switch {
 			case !at.InTail():
-				c = typicalCost(runs, baseRuns, span, at)
-			case bounded(p, span, at) && bounded(base, span, at):
-				c, err = pooledCost(runs, baseRuns, span, at)
+				c = typicalCost(rounds, baseRounds, span, at)
+			case bounded(e, span, at) && bounded(base, span, at):
+				c, err = pooledCost(rounds, baseRounds, span, at)
 				if c.Interval != nil { // a round that only one path has completed is in its percentile too
-					c.Interval = c.Interval.Including(p.Summary[span][at].ValueNS - base.Summary[span][at].ValueNS)
+					c.Interval = c.Interval.Including(e.Summary[span][at].ValueNS - base.Summary[span][at].ValueNS)
 				}
 			}
 			if err != nil {
@@ -45,30 +45,30 @@ func costs(p, base *latency.Path) (map[latency.SpanName]map[results.Percentile]l
 }
 
 // bounded reports whether a path has a percentile whose confidence interval does not reach into its timeouts.
-func bounded(p *latency.Path, span latency.SpanName, at results.Percentile) bool {
-	l := p.Summary[span][at]
-	return l.Samples > 0 && !l.LowerBound && (l.Interval == nil || !censored(p.Usable(), span, l.Interval.HighNS))
+func bounded(e *latency.Entry, span latency.SpanName, at results.Percentile) bool {
+	l := e.Summary[span][at]
+	return l.Samples > 0 && !l.LowerBound && (l.Interval == nil || !censored(e.Usable(), span, l.Interval.HighNS))
 }
 
-// paired returns the runs of the rounds that two paths have both completed, in the same order.
-func paired(a, b []latency.Run) (fromA, fromB []latency.Run) {
-	for _, run := range a {
-		i := slices.IndexFunc(b, func(other latency.Run) bool { return other.Round == run.Round && !other.Interrupted })
-		if i >= 0 && !run.Interrupted {
-			fromA, fromB = append(fromA, run), append(fromB, b[i])
+// paired returns the rounds that two paths have both completed, in the same order.
+func paired(a, b []latency.Round) (fromA, fromB []latency.Round) {
+	for _, round := range a {
+		i := slices.IndexFunc(b, func(other latency.Round) bool { return other.Number == round.Number && !other.Interrupted })
+		if i >= 0 && !round.Interrupted {
+			fromA, fromB = append(fromA, round), append(fromB, b[i])
 		}
 	}
 	return fromA, fromB
 }
 
-// typicalCost returns the interquartile mean of the differences between paired runs. The drift of the machine cancels
+// typicalCost returns the interquartile mean of the differences between paired rounds. The drift of the machine cancels
 // out in each difference, and a rare stall is trimmed away. It returns the zero Cost if no pair has the percentile, or
 // if the result depends on a value that is only a lower bound.
-func typicalCost(runs, base []latency.Run, span latency.SpanName, at results.Percentile) latency.Cost {
+func typicalCost(rounds, base []latency.Round, span latency.SpanName, at results.Percentile) latency.Cost {
 	var lows, highs []float64
 	faster := 0
-	for i := range runs {
-		a, okA := valueOf(runs[i], span, at)
+	for i := range rounds {
+		a, okA := valueOf(rounds[i], span, at)
 		b, okB := valueOf(base[i], span, at)
 		if okA && okB {
 			lows, highs = append(lows, a.low-b.limit()), append(highs, a.limit()-b.low)
@@ -90,10 +90,10 @@ func typicalCost(runs, base []latency.Run, span latency.SpanName, at results.Per
 	return newCost(len(lows), faster, stats.Nearest((low+high)/2), interval)
 }
 
-// pooledCost returns the difference between the pooled percentiles of paired runs. A typical round would not do for the
-// tail, because a remedy that stalls in only a few rounds still raises the P99.
-func pooledCost(runs, base []latency.Run, span latency.SpanName, at results.Percentile) (latency.Cost, error) {
-	observed, adjusted, err := tailsOf(runs, span)
+// pooledCost returns the difference between the pooled percentiles of paired rounds. A typical round would not do for
+// the tail, because a remedy that stalls in only a few rounds still raises the P99.
+func pooledCost(rounds, base []latency.Round, span latency.SpanName, at results.Percentile) (latency.Cost, error) {
+	observed, adjusted, err := tailsOf(rounds, span)
 	if err != nil {
 		return latency.Cost{}, err
 	}
@@ -110,7 +110,7 @@ func pooledCost(runs, base []latency.Run, span latency.SpanName, at results.Perc
 		return observed.Quantile(q, weights) - baseAdjusted.Quantile(q, weights)
 	}
 
-	n, faster := len(runs), 0
+	n, faster := len(rounds), 0
 	for i := range n {
 		only := make([]int64, n)
 		only[i] = 1

@@ -16,7 +16,7 @@ type simulation struct {
 	delayed  float64 // the share of the operations that take 2 ms longer
 }
 
-func (s simulation) run(rng *rand.Rand, round int) latency.Run {
+func (s simulation) run(rng *rand.Rand, round int) latency.Round {
 	samples, stalled := make([]int64, 400), 0
 	for i := range samples {
 		if stalled == 0 && rng.Float64() < s.stalls {
@@ -33,21 +33,21 @@ func (s simulation) run(rng *rand.Rand, round int) latency.Run {
 		h.Record(ns)
 	}
 	spans := map[latency.SpanName]results.Span{latency.SpanAcquire: hlog.Record(latency.SpanAcquire, h, h)}
-	return latency.Run{Round: round, Spans: spans, Judgment: latency.Judgment{Verdict: latency.Valid}}
+	return latency.Round{Number: round, Spans: spans, Judgment: latency.Judgment{Verdict: latency.Valid}}
 }
 
 // resolvedShare simulates comparisons of eight rounds, and returns the share that resolves a cost at P50 and at P99.
 func resolvedShare(t *testing.T, comparisons int, base, other simulation) (p50, p99 float64) {
 	rng := rand.New(rand.NewPCG(3, 4))
 	for range comparisons {
-		var runs, baseRuns []latency.Run
+		var rounds, baseRounds []latency.Round
 		for round := range 8 {
-			runs, baseRuns = append(runs, other.run(rng, round)), append(baseRuns, base.run(rng, round))
+			rounds, baseRounds = append(rounds, other.run(rng, round)), append(baseRounds, base.run(rng, round))
 		}
-		if typicalCost(runs, baseRuns, latency.SpanAcquire, results.P50).Resolved() {
+		if typicalCost(rounds, baseRounds, latency.SpanAcquire, results.P50).Resolved() {
 			p50++
 		}
-		if c, err := pooledCost(runs, baseRuns, latency.SpanAcquire, results.P99); err != nil {
+		if c, err := pooledCost(rounds, baseRounds, latency.SpanAcquire, results.P99); err != nil {
 			t.Fatal(err)
 		} else if c.Resolved() {
 			p99++

@@ -19,7 +19,7 @@ import (
 // stall does not move the median, so it is not mistaken for a queue and still shows in the P99.
 
 // The longest time that the median job may spend in a queue, as a multiple of the service time. The limit is lower
-// for the solo run than for the rounds that follow it, so that a rate that passed the solo run still passes if the
+// for the solo round than for the rounds that follow it, so that a rate that passed the solo round still passes if the
 // machine becomes a little slower.
 const (
 	maxSoloWait  = 1
@@ -29,31 +29,31 @@ const (
 // minServiceTime keeps the wake-up latency of an idle machine from being mistaken for a queue.
 const minServiceTime = 300 * time.Microsecond
 
-// NearLimit reports whether the jobs of a path's solo run queued, so that its rate is too high to
+// NearLimit reports whether the jobs of a path's solo round queued, so that its rate is too high to
 // measure a cost. It also reports true for a run that driver stalls have spoiled, which cannot show
 // that there is headroom.
-func NearLimit(p latency.Path) bool {
-	return p.Solo != nil && (p.Solo.Verdict == latency.Invalid || queueing(p, *p.Solo) > maxSoloWait*ServiceTime(p))
+func NearLimit(e latency.Entry) bool {
+	return e.Solo != nil && (e.Solo.Verdict == latency.Invalid || queueing(e, *e.Solo) > maxSoloWait*ServiceTime(e))
 }
 
-// Saturated reports whether the path failed to sustain the rate in its solo run. That includes an invalid solo run
+// Saturated reports whether the path failed to sustain the rate in its solo round. That includes an invalid solo round
 // in which operations timed out or never started, because such an overload can also swamp the driver.
-func Saturated(p latency.Path) bool {
-	return p.Solo != nil && (p.Solo.Verdict == latency.Saturated || p.Solo.Verdict == latency.Invalid &&
-		p.Solo.Censored() > 0)
+func Saturated(e latency.Entry) bool {
+	return e.Solo != nil && (e.Solo.Verdict == latency.Saturated || e.Solo.Verdict == latency.Invalid &&
+		e.Solo.Censored() > 0)
 }
 
 // Queued reports whether the latencies of a path's jobs mainly reflect queueing on this machine. It tolerates
 // queueing in as many rounds as the trimmed mean of a cost ignores.
-func Queued(p latency.Path) bool {
-	return p.NeedsHeadroom && len(QueueWaits(p)) > stats.TrimCount(len(p.Usable()))
+func Queued(e latency.Entry) bool {
+	return e.NeedsHeadroom && len(QueueWaits(e)) > stats.TrimCount(len(e.Usable()))
 }
 
 // QueueWaits returns how long the median job queued at the ledger, for each round in which that was too long.
-func QueueWaits(p latency.Path) (waits []time.Duration) {
-	service := ServiceTime(p)
-	for _, run := range p.Usable() {
-		if wait := queueing(p, run); wait > maxRoundWait*service {
+func QueueWaits(e latency.Entry) (waits []time.Duration) {
+	service := ServiceTime(e)
+	for _, round := range e.Usable() {
+		if wait := queueing(e, round); wait > maxRoundWait*service {
 			waits = append(waits, wait)
 		}
 	}
@@ -62,11 +62,11 @@ func QueueWaits(p latency.Path) (waits []time.Duration) {
 
 // ServiceTime returns how long the ledger takes for one job of a path if there is no queue,
 // without the injected RTTs. It is at least 300 µs.
-func ServiceTime(p latency.Path) time.Duration {
-	fastest, rtt := fastestAtLedger(p), p.RTT(results.LedgerRTT)
+func ServiceTime(e latency.Entry) time.Duration {
+	fastest, rtt := fastestAtLedger(e), e.RTT(results.LedgerRTT)
 	if rtt > 0 {
 		trips := fastest / rtt // an upper bound, for a path whose round trips were not counted
-		if counted := WorkOf(p).LedgerRoundTrips; counted != nil {
+		if counted := WorkOf(e).LedgerRoundTrips; counted != nil {
 			trips = min(trips, time.Duration(math.Round(*counted)))
 		}
 		fastest -= trips * rtt
@@ -74,10 +74,10 @@ func ServiceTime(p latency.Path) time.Duration {
 	return max(fastest, minServiceTime)
 }
 
-// queueing returns how much longer the median job of a run was at the ledger than the path's fastest.
-func queueing(p latency.Path, run latency.Run) time.Duration {
-	median, ok := medianEffect(run)
-	fastest := fastestAtLedger(p)
+// queueing returns how much longer the median job of a round was at the ledger than the path's fastest.
+func queueing(e latency.Entry, round latency.Round) time.Duration {
+	median, ok := medianEffect(round)
+	fastest := fastestAtLedger(e)
 	if !ok || fastest == 0 {
 		return 0
 	}
@@ -85,11 +85,11 @@ func queueing(p latency.Path, run latency.Run) time.Duration {
 }
 
 // fastestAtLedger returns the shortest time that any job of a path spent at the ledger, or 0.
-func fastestAtLedger(p latency.Path) (fastest time.Duration) {
-	for _, run := range withSolo(p) {
-		span := run.Spans[latency.SpanEffect]
+func fastestAtLedger(e latency.Entry) (fastest time.Duration) {
+	for _, round := range withSolo(e) {
+		span := round.Spans[latency.SpanEffect]
 		// A job that failed may have ended after its first statement.
-		if span.Count > 0 && run.FailedAfterAcquire == 0 && (fastest == 0 || time.Duration(span.MinNS) < fastest) {
+		if span.Count > 0 && round.FailedAfterAcquire == 0 && (fastest == 0 || time.Duration(span.MinNS) < fastest) {
 			fastest = time.Duration(span.MinNS)
 		}
 	}

@@ -13,18 +13,18 @@ import (
 
 // ledgerPath returns a path whose jobs make five round trips of 1 ms to a ledger that serves them in
 // 500 µs. In each round, all jobs but one queue for the given time, in microseconds.
-func ledgerPath(name string, waits ...int64) latency.Path {
+func ledgerPath(name string, waits ...int64) latency.Entry {
 	const fastest = 5500 * time.Microsecond
-	p := resultstest.Path(name)
-	p.NeedsHeadroom, p.LedgerRTTNS = true, int64(time.Millisecond)
-	for round, us := range waits {
-		run := resultstest.Run(round, append(slices.Repeat([]int64{int64(fastest) + us*1000}, 499), int64(fastest))...)
-		h, _, _ := hlog.MergeRuns([]latency.Run{run}, latency.SpanJob)
-		run.Spans[latency.SpanEffect] = hlog.Record(latency.SpanEffect, h, h)
-		run.Work.LedgerRoundTrips = new(5.0)
-		p.Runs = append(p.Runs, run)
+	e := resultstest.Entry(name)
+	e.NeedsHeadroom, e.LedgerRTTNS = true, int64(time.Millisecond)
+	for number, us := range waits {
+		round := resultstest.Round(number, append(slices.Repeat([]int64{int64(fastest) + us*1000}, 499), int64(fastest))...)
+		h, _, _ := hlog.MergeRounds([]latency.Round{round}, latency.SpanJob)
+		round.Spans[latency.SpanEffect] = hlog.Record(latency.SpanEffect, h, h)
+		round.Work.LedgerRoundTrips = new(5.0)
+		e.Rounds = append(e.Rounds, round)
 	}
-	return p
+	return e
 }
 
 func TestQueued(t *testing.T) {
@@ -33,7 +33,7 @@ func TestQueued(t *testing.T) {
 	usersServers := busy
 	usersServers.NeedsHeadroom = false
 	for name, c := range map[string]struct {
-		base, remedy latency.Path
+		base, remedy latency.Entry
 		withheld     bool
 	}{
 		"calm":                 {calm, ledgerPath("setnx-wait", 700, 700, 700, 700, 700, 700, 700, 700), false},
@@ -44,11 +44,11 @@ func TestQueued(t *testing.T) {
 	} {
 		r := &latency.Record{Plan: latency.Plan{
 			Load: latency.Load{RatePerS: 1000},
-		}, Paths: []latency.Path{c.base, c.remedy}}
-		if err := Summarize(r.Paths); err != nil {
+		}, Entries: []latency.Entry{c.base, c.remedy}}
+		if err := Summarize(r.Entries); err != nil {
 			t.Fatal(err)
 		}
-		costs, problems := r.Paths[1].Cost, Problems(r.Paths)
+		costs, problems := r.Entries[1].Cost, Problems(r.Entries)
 		queued := problems != nil && problems[0].Kind == NoHeadroom
 		if (costs[latency.SpanJob] == nil) != c.withheld || queued != c.withheld {
 			t.Errorf("%s: job costs %v and problems %v, want withheld = %v", name, costs[latency.SpanJob], problems, c.withheld)
@@ -66,10 +66,10 @@ func TestQueued(t *testing.T) {
 // The injected RTTs are most of a job's time at the ledger, and must not hide a queue.
 func TestNearLimit(t *testing.T) {
 	for wait, want := range map[int64]bool{300: false, 700: true} {
-		p := ledgerPath("setnx", wait)
-		p.Solo, p.Runs = &p.Runs[0], nil
-		if got := NearLimit(p); got != want {
-			t.Errorf("a wait of %d µs for a service time of %v: NearLimit = %v, want %v", wait, ServiceTime(p), got, want)
+		e := ledgerPath("setnx", wait)
+		e.Solo, e.Rounds = &e.Rounds[0], nil
+		if got := NearLimit(e); got != want {
+			t.Errorf("a wait of %d µs for a service time of %v: NearLimit = %v, want %v", wait, ServiceTime(e), got, want)
 		}
 	}
 }
@@ -77,8 +77,8 @@ func TestNearLimit(t *testing.T) {
 func TestCheckSLO_LoweredJob(t *testing.T) {
 	acquire, job := steady("setnx", 100), steady("setnx", 100)
 	acquire.Effect, job.RatePerS, job.JobOnly = latency.EffectNone, 500, true
-	r := &latency.Record{Plan: latency.Plan{Load: latency.Load{RatePerS: 1000}}, Paths: []latency.Path{acquire, job}}
-	if err := Summarize(r.Paths); err != nil {
+	r := &latency.Record{Plan: latency.Plan{Load: latency.Load{RatePerS: 1000}}, Entries: []latency.Entry{acquire, job}}
+	if err := Summarize(r.Entries); err != nil {
 		t.Fatal(err)
 	}
 	for span, want := range map[latency.SpanName]latency.SLOOutcome{

@@ -9,17 +9,17 @@ import (
 )
 
 // hotKeyOf computes a path's results on the hot keys, or returns nil if no job had a hot key. It requires that
-// p.Summary has been computed.
-func hotKeyOf(p latency.Path) *latency.HotKey {
+// e.Summary has been computed.
+func hotKeyOf(e latency.Entry) *latency.HotKey {
 	var c latency.Contention
 	var requests, handOvers, handOverNS float64
-	for _, run := range p.Usable() {
-		if run.Contention == nil {
+	for _, round := range e.Usable() {
+		if round.Contention == nil {
 			continue
 		}
-		c.Add(*run.Contention)
-		requests += hotRequests(p, run)
-		span := run.Spans[latency.SpanHandOver]
+		c.Add(*round.Contention)
+		requests += hotRequests(e, round)
+		span := round.Spans[latency.SpanHandOver]
 		handOvers += float64(span.Count)
 		handOverNS += float64(span.Count) * float64(span.MeanNS)
 	}
@@ -33,10 +33,10 @@ func hotKeyOf(p latency.Path) *latency.HotKey {
 		return n / float64(total)
 	}
 	// If retries overload a server, every job holds the key for longer. That is a limit of the server and not of
-	// the key, so use the holding time of the solo run if it is shorter.
+	// the key, so use the holding time of the solo round if it is shorter.
 	serviceNS := per(float64(c.ServiceNS), c.Granted)
-	if p.Solo != nil {
-		if alone := p.Solo.Spans[latency.SpanJob].MeanNS - p.Solo.Spans[latency.SpanAcquire].MeanNS; alone > 0 {
+	if e.Solo != nil {
+		if alone := e.Solo.Spans[latency.SpanJob].MeanNS - e.Solo.Spans[latency.SpanAcquire].MeanNS; alone > 0 {
 			serviceNS = min(serviceNS, float64(alone))
 		}
 	}
@@ -45,35 +45,35 @@ func hotKeyOf(p latency.Path) *latency.HotKey {
 		Utilization: serviceNS * per(float64(c.Jobs), c.WindowNS) / float64(c.Keys),
 		Busy:        per(float64(c.ServiceNS), c.WindowNS) / float64(c.Keys),
 
-		Wait: p.Summary[latency.SpanKeyWait], Ideal: p.Summary[latency.SpanIdealWait], Cold: p.Summary[latency.SpanColdJob],
+		Wait: e.Summary[latency.SpanKeyWait], Ideal: e.Summary[latency.SpanIdealWait], Cold: e.Summary[latency.SpanColdJob],
 
 		HandOverNS:  stats.Nearest(per(handOverNS, int64(handOvers))),
 		GaveUpRatio: per(float64(c.GaveUp), c.Jobs), OvertakenRatio: per(float64(c.Overtaken), c.Waiters),
 		Requests: per(requests, c.Granted), Payments: per(float64(c.Payments), c.Granted),
-		Disturbed: p.Disturbed(latency.SpanKeyWait),
+		Disturbed: e.Disturbed(latency.SpanKeyWait),
 	}
-	if p.Solo != nil && !p.Lockless() {
+	if e.Solo != nil && !e.Lockless() {
 		// If a waiter is notified of the release, the hand-over takes about as long as two acquires, one for the
 		// notification and one for the new attempt. A much slower hand-over means that the waiters were asleep.
 		const slowHandOver = 5
-		h.Sleeps = h.HandOverNS > slowHandOver*p.Solo.Spans[latency.SpanAcquire].MeanNS &&
+		h.Sleeps = h.HandOverNS > slowHandOver*e.Solo.Spans[latency.SpanAcquire].MeanNS &&
 			h.Wait[results.P90].ValueNS > 2*h.Ideal[results.P90].ValueNS
 	}
 	return h
 }
 
-// hotRequests returns the round trips of those jobs of a run that had a hot key. It assumes that each
-// other job needed as many as a job of the solo run.
-func hotRequests(p latency.Path, run latency.Run) float64 {
+// hotRequests returns the round trips of those jobs of a round that had a hot key. It assumes that each
+// other job needed as many as a job of the solo round.
+func hotRequests(e latency.Entry, round latency.Round) float64 {
 	perJob := func(w latency.Work) *float64 {
-		if p.Lockless() {
+		if e.Lockless() {
 			return w.LedgerRoundTrips
 		}
 		return cmp.Or(w.RedisRoundTrips, w.LockRequests)
 	}
-	if p.Solo == nil || perJob(run.Work) == nil || perJob(p.Solo.Work) == nil {
+	if e.Solo == nil || perJob(round.Work) == nil || perJob(e.Solo.Work) == nil {
 		return 0
 	}
-	cold := float64(run.Spans[latency.SpanColdJob].Count)
-	return *perJob(run.Work)*(cold+float64(run.Contention.Jobs)) - *perJob(p.Solo.Work)*cold
+	cold := float64(round.Spans[latency.SpanColdJob].Count)
+	return *perJob(round.Work)*(cold+float64(round.Contention.Jobs)) - *perJob(e.Solo.Work)*cold
 }

@@ -13,15 +13,15 @@ import (
 // ladderOf checks the entries of one path and series of a sweep against the SLOs, in the order of their rate and lag.
 func ladderOf(r *latency.Record, name string, series latency.Series) (ladder latency.Ladder) {
 	entries := entriesOf(r, name, series)
-	for _, p := range entries {
-		step := StepOf(p, r.Plan.Sweep.SLOs)
-		step.Stalls = sumStalls(stallsByRound(comparisonOf(r, p)))
+	for _, e := range entries {
+		step := StepOf(e, r.Plan.Sweep.SLOs)
+		step.Stalls = sumStalls(stallsByRound(comparisonOf(r, e)))
 		if series != latency.SeriesLag {
-			step.Bottleneck = attribute(step, p, entries[0], r.Plan)
+			step.Bottleneck = attribute(step, e, entries[0], r.Plan)
 			step.Passing = step.Passing && step.Bottleneck != latency.BottleneckPool
 		}
-		if series == latency.SeriesLag || !slices.Contains(r.Plan.Sweep.RatesPerS, p.RatePerS) {
-			step = onlyIfLasting(step, p)
+		if series == latency.SeriesLag || !slices.Contains(r.Plan.Sweep.RatesPerS, e.RatePerS) {
+			step = onlyIfLasting(step, e)
 		}
 		applyBottleneck(&step.SLOCheck, step)
 		for i := range step.Others {
@@ -37,10 +37,10 @@ func ladderOf(r *latency.Record, name string, series latency.Series) (ladder lat
 
 // onlyIfLasting keeps a passing event from ending the search for a limit. If Redis stalls in most rounds only from this
 // rate on, the load is the cause, as when it uses up a CPU quota.
-func onlyIfLasting(s latency.Step, p latency.Path) latency.Step {
+func onlyIfLasting(s latency.Step, e latency.Entry) latency.Step {
 	switch {
 	case !s.Passing:
-	case !TooSlow(p, s.SLOCheck):
+	case !TooSlow(e, s.SLOCheck):
 		s.Outcome, s.Doubt, s.Bottleneck, s.Passing = latency.SLOInconclusive, latency.DoubtRareStall, "", false
 	case s.Bottleneck == latency.BottleneckServerStalls && s.Stalls.Ratio() > maxPassingStalls:
 		s.Bottleneck, s.Passing = latency.BottleneckLock, false
@@ -51,42 +51,42 @@ func onlyIfLasting(s latency.Step, p latency.Path) latency.Step {
 // maxPassingStalls is the share of the time from which the stalls of Redis may be the work of a path's own load.
 const maxPassingStalls = 0.1
 
-// Overloads reports whether a solo run shows that its path cannot take turns with others, because it has fallen behind
-// or may have stalled Redis itself.
-func Overloads(p latency.Path) bool {
-	return Saturated(p) || p.Solo.ServerStalls.Ratio() > maxPassingStalls
+// Overloads reports whether a solo round shows that its path cannot take turns with others, because it has fallen
+// behind or may have stalled Redis itself.
+func Overloads(e latency.Entry) bool {
+	return Saturated(e) || e.Solo.ServerStalls.Ratio() > maxPassingStalls
 }
 
-// QueuesSlowly reports whether the path of a sweep came so close to the limit of a pool or a CPU in its solo run that
+// QueuesSlowly reports whether the path of a sweep came so close to the limit of a pool or a CPU in its solo round that
 // its queue takes longer than a slice to form.
-func QueuesSlowly(p latency.Path) bool {
-	if p.Solo == nil || p.Series == "" {
+func QueuesSlowly(e latency.Entry) bool {
+	if e.Solo == nil || e.Series == "" {
 		return false
 	}
-	_, busy := busyCPU(*p.Solo)
-	half := func(pool int, useNS float64) bool { return pool > 0 && 2*p.RatePerS*useNS/1e9 > float64(pool) }
-	return busy || half(p.Solo.Driver.PoolSize, connectionUse(*p.Solo)) ||
-		half(p.Solo.Driver.LedgerPoolSize, float64(p.Solo.Spans[latency.SpanEffect].MeanNS))
+	_, busy := busyCPU(*e.Solo)
+	half := func(pool int, useNS float64) bool { return pool > 0 && 2*e.RatePerS*useNS/1e9 > float64(pool) }
+	return busy || half(e.Solo.Driver.PoolSize, connectionUse(*e.Solo)) ||
+		half(e.Solo.Driver.LedgerPoolSize, float64(e.Solo.Spans[latency.SpanEffect].MeanNS))
 }
 
 // comparisonOf returns an entry of a sweep together with those with which it took turns.
-func comparisonOf(r *latency.Record, p latency.Path) latency.Comparison {
-	for _, c := range latency.Comparisons(r.Paths) {
-		if p.TakesTurns && c.Paths[0].TakesTurns && c.Conditions == p.Conditions {
+func comparisonOf(r *latency.Record, e latency.Entry) latency.Comparison {
+	for _, c := range latency.Comparisons(r.Entries) {
+		if e.TakesTurns && c.Entries[0].TakesTurns && c.Conditions == e.Conditions {
 			return c
 		}
 	}
-	return latency.Comparison{Paths: []*latency.Path{&p}}
+	return latency.Comparison{Entries: []*latency.Entry{&e}}
 }
 
 // entriesOf returns the entries of one path and series that have been measured, in the order of their rate and lag.
-func entriesOf(r *latency.Record, name string, series latency.Series) (entries []latency.Path) {
-	for _, p := range r.Paths {
-		if p.Series == series && p.Name() == name && len(p.Runs) > 0 {
-			entries = append(entries, p)
+func entriesOf(r *latency.Record, name string, series latency.Series) (entries []latency.Entry) {
+	for _, e := range r.Entries {
+		if e.Series == series && e.Name() == name && len(e.Rounds) > 0 {
+			entries = append(entries, e)
 		}
 	}
-	slices.SortFunc(entries, func(a, b latency.Path) int {
+	slices.SortFunc(entries, func(a, b latency.Entry) int {
 		return cmp.Or(cmp.Compare(a.RatePerS, b.RatePerS), cmp.Compare(a.ReplicaRTTNS, b.ReplicaRTTNS))
 	})
 	return entries
@@ -110,27 +110,27 @@ func worse(a, b latency.SLOOutcome) bool {
 }
 
 // StepOf checks an entry of a sweep with CheckSLO, and names the bottleneck if its load was too high.
-func StepOf(p latency.Path, slos []latency.SLO) latency.Step {
-	s := latency.Step{ReplicaRTTNS: p.ReplicaRTTNS}
-	for i, slo := range SLOsOf(p.Series, slos) {
-		check := CheckSLO(p, slo)
+func StepOf(e latency.Entry, slos []latency.SLO) latency.Step {
+	s := latency.Step{ReplicaRTTNS: e.ReplicaRTTNS}
+	for i, slo := range SLOsOf(e.Series, slos) {
+		check := CheckSLO(e, slo)
 		if s.Others = append(s.Others, check); worse(check.Outcome, s.Outcome) {
 			s.SLOCheck = check
 		}
 		if i == 0 && check.ValueNS > 0 {
-			s.LatencyNS = sloTail(p.Usable(), check.Span, asObserved).Pooled(slo.Percentile.Quantile())
+			s.LatencyNS = sloTail(e.Usable(), check.Span, asObserved).Pooled(slo.Percentile.Quantile())
 		}
 	}
-	describeNoise(&s, p)
+	describeNoise(&s, e)
 	s.Others = slices.DeleteFunc(s.Others, func(c latency.SLOCheck) bool { return c.SLO == s.SLO })
-	if blocksConnection(p) {
-		s.PlainP99NS = p.Summary[latency.SpanWrite][results.P99].ValueNS
+	if blocksConnection(e) {
+		s.PlainP99NS = e.Summary[latency.SpanWrite][results.P99].ValueNS
 	}
 	// The acquire can be fast at a rate that the rest of the job does not sustain.
-	s.Overloaded = mostRounds(p, overloadedAnyway)
-	own := withoutStalls(p)
+	s.Overloaded = mostRounds(e, overloadedAnyway)
+	own := withoutStalls(e)
 	lasting := TooSlow(own, s.SLOCheck)
-	switch stalls := !lasting && stallsDecide(p, s.SLOCheck); {
+	switch stalls := !lasting && stallsDecide(e, s.SLOCheck); {
 	case stalls && s.Outcome == latency.SLOMissed:
 		s.Bottleneck, s.Passing = latency.BottleneckServerStalls, true
 	case stalls:
@@ -150,16 +150,16 @@ func StepOf(p latency.Path, slos []latency.SLO) latency.Step {
 }
 
 // causeOfMiss names the bottleneck of a path that has not met an SLO. lasting says whether most rounds were too slow.
-func causeOfMiss(p latency.Path, c latency.SLOCheck, lasting bool) latency.Bottleneck {
-	runs := p.Selected()
-	b := commonBottleneck(filter(runs, func(run latency.Run) bool { return slow(run, c) }))
+func causeOfMiss(e latency.Entry, c latency.SLOCheck, lasting bool) latency.Bottleneck {
+	rounds := e.Selected()
+	b := commonBottleneck(filter(rounds, func(round latency.Round) bool { return slow(round, c) }))
 	farWithin := func(at results.Percentile) bool {
-		return 2*medianOfRounds(runs, c.Span, at) < c.SLO.LimitNS && c.FailedRatio == 0
+		return 2*medianOfRounds(rounds, c.Span, at) < c.SLO.LimitNS && c.FailedRatio == 0
 	}
-	fastest := medianOf(p, func(run latency.Run) float64 { return float64(run.Spans[c.Span].MinNS) })
+	fastest := medianOf(e, func(round latency.Round) float64 { return float64(round.Spans[c.Span].MinNS) })
 	switch {
 	// Unlike a stall, the queue behind the WAITs delays a large share of the acquires.
-	case blocksConnection(p) && (b == latency.BottleneckLatency || b == latency.BottleneckBlocked) &&
+	case blocksConnection(e) && (b == latency.BottleneckLatency || b == latency.BottleneckBlocked) &&
 		fastest < float64(c.SLO.LimitNS) && !farWithin(results.P90):
 		return latency.BottleneckBlocked
 	case farWithin(results.P50) && (!lasting || b == latency.BottleneckLatency):
@@ -168,49 +168,49 @@ func causeOfMiss(p latency.Path, c latency.SLOCheck, lasting bool) latency.Bottl
 	return b
 }
 
-func blocksConnection(p latency.Path) bool {
-	return len(p.Runs) > 0 && p.Runs[0].Driver.BlocksConnection
+func blocksConnection(e latency.Entry) bool {
+	return len(e.Rounds) > 0 && e.Rounds[0].Driver.BlocksConnection
 }
 
-func asObserved(run latency.Run, span latency.SpanName) []stats.Bucket {
-	observed, _ := samplesOf(run, span)
+func asObserved(round latency.Round, span latency.SpanName) []stats.Bucket {
+	observed, _ := samplesOf(round, span)
 	return observed
 }
 
 // TooSlow reports whether most rounds of a path were above the limit of a check, or did not sustain the rate. Unlike a
 // pooled percentile, that cannot be the work of a single stall.
-func TooSlow(p latency.Path, c latency.SLOCheck) bool {
-	return mostRounds(p, func(run latency.Run) bool { return slow(run, c) })
+func TooSlow(e latency.Entry, c latency.SLOCheck) bool {
+	return mostRounds(e, func(round latency.Round) bool { return slow(round, c) })
 }
 
-func slow(run latency.Run, c latency.SLOCheck) bool {
-	return run.Verdict == latency.Invalid || backlogged(run) || above(c, []latency.Run{run}, asMeasured)
+func slow(round latency.Round, c latency.SLOCheck) bool {
+	return round.Verdict == latency.Invalid || backlogged(round) || above(c, []latency.Round{round}, asMeasured)
 }
 
-// backlogged reports whether the jobs of a run ended more slowly than they arrived. In a short round, a pause or a
+// backlogged reports whether the jobs of a round ended more slowly than they arrived. In a short round, a pause or a
 // stall just before its end is enough for ReasonBacklog, so the queue must have grown by more than such a pause
 // explains.
-func backlogged(run latency.Run) bool {
+func backlogged(round latency.Round) bool {
 	const briefPause = 10 * time.Millisecond
-	pause := briefPause + time.Duration(run.ServerStalls.LongestNS())
-	grew := float64(run.Driver.InFlightAtEnd-run.Driver.InFlightAtStart) > run.RatePerS*pause.Seconds()
-	return slices.ContainsFunc(run.Reasons, func(r latency.Reason) bool {
+	pause := briefPause + time.Duration(round.ServerStalls.LongestNS())
+	grew := float64(round.Driver.InFlightAtEnd-round.Driver.InFlightAtStart) > round.RatePerS*pause.Seconds()
+	return slices.ContainsFunc(round.Reasons, func(r latency.Reason) bool {
 		return r == latency.ReasonBacklog && grew || r == latency.ReasonTimeouts || r == latency.ReasonPoolTooSmall
 	})
 }
 
 // mostRounds reports whether at least two thirds of a path's rounds match.
-func mostRounds(p latency.Path, match func(latency.Run) bool) bool {
-	runs := p.Selected()
-	return len(runs) > 0 && 3*len(filter(runs, match)) >= 2*len(runs)
+func mostRounds(e latency.Entry, match func(latency.Round) bool) bool {
+	rounds := e.Selected()
+	return len(rounds) > 0 && 3*len(filter(rounds, match)) >= 2*len(rounds)
 }
 
-// commonBottleneck returns the bottleneck that most of the runs have.
-func commonBottleneck(runs []latency.Run) latency.Bottleneck {
+// commonBottleneck returns the bottleneck that most of the rounds have.
+func commonBottleneck(rounds []latency.Round) latency.Bottleneck {
 	common, count := latency.BottleneckLatency, map[latency.Bottleneck]int{}
-	for _, run := range runs {
-		b := bottleneck(run, latency.SpanJob)
-		if b != latency.BottleneckPool && sharedCPUsBusy(run) {
+	for _, round := range rounds {
+		b := bottleneck(round, latency.SpanJob)
+		if b != latency.BottleneckPool && sharedCPUsBusy(round) {
 			b = latency.BottleneckMachine
 		}
 		if count[b]++; count[b] > count[common] {
@@ -222,28 +222,28 @@ func commonBottleneck(runs []latency.Run) latency.Bottleneck {
 
 // attribute refines the bottleneck of an entry by comparing it with the lowest step of its ladder. A slow server fills
 // any pool, so a pool is to blame only if it would be short even at the speed of that step.
-func attribute(s latency.Step, p, lowest latency.Path, plan latency.Plan) latency.Bottleneck {
+func attribute(s latency.Step, e, lowest latency.Entry, plan latency.Plan) latency.Bottleneck {
 	const crowded = 0.7 // the utilization from which a large pool begins to have a queue
-	b, stats := s.Bottleneck, p.Runs[0].Driver
-	if b == latency.BottleneckLedger && p.RatePerS*ledgerUse(lowest, plan) > crowded*float64(stats.LedgerPoolSize) {
+	b, stats := s.Bottleneck, e.Rounds[0].Driver
+	if b == latency.BottleneckLedger && e.RatePerS*ledgerUse(lowest, plan) > crowded*float64(stats.LedgerPoolSize) {
 		return latency.BottleneckBudget
 	}
 	unproven := []latency.Bottleneck{
 		latency.BottleneckPool, latency.BottleneckLock, latency.BottleneckLatency, latency.BottleneckStalls,
 	}
-	instances, busy := max(plan.Instances, 1), p.RatePerS*lockUse(lowest)
-	exhausted := b.Local() && s.Overloaded && p.RatePerS > lowest.RatePerS && !lowest.Disturbed(s.Span) &&
+	instances, busy := max(plan.Instances, 1), e.RatePerS*lockUse(lowest)
+	exhausted := b.Local() && s.Overloaded && e.RatePerS > lowest.RatePerS && !lowest.Disturbed(s.Span) &&
 		stats.PoolSize > 0 && busy > float64(stats.PoolSize)
 	if !slices.Contains(unproven, b) && !exhausted {
 		return b
 	}
 	short := stats.PoolSize/instances < PoolFor(busy/float64(instances), plan.Sweep.SLOs)
-	switch pool := poolTooSmall(p) || exhausted || short && waitedForPool(p, s); {
-	case pool && plan.Pool == 0 && p.Options["pool"] == "":
+	switch pool := poolTooSmall(e) || exhausted || short && waitedForPool(e, s); {
+	case pool && plan.Pool == 0 && e.Options["pool"] == "":
 		return latency.BottleneckBudget
 	case pool:
 		return latency.BottleneckPool
-	case !plan.External() && (p.RatePerS > lowest.RatePerS || b == latency.BottleneckStalls):
+	case !plan.External() && (e.RatePerS > lowest.RatePerS || b == latency.BottleneckStalls):
 		return latency.BottleneckMachine // nothing of the service has run out, and its servers share their CPUs here
 	case b == latency.BottleneckPool:
 		return latency.BottleneckLock
@@ -253,23 +253,23 @@ func attribute(s latency.Step, p, lowest latency.Path, plan latency.Plan) latenc
 
 // waitedForPool reports whether the wait for a connection accounts for at least half of the time by which a step has
 // exceeded its SLO. That wait is in the tail long before it shows in a mean.
-func waitedForPool(p latency.Path, s latency.Step) bool {
+func waitedForPool(e latency.Entry, s latency.Step) bool {
 	tail := func(span latency.SpanName) float64 {
-		return medianOf(p, func(run latency.Run) float64 {
-			if ns, ok := run.Spans[span].At(s.SLO.Percentile); ok {
+		return medianOf(e, func(round latency.Round) float64 {
+			if ns, ok := round.Spans[span].At(s.SLO.Percentile); ok {
 				return float64(ns)
 			}
-			return float64(run.Spans[span].MaxNS)
+			return float64(round.Spans[span].MaxNS)
 		})
 	}
 	return 2*tail(latency.SpanPoolWait) > max(tail(s.Span)-float64(s.SLO.LimitNS), 0)
 }
 
 // medianOf returns the median of a value over the rounds of a path, which must have some.
-func medianOf(p latency.Path, value func(latency.Run) float64) float64 {
+func medianOf(e latency.Entry, value func(latency.Round) float64) float64 {
 	var values []float64
-	for _, run := range p.Selected() {
-		values = append(values, value(run))
+	for _, round := range e.Selected() {
+		values = append(values, value(round))
 	}
 	return stats.Median(values)
 }

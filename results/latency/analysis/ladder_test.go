@@ -28,10 +28,10 @@ func summarizedSweep(t *testing.T, change func(*latency.Record)) []latency.Capac
 
 func TestCapacity_Limits(t *testing.T) {
 	const plain, wait = 0, 1
-	eachRun := func(entry int, change func(*latency.Run)) func(*latency.Record) {
+	eachRound := func(entry int, change func(*latency.Round)) func(*latency.Record) {
 		return func(r *latency.Record) {
-			for i := range r.Paths[entry].Runs {
-				change(&r.Paths[entry].Runs[i])
+			for i := range r.Entries[entry].Rounds {
+				change(&r.Entries[entry].Rounds[i])
 			}
 		}
 	}
@@ -43,25 +43,25 @@ func TestCapacity_Limits(t *testing.T) {
 	}{
 		"a shared CPU": {func(*latency.Record) {}, plain, 8000, latency.BottleneckMachine},
 		"a whole CPU": {
-			eachRun(3, func(r *latency.Run) { r.CPUNS["primary"] = 95e3 }), plain, 8000, latency.BottleneckLockCPU,
+			eachRound(3, func(r *latency.Round) { r.CPUNS["primary"] = 95e3 }), plain, 8000, latency.BottleneckLockCPU,
 		},
-		"noise": {eachRun(3, func(r *latency.Run) {
-			*r = noisyRun(r.Round, 8e6, busyLoop)
+		"noise": {eachRound(3, func(r *latency.Round) {
+			*r = noisyRound(r.Number, 8e6, busyLoop)
 			r.Disturbance = latency.OtherProcesses
 		}), plain, 8000, latency.BottleneckNoise},
 		"the driver": {
-			eachRun(3, func(r *latency.Run) { r.Verdict = latency.Invalid }), plain, 8000, latency.BottleneckDriver,
+			eachRound(3, func(r *latency.Round) { r.Verdict = latency.Invalid }), plain, 8000, latency.BottleneckDriver,
 		},
 		"an inconclusive step": {func(r *latency.Record) {
-			r.Paths[2].Runs[0] = resultstest.Run(0, append(repeat(480, 100e3), repeat(20, 9e6)...)...)
+			r.Entries[2].Rounds[0] = resultstest.Round(0, append(repeat(480, 100e3), repeat(20, 9e6)...)...)
 		}, plain, 3000, latency.BottleneckMachine},
 		"the user's pool": {func(*latency.Record) {}, wait, 4000, latency.BottleneckPool},
 		"lockcost's pool": {func(r *latency.Record) { r.Plan.Pool = 0 }, wait, 4000, latency.BottleneckBudget},
-		"a pool for which only the tail waits": {eachRun(7, func(r *latency.Run) {
+		"a pool for which only the tail waits": {eachRound(7, func(r *latency.Round) {
 			r.Spans[latency.SpanPoolWait] = results.Span{MeanNS: 1e5, P99NS: new(int64(9e6))}
 		}), wait, 4000, latency.BottleneckPool},
 		"a pool that a slow server has filled": {
-			eachRun(7, func(r *latency.Run) { r.Driver.PoolSize = 600 }), wait, 4000, latency.BottleneckMachine,
+			eachRound(7, func(r *latency.Round) { r.Driver.PoolSize = 600 }), wait, 4000, latency.BottleneckMachine,
 		},
 	} {
 		l := summarizedSweep(t, c.change)[c.path].Lock
@@ -75,7 +75,7 @@ func TestCapacity_Limits(t *testing.T) {
 func TestSummarizeRecord_VerdictsOfASweep(t *testing.T) {
 	for pool, want := range map[int]latency.SLOOutcome{2: latency.SLOMissed, 0: latency.SLOInconclusive} {
 		r := resultstest.Sweep()
-		beyondPool := r.Paths[7]
+		beyondPool := r.Entries[7]
 		r.Plan.Pool, r.Plan.Sweep.RatesPerS = pool, []float64{beyondPool.RatePerS}
 		if err := SummarizeRecord(r); err != nil {
 			t.Fatal(err)
@@ -150,23 +150,23 @@ func TestPoolFor(t *testing.T) {
 }
 
 func TestStepOf_MetOnlyAfterExclusions(t *testing.T) {
-	p := resultstest.Path("setnx", repeat(6, 3350)...)
-	p.Runs[0].Driver.Excluded = 35
-	p.Runs[0].Spans[latency.SpanAcquireIntended] = resultstest.Path("setnx", 40_000).Runs[0].Spans[latency.SpanAcquire]
-	if got := StepOf(p, []latency.SLO{p99of5ms}); got.Doubt != latency.DoubtDriver {
+	e := resultstest.Entry("setnx", repeat(6, 3350)...)
+	e.Rounds[0].Driver.Excluded = 35
+	e.Rounds[0].Spans[latency.SpanAcquireIntended] = resultstest.Entry("setnx", 40_000).Rounds[0].Spans[latency.SpanAcquire]
+	if got := StepOf(e, []latency.SLO{p99of5ms}); got.Doubt != latency.DoubtDriver {
 		t.Errorf("got %+v, want a step that the driver has left inconclusive", got)
 	}
 }
 
 func TestStepOf_BriefPauseIsNoOverload(t *testing.T) {
 	for inFlight, want := range map[int64]bool{3: false, 50: true} {
-		p := resultstest.Path("setnx", 1700, 1700, 1700)
-		for i := range p.Runs {
-			run := &p.Runs[i]
-			run.Verdict, run.Reasons = latency.Saturated, []latency.Reason{latency.ReasonBacklog}
-			run.Driver.InFlightAtEnd = inFlight
+		e := resultstest.Entry("setnx", 1700, 1700, 1700)
+		for i := range e.Rounds {
+			round := &e.Rounds[i]
+			round.Verdict, round.Reasons = latency.Saturated, []latency.Reason{latency.ReasonBacklog}
+			round.Driver.InFlightAtEnd = inFlight
 		}
-		if got := StepOf(p, []latency.SLO{p99of5ms}); got.Overloaded != want || (got.Bottleneck != "") != want {
+		if got := StepOf(e, []latency.SLO{p99of5ms}); got.Overloaded != want || (got.Bottleneck != "") != want {
 			t.Errorf("with %d ms of arrivals left: got %+v, want overloaded = %v", inFlight, got, want)
 		}
 	}

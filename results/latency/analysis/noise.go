@@ -59,11 +59,11 @@ func MainNoise(n latency.Noise) (cause latency.Disturbance, level float64) {
 	return cause, level
 }
 
-// MeanNoise returns the noise of some runs as if they were one, without what the servers may have caused.
-func MeanNoise(runs []latency.Run) (mean latency.Noise) {
-	count := float64(len(runs))
-	for _, run := range runs {
-		n := unrelated(run.Noise)
+// MeanNoise returns the noise of some rounds as if they were one, without what the servers may have caused.
+func MeanNoise(rounds []latency.Round) (mean latency.Noise) {
+	count := float64(len(rounds))
+	for _, round := range rounds {
+		n := unrelated(round.Noise)
 		mean.CPUs, mean.QuotaCPUs = max(mean.CPUs, n.CPUs), max(mean.QuotaCPUs, n.QuotaCPUs)
 		mean.WindowNS += n.WindowNS
 		mean.OtherWritesBytes += n.OtherWritesBytes
@@ -98,20 +98,20 @@ func noiseLevels(n latency.Noise) map[latency.Disturbance]float64 {
 	}
 }
 
-// remainingNoise returns the noise that can still explain a stall in a span of a selected run. A ledger near its limit
-// can take much longer to catch up than was left out, so for the job that is all of it.
-func remainingNoise(run latency.Run, span latency.SpanName) latency.Noise {
-	if run.Filtered(span) && span.InAcquire() {
+// remainingNoise returns the noise that can still explain a stall in a span of a selected round. A ledger near its
+// limit can take much longer to catch up than was left out, so for the job that is all of it.
+func remainingNoise(round latency.Round, span latency.SpanName) latency.Noise {
+	if round.Filtered(span) && span.InAcquire() {
 		return latency.Noise{}
 	}
-	return unrelated(run.Noise)
+	return unrelated(round.Noise)
 }
 
-// stalled reports whether an acquire or a job of a run was delayed for longer than the machine's noise can explain.
-func stalled(run latency.Run, metric latency.SpanName) bool {
-	span := run.Spans[metric]
+// stalled reports whether an acquire or a job of a round was delayed for longer than the machine's noise can explain.
+func stalled(round latency.Round, metric latency.SpanName) bool {
+	span := round.Spans[metric]
 	median, ok := span.At(results.P50)
-	return ok && span.MaxNS-median > explainedDelay(unrelated(run.Noise), metric)
+	return ok && span.MaxNS-median > explainedDelay(unrelated(round.Noise), metric)
 }
 
 // explainedDelay returns the longest delay of an acquire or a job that the noise can have caused, in nanoseconds.
@@ -129,104 +129,106 @@ func explainedDelay(n latency.Noise, metric latency.SpanName) int64 {
 	return int64(min(share, delayFactor)*float64(n.WindowNS)) + int64(delaySlack)
 }
 
-// Explains reports whether the noise during the runs of a schedule accounts for a stall of a Redis on this machine. It
-// does if the hypervisor took at least that much time, or if the stall was short and no quiet acquire shows it.
-func Explains(runs []latency.Run, stallNS int64) bool {
-	n := unrelated(runs[0].Noise)
-	shows := func(run latency.Run) bool { return 2*run.Spans[latency.SpanAcquireStalled].MaxNS > stallNS }
+// Explains reports whether the noise during the rounds of a schedule accounts for a stall of a Redis on this machine.
+// It does if the hypervisor took at least that much time, or if the stall was short and no quiet acquire shows it.
+func Explains(rounds []latency.Round, stallNS int64) bool {
+	n := unrelated(rounds[0].Noise)
+	shows := func(round latency.Round) bool { return 2*round.Spans[latency.SpanAcquireStalled].MaxNS > stallNS }
 	return float64(stallNS) <= n.StealRatio*float64(n.CPUs)*float64(n.WindowNS) ||
-		stallNS <= explainedDelay(n, latency.SpanAcquire) && !slices.ContainsFunc(runs, shows)
+		stallNS <= explainedDelay(n, latency.SpanAcquire) && !slices.ContainsFunc(rounds, shows)
 }
 
-// noiseDelay returns the longest delay of a span that a run's noise can have caused, in nanoseconds. It is 0 if the
+// noiseDelay returns the longest delay of a span that a round's noise can have caused, in nanoseconds. It is 0 if the
 // machine was not disturbed.
-func noiseDelay(run latency.Run, span latency.SpanName) int64 {
-	if run.Disturbance == "" {
+func noiseDelay(round latency.Round, span latency.SpanName) int64 {
+	if round.Disturbance == "" {
 		return 0
 	}
-	return explainedDelay(unrelated(run.Noise), span)
+	return explainedDelay(unrelated(round.Noise), span)
 }
 
-// excused reports whether a run's noise can explain that operations failed or fell behind in a span. Noise only
+// excused reports whether a round's noise can explain that operations failed or fell behind in a span. Noise only
 // delays: it does so for a limited time, and spares some operations.
-func excused(run latency.Run, span latency.SpanName) bool {
-	failed, offered := run.Failures(span)
-	delay, samples := noiseDelay(run, span), run.Spans[span]
-	return delay > 0 && samples.MaxNS-samples.MinNS <= delay && !unexplained(run) &&
-		(failed < offered || span == latency.SpanJob && run.FailedAfterAcquire > 0) // but it can starve the ledger
+func excused(round latency.Round, span latency.SpanName) bool {
+	failed, offered := round.Failures(span)
+	delay, samples := noiseDelay(round, span), round.Spans[span]
+	return delay > 0 && samples.MaxNS-samples.MinNS <= delay && !unexplained(round) &&
+		(failed < offered || span == latency.SpanJob && round.FailedAfterAcquire > 0) // but it can starve the ledger
 }
 
-// unexplained reports whether something went wrong in a run that no delay can have caused.
-func unexplained(run latency.Run) bool {
-	for kind, n := range run.Errors {
-		if n > 0 && !causedByDelay(run, kind) {
+// unexplained reports whether something went wrong in a round that no delay can have caused.
+func unexplained(round latency.Round) bool {
+	for kind, n := range round.Errors {
+		if n > 0 && !causedByDelay(round, kind) {
 			return true
 		}
 	}
-	return len(run.Failovers) > 0 || run.AuditFailure != "" || run.ProxyFault != ""
+	return len(round.Failovers) > 0 || round.AuditFailure != "" || round.ProxyFault != ""
 }
 
-// causedByDelay reports whether a run's errors of a kind only say that something took too long. A statement that
+// causedByDelay reports whether a round's errors of a kind only say that something took too long. A statement that
 // times out also closes its connection, and leaves the outcome of a commit unresolved.
-func causedByDelay(run latency.Run, kind string) bool {
+func causedByDelay(round latency.Round, kind string) bool {
 	return strings.HasSuffix(kind, "timeout") ||
-		run.TimedOut > 0 && (kind == "ledger-connection" || kind == "ledger-unresolved")
+		round.TimedOut > 0 && (kind == "ledger-connection" || kind == "ledger-unresolved")
 }
 
-// overloadedAnyway reports whether the jobs of a run fell behind by more than its noise can explain.
-func overloadedAnyway(run latency.Run) bool { return backlogged(run) && !excused(run, latency.SpanJob) }
+// overloadedAnyway reports whether the jobs of a round fell behind by more than its noise can explain.
+func overloadedAnyway(round latency.Round) bool {
+	return backlogged(round) && !excused(round, latency.SpanJob)
+}
 
 // describeNoise adds to a step what was left out of its path, and what could not be. s.Others must have all checks.
-func describeNoise(s *latency.Step, p latency.Path) {
-	s.LeftOutRatio, s.Noise, s.Disturbed = LeftOutRatio(p, latency.Metrics...), MeanNoise(p.Runs), p.Disturbed(s.Span)
+func describeNoise(s *latency.Step, e latency.Entry) {
+	s.LeftOutRatio, s.Noise, s.Disturbed = LeftOutRatio(e, latency.Metrics...), MeanNoise(e.Rounds), e.Disturbed(s.Span)
 	if s.LatencyNS > 0 {
 		first := s.Others[0]
-		s.UnfilteredNS = sloTail(unfiltered(p).Usable(), first.Span, asObserved).Pooled(first.SLO.Percentile.Quantile())
+		s.UnfilteredNS = sloTail(unfiltered(e).Usable(), first.Span, asObserved).Pooled(first.SLO.Percentile.Quantile())
 	}
 }
 
 // aboveAtBest reports whether the percentile of a check would be above its limit without any noise, even if all the
 // operations that were left out had been fast.
-func aboveAtBest(p latency.Path, c latency.SLOCheck) bool {
-	rounds := [][]stats.Bucket{{{Count: leftOut(p, c.Span)}}}
-	for _, run := range p.Usable() {
-		rounds = append(rounds, withoutNoise(run, c.Span))
+func aboveAtBest(e latency.Entry, c latency.SLOCheck) bool {
+	rounds := [][]stats.Bucket{{{Count: leftOut(e, c.Span)}}}
+	for _, round := range e.Usable() {
+		rounds = append(rounds, withoutNoise(round, c.Span))
 	}
 	return stats.NewTail(rounds).Pooled(c.SLO.Percentile.Quantile()) > c.SLO.LimitNS
 }
 
 // noiseDecides reports whether the noise of the machine, and not the driver, is the reason to doubt slow operations.
-func noiseDecides(p latency.Path, c latency.SLOCheck) bool {
-	return p.Disturbed(c.Span) || c.ValueNS > c.SLO.LimitNS && leftOut(p, c.Span) > 2*CountOutcomes(&p).Excluded
+func noiseDecides(e latency.Entry, c latency.SLOCheck) bool {
+	return e.Disturbed(c.Span) || c.ValueNS > c.SLO.LimitNS && leftOut(e, c.Span) > 2*CountOutcomes(&e).Excluded
 }
 
 // withExcluded also has the operations that followed a driver stall, and times all from their intended start. Where
 // disturbed moments or the backlog of a stalled Redis explain those stalls, they stay left out.
-func withExcluded(run latency.Run, span latency.SpanName) []stats.Bucket {
-	if run.Filtered(span) && float64(run.Driver.Excluded) < run.DisturbedRatio*float64(run.Offered) ||
-		run.Spans[span.Stalled()].Count > run.Driver.Excluded {
-		return asMeasured(run, span)
+func withExcluded(round latency.Round, span latency.SpanName) []stats.Bucket {
+	if round.Filtered(span) && float64(round.Driver.Excluded) < round.DisturbedRatio*float64(round.Offered) ||
+		round.Spans[span.Stalled()].Count > round.Driver.Excluded {
+		return asMeasured(round, span)
 	}
-	observed, _, _ := hlog.Buckets(run, span.Intended())
-	return withFailuresAt(latency.Never, observed, run, span)
+	observed, _, _ := hlog.Buckets(round, span.Intended())
+	return withFailuresAt(latency.Never, observed, round, span)
 }
 
 // withoutNoise shortens each operation by all that driver stalls and noise can have added, but makes none faster than
 // the fastest.
-func withoutNoise(run latency.Run, span latency.SpanName) []stats.Bucket {
-	_, adjusted := samplesOf(run, span)
-	fastest, delay, failureNS := run.Spans[span].MinNS, noiseDelay(run, span), latency.Never
-	if excused(run, span) {
+func withoutNoise(round latency.Round, span latency.SpanName) []stats.Bucket {
+	_, adjusted := samplesOf(round, span)
+	fastest, delay, failureNS := round.Spans[span].MinNS, noiseDelay(round, span), latency.Never
+	if excused(round, span) {
 		failureNS = fastest
 	}
-	filtered := run.Filtered(span) && !fellBehind(run, span)
+	filtered := round.Filtered(span) && !fellBehind(round, span)
 	const heavySteal = 0.02 // its backlogs run into each other, and outlast the moments that are left out
-	if filtered && span.InAcquire() && unrelated(run.Noise).StealRatio < heavySteal {
+	if filtered && span.InAcquire() && unrelated(round.Noise).StealRatio < heavySteal {
 		delay = 0
 	} else if !filtered && !span.InAcquire() { // noise that starves the ledger delays even the fastest job
-		fastest -= min(delay, run.Spans[latency.SpanEffect].MinNS)
+		fastest -= min(delay, round.Spans[latency.SpanEffect].MinNS)
 	}
-	buckets := withFailuresAt(failureNS, adjusted, run, span)
+	buckets := withFailuresAt(failureNS, adjusted, round, span)
 	for i, b := range buckets {
 		if !filtered || b.NS > fastest+int64(latency.MinStall) { // see remainingNoise
 			buckets[i].NS = max(b.NS-delay, min(b.NS, fastest))
@@ -235,24 +237,24 @@ func withoutNoise(run latency.Run, span latency.SpanName) []stats.Bucket {
 	return buckets
 }
 
-// keyOrNoise names the bottleneck of a path whose hot key is overloaded, by whether it is so in the undisturbed runs.
-func keyOrNoise(p latency.Path) latency.Bottleneck {
-	p.Runs = filter(p.Runs, func(run latency.Run) bool { return run.Disturbance == "" })
-	if calm := hotKeyOf(p); calm == nil || calm.Utilization < 1 {
+// keyOrNoise names the bottleneck of a path whose hot key is overloaded, by whether it is so in the undisturbed rounds.
+func keyOrNoise(e latency.Entry) latency.Bottleneck {
+	e.Rounds = filter(e.Rounds, func(round latency.Round) bool { return round.Disturbance == "" })
+	if calm := hotKeyOf(e); calm == nil || calm.Utilization < 1 {
 		return latency.BottleneckNoise
 	}
 	return latency.BottleneckKey
 }
 
-// causeOfDelay reports whether a delay in a selected run was a stall of a server, or is explained by a disturbance. A
+// causeOfDelay reports whether a delay in a selected round was a stall of a server, or is explained by a disturbance. A
 // short delay on a quiet machine is neither.
-func causeOfDelay(run latency.Run, span latency.SpanName, ns int64) (stall, noise bool) {
-	n := remainingNoise(run, span)
+func causeOfDelay(round latency.Round, span latency.SpanName, ns int64) (stall, noise bool) {
+	n := remainingNoise(round, span)
 	stall = ns > explainedDelay(n, span)
 	return stall, !stall && Disturbance(n) != ""
 }
 
 // ambiguous reports whether a delay is explained only by noise that the servers may have caused.
-func ambiguous(run latency.Run, span latency.SpanName, ns int64) bool {
-	return run.Strained && ns <= explainedDelay(run.Noise, span)
+func ambiguous(round latency.Round, span latency.SpanName, ns int64) bool {
+	return round.Strained && ns <= explainedDelay(round.Noise, span)
 }

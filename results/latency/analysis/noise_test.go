@@ -9,14 +9,14 @@ import (
 	"lockcost/results/resultstest"
 )
 
-// noisyRun returns a run of two seconds on two CPUs, whose slowest operations took the given time. All others
+// noisyRound returns a round of two seconds on two CPUs, whose slowest operations took the given time. All others
 // took 100 µs.
-func noisyRun(round int, slowest time.Duration, noise latency.Noise) latency.Run {
+func noisyRound(number int, slowest time.Duration, noise latency.Noise) latency.Round {
 	samples := append(slices.Repeat([]int64{100e3}, 400), slices.Repeat([]int64{int64(slowest)}, 100)...)
-	run := resultstest.Run(round, samples...)
-	run.Noise = noise
-	run.WindowNS, run.CPUs = 2e9, max(noise.CPUs, 2)
-	return run
+	round := resultstest.Round(number, samples...)
+	round.Noise = noise
+	round.WindowNS, round.CPUs = 2e9, max(noise.CPUs, 2)
+	return round
 }
 
 func TestDisturbance(t *testing.T) {
@@ -46,8 +46,8 @@ func TestDisturbance(t *testing.T) {
 		{name: "a build on a large machine", noise: latency.Noise{CPUs: 16, OtherProcessesRatio: 0.5},
 			want: latency.OtherProcesses},
 	} {
-		run := noisyRun(0, c.slowest, c.noise)
-		if got, stall := Disturbance(run.Noise), stalled(run, latency.SpanAcquire); got != c.want || stall != c.stalled {
+		round := noisyRound(0, c.slowest, c.noise)
+		if got, stall := Disturbance(round.Noise), stalled(round, latency.SpanAcquire); got != c.want || stall != c.stalled {
 			t.Errorf("%s: got the disturbance %q and stalled = %v, want %q and %v", c.name, got, stall, c.want, c.stalled)
 		}
 	}
@@ -64,9 +64,9 @@ func TestExcused(t *testing.T) {
 		"only a lost connection": {latency.Counts{Errors: map[string]int64{"ledger-connection": 1}}, false},
 		"another error":          {latency.Counts{Errors: map[string]int64{"redis-oom": 1}}, false},
 	} {
-		run := noisyRun(0, time.Second, busyLoop)
-		run.Disturbance, run.Errors, run.TimedOut = latency.OtherProcesses, c.counts.Errors, c.counts.TimedOut
-		if got := excused(run, latency.SpanJob); got != c.want {
+		round := noisyRound(0, time.Second, busyLoop)
+		round.Disturbance, round.Errors, round.TimedOut = latency.OtherProcesses, c.counts.Errors, c.counts.TimedOut
+		if got := excused(round, latency.SpanJob); got != c.want {
 			t.Errorf("%s: got %v, want %v", name, got, c.want)
 		}
 	}

@@ -11,108 +11,108 @@ import (
 
 // overload returns a Problem of the kind Overloaded, or nil if the path kept up. Its bottleneck is the machine's noise
 // only if the path would have kept up without all that this noise can explain.
-func overload(p latency.Path, metric latency.SpanName) *Problem {
-	problem := &Problem{Kind: Overloaded, Path: p, Metric: metric}
+func overload(e latency.Entry, metric latency.SpanName) *Problem {
+	problem := &Problem{Kind: Overloaded, Entry: e, Metric: metric}
 	var found bool
-	if problem.Run, found = overloadedRun(p, metric, excused); found {
-		if problem.Bottleneck = bottleneck(problem.Run, metric); problem.Bottleneck == latency.BottleneckLatency {
+	if problem.Round, found = overloadedRound(e, metric, excused); found {
+		if problem.Bottleneck = bottleneck(problem.Round, metric); problem.Bottleneck == latency.BottleneckLatency {
 			problem.Bottleneck = latency.BottleneckErrors // of several kinds, none of which is frequent by itself
 		}
-	} else if problem.Run, found = overloadedRun(p, metric, nothingExcused); found {
+	} else if problem.Round, found = overloadedRound(e, metric, nothingExcused); found {
 		problem.Bottleneck = latency.BottleneckNoise
 	}
 	switch {
-	case p.HotKey != nil && p.HotKey.Utilization >= 1 && problem.Run.Verdict != latency.Failing:
-		problem.Bottleneck = keyOrNoise(p)
+	case e.HotKey != nil && e.HotKey.Utilization >= 1 && problem.Round.Verdict != latency.Failing:
+		problem.Bottleneck = keyOrNoise(e)
 	case !found:
 		return nil
 	}
 	return problem
 }
 
-func nothingExcused(latency.Run, latency.SpanName) bool { return false }
+func nothingExcused(latency.Round, latency.SpanName) bool { return false }
 
-// overloadedRun returns a run that shows that a path is overloaded, if the runs without an excuse suffice for that. A
-// stall in a few rounds is no overload, because its timeouts show in the percentiles, and a cost ignores the slowest
-// quarter of the rounds.
-func overloadedRun(p latency.Path, metric latency.SpanName, excuse func(latency.Run, latency.SpanName) bool,
-) (_ latency.Run, found bool) {
-	rejected := func(run latency.Run) int64 {
-		failed, timedOut := run.FailedIn(metric)
-		return failed - timedOut + run.Unreplicated
+// overloadedRound returns a round that shows that a path is overloaded, if the rounds without an excuse suffice for
+// that. A stall in a few rounds is no overload, because its timeouts show in the percentiles, and a cost ignores the
+// slowest quarter of the rounds.
+func overloadedRound(e latency.Entry, metric latency.SpanName, excuse func(latency.Round, latency.SpanName) bool,
+) (_ latency.Round, found bool) {
+	rejected := func(round latency.Round) int64 {
+		failed, timedOut := round.FailedIn(metric)
+		return failed - timedOut + round.Unreplicated
 	}
-	runs := filter(counted(p), func(run latency.Run) bool { return !excuse(run, metric) })
+	rounds := filter(counted(e), func(round latency.Round) bool { return !excuse(round, metric) })
 	var total int64
-	for _, run := range runs {
-		total += rejected(run)
+	for _, round := range rounds {
+		total += rejected(round)
 	}
-	_, offered := Failures(p, metric)
-	switch behind := filter(runs, func(run latency.Run) bool { return fellBehind(run, metric) }); {
-	case poolTooSmall(p):
-		return p.Runs[0], true
+	_, offered := Failures(e, metric)
+	switch behind := filter(rounds, func(round latency.Round) bool { return fellBehind(round, metric) }); {
+	case poolTooSmall(e):
+		return e.Rounds[0], true
 	case float64(total) > MaxErrorRatio*float64(offered):
-		return slices.MaxFunc(runs, func(a, b latency.Run) int { return cmp.Compare(rejected(a), rejected(b)) }), true
-	case p.Solo != nil && fellBehind(*p.Solo, metric) && !excuse(*p.Solo, metric):
-		return *p.Solo, true // unlike a run that was interleaved, it has the servers' CPU time
-	case len(behind) > stats.TrimCount(len(p.Usable())):
+		return slices.MaxFunc(rounds, func(a, b latency.Round) int { return cmp.Compare(rejected(a), rejected(b)) }), true
+	case e.Solo != nil && fellBehind(*e.Solo, metric) && !excuse(*e.Solo, metric):
+		return *e.Solo, true // unlike a round that was interleaved, it has the servers' CPU time
+	case len(behind) > stats.TrimCount(len(e.Usable())):
 		return behind[0], true
 	}
-	return latency.Run{}, false
+	return latency.Round{}, false
 }
 
 // poolTooSmall reports whether a path's pool could not carry the rate even if all operations were as fast as the
 // fastest of any round. No noise explains that, and the queue grows for as long as the load lasts.
-func poolTooSmall(p latency.Path) bool {
-	return len(p.Runs) > 0 && !slices.ContainsFunc(p.Runs, func(run latency.Run) bool {
-		return !hasReason(run, latency.SpanAcquire, latency.ReasonPoolTooSmall)
+func poolTooSmall(e latency.Entry) bool {
+	return len(e.Rounds) > 0 && !slices.ContainsFunc(e.Rounds, func(round latency.Round) bool {
+		return !hasReason(round, latency.SpanAcquire, latency.ReasonPoolTooSmall)
 	})
 }
 
 // saturatedCPU is the utilization from which a CPU counts as the bottleneck.
 const saturatedCPU = 0.85
 
-// bottleneck names the likely cause if a run was too slow. Whatever is slow also fills the pool and occupies the
+// bottleneck names the likely cause if a round was too slow. Whatever is slow also fills the pool and occupies the
 // workers, so those come last, unless arithmetic proves the pool too small.
-func bottleneck(run latency.Run, metric latency.SpanName) latency.Bottleneck {
-	has := func(reason latency.Reason) bool { return hasReason(run, metric, reason) }
-	mean := func(span latency.SpanName) int64 { return run.Spans[span].MeanNS }
-	cpu, cpuBound := busyCPU(run)
+func bottleneck(round latency.Round, metric latency.SpanName) latency.Bottleneck {
+	has := func(reason latency.Reason) bool { return hasReason(round, metric, reason) }
+	mean := func(span latency.SpanName) int64 { return round.Spans[span].MeanNS }
+	cpu, cpuBound := busyCPU(round)
 	// A full pool is the cause, and not the effect, if the server answers about as fast as it ever did.
-	responsive := run.Driver.MeanUseNS <= 4*run.Driver.MinUseNS
+	responsive := round.Driver.MeanUseNS <= 4*round.Driver.MinUseNS
 	switch {
-	case len(run.Failovers) > 0:
+	case len(round.Failovers) > 0:
 		return latency.BottleneckFailover
 	case has(latency.ReasonPoolTooSmall):
 		return latency.BottleneckPool
-	case cpuBound && run.Verdict != latency.Failing:
+	case cpuBound && round.Verdict != latency.Failing:
 		return cpu
 	case has(latency.ReasonUnreplicated):
 		return latency.BottleneckReplica
 	case has(latency.ReasonErrors):
 		return latency.BottleneckErrors
-	case run.Verdict == latency.Invalid || run.Driver.CPUBusyRatio >= saturatedCPU:
+	case round.Verdict == latency.Invalid || round.Driver.CPUBusyRatio >= saturatedCPU:
 		return latency.BottleneckDriver
-	case run.Verdict != latency.Saturated:
+	case round.Verdict != latency.Saturated:
 		return latency.BottleneckLatency
 	case has(latency.ReasonLedgerPoolWait) || mean(latency.SpanEffect) > mean(latency.SpanAcquireService):
 		return latency.BottleneckLedger
-	case run.Driver.BlocksConnection:
+	case round.Driver.BlocksConnection:
 		return latency.BottleneckBlocked
 	case has(latency.ReasonPoolWait) && responsive:
 		return latency.BottleneckPool
 	case has(latency.ReasonWorkers) && responsive:
 		return latency.BottleneckDriver
-	case run.Unreplicated > 0:
+	case round.Unreplicated > 0:
 		return latency.BottleneckReplica
 	}
 	return latency.BottleneckLock
 }
 
-// busyCPU returns the servers whose CPU was saturated in a run, if that is known of any.
-func busyCPU(run latency.Run) (_ latency.Bottleneck, found bool) {
-	lock, primary, ledger := CPUTimes(run)
-	cpus := func(ns float64) float64 { return ns * run.RatePerS / 1e9 }
-	allBusy := run.ServerCPUs > 0 && cpus(lock+ledger) >= saturatedCPU*float64(run.ServerCPUs)
+// busyCPU returns the servers whose CPU was saturated in a round, if that is known of any.
+func busyCPU(round latency.Round) (_ latency.Bottleneck, found bool) {
+	lock, primary, ledger := CPUTimes(round)
+	cpus := func(ns float64) float64 { return ns * round.RatePerS / 1e9 }
+	allBusy := round.ServerCPUs > 0 && cpus(lock+ledger) >= saturatedCPU*float64(round.ServerCPUs)
 	if allBusy && ledger > lock {
 		return latency.BottleneckLedgerCPU, true
 	}
@@ -121,16 +121,16 @@ func busyCPU(run latency.Run) (_ latency.Bottleneck, found bool) {
 
 // sharedCPUsBusy reports whether the servers together saturated the CPUs that they share, although the primary had less
 // than one CPU to itself.
-func sharedCPUsBusy(run latency.Run) bool {
-	_, primary, _ := CPUTimes(run)
-	_, busy := busyCPU(run)
-	return busy && run.ServerCPUs > 0 && primary*run.AchievedPerS/1e9 < saturatedCPU
+func sharedCPUsBusy(round latency.Round) bool {
+	_, primary, _ := CPUTimes(round)
+	_, busy := busyCPU(round)
+	return busy && round.ServerCPUs > 0 && primary*round.AchievedPerS/1e9 < saturatedCPU
 }
 
 // CPUTimes returns the CPU time of one operation in nanoseconds: on all servers of the lock, on its busiest primary,
 // and on the ledger. They are 0 if the path took turns with others.
-func CPUTimes(run latency.Run) (lock, primary, ledger float64) {
-	for name, ns := range run.CPUNS {
+func CPUTimes(round latency.Round) (lock, primary, ledger float64) {
+	for name, ns := range round.CPUNS {
 		switch results.RoleOf(name) {
 		case results.RoleLedger:
 			ledger = ns

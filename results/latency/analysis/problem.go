@@ -10,10 +10,10 @@ import (
 // A Problem says why a metric of a path is not the latency of a system that keeps up with its load.
 type Problem struct {
 	Kind       ProblemKind
-	Path       latency.Path
+	Entry      latency.Entry
 	Metric     latency.SpanName
 	Bottleneck latency.Bottleneck // only if Kind is Overloaded
-	Run        latency.Run        // a run that shows the problem, if Kind is Overloaded, Unaudited or InvalidRuns
+	Round      latency.Round      // a round that shows the problem, if Kind is Overloaded, Unaudited or InvalidRounds
 	Needed     results.Percentile // only if Kind is TooFewSamples
 }
 
@@ -24,9 +24,9 @@ type ProblemKind string
 const (
 	NotMeasured   ProblemKind = "not measured"
 	Overloaded    ProblemKind = "overloaded"                  // the path did not keep up, or too many operations failed
-	Unaudited     ProblemKind = "ledger not audited"          // see latency.Run.AuditFailure
+	Unaudited     ProblemKind = "ledger not audited"          // see latency.Round.AuditFailure
 	NoHeadroom    ProblemKind = "no headroom on this machine" // see Queued
-	InvalidRuns   ProblemKind = "invalid rounds"              // the driver or a proxy spoiled too many samples
+	InvalidRounds ProblemKind = "invalid rounds"              // the driver or a proxy spoiled too many samples
 	TooFewSamples ProblemKind = "too few samples"
 )
 
@@ -35,29 +35,29 @@ const (
 func (p *Problem) IsResult() bool { return p != nil && p.Kind == Overloaded && !p.Bottleneck.Local() }
 
 // ProblemOf returns the problem of a summarized path's metric, or nil if it has none.
-func ProblemOf(p latency.Path, metric latency.SpanName) *Problem {
-	if problem := overload(p, metric); problem != nil {
+func ProblemOf(e latency.Entry, metric latency.SpanName) *Problem {
+	if problem := overload(e, metric); problem != nil {
 		return problem
 	}
-	problem := &Problem{Path: p, Metric: metric, Needed: results.P99}
-	if p.LedgerSync { // only the P50 is reported, and a slow disk may allow too few jobs for a P99
+	problem := &Problem{Entry: e, Metric: metric, Needed: results.P99}
+	if e.LedgerSync { // only the P50 is reported, and a slow disk may allow too few jobs for a P99
 		problem.Needed = results.P50
 	}
-	outcomes := CountOutcomes(&p)
-	tooFew := p.Summary[metric][problem.Needed].Samples == 0 || outcomes.Ratio(outcomes.Excluded) > maxExcludedRatio
-	invalid := filter(counted(p), func(r latency.Run) bool { return r.Verdict == latency.Invalid })
-	if waits := p.Summary[latency.SpanKeyWait]; waits != nil { // this span excludes no job
+	outcomes := CountOutcomes(&e)
+	tooFew := e.Summary[metric][problem.Needed].Samples == 0 || outcomes.Ratio(outcomes.Excluded) > maxExcludedRatio
+	invalid := filter(counted(e), func(r latency.Round) bool { return r.Verdict == latency.Invalid })
+	if waits := e.Summary[latency.SpanKeyWait]; waits != nil { // this span excludes no job
 		tooFew, invalid, problem.Needed = waits[results.P99].Samples == 0, nil, results.P99
 	}
-	switch unaudited := filter(p.Usable(), func(r latency.Run) bool { return r.AuditFailure != "" }); {
-	case len(p.Runs) == 0:
+	switch unaudited := filter(e.Usable(), func(r latency.Round) bool { return r.AuditFailure != "" }); {
+	case len(e.Rounds) == 0:
 		problem.Kind = NotMeasured
 	case metric == latency.SpanJob && unaudited != nil:
-		problem.Kind, problem.Run = Unaudited, unaudited[0]
-	case metric == latency.SpanJob && Queued(p):
+		problem.Kind, problem.Round = Unaudited, unaudited[0]
+	case metric == latency.SpanJob && Queued(e):
 		problem.Kind = NoHeadroom
 	case tooFew && invalid != nil:
-		problem.Kind, problem.Run = InvalidRuns, invalid[0]
+		problem.Kind, problem.Round = InvalidRounds, invalid[0]
 	case tooFew:
 		problem.Kind = TooFewSamples
 	default:
@@ -68,14 +68,14 @@ func ProblemOf(p latency.Path, metric latency.SpanName) *Problem {
 
 // Problems returns the problems of summarized paths, at most one for each path and network. Those of the acquire come
 // first, because they recur in the job.
-func Problems(paths []latency.Path) (all []*Problem) {
+func Problems(entries []latency.Entry) (all []*Problem) {
 	for _, metric := range latency.Metrics {
-		for _, p := range paths {
-			listed := slices.ContainsFunc(all, func(other *Problem) bool { return other.Path.Label() == p.Label() })
-			if p.Control || !p.Measures(metric) || listed {
+		for _, e := range entries {
+			listed := slices.ContainsFunc(all, func(other *Problem) bool { return other.Entry.Label() == e.Label() })
+			if e.Control || !e.Measures(metric) || listed {
 				continue
 			}
-			if problem := ProblemOf(p, metric); problem != nil {
+			if problem := ProblemOf(e, metric); problem != nil {
 				all = append(all, problem)
 			}
 		}
@@ -83,10 +83,10 @@ func Problems(paths []latency.Path) (all []*Problem) {
 	return all
 }
 
-func filter(runs []latency.Run, keep func(latency.Run) bool) (kept []latency.Run) {
-	for _, run := range runs {
-		if keep(run) {
-			kept = append(kept, run)
+func filter(rounds []latency.Round, keep func(latency.Round) bool) (kept []latency.Round) {
+	for _, round := range rounds {
+		if keep(round) {
+			kept = append(kept, round)
 		}
 	}
 	return kept

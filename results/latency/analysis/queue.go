@@ -35,9 +35,9 @@ const (
 
 func (t Turn) granted() bool { return t.Result == TurnDone || t.Result == TurnFailed }
 
-// SetContention adds the counts and spans of hot keys to a run. timeout is the acquire timeout.
+// SetContention adds the counts and spans of hot keys to a round. timeout is the acquire timeout.
 // Jobs of the warm-up hold keys and wait for them, but are not counted.
-func SetContention(run *latency.Run, turns []Turn, keys int, window, timeout time.Duration) {
+func SetContention(round *latency.Round, turns []Turn, keys int, window, timeout time.Duration) {
 	q := queues{counts: latency.Contention{Keys: keys, WindowNS: int64(window)}, timeout: timeout}
 	byKey := map[int64][]Turn{}
 	for _, t := range turns {
@@ -52,7 +52,7 @@ func SetContention(run *latency.Run, turns []Turn, keys int, window, timeout tim
 		q.observe(turns)
 		q.replay(turns)
 	}
-	run.Contention = &q.counts
+	round.Contention = &q.counts
 	for name, s := range map[latency.SpanName]*samples{
 		latency.SpanKeyWait: &q.wait, latency.SpanKeyWaitFailed: &q.inVain, latency.SpanIdealWait: &q.ideal,
 		latency.SpanHandOver: &q.handOver, latency.SpanColdJob: &q.cold,
@@ -60,7 +60,7 @@ func SetContention(run *latency.Run, turns []Turn, keys int, window, timeout tim
 		if s.Count() > 0 {
 			span := hlog.Record(name, &s.Histogram, &s.Histogram)
 			span.TimedOutNS = int64(s.timedOut)
-			run.Spans[name] = span
+			round.Spans[name] = span
 		}
 	}
 }

@@ -10,10 +10,10 @@ import (
 	"lockcost/results/latency"
 )
 
-func contention(turns []Turn, window, timeout time.Duration) latency.Run {
-	run := latency.Run{Spans: map[latency.SpanName]results.Span{}}
-	SetContention(&run, turns, 1, window, timeout)
-	return run
+func contention(turns []Turn, window, timeout time.Duration) latency.Round {
+	round := latency.Round{Spans: map[latency.SpanName]results.Span{}}
+	SetContention(&round, turns, 1, window, timeout)
+	return round
 }
 
 func TestSetContention(t *testing.T) {
@@ -21,7 +21,7 @@ func TestSetContention(t *testing.T) {
 		const ms = time.Millisecond
 		return Turn{key, time.Duration(arrived) * ms, time.Duration(waited) * ms, time.Duration(ended) * ms, 1, result}
 	}
-	run := contention([]Turn{
+	round := contention([]Turn{
 		turn(1, -5, -5, 5, TurnDone),    // in the warm-up
 		turn(1, 0, 30, 40, TurnDone),    // overtaken by the next; an ideal queue would grant it at 5
 		turn(1, 2, 8, 18, TurnDone),     // at 15
@@ -35,8 +35,8 @@ func TestSetContention(t *testing.T) {
 		Keys: 1, WindowNS: 100e6, Jobs: 5, Granted: 3, GaveUp: 1, Waiters: 3, Overtaken: 1, Payments: 5, Completed: 3,
 		ServiceNS: 30e6,
 	}
-	if *run.Contention != want {
-		t.Errorf("got %+v, want %+v", *run.Contention, want)
+	if *round.Contention != want {
+		t.Errorf("got %+v, want %+v", *round.Contention, want)
 	}
 	type summary struct{ count, mean, max, timedOut int64 }
 	for name, want := range map[latency.SpanName]summary{
@@ -45,7 +45,7 @@ func TestSetContention(t *testing.T) {
 		latency.SpanHandOver:  {2, (3 + 12) * 1e6 / 2, 12e6, 0},
 		latency.SpanColdJob:   {1, 7e6, 7e6, 0},
 	} {
-		s := run.Spans[name]
+		s := round.Spans[name]
 		if got := (summary{s.Count, s.MeanNS, s.MaxNS, s.TimedOutNS}); got != want {
 			t.Errorf("%s: got %+v, want %+v", name, got, want)
 		}

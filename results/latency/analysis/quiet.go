@@ -11,62 +11,62 @@ import (
 )
 
 // The driver records each metric twice: with all operations, and with only those that were due while the machine was
-// quiet. This file decides which of the two counts. The rest of the analysis sees the result through Path.Selected.
+// quiet. This file decides which of the two counts. The rest of the analysis sees the result through Entry.Selected.
 
 // maxDisturbedRatio is the share of a round that may be disturbed for its quiet moments to count. With more, they are
 // too few to be a round of a confidence interval.
 const maxDisturbedRatio = 0.75
 
-// selectSamples sets the Selection of every run. A comparison counts only its quiet moments if they are enough for a
+// selectSamples sets the Selection of every round. A comparison counts only its quiet moments if they are enough for a
 // P99 and its confidence interval. Otherwise all its paths count as measured.
 func selectSamples(c latency.Comparison) {
 	calm, busy := calmRounds(c)
 	filter := calm >= stats.MinRounds || calm > 0 && c.Rounds() < stats.MinRounds
 	metrics := slices.DeleteFunc(slices.Clone(latency.Metrics), func(metric latency.SpanName) bool {
-		return slices.ContainsFunc(c.Paths, func(p *latency.Path) bool { return !enoughQuiet(*p, metric, busy) })
+		return slices.ContainsFunc(c.Entries, func(e *latency.Entry) bool { return !enoughQuiet(*e, metric, busy) })
 	})
-	rounds := map[int][]*latency.Run{}
-	for _, p := range c.Paths {
-		for i, run := range p.Runs {
-			rounds[run.Round] = append(rounds[run.Round], &p.Runs[i])
+	byRound := map[int][]*latency.Round{}
+	for _, e := range c.Entries {
+		for i, round := range e.Rounds {
+			byRound[round.Number] = append(byRound[round.Number], &e.Rounds[i])
 		}
 	}
 	if !filter {
 		metrics = nil
 	}
-	for number, runs := range rounds {
-		s := selection(runs, metrics, busy[number])
-		for _, run := range runs {
-			run.Selection = s
+	for number, rounds := range byRound {
+		s := selection(rounds, metrics, busy[number])
+		for _, round := range rounds {
+			round.Selection = s
 		}
 	}
 }
 
 // selection leaves the disturbed moments out of some metrics of a round, for all paths alike. It leaves out a busy
 // round whole, except for a metric in which that would hide a failure or a stall.
-func selection(runs []*latency.Run, metrics []latency.SpanName, busy bool) latency.Selection {
-	some := func(is func(latency.Run) bool) bool {
-		return slices.ContainsFunc(runs, func(run *latency.Run) bool { return is(*run) })
+func selection(rounds []*latency.Round, metrics []latency.SpanName, busy bool) latency.Selection {
+	some := func(is func(latency.Round) bool) bool {
+		return slices.ContainsFunc(rounds, func(round *latency.Round) bool { return is(*round) })
 	}
-	recorded := func(run latency.Run) bool {
-		return run.DisturbedRatio > 0 || run.Spans[latency.SpanAcquireQuiet].Count > 0
+	recorded := func(round latency.Round) bool {
+		return round.DisturbedRatio > 0 || round.Spans[latency.SpanAcquireQuiet].Count > 0
 	}
-	if !some(recorded) || runs[0].Contention != nil { // a hot key's queue passes a delay on for far longer than a moment
+	if !some(recorded) || rounds[0].Contention != nil { // a hot key's queue passes a delay on for far longer than a moment
 		return latency.Selection{}
 	}
 	if !busy {
 		return latency.Selection{QuietOnly: metrics}
 	}
 	metrics = slices.DeleteFunc(slices.Clone(metrics), func(metric latency.SpanName) bool {
-		return some(func(run latency.Run) bool {
-			failed, _ := run.Failures(metric)
-			return failed > 0 || stalled(run, metric)
+		return some(func(round latency.Round) bool {
+			failed, _ := round.Failures(metric)
+			return failed > 0 || stalled(round, metric)
 		})
 	})
 	switch {
 	case len(metrics) == len(latency.Metrics) && !some(unexplained):
 		return latency.Selection{LeftOut: true, FromIntended: true}
-	case some(func(run latency.Run) bool { return untimed(run.Noise) }):
+	case some(func(round latency.Round) bool { return untimed(round.Noise) }):
 		metrics = nil
 	}
 	return latency.Selection{QuietOnly: metrics, FromIntended: true}
@@ -77,12 +77,12 @@ func selection(runs []*latency.Run, metrics []latency.SpanName, busy bool) laten
 func calmRounds(c latency.Comparison) (calm int, busy map[int]bool) {
 	busy = map[int]bool{}
 	complete := map[int]int{}
-	for _, p := range c.Paths {
-		for _, run := range p.Runs {
-			if Busy(run.Noise) || stalledByNoise(run) {
-				busy[run.Round] = true
-			} else if !run.Interrupted {
-				if complete[run.Round]++; complete[run.Round] == len(c.Paths) {
+	for _, e := range c.Entries {
+		for _, round := range e.Rounds {
+			if Busy(round.Noise) || stalledByNoise(round) {
+				busy[round.Number] = true
+			} else if !round.Interrupted {
+				if complete[round.Number]++; complete[round.Number] == len(c.Entries) {
 					calm++
 				}
 			}
@@ -91,7 +91,7 @@ func calmRounds(c latency.Comparison) (calm int, busy map[int]bool) {
 	return calm, busy
 }
 
-// Busy reports whether hardly a moment of a run is known to have been quiet.
+// Busy reports whether hardly a moment of a round is known to have been quiet.
 func Busy(n latency.Noise) bool { return n.DisturbedRatio > maxDisturbedRatio || untimed(n) }
 
 // untimed reports whether there was much noise of which only the total is known. That is so for writes to the disk, and
@@ -102,27 +102,27 @@ func untimed(n latency.Noise) bool {
 	return n.WriteRate() > maxOtherWrites || n.StealRatio > n.DisturbedRatio+tail
 }
 
-// stalledByNoise reports whether stalls of the driver hit most operations of a run, and the disturbed moments cover at
-// least half of those. Otherwise the driver has stalled itself.
-func stalledByNoise(run latency.Run) bool {
-	return spoiledByStalls(run) && run.Disturbance != "" &&
-		2*run.DisturbedRatio*float64(run.Offered) > float64(run.Driver.Excluded)
+// stalledByNoise reports whether stalls of the driver hit most operations of a round, and the disturbed moments cover
+// at least half of those. Otherwise the driver has stalled itself.
+func stalledByNoise(round latency.Round) bool {
+	return spoiledByStalls(round) && round.Disturbance != "" &&
+		2*round.DisturbedRatio*float64(round.Offered) > float64(round.Driver.Excluded)
 }
 
 // enoughQuiet reports whether leaving out the disturbed moments and the busy rounds spares the percentiles of a metric
 // that the summary shows.
-func enoughQuiet(p latency.Path, metric latency.SpanName, busy map[int]bool) bool {
+func enoughQuiet(e latency.Entry, metric latency.SpanName, busy map[int]bool) bool {
 	var all, kept int64
-	for _, run := range p.Runs {
-		all += run.Spans[metric].Count
-		if !busy[run.Round] {
-			kept += run.Spans[metric.Quiet()].Count
+	for _, round := range e.Rounds {
+		all += round.Spans[metric].Count
+		if !busy[round.Number] {
+			kept += round.Spans[metric.Quiet()].Count
 		}
 	}
 	spares := func(at results.Percentile) bool {
 		return kept >= results.MinSamples(at) || all < results.MinSamples(at)
 	}
-	return !p.Measures(metric) || spares(results.P50) && (spares(results.P99) || p.LedgerSync)
+	return !e.Measures(metric) || spares(results.P50) && (spares(results.P99) || e.LedgerSync)
 }
 
 // RoundsLeft returns how many more rounds a comparison needs. After the planned ones, it gets up to stats.MinRounds
@@ -136,14 +136,14 @@ func RoundsLeft(c latency.Comparison, planned int) int {
 	return max(planned-done, stats.MinRounds-calm, 0)
 }
 
-// leftOut returns how many samples of a span are missing from a path's Selected runs.
-func leftOut(p latency.Path, span latency.SpanName) (n int64) {
-	for _, run := range p.Runs {
-		if run.LeftOut {
-			n += run.Offered
-		} else if run.Filtered(span) {
-			failed, _ := run.Failures(span)
-			n += run.Offered - failed - (run.Spans[span.Quiet()].Count - run.Spans[span.Failed()].Count)
+// leftOut returns how many samples of a span are missing from a path's Selected rounds.
+func leftOut(e latency.Entry, span latency.SpanName) (n int64) {
+	for _, round := range e.Rounds {
+		if round.LeftOut {
+			n += round.Offered
+		} else if round.Filtered(span) {
+			failed, _ := round.Failures(span)
+			n += round.Offered - failed - (round.Spans[span.Quiet()].Count - round.Spans[span.Failed()].Count)
 		}
 	}
 	return n
@@ -151,11 +151,11 @@ func leftOut(p latency.Path, span latency.SpanName) (n int64) {
 
 // LeftOutRatio returns the share of a summarized path's samples, from 0 to 1, that are in no percentile because the
 // machine was disturbed or the driver stalled. It is the highest of the given Metrics that the path measures.
-func LeftOutRatio(p latency.Path, metrics ...latency.SpanName) (ratio float64) {
-	outcomes := CountOutcomes(&p)
+func LeftOutRatio(e latency.Entry, metrics ...latency.SpanName) (ratio float64) {
+	outcomes := CountOutcomes(&e)
 	for _, metric := range metrics {
-		if p.Measures(metric) && p.HotKey == nil { // no wait for a hot key is left out
-			ratio = max(ratio, outcomes.Ratio(max(leftOut(p, metric), outcomes.Excluded)))
+		if e.Measures(metric) && e.HotKey == nil { // no wait for a hot key is left out
+			ratio = max(ratio, outcomes.Ratio(max(leftOut(e, metric), outcomes.Excluded)))
 		}
 	}
 	return ratio
@@ -163,11 +163,11 @@ func LeftOutRatio(p latency.Path, metrics ...latency.SpanName) (ratio float64) {
 
 // LongestLeftOut returns the latency of the slowest acquire in a round that was left out, if that was too far above
 // the median to pass over in silence. Otherwise it returns 0.
-func LongestLeftOut(p latency.Path) (ns int64) {
+func LongestLeftOut(e latency.Entry) (ns int64) {
 	const long = 100 * time.Millisecond
-	for _, run := range p.Runs {
-		span := run.Spans[latency.SpanAcquire]
-		if median, ok := span.At(results.P50); ok && run.LeftOut && span.MaxNS-median >= int64(long) {
+	for _, round := range e.Rounds {
+		span := round.Spans[latency.SpanAcquire]
+		if median, ok := span.At(results.P50); ok && round.LeftOut && span.MaxNS-median >= int64(long) {
 			ns = max(ns, span.MaxNS)
 		}
 	}
@@ -175,28 +175,28 @@ func LongestLeftOut(p latency.Path) (ns int64) {
 }
 
 // unfiltered returns a copy of a path in which all moments count.
-func unfiltered(p latency.Path) latency.Path {
-	p.Runs = slices.Clone(p.Runs)
-	for i := range p.Runs {
-		p.Runs[i].QuietOnly, p.Runs[i].LeftOut = nil, false
+func unfiltered(e latency.Entry) latency.Entry {
+	e.Rounds = slices.Clone(e.Rounds)
+	for i := range e.Rounds {
+		e.Rounds[i].QuietOnly, e.Rounds[i].LeftOut = nil, false
 	}
-	return p
+	return e
 }
 
-// medianEffect returns the median time of a run's jobs at the ledger, if possible that of its quiet moments, because a
-// burst of noise is no reason to lower the rate.
-func medianEffect(run latency.Run) (_ bounds, ok bool) {
-	if quiet, enough := valueOf(run, latency.SpanEffectQuiet, results.P50); enough && !Busy(run.Noise) {
+// medianEffect returns the median time of a round's jobs at the ledger, if possible that of its quiet moments, because
+// a burst of noise is no reason to lower the rate.
+func medianEffect(round latency.Round) (_ bounds, ok bool) {
+	if quiet, enough := valueOf(round, latency.SpanEffectQuiet, results.P50); enough && !Busy(round.Noise) {
 		return quiet, true
 	}
-	return valueOf(run, latency.SpanEffect, results.P50)
+	return valueOf(round, latency.SpanEffect, results.P50)
 }
 
-// unfilteredHistogram returns all samples of a metric. It is empty unless some are missing from the Selected runs.
-func unfilteredHistogram(p latency.Path, span latency.SpanName) (*hlog.Histogram, error) {
-	if !slices.Contains(latency.Metrics, span) || leftOut(p, span) <= 0 {
+// unfilteredHistogram returns all samples of a metric. It is empty unless some are missing from the Selected rounds.
+func unfilteredHistogram(e latency.Entry, span latency.SpanName) (*hlog.Histogram, error) {
+	if !slices.Contains(latency.Metrics, span) || leftOut(e, span) <= 0 {
 		return hlog.NewHistogram(), nil
 	}
-	all, _, err := hlog.MergeRuns(unfiltered(p).Usable(), span)
+	all, _, err := hlog.MergeRounds(unfiltered(e).Usable(), span)
 	return all, err
 }

@@ -13,45 +13,45 @@ import (
 
 // roundsOf returns two summarized paths with a round for each letter. An operation takes 0.2 ms, or 8 ms if it was
 // disturbed.
-func roundsOf(t *testing.T, letters string) []latency.Path {
+func roundsOf(t *testing.T, letters string) []latency.Entry {
 	t.Helper()
-	paths := []latency.Path{resultstest.Path("setnx"), resultstest.Path("fencing")}
+	entries := []latency.Entry{resultstest.Entry("setnx"), resultstest.Entry("fencing")}
 	for i, letter := range letters {
-		var run latency.Run
+		var round latency.Round
 		switch letter {
 		case '.': // quiet
-			run = resultstest.WithNoise(i, repeat(500, 200e3), nil)
+			round = resultstest.WithNoise(i, repeat(500, 200e3), nil)
 		case 'b': // bursts
-			run = resultstest.WithNoise(i, repeat(400, 200e3), repeat(100, 8e6))
+			round = resultstest.WithNoise(i, repeat(400, 200e3), repeat(100, 8e6))
 		case 'h': // bursts, and few operations
-			run = resultstest.WithNoise(i, repeat(50, 200e3), repeat(20, 8e6))
+			round = resultstest.WithNoise(i, repeat(50, 200e3), repeat(20, 8e6))
 		case 's': // bursts, and a server stalls
-			run = resultstest.WithNoise(i, slices.Concat(repeat(388, 200e3), repeat(12, 30e6)), repeat(100, 8e6))
+			round = resultstest.WithNoise(i, slices.Concat(repeat(388, 200e3), repeat(12, 30e6)), repeat(100, 8e6))
 		case 'f': // bursts, and 28 errors
-			run = resultstest.WithNoise(i, repeat(372, 200e3), repeat(100, 200e3))
-			run.Offered, run.Errors = 500, map[string]int64{"redis-oom": 28}
+			round = resultstest.WithNoise(i, repeat(372, 200e3), repeat(100, 200e3))
+			round.Offered, round.Errors = 500, map[string]int64{"redis-oom": 28}
 		case 'B': // busy throughout
-			run = resultstest.WithNoise(i, nil, append(repeat(499, 8e6), 200e3))
+			round = resultstest.WithNoise(i, nil, append(repeat(499, 8e6), 200e3))
 		case 'D': // busy throughout, so that the driver starts most operations late
-			run = resultstest.WithNoise(i, nil, append(repeat(499, 8e6), 200e3))
-			run.Spans[latency.SpanAcquireIntended] = run.Spans[latency.SpanAcquire]
-			run.Spans[latency.SpanAcquire] = resultstest.Run(i, 200e3).Spans[latency.SpanAcquire]
-			run.Driver.Excluded = 499
-			SetVerdicts(&run, paths[0], latency.Plan{})
+			round = resultstest.WithNoise(i, nil, append(repeat(499, 8e6), 200e3))
+			round.Spans[latency.SpanAcquireIntended] = round.Spans[latency.SpanAcquire]
+			round.Spans[latency.SpanAcquire] = resultstest.Round(i, 200e3).Spans[latency.SpanAcquire]
+			round.Driver.Excluded = 499
+			SetVerdicts(&round, entries[0], latency.Plan{})
 		case 'u': // steal at unknown times
-			run = resultstest.WithNoise(i, slices.Concat(repeat(400, 200e3), repeat(100, 8e6)), nil)
-			run.StealRatio, run.Disturbance = 0.1, latency.Steal
+			round = resultstest.WithNoise(i, slices.Concat(repeat(400, 200e3), repeat(100, 8e6)), nil)
+			round.StealRatio, round.Disturbance = 0.1, latency.Steal
 		case 'L': // busy throughout, with a long delay that this can explain
-			run = resultstest.WithNoise(i, nil, append(repeat(499, 200e3), 450e6))
+			round = resultstest.WithNoise(i, nil, append(repeat(499, 200e3), 450e6))
 		case 'S': // busy throughout, and a server stalls
-			run = resultstest.WithNoise(i, nil, slices.Concat(repeat(400, 200e3), repeat(100, 2e9)))
+			round = resultstest.WithNoise(i, nil, slices.Concat(repeat(400, 200e3), repeat(100, 2e9)))
 		}
-		paths[0].Runs, paths[1].Runs = append(paths[0].Runs, run), append(paths[1].Runs, run)
+		entries[0].Rounds, entries[1].Rounds = append(entries[0].Rounds, round), append(entries[1].Rounds, round)
 	}
-	if err := Summarize(paths); err != nil {
+	if err := Summarize(entries); err != nil {
 		t.Fatal(err)
 	}
-	return paths
+	return entries
 }
 
 func TestSummarize_Noise(t *testing.T) {
@@ -79,23 +79,23 @@ func TestSummarize_Noise(t *testing.T) {
 		{rounds: "ffbbbb", p99: 200e3, unfiltered: 8e6, slo: latency.SLOMissed},
 	} {
 		t.Run(c.rounds, func(t *testing.T) {
-			paths := roundsOf(t, c.rounds)
-			p := paths[1]
+			entries := roundsOf(t, c.rounds)
+			e := entries[1]
 			near := func(ns int64, want time.Duration) bool { return time.Duration(ns-int64(want)).Abs() <= want/100 }
-			p99 := p.Summary[acquire][results.P99]
-			if p.Disturbed(acquire) != c.disturbed || !near(p99.ValueNS, c.p99) || !near(p99.UnfilteredNS, c.unfiltered) {
-				t.Errorf("disturbed = %v, P99 %+v; want %+v", p.Disturbed(acquire), p99, c)
+			p99 := e.Summary[acquire][results.P99]
+			if e.Disturbed(acquire) != c.disturbed || !near(p99.ValueNS, c.p99) || !near(p99.UnfilteredNS, c.unfiltered) {
+				t.Errorf("disturbed = %v, P99 %+v; want %+v", e.Disturbed(acquire), p99, c)
 			}
-			if got := CheckSLO(p, slo); got.Outcome != c.slo {
+			if got := CheckSLO(e, slo); got.Outcome != c.slo {
 				t.Errorf("SLO %+v, want the outcome %v", got, c.slo)
 			}
-			if got, want := CountOutcomes(&p).Errors, 28*strings.Count(c.rounds, "f"); got != int64(want) {
+			if got, want := CountOutcomes(&e).Errors, 28*strings.Count(c.rounds, "f"); got != int64(want) {
 				t.Errorf("got %d errors, want %d", got, want)
 			}
-			if cost := p.Cost[acquire][results.P99]; cost.Interval == nil {
+			if cost := e.Cost[acquire][results.P99]; cost.Interval == nil {
 				t.Errorf("got the cost %+v at P99, want one with a confidence interval", cost)
 			}
-			if got := FindStalls(paths, acquire).LongestNS > 0; got != c.stalled {
+			if got := FindStalls(entries, acquire).LongestNS > 0; got != c.stalled {
 				t.Errorf("a server stalled = %v, want %v", got, c.stalled)
 			}
 		})
@@ -104,11 +104,11 @@ func TestSummarize_Noise(t *testing.T) {
 
 func TestSummarize_NoiseIsLeftOutOfAllPathsAlike(t *testing.T) {
 	for rounds, want := range map[[2]string]int64{{"bbbbbb", "fbbbbb"}: 0, {"B......", "S......"}: 2e9 - 8e6} {
-		paths := []latency.Path{roundsOf(t, rounds[0])[0], roundsOf(t, rounds[1])[1]}
-		if err := Summarize(paths); err != nil {
+		entries := []latency.Entry{roundsOf(t, rounds[0])[0], roundsOf(t, rounds[1])[1]}
+		if err := Summarize(entries); err != nil {
 			t.Fatal(err)
 		}
-		if got := paths[1].Cost[latency.SpanAcquire][results.P99].DiffNS; got != want {
+		if got := entries[1].Cost[latency.SpanAcquire][results.P99].DiffNS; got != want {
 			t.Errorf("%q: got a cost of %d ns, want %d", rounds, got, want)
 		}
 	}

@@ -11,12 +11,12 @@ import (
 func CheckSLOs(r *latency.Record, slos []latency.SLO) (checks []latency.SLOCheck) {
 	for _, slo := range slos {
 		before := len(checks)
-		for _, p := range r.Paths {
-			if p.Control || !applies(slo, p) {
+		for _, e := range r.Entries {
+			if e.Control || !applies(slo, e) {
 				continue
 			}
-			check := CheckSLO(p, slo)
-			if p.RatePerS < r.Plan.RatePerS && check.Outcome == latency.SLOMet {
+			check := CheckSLO(e, slo)
+			if e.RatePerS < r.Plan.RatePerS && check.Outcome == latency.SLOMet {
 				check.Outcome, check.Doubt = latency.SLOInconclusive, latency.DoubtRate
 			}
 			checks = append(checks, check)
@@ -29,7 +29,7 @@ func CheckSLOs(r *latency.Record, slos []latency.SLO) (checks []latency.SLOCheck
 }
 
 // applies reports whether an SLO applies to a path. A job SLO does not apply to the lock alone.
-func applies(slo latency.SLO, p latency.Path) bool { return p.Measures(spanOf(p, slo.Span)) }
+func applies(slo latency.SLO, e latency.Entry) bool { return e.Measures(spanOf(e, slo.Span)) }
 
 // CheckSLO decides whether a path meets an SLO at the rate at which it was measured. Every command uses this rule:
 //
@@ -37,24 +37,24 @@ func applies(slo latency.SLO, p latency.Path) bool { return p.Measures(spanOf(p,
 //   - The SLO is missed if the percentile is above the limit even without all delays that noise can explain. It is
 //     also missed if the pool is too small for the fastest operation, because the queue then outgrows any limit.
 //   - It is met if the upper end of the percentile's confidence interval is within the limit, unless that is only
-//     because of the driver's own stalls, or because the run ended before a backlog had grown.
+//     because of the driver's own stalls, or because the round ended before a backlog had grown.
 //   - Otherwise it is inconclusive.
-func CheckSLO(p latency.Path, slo latency.SLO) latency.SLOCheck {
-	span := spanOf(p, slo.Span)
-	c := latency.SLOCheck{SLO: slo, Path: p.Label(), Span: span, RatePerS: p.RatePerS, FailedRatio: FailedRatio(p, span)}
-	c.Disturbance, _ = MainNoise(MeanNoise(p.Runs))
-	measured := sloTail(p.Usable(), span, asMeasured)
+func CheckSLO(e latency.Entry, slo latency.SLO) latency.SLOCheck {
+	span := spanOf(e, slo.Span)
+	c := latency.SLOCheck{SLO: slo, Path: e.Label(), Span: span, RatePerS: e.RatePerS, FailedRatio: FailedRatio(e, span)}
+	c.Disturbance, _ = MainNoise(MeanNoise(e.Rounds))
+	measured := sloTail(e.Usable(), span, asMeasured)
 	if measured.Count() >= results.MinSamples(slo.Percentile) {
 		c.ValueNS, c.Interval = measured.Pooled(slo.Percentile.Quantile()), measured.Interval(slo.Percentile.Quantile())
 	}
 	if c.Interval != nil {
 		c.Interval.HighNS = max(c.Interval.HighNS, measured.BurstBound(slo.Percentile.Quantile()))
 	}
-	overloaded := overload(p, span)
-	if missed(p, c, overloaded) {
+	overloaded := overload(e, span)
+	if missed(e, c, overloaded) {
 		c.Outcome = latency.SLOMissed
-	} else if c.Doubt = doubt(p, c, overloaded); c.Doubt == latency.NoDoubt {
-		c.Outcome, c.OnlyWhenQuiet = latency.SLOMet, above(c, unfiltered(p).Usable(), asMeasured)
+	} else if c.Doubt = doubt(e, c, overloaded); c.Doubt == latency.NoDoubt {
+		c.Outcome, c.OnlyWhenQuiet = latency.SLOMet, above(c, unfiltered(e).Usable(), asMeasured)
 	} else {
 		c.Outcome = latency.SLOInconclusive
 	}
@@ -76,33 +76,33 @@ func applyBottleneck(c *latency.SLOCheck, s latency.Step) {
 	}
 }
 
-func missed(p latency.Path, c latency.SLOCheck, overloaded *Problem) bool {
-	ownLimit := lacksHeadroom(p, c) || overloaded != nil && overloaded.Bottleneck == latency.BottleneckDriver
-	return poolTooSmall(p) || !ownLimit && c.ValueNS > c.SLO.LimitNS && aboveAtBest(p, c)
+func missed(e latency.Entry, c latency.SLOCheck, overloaded *Problem) bool {
+	ownLimit := lacksHeadroom(e, c) || overloaded != nil && overloaded.Bottleneck == latency.BottleneckDriver
+	return poolTooSmall(e) || !ownLimit && c.ValueNS > c.SLO.LimitNS && aboveAtBest(e, c)
 }
 
 // lacksHeadroom reports whether operations queued only because all servers share the CPUs of this machine.
-func lacksHeadroom(p latency.Path, c latency.SLOCheck) bool {
-	return c.Span == latency.SpanJob && Queued(p) || c.ValueNS > c.SLO.LimitNS && mostRounds(p, sharedCPUsBusy)
+func lacksHeadroom(e latency.Entry, c latency.SLOCheck) bool {
+	return c.Span == latency.SpanJob && Queued(e) || c.ValueNS > c.SLO.LimitNS && mostRounds(e, sharedCPUsBusy)
 }
 
 // doubt returns what keeps an SLO that was not missed from being met.
-func doubt(p latency.Path, c latency.SLOCheck, overloaded *Problem) latency.Doubt {
+func doubt(e latency.Entry, c latency.SLOCheck, overloaded *Problem) latency.Doubt {
 	local := latency.DoubtDriver
-	if noiseDecides(p, c) || overloaded != nil && overloaded.Bottleneck == latency.BottleneckNoise {
+	if noiseDecides(e, c) || overloaded != nil && overloaded.Bottleneck == latency.BottleneckNoise {
 		local = latency.DoubtNoise
 	}
 	switch {
-	case lacksHeadroom(p, c):
+	case lacksHeadroom(e, c):
 		return latency.DoubtHeadroom
 	case c.ValueNS > c.SLO.LimitNS, overloaded != nil && overloaded.Bottleneck.Local(),
-		CountOutcomes(&p).Excluded > 0 && (c.ValueNS == 0 || above(c, counted(p), withExcluded)):
+		CountOutcomes(&e).Excluded > 0 && (c.ValueNS == 0 || above(c, counted(e), withExcluded)):
 		return local
 	case c.ValueNS == 0:
 		return latency.DoubtSamples
-	case overloaded != nil && overloaded.Run.Verdict != latency.Failing:
+	case overloaded != nil && overloaded.Round.Verdict != latency.Failing:
 		return latency.DoubtBacklog
-	case stalledOutsideRounds(p, c):
+	case stalledOutsideRounds(e, c):
 		return latency.DoubtStall
 	case c.Interval == nil:
 		return latency.DoubtRounds
@@ -113,36 +113,36 @@ func doubt(p latency.Path, c latency.SLOCheck, overloaded *Problem) latency.Doub
 }
 
 // stalledOutsideRounds reports whether a server had a stall that is in no percentile, but could decide a check.
-func stalledOutsideRounds(p latency.Path, c latency.SLOCheck) bool {
-	return max(int64(HeldUp(p)), LongestLeftOut(p)) > c.SLO.LimitNS ||
-		p.Solo != nil && p.Series == "" && above(c, append(p.Usable(), *p.Solo), withoutNoise)
+func stalledOutsideRounds(e latency.Entry, c latency.SLOCheck) bool {
+	return max(int64(HeldUp(e)), LongestLeftOut(e)) > c.SLO.LimitNS ||
+		e.Solo != nil && e.Series == "" && above(c, append(e.Usable(), *e.Solo), withoutNoise)
 }
 
-// above reports whether the percentile of a check is above its limit in one view of some runs.
-func above(c latency.SLOCheck, runs []latency.Run, samples sampleView) bool {
-	return sloTail(runs, c.Span, samples).Pooled(c.SLO.Percentile.Quantile()) > c.SLO.LimitNS
+// above reports whether the percentile of a check is above its limit in one view of some rounds.
+func above(c latency.SLOCheck, rounds []latency.Round, samples sampleView) bool {
+	return sloTail(rounds, c.Span, samples).Pooled(c.SLO.Percentile.Quantile()) > c.SLO.LimitNS
 }
 
-// A sampleView returns the latencies with which the operations of a run count against an SLO.
-type sampleView func(latency.Run, latency.SpanName) []stats.Bucket
+// A sampleView returns the latencies with which the operations of a round count against an SLO.
+type sampleView func(latency.Round, latency.SpanName) []stats.Bucket
 
-func sloTail(runs []latency.Run, span latency.SpanName, samples sampleView) stats.Tail {
-	rounds := make([][]stats.Bucket, len(runs))
-	for i, run := range runs {
-		rounds[i] = samples(run, span)
+func sloTail(rounds []latency.Round, span latency.SpanName, samples sampleView) stats.Tail {
+	byRound := make([][]stats.Bucket, len(rounds))
+	for i, round := range rounds {
+		byRound[i] = samples(round, span)
 	}
-	return stats.NewTail(rounds)
+	return stats.NewTail(byRound)
 }
 
-func asMeasured(run latency.Run, span latency.SpanName) []stats.Bucket {
-	observed, _ := samplesOf(run, span)
-	return withFailuresAt(latency.Never, observed, run, span)
+func asMeasured(round latency.Round, span latency.SpanName) []stats.Bucket {
+	observed, _ := samplesOf(round, span)
+	return withFailuresAt(latency.Never, observed, round, span)
 }
 
-// withFailuresAt gives each failed operation of a run the latency ns, in place of the sample that it may have in the
+// withFailuresAt gives each failed operation of a round the latency ns, in place of the sample that it may have in the
 // buckets. Those must be in ascending order, and are modified.
-func withFailuresAt(ns int64, buckets []stats.Bucket, run latency.Run, span latency.SpanName) []stats.Bucket {
-	waits, _, _ := hlog.Buckets(run, span.Failed())
-	failed, _ := run.Failures(span)
+func withFailuresAt(ns int64, buckets []stats.Bucket, round latency.Round, span latency.SpanName) []stats.Bucket {
+	waits, _, _ := hlog.Buckets(round, span.Failed())
+	failed, _ := round.Failures(span)
 	return append(without(buckets, waits), stats.Bucket{NS: ns, Count: failed})
 }

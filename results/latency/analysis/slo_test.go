@@ -16,29 +16,31 @@ func repeat(n int, ns int64) []int64 { return slices.Repeat([]int64{ns}, n) }
 func TestCheckSLOs(t *testing.T) {
 	// Each edit changes a record with ten rounds of 500 operations that take 1 ms.
 	type edit = func(*latency.Record)
-	rounds := func(n int, change func(*latency.Run)) edit {
+	rounds := func(n int, change func(*latency.Round)) edit {
 		return func(r *latency.Record) {
 			for i := range n {
-				change(&r.Paths[0].Runs[i])
+				change(&r.Entries[0].Rounds[i])
 			}
 		}
 	}
-	slow := func(n int, ns int64) func(*latency.Run) {
-		return func(r *latency.Run) { *r = resultstest.Run(r.Round, append(repeat(500-n, 1e6), repeat(n, ns)...)...) }
+	slow := func(n int, ns int64) func(*latency.Round) {
+		return func(r *latency.Round) {
+			*r = resultstest.Round(r.Number, append(repeat(500-n, 1e6), repeat(n, ns)...)...)
+		}
 	}
-	waitTimeouts := func(n, late int) func(*latency.Run) {
-		return func(r *latency.Run) {
-			*r = resultstest.WithWaitTimeouts(n, r.Round, append(repeat(500-n-late, 1e6), repeat(late, 50e6)...)...)
+	waitTimeouts := func(n, late int) func(*latency.Round) {
+		return func(r *latency.Round) {
+			*r = resultstest.WithWaitTimeouts(n, r.Number, append(repeat(500-n-late, 1e6), repeat(late, 50e6)...)...)
 		}
 	}
 	saturated := func(reason latency.Reason) edit {
-		return rounds(10, func(r *latency.Run) { r.Verdict, r.Reasons = latency.Saturated, []latency.Reason{reason} })
+		return rounds(10, func(r *latency.Round) { r.Verdict, r.Reasons = latency.Saturated, []latency.Reason{reason} })
 	}
 	noise := func(n latency.Noise) edit {
-		return rounds(10, func(r *latency.Run) { r.Noise, r.Disturbance = n, latency.OtherProcesses })
+		return rounds(10, func(r *latency.Round) { r.Noise, r.Disturbance = n, latency.OtherProcesses })
 	}
-	rejections := rounds(9, func(r *latency.Run) { r.Errors = map[string]int64{"redis-oom": 5} })
-	lowerRate := func(r *latency.Record) { r.Paths[0].RatePerS = 500 }
+	rejections := rounds(9, func(r *latency.Round) { r.Errors = map[string]int64{"redis-oom": 5} })
+	lowerRate := func(r *latency.Record) { r.Entries[0].RatePerS = 500 }
 	const met, missed, open = latency.SLOMet, latency.SLOMissed, latency.SLOInconclusive
 	for _, c := range []struct {
 		name, slo string
@@ -59,15 +61,15 @@ func TestCheckSLOs(t *testing.T) {
 		{"0.9 % fail at once", "p99.9=1s", []edit{rejections}, missed, ""},
 		{"too few samples", "p99.99=1s", nil, open, latency.DoubtSamples},
 		{"too few rounds", "p99=1s", []edit{func(r *latency.Record) {
-			r.Paths[0].Runs = r.Paths[0].Runs[:5]
+			r.Entries[0].Rounds = r.Entries[0].Rounds[:5]
 		}}, open, latency.DoubtRounds},
 		{"met at a reduced rate", "p99=1s", []edit{lowerRate}, open, latency.DoubtRate},
 		{"missed at a reduced rate", "job:p99=1us", []edit{lowerRate}, missed, ""},
-		{"a stall between two rounds", "p99=1s", []edit{rounds(2, func(r *latency.Run) {
-			r.UnloadedNS = []int64{25e9, 1e7}[r.Round]
+		{"a stall between two rounds", "p99=1s", []edit{rounds(2, func(r *latency.Round) {
+			r.UnloadedNS = []int64{25e9, 1e7}[r.Number]
 		})}, open, latency.DoubtStall},
-		{"a stall in the solo run", "p99=5ms", []edit{func(r *latency.Record) {
-			r.Paths[0].Solo = new(noisyRun(0, 180e6, latency.Noise{}))
+		{"a stall in the solo round", "p99=5ms", []edit{func(r *latency.Record) {
+			r.Entries[0].Solo = new(noisyRound(0, 180e6, latency.Noise{}))
 		}}, open, latency.DoubtStall},
 		{"a backlog", "p99=1s", []edit{saturated(latency.ReasonBacklog)}, open, latency.DoubtBacklog},
 
@@ -83,22 +85,22 @@ func TestCheckSLOs(t *testing.T) {
 			missed, ""},
 
 		{"above only with driver stalls", "p99=900us", []edit{func(r *latency.Record) {
-			editSpans(r.Paths[0], latency.SpanAcquire, func(s *results.Span) {
-				s.AdjustedHistogram = resultstest.Run(0, repeat(500, 800e3)...).Spans[latency.SpanAcquire].Histogram
+			editSpans(r.Entries[0], latency.SpanAcquire, func(s *results.Span) {
+				s.AdjustedHistogram = resultstest.Round(0, repeat(500, 800e3)...).Spans[latency.SpanAcquire].Histogram
 			})
 		}}, open, latency.DoubtDriver},
-		{"met only after exclusions", "p99=5ms", []edit{rounds(10, func(r *latency.Run) {
+		{"met only after exclusions", "p99=5ms", []edit{rounds(10, func(r *latency.Round) {
 			r.Driver.Excluded = 35
-			r.Spans[latency.SpanAcquireIntended] = noisyRun(0, 9e6, latency.Noise{}).Spans[latency.SpanAcquire]
+			r.Spans[latency.SpanAcquireIntended] = noisyRound(0, 9e6, latency.Noise{}).Spans[latency.SpanAcquire]
 		})}, open, latency.DoubtDriver},
-		{"no valid round", "p99=1s", []edit{rounds(10, func(r *latency.Run) {
+		{"no valid round", "p99=1s", []edit{rounds(10, func(r *latency.Round) {
 			r.Verdict = latency.Invalid
 		})}, open, latency.DoubtDriver},
 		{"skipped", "p99=1s", []edit{func(r *latency.Record) {
 			r.Plan.NotRun = []string{"path setnx-wait: no replica"}
 		}}, open, latency.DoubtNotRun},
 		{"only the control", "p99=1s", []edit{func(r *latency.Record) {
-			r.Paths[0].Control = true
+			r.Entries[0].Control = true
 		}}, open, latency.DoubtNotRun},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -108,7 +110,7 @@ func TestCheckSLOs(t *testing.T) {
 			}
 			record := &latency.Record{Plan: latency.Plan{
 				Load: latency.Load{RatePerS: 1000},
-			}, Paths: []latency.Path{steady("setnx", 1000)}}
+			}, Entries: []latency.Entry{steady("setnx", 1000)}}
 			for _, edit := range c.edits {
 				edit(record)
 			}

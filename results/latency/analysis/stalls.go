@@ -32,45 +32,45 @@ type Stalls struct {
 	// cause was. Its Path is nil if there is none.
 	Slowest Outlier
 	// Worst is the path whose P99 the stalls raised most. It is nil if they did not double the P99 of any path.
-	Worst *latency.Path
+	Worst *latency.Entry
 }
 
 // An Outlier is an operation that took far longer than the median of its path.
 type Outlier struct {
-	Path         *latency.Path
+	Entry        *latency.Entry
 	NS, MedianNS int64 // without the stalls of the driver
 }
 
 // FindStalls finds the stalls of summarized paths. It ignores the measurement with synced commits,
 // whose tail is that of the disk, and a path that queues behind its own WAITs.
-func FindStalls(paths []latency.Path, span latency.SpanName) (found Stalls) {
+func FindStalls(entries []latency.Entry, span latency.SpanName) (found Stalls) {
 	worst := float64(stallFactor)
-	for _, p := range paths {
-		p99, median := p.Summary[span][results.P99], p.Summary[span][results.P50].ValueNS
+	for _, e := range entries {
+		p99, median := e.Summary[span][results.P99], e.Summary[span][results.P50].ValueNS
 		normal := min(maxNormalTail*median, cmp.Or(p99.TypicalNS, maxNormalTail*median))
-		if !p.Measures(span) || p.LedgerSync || blocksConnection(p) || normal == 0 {
+		if !e.Measures(span) || e.LedgerSync || blocksConnection(e) || normal == 0 {
 			continue
 		}
-		for _, run := range p.Usable() {
-			_, adjusted, _ := hlog.Buckets(run, span) // summarizing p has checked the histograms
+		for _, round := range e.Usable() {
+			_, adjusted, _ := hlog.Buckets(round, span) // summarizing e has checked the histograms
 			if adjusted == nil {
 				continue
 			}
 			longest := adjusted[len(adjusted)-1].NS
-			stall, noise := causeOfDelay(run, span, longest-median)
+			stall, noise := causeOfDelay(round, span, longest-median)
 			if noise {
 				continue
 			}
-			if longest > max(stallFactor*normal, maxNormalTail*median, found.Slowest.NS) && !p.Control {
-				found.Slowest = Outlier{&p, longest, median}
+			if longest > max(stallFactor*normal, maxNormalTail*median, found.Slowest.NS) && !e.Control {
+				found.Slowest = Outlier{&e, longest, median}
 			}
 			if stall && longest > max(stallFactor*normal, found.LongestNS) {
-				found.LongestNS, found.OthersHidden = longest, run.OthersHidden
-				found.Ambiguous = ambiguous(run, span, longest-median)
+				found.LongestNS, found.OthersHidden = longest, round.OthersHidden
+				found.Ambiguous = ambiguous(round, span, longest-median)
 			}
 		}
-		if factor := float64(p99.LowNS) / float64(normal); factor > worst && !p.Control {
-			worst, found.Worst = factor, &p
+		if factor := float64(p99.LowNS) / float64(normal); factor > worst && !e.Control {
+			worst, found.Worst = factor, &e
 		}
 	}
 	return found
@@ -78,12 +78,12 @@ func FindStalls(paths []latency.Path, span latency.SpanName) (found Stalls) {
 
 // HeldUp returns for how long a server stalled between two rounds of a path, or 0 if none did for long. No load is
 // sent while lockcost waits to begin a round, so such a stall has no samples however long it lasts.
-func HeldUp(p latency.Path) time.Duration {
+func HeldUp(e latency.Entry) time.Duration {
 	const shortest = 500 * time.Millisecond
 	var times []time.Duration
-	for _, run := range p.Runs {
-		if run.UnloadedNS > 0 && 2*run.ServerStalls.LongestNS() < int64(shortest) { // or else it has its samples
-			times = append(times, time.Duration(run.UnloadedNS))
+	for _, round := range e.Rounds {
+		if round.UnloadedNS > 0 && 2*round.ServerStalls.LongestNS() < int64(shortest) { // or else it has its samples
+			times = append(times, time.Duration(round.UnloadedNS))
 		}
 	}
 	if len(times) == 0 {

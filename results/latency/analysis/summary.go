@@ -19,8 +19,8 @@ import (
 
 // Summarize computes Summary and Cost of every path from its usable runs. It is
 // idempotent. It returns an error if a stored histogram is corrupt.
-func Summarize(paths []latency.Path) error {
-	for _, c := range latency.Comparisons(paths) {
+func Summarize(entries []latency.Entry) error {
+	for _, c := range latency.Comparisons(entries) {
 		if err := SummarizeComparison(c); err != nil {
 			return err
 		}
@@ -32,37 +32,37 @@ func Summarize(paths []latency.Path) error {
 func SummarizeComparison(c latency.Comparison) (err error) {
 	selectSamples(c)
 	shareStalls(c)
-	for _, p := range c.Paths {
-		if p.Summary, err = percentilesOf(*p); err != nil {
-			return fmt.Errorf("%s: %w", p.Label(), err)
+	for _, e := range c.Entries {
+		if e.Summary, err = percentilesOf(*e); err != nil {
+			return fmt.Errorf("%s: %w", e.Label(), err)
 		}
-		p.Cost, p.HotKey = nil, hotKeyOf(*p)
+		e.Cost, e.HotKey = nil, hotKeyOf(*e)
 	}
-	for _, p := range c.Subjects() {
-		if p == c.Baseline() || p.Series != "" {
+	for _, e := range c.Subjects() {
+		if e == c.Baseline() || e.Series != "" {
 			continue
 		}
-		if p.Cost, err = costs(p, c.Baseline()); err != nil {
-			return fmt.Errorf("%s: %w", p.Label(), err)
+		if e.Cost, err = costs(e, c.Baseline()); err != nil {
+			return fmt.Errorf("%s: %w", e.Label(), err)
 		}
 	}
 	return nil
 }
 
-// percentilesOf reads the percentiles from the merged histograms of the runs. A median of the
-// runs' percentiles would hide every stall that hits fewer than half of them.
-func percentilesOf(path latency.Path) (map[latency.SpanName]map[results.Percentile]latency.Latency, error) {
-	runs := path.Usable()
+// percentilesOf reads the percentiles from the merged histograms of the rounds. A median of the
+// rounds' percentiles would hide every stall that hits fewer than half of them.
+func percentilesOf(entry latency.Entry) (map[latency.SpanName]map[results.Percentile]latency.Latency, error) {
+	rounds := entry.Usable()
 	summary := map[latency.SpanName]map[results.Percentile]latency.Latency{}
 	for _, span := range latency.PooledSpans {
-		if mostlyFailed(runs, span) {
+		if mostlyFailed(rounds, span) {
 			continue
 		}
-		observed, adjusted, err := hlog.MergeRuns(runs, span)
+		observed, adjusted, err := hlog.MergeRounds(rounds, span)
 		if err != nil {
 			return nil, err
 		}
-		everything, err := unfilteredHistogram(path, span)
+		everything, err := unfilteredHistogram(entry, span)
 		if err != nil {
 			return nil, err
 		}
@@ -75,10 +75,10 @@ func percentilesOf(path latency.Path) (map[latency.SpanName]map[results.Percenti
 			all, _ := everything.At(p)
 			latencies[p] = latency.Latency{
 				ValueNS: ns, LowNS: min(ns, adjusted.Quantile(p.Quantile())), UnfilteredNS: all,
-				Samples: observed.Count(), LowerBound: censored(runs, span, ns), TypicalNS: medianOfRounds(runs, span, p),
+				Samples: observed.Count(), LowerBound: censored(rounds, span, ns), TypicalNS: medianOfRounds(rounds, span, p),
 			}
 		}
-		if err := addIntervals(latencies, runs, span); err != nil {
+		if err := addIntervals(latencies, rounds, span); err != nil {
 			return nil, err
 		}
 		if len(latencies) > 0 {
@@ -89,11 +89,11 @@ func percentilesOf(path latency.Path) (map[latency.SpanName]map[results.Percenti
 }
 
 // addIntervals gives the percentiles in the tail of a metric their confidence intervals.
-func addIntervals(latencies map[results.Percentile]latency.Latency, runs []latency.Run, span latency.SpanName) error {
-	if len(runs) < stats.MinRounds || !slices.Contains(latency.Metrics, span) {
+func addIntervals(latencies map[results.Percentile]latency.Latency, rounds []latency.Round, span latency.SpanName) error {
+	if len(rounds) < stats.MinRounds || !slices.Contains(latency.Metrics, span) {
 		return nil
 	}
-	observed, _, err := tailsOf(runs, span)
+	observed, _, err := tailsOf(rounds, span)
 	if err != nil {
 		return err
 	}
@@ -108,41 +108,41 @@ func addIntervals(latencies map[results.Percentile]latency.Latency, runs []laten
 
 // mostlyFailed reports whether more than half of the operations have no sample in a span because they ended at once
 // with an error. The rest are then the lucky ones, and their latency is not the path's.
-func mostlyFailed(runs []latency.Run, span latency.SpanName) bool {
+func mostlyFailed(rounds []latency.Round, span latency.SpanName) bool {
 	metric := latency.SpanJob
 	if span.InAcquire() {
 		metric = latency.SpanAcquire
 	}
 	var missing, completed int64
-	for _, run := range runs {
-		failed, _ := run.Failures(metric)
-		missing += failed - run.Held - run.Spans[metric.Failed()].Count
-		completed += run.Completed
+	for _, round := range rounds {
+		failed, _ := round.Failures(metric)
+		missing += failed - round.Held - round.Spans[metric.Failed()].Count
+		completed += round.Completed
 	}
 	return 2*missing > completed
 }
 
 // censored reports whether a pooled percentile of ns is only a lower bound.
-func censored(runs []latency.Run, span latency.SpanName, ns int64) bool {
+func censored(rounds []latency.Round, span latency.SpanName, ns int64) bool {
 	behind := 0
-	for _, run := range runs {
+	for _, round := range rounds {
 		// A histogram may round a value down by a thousandth.
-		if timeout := run.Spans[span].TimedOutNS; timeout > 0 && ns >= timeout-timeout/1000 {
+		if timeout := round.Spans[span].TimedOutNS; timeout > 0 && ns >= timeout-timeout/1000 {
 			return true
 		}
-		if fellBehind(run, span) {
+		if fellBehind(round, span) {
 			behind++
 		}
 	}
-	return 2*behind >= len(runs)
+	return 2*behind >= len(rounds)
 }
 
 // tailsOf returns the samples of a span as they were observed, and with the stalls of the driver subtracted. Those
 // are the most and the least that they can have been.
-func tailsOf(runs []latency.Run, span latency.SpanName) (observed, adjusted stats.Tail, err error) {
-	all, short := make([][]stats.Bucket, len(runs)), make([][]stats.Bucket, len(runs))
-	for i, run := range runs {
-		if all[i], short[i], err = hlog.Buckets(run, span); err != nil {
+func tailsOf(rounds []latency.Round, span latency.SpanName) (observed, adjusted stats.Tail, err error) {
+	all, short := make([][]stats.Bucket, len(rounds)), make([][]stats.Bucket, len(rounds))
+	for i, round := range rounds {
+		if all[i], short[i], err = hlog.Buckets(round, span); err != nil {
 			return stats.Tail{}, stats.Tail{}, err
 		}
 	}

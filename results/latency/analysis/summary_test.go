@@ -10,31 +10,31 @@ import (
 	"lockcost/results/stats"
 )
 
-func summarized(t *testing.T, paths ...latency.Path) []latency.Path {
+func summarized(t *testing.T, entries ...latency.Entry) []latency.Entry {
 	t.Helper()
-	if err := Summarize(paths); err != nil {
+	if err := Summarize(entries); err != nil {
 		t.Fatal(err)
 	}
-	return paths
+	return entries
 }
 
-func steady(name string, us int64) latency.Path {
-	return resultstest.Path(name, slices.Repeat([]int64{us}, 10)...)
+func steady(name string, us int64) latency.Entry {
+	return resultstest.Entry(name, slices.Repeat([]int64{us}, 10)...)
 }
 
-func editSpans(p latency.Path, span latency.SpanName, edit func(*results.Span)) {
-	for _, run := range p.Runs {
-		s := run.Spans[span]
+func editSpans(e latency.Entry, span latency.SpanName, edit func(*results.Span)) {
+	for _, round := range e.Rounds {
+		s := round.Spans[span]
 		edit(&s)
-		run.Spans[span] = s
+		round.Spans[span] = s
 	}
 }
 
 func TestSummarize_PairsByRound(t *testing.T) {
-	fencing := resultstest.Path("fencing", 165, 266, 364, 465, 566, 664)
-	slices.Reverse(fencing.Runs)
-	paths := summarized(t, resultstest.Path("setnx", 100, 200, 300, 400, 500, 600), fencing)
-	if c := paths[1].Cost[latency.SpanJob][results.P50]; c.DiffNS != 65_000 || c.BoundNS() > 68_000 {
+	fencing := resultstest.Entry("fencing", 165, 266, 364, 465, 566, 664)
+	slices.Reverse(fencing.Rounds)
+	entries := summarized(t, resultstest.Entry("setnx", 100, 200, 300, 400, 500, 600), fencing)
+	if c := entries[1].Cost[latency.SpanJob][results.P50]; c.DiffNS != 65_000 || c.BoundNS() > 68_000 {
 		t.Errorf("cost %d ns in %v, want 65 µs within 3 despite the drift", c.DiffNS, c.Interval)
 	}
 }
@@ -42,25 +42,25 @@ func TestSummarize_PairsByRound(t *testing.T) {
 func TestSummarize_BaselineIsFirstPath(t *testing.T) {
 	ping := steady("ping", 50)
 	ping.Control = true
-	paths := summarized(t, ping, steady("redisson", 400), steady("setnx", 100))
-	if c := paths[2].Cost[latency.SpanJob][results.P50]; c.DiffNS != -300e3 || paths[1].Cost != nil {
-		t.Errorf("setnx costs %+v and redisson %v, want -300 µs and nothing", c, paths[1].Cost)
+	entries := summarized(t, ping, steady("redisson", 400), steady("setnx", 100))
+	if c := entries[2].Cost[latency.SpanJob][results.P50]; c.DiffNS != -300e3 || entries[1].Cost != nil {
+		t.Errorf("setnx costs %+v and redisson %v, want -300 µs and nothing", c, entries[1].Cost)
 	}
 }
 
 func TestSummarize_StallInOneRound(t *testing.T) {
 	fencing := steady("fencing", 150)
-	fencing.Runs[3] = resultstest.Run(3,
+	fencing.Rounds[3] = resultstest.Round(3,
 		append(slices.Repeat([]int64{150e3}, 420), slices.Repeat([]int64{80e6}, 80)...)...)
-	p := summarized(t, steady("setnx", 100), fencing)[1]
-	if l := p.Summary[latency.SpanAcquire][results.P99]; l.ValueNS != 80e6 || l.TypicalNS != 150e3 {
+	e := summarized(t, steady("setnx", 100), fencing)[1]
+	if l := e.Summary[latency.SpanAcquire][results.P99]; l.ValueNS != 80e6 || l.TypicalNS != 150e3 {
 		t.Errorf("P99 = %+v, want 80 ms, and 150 µs in a typical round", l)
 	}
-	if l := p.Summary[latency.SpanAcquire][results.P99]; l.LowerBound || !l.Interval.Wide(l.ValueNS) ||
+	if l := e.Summary[latency.SpanAcquire][results.P99]; l.LowerBound || !l.Interval.Wide(l.ValueNS) ||
 		l.Interval.LowNS > 150e3 {
 		t.Errorf("P99 in %v, want an interval that admits a run without the stall", l.Interval)
 	}
-	costs := p.Cost[latency.SpanAcquire]
+	costs := e.Cost[latency.SpanAcquire]
 	if c := costs[results.P50]; c.DiffNS != 50e3 || !c.Resolved() {
 		t.Errorf("cost at P50 = %+v, want the 50 µs of the other rounds", c)
 	}
@@ -71,17 +71,17 @@ func TestSummarize_StallInOneRound(t *testing.T) {
 
 // A single round has these operations, but the cost at P99 must not be shown as small.
 func TestSummarize_SlowOperationsInOneRound(t *testing.T) {
-	for name, edit := range map[string]func(*latency.Run){
-		"WAIT timed out": func(run *latency.Run) {
-			*run = resultstest.WithWaitTimeouts(40, run.Round, repeat(460, 100e3)...)
+	for name, edit := range map[string]func(*latency.Round){
+		"WAIT timed out": func(round *latency.Round) {
+			*round = resultstest.WithWaitTimeouts(40, round.Number, repeat(460, 100e3)...)
 		},
-		"interrupted round": func(run *latency.Run) {
-			*run = resultstest.Run(run.Round, slices.Repeat([]int64{100e6}, 500)...)
-			run.Interrupted = true
+		"interrupted round": func(round *latency.Round) {
+			*round = resultstest.Round(round.Number, slices.Repeat([]int64{100e6}, 500)...)
+			round.Interrupted = true
 		},
 	} {
 		other := steady("setnx-wait", 100)
-		edit(&other.Runs[9])
+		edit(&other.Rounds[9])
 		if c := summarized(t, steady("setnx", 100), other)[1].Cost[latency.SpanAcquire][results.P99]; c.BoundNS() < 99e6 {
 			t.Errorf("%s: cost in %v, want an interval that reaches 100 ms", name, c.Interval)
 		}
@@ -92,7 +92,7 @@ func TestSummarize_FasterNeedsNineRoundsOfTen(t *testing.T) {
 	for slowRounds, want := range []bool{true, true, false} {
 		other := steady("fencing", 50)
 		for round := range slowRounds {
-			other.Runs[round] = steady("fencing", 101).Runs[round]
+			other.Rounds[round] = steady("fencing", 101).Rounds[round]
 		}
 		if c := summarized(t, steady("setnx", 100), other)[1].Cost[latency.SpanJob][results.P50]; c.Resolved() != want {
 			t.Errorf("slower in %d rounds: cost in %v, want it to be resolved: %v", slowRounds, c.Interval, want)
@@ -106,21 +106,21 @@ func TestFindStalls_AgainstOwnLatency(t *testing.T) {
 		medianUS, pauseMS int64
 		server, outlier   bool
 	}{{100, 70, true, true}, {100, 5, false, true}, {2000, 5, false, false}, {50_000, 70, false, false}} {
-		p := steady("setnx", c.medianUS)
-		p.Runs[3] = resultstest.Run(3, append(slices.Repeat([]int64{c.medianUS * 1e3}, 499), c.pauseMS*1e6)...)
-		s := FindStalls(summarized(t, p), latency.SpanAcquire)
-		if (s.LongestNS > 0) != c.server || (s.Slowest.Path != nil) != c.outlier {
+		e := steady("setnx", c.medianUS)
+		e.Rounds[3] = resultstest.Round(3, append(slices.Repeat([]int64{c.medianUS * 1e3}, 499), c.pauseMS*1e6)...)
+		s := FindStalls(summarized(t, e), latency.SpanAcquire)
+		if (s.LongestNS > 0) != c.server || (s.Slowest.Entry != nil) != c.outlier {
 			t.Errorf("%+v: got a stall of %d ns, and an outlier of %d ns", c, s.LongestNS, s.Slowest.NS)
 		}
 	}
 }
 
 func TestSummarize_EqualConditionsOnly(t *testing.T) {
-	for name, change := range map[string]func(*latency.Path){
-		"replica": func(p *latency.Path) { p.ReplicaRTTNS = 1e6 },
-		"ledger":  func(p *latency.Path) { p.LedgerRTTNS = 1e6 },
-		"rate":    func(p *latency.Path) { p.RatePerS = 500 },
-		"effect":  func(p *latency.Path) { p.Effect = latency.EffectNone },
+	for name, change := range map[string]func(*latency.Entry){
+		"replica": func(e *latency.Entry) { e.ReplicaRTTNS = 1e6 },
+		"ledger":  func(e *latency.Entry) { e.LedgerRTTNS = 1e6 },
+		"rate":    func(e *latency.Entry) { e.RatePerS = 500 },
+		"effect":  func(e *latency.Entry) { e.Effect = latency.EffectNone },
 	} {
 		other := steady("fencing", 150)
 		change(&other)
@@ -131,13 +131,13 @@ func TestSummarize_EqualConditionsOnly(t *testing.T) {
 }
 
 func TestSummarize_InvalidRun(t *testing.T) {
-	fencing := resultstest.Path("fencing", 110, 110, 110, 110, 110, 9000)
-	fencing.Runs[5].Verdict = latency.Invalid
-	p := summarized(t, steady("setnx", 100), fencing)[1]
-	if l := p.Summary[latency.SpanAcquire][results.P99]; l.ValueNS != 110e3 || CountOutcomes(&p).Excluded != 500 {
-		t.Errorf("P99 = %+v with %+v, want the invalid run excluded", l, CountOutcomes(&p))
+	fencing := resultstest.Entry("fencing", 110, 110, 110, 110, 110, 9000)
+	fencing.Rounds[5].Verdict = latency.Invalid
+	e := summarized(t, steady("setnx", 100), fencing)[1]
+	if l := e.Summary[latency.SpanAcquire][results.P99]; l.ValueNS != 110e3 || CountOutcomes(&e).Excluded != 500 {
+		t.Errorf("P99 = %+v with %+v, want the invalid run excluded", l, CountOutcomes(&e))
 	}
-	if c := p.Cost[latency.SpanAcquire][results.P99]; c.Rounds != 5 || c.Interval != nil {
+	if c := e.Cost[latency.SpanAcquire][results.P99]; c.Rounds != 5 || c.Interval != nil {
 		t.Errorf("cost = %+v, want 5 rounds and no interval", c)
 	}
 }
@@ -145,15 +145,15 @@ func TestSummarize_InvalidRun(t *testing.T) {
 func TestSummarize_LowerBounds(t *testing.T) {
 	timedOut, behind := steady("fencing", 1e6), steady("idempotent", 900)
 	editSpans(timedOut, latency.SpanJob, func(s *results.Span) { s.TimedOutNS = 1e9 })
-	for i := range behind.Runs {
-		behind.Runs[i].Verdict, behind.Runs[i].AcquireVerdict = latency.Saturated, latency.Valid
+	for i := range behind.Rounds {
+		behind.Rounds[i].Verdict, behind.Rounds[i].AcquireVerdict = latency.Saturated, latency.Valid
 	}
-	for _, p := range summarized(t, steady("setnx", 100), timedOut, behind)[1:] {
-		if !p.Summary[latency.SpanJob][results.P50].LowerBound || len(p.Cost[latency.SpanJob]) > 0 {
-			t.Errorf("%s: the job must be a lower bound without a cost", p.Path)
+	for _, e := range summarized(t, steady("setnx", 100), timedOut, behind)[1:] {
+		if !e.Summary[latency.SpanJob][results.P50].LowerBound || len(e.Cost[latency.SpanJob]) > 0 {
+			t.Errorf("%s: the job must be a lower bound without a cost", e.Path)
 		}
-		if p.Summary[latency.SpanAcquire][results.P50].LowerBound {
-			t.Errorf("%s: the acquire is a lower bound, but only the ledger was slow", p.Path)
+		if e.Summary[latency.SpanAcquire][results.P50].LowerBound {
+			t.Errorf("%s: the acquire is a lower bound, but only the ledger was slow", e.Path)
 		}
 	}
 }
@@ -162,21 +162,21 @@ func TestSummarize_LowerBounds(t *testing.T) {
 func TestSummarize_RoundsThatTimedOut(t *testing.T) {
 	for timedOut, wantCost := range []bool{true, true, true, false, false} {
 		fencing := steady("fencing", 150)
-		for round := range timedOut {
-			run := resultstest.Run(round, slices.Repeat([]int64{1e9}, 500)...)
-			run.Verdict, run.AcquireVerdict = latency.Saturated, latency.Valid
-			run.Errors = map[string]int64{"ledger-timeout": 500}
-			run.TimedOut, run.FailedAfterAcquire, run.TimedOutAfterAcquire = 500, 500, 500
-			fencing.Runs[round] = run
+		for number := range timedOut {
+			round := resultstest.Round(number, slices.Repeat([]int64{1e9}, 500)...)
+			round.Verdict, round.AcquireVerdict = latency.Saturated, latency.Valid
+			round.Errors = map[string]int64{"ledger-timeout": 500}
+			round.TimedOut, round.FailedAfterAcquire, round.TimedOutAfterAcquire = 500, 500, 500
+			fencing.Rounds[number] = round
 		}
-		p := summarized(t, steady("setnx", 100), fencing)[1]
-		cost, ok := p.Cost[latency.SpanJob][results.P50]
-		problem := ProblemOf(p, latency.SpanJob)
+		e := summarized(t, steady("setnx", 100), fencing)[1]
+		cost, ok := e.Cost[latency.SpanJob][results.P50]
+		problem := ProblemOf(e, latency.SpanJob)
 		if ok != wantCost || ok && cost.DiffNS != 50e3 || (problem == nil) != wantCost {
 			t.Errorf("%d rounds timed out: cost %+v, problem %v; want a cost of 50 µs and no problem: %v",
 				timedOut, cost, problem, wantCost)
 		}
-		if problem := ProblemOf(p, latency.SpanAcquire); problem != nil {
+		if problem := ProblemOf(e, latency.SpanAcquire); problem != nil {
 			t.Errorf("%d rounds timed out: the acquire has the problem %v, want none", timedOut, problem)
 		}
 	}
@@ -185,7 +185,7 @@ func TestSummarize_RoundsThatTimedOut(t *testing.T) {
 func TestSummarize_DriverStallsWidenInterval(t *testing.T) {
 	fencing := steady("fencing", 150)
 	editSpans(fencing, latency.SpanAcquire, func(s *results.Span) {
-		s.AdjustedHistogram = resultstest.Run(0, slices.Repeat([]int64{90e3}, 500)...).Spans[latency.SpanAcquire].Histogram
+		s.AdjustedHistogram = resultstest.Round(0, slices.Repeat([]int64{90e3}, 500)...).Spans[latency.SpanAcquire].Histogram
 	})
 	costs := summarized(t, steady("setnx", 100), fencing)[1].Cost[latency.SpanAcquire]
 	in := costs[results.P99].Interval
@@ -196,43 +196,43 @@ func TestSummarize_DriverStallsWidenInterval(t *testing.T) {
 }
 
 func TestSummarize_CorruptHistogram(t *testing.T) {
-	p := steady("setnx", 100)
-	editSpans(p, latency.SpanJob, func(s *results.Span) { s.Histogram = s.Histogram[:16] })
-	if err := Summarize([]latency.Path{p}); err == nil {
+	e := steady("setnx", 100)
+	editSpans(e, latency.SpanJob, func(s *results.Span) { s.Histogram = s.Histogram[:16] })
+	if err := Summarize([]latency.Entry{e}); err == nil {
 		t.Error("got no error")
 	}
 }
 
 func TestProblem_ErrorRatio(t *testing.T) {
 	for errors, want := range map[int64]bool{50: false, 51: true} {
-		p := steady("setnx", 100)
-		p.Runs[0].Errors = map[string]int64{"redis-oom": errors}
-		if got := ProblemOf(summarized(t, p)[0], latency.SpanAcquire).IsResult(); got != want {
+		e := steady("setnx", 100)
+		e.Rounds[0].Errors = map[string]int64{"redis-oom": errors}
+		if got := ProblemOf(summarized(t, e)[0], latency.SpanAcquire).IsResult(); got != want {
 			t.Errorf("%d errors in 5000 operations: overloaded = %v, want %v", errors, got, want)
 		}
 	}
 }
 
 func TestSummarize_InterruptedRound(t *testing.T) {
-	fencing := resultstest.Path("fencing", 150, 9000)
-	fencing.Runs[1].Interrupted = true
-	fencing.Runs[1].Errors = map[string]int64{"redis-oom": 272}
-	p := summarized(t, steady("setnx", 100), fencing)[1]
-	if p.Summary[latency.SpanJob][results.P99].ValueNS != 9e6 || CountOutcomes(&p).Errors != 272 {
+	fencing := resultstest.Entry("fencing", 150, 9000)
+	fencing.Rounds[1].Interrupted = true
+	fencing.Rounds[1].Errors = map[string]int64{"redis-oom": 272}
+	e := summarized(t, steady("setnx", 100), fencing)[1]
+	if e.Summary[latency.SpanJob][results.P99].ValueNS != 9e6 || CountOutcomes(&e).Errors != 272 {
 		t.Error("the latencies or errors of the interrupted round are missing")
 	}
-	if c := p.Cost[latency.SpanJob][results.P50]; c.Rounds != 1 {
+	if c := e.Cost[latency.SpanJob][results.P50]; c.Rounds != 1 {
 		t.Errorf("cost = %+v, want only the complete round", c)
 	}
 }
 
 func TestWorkOf_InvalidSoloRun(t *testing.T) {
-	solo := latency.Run{
+	solo := latency.Round{
 		Judgment: latency.Judgment{Verdict: latency.Invalid},
 		Counts:   latency.Counts{Offered: 900, Granted: 900},
 		Usage:    latency.Usage{Work: latency.Work{LedgerRoundTrips: new(6.0)}},
 	}
-	if got := WorkOf(latency.Path{Solo: &solo}).LedgerRoundTrips; got == nil || *got != 6 {
+	if got := WorkOf(latency.Entry{Solo: &solo}).LedgerRoundTrips; got == nil || *got != 6 {
 		t.Errorf("ledger round trips = %v, want 6", got)
 	}
 }

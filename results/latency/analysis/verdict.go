@@ -22,28 +22,28 @@ const (
 	maxPoolWaitRatio    = 0.10 // share of the acquire latency that is spent waiting for a connection
 )
 
-// SetVerdicts classifies the job and the acquire of a run.
-func SetVerdicts(r *latency.Run, p latency.Path, plan latency.Plan) {
-	r.Verdict, r.Reasons = Classify(*r, p, plan, latency.SpanJob)
-	r.AcquireVerdict, r.AcquireReasons = Classify(*r, p, plan, latency.SpanAcquire)
+// SetVerdicts classifies the job and the acquire of a round.
+func SetVerdicts(r *latency.Round, e latency.Entry, plan latency.Plan) {
+	r.Verdict, r.Reasons = Classify(*r, e, plan, latency.SpanJob)
+	r.AcquireVerdict, r.AcquireReasons = Classify(*r, e, plan, latency.SpanAcquire)
 }
 
-// Classify returns the verdict of a run's acquire or job, and the reasons for it.
+// Classify returns the verdict of a round's acquire or job, and the reasons for it.
 //
-// A short driver stall only widens the bounds of some percentiles. A run is invalid if the
+// A short driver stall only widens the bounds of some percentiles. A round is invalid if the
 // driver stalled itself for most of it or failed to start its operations, and saturated if the
 // system did not keep up. Invalid takes precedence and carries both sets of reasons. The
-// rate of an interrupted run is not checked.
-func Classify(r latency.Run, p latency.Path, plan latency.Plan, span latency.SpanName,
+// rate of an interrupted round is not checked.
+func Classify(r latency.Round, e latency.Entry, plan latency.Plan, span latency.SpanName,
 ) (latency.Verdict, []latency.Reason) {
-	c := classifier{run: r, plan: plan, span: span, lockless: p.Lockless()}
+	c := classifier{round: r, plan: plan, span: span, lockless: e.Lockless()}
 	c.invalid.addIf(r.ProxyFault != "", latency.ReasonProxy)
 	c.invalid.addIf(r.Driver.Overflow > 0, latency.ReasonOverflow)
 	c.invalid.addIf(spoiledByStalls(r) && !stalledByNoise(r), latency.ReasonDriverStalls)
 	c.checkRate()
 	c.checkTimeouts()
 	c.checkRedisCPU()
-	if p.Path != latency.NullPath && r.Contention == nil { // with hot keys, a full pool is part of the result
+	if e.Path != latency.NullPath && r.Contention == nil { // with hot keys, a full pool is part of the result
 		c.checkPools()
 	}
 	failed, timedOut := r.FailedIn(span)
@@ -61,10 +61,10 @@ func Classify(r latency.Run, p latency.Path, plan latency.Plan, span latency.Spa
 	return latency.Valid, nil
 }
 
-// spoiledByStalls reports whether stalls of the driver hit most operations of a run. A driver that is starved of CPU
+// spoiledByStalls reports whether stalls of the driver hit most operations of a round. A driver that is starved of CPU
 // time also lets operations time out, and those are never excluded, so there only the successful ones are compared.
 // A driver that a server's timeouts keep busy starts its operations late too, but is not starved.
-func spoiledByStalls(r latency.Run) bool {
+func spoiledByStalls(r latency.Round) bool {
 	const nearlyAll, longLag, littleCPU = 0.9, 10 * time.Millisecond, 0.5
 	lag, _ := r.Spans[latency.SpanLag].At(results.P50)
 	starved := r.Censored() > 0 && lag > int64(longLag) && r.Driver.CPUBusyRatio < littleCPU
@@ -74,7 +74,7 @@ func spoiledByStalls(r latency.Run) bool {
 
 // classifier collects the reasons for a verdict.
 type classifier struct {
-	run      latency.Run
+	round    latency.Round
 	plan     latency.Plan
 	span     latency.SpanName
 	lockless bool // the path takes no lock
@@ -95,27 +95,27 @@ func (s *reasonSet) addIf(cond bool, reason latency.Reason) {
 func (c *classifier) latencySpan() latency.SpanName {
 	names := []latency.SpanName{latency.SpanAcquire, latency.SpanJob, latency.SpanRefused}
 	for _, name := range names {
-		if c.run.Spans[name].P50NS != nil && (name != latency.SpanAcquire || !c.lockless) {
+		if c.round.Spans[name].P50NS != nil && (name != latency.SpanAcquire || !c.lockless) {
 			return name
 		}
 	}
 	return ""
 }
 
-// checkRate compares the achieved rate with the target. A shortfall makes the run invalid
+// checkRate compares the achieved rate with the target. A shortfall makes the round invalid
 // if the driver caused it, and saturated otherwise.
 func (c *classifier) checkRate() {
 	seconds := float64(c.plan.DurationNS) / 1e9
-	target := targetRate(c.run, c.plan)
-	missing := (target - c.run.AchievedPerS) * seconds
-	stats := c.run.Driver
+	target := targetRate(c.round, c.plan)
+	missing := (target - c.round.AchievedPerS) * seconds
+	stats := c.round.Driver
 	// Even if the system keeps up, the numbers in flight at the start and at the
 	// end differ by chance.
 	noise := 1 + 3*math.Sqrt(float64(stats.InFlightAtStart+stats.InFlightAtEnd))
-	if c.run.Interrupted || missing <= max((1-minAchievedRatio)*target*seconds, noise) {
+	if c.round.Interrupted || missing <= max((1-minAchievedRatio)*target*seconds, noise) {
 		return
 	}
-	if idle := float64(stats.LateAtEnd); idle > missing/2 || stats.InFlightAtEnd == 0 && c.run.Expired == 0 {
+	if idle := float64(stats.LateAtEnd); idle > missing/2 || stats.InFlightAtEnd == 0 && c.round.Expired == 0 {
 		// A driver stall near the end leaves some operations unstarted. The rest still count.
 		c.invalid.addIf(missing > maxUnstartedRatio*target*seconds, latency.ReasonDriverLate)
 		return
@@ -123,15 +123,15 @@ func (c *classifier) checkRate() {
 	// A slow lock server delays acquires and releases alike, so many of the operations in flight are still
 	// acquiring. With a slow ledger, hardly any are.
 	slowLock := 4*stats.AcquiringAtEnd >= stats.InFlightAtEnd
-	if c.run.Contention != nil { // a hot key's queue varies too much for this check; see overload
+	if c.round.Contention != nil { // a hot key's queue varies too much for this check; see overload
 		return
 	}
 	c.saturated.addIf(slowLock || !c.span.InAcquire(), latency.ReasonBacklog)
 }
 
-// targetRate returns the rate that the run should have achieved, per second. With random arrivals or interleaved
+// targetRate returns the rate that the round should have achieved, per second. With random arrivals or interleaved
 // paths, it is computed from the number of operations that were offered.
-func targetRate(r latency.Run, plan latency.Plan) float64 {
+func targetRate(r latency.Round, plan latency.Plan) float64 {
 	if (plan.Arrivals == "poisson" || r.Interleaved > 1) && plan.DurationNS > 0 {
 		return float64(r.Offered) / (float64(plan.DurationNS) / 1e9)
 	}
@@ -141,13 +141,13 @@ func targetRate(r latency.Run, plan latency.Plan) float64 {
 // checkTimeouts checks for operations that never started or timed out. They indicate
 // saturation if all workers were busy, and a driver fault otherwise.
 func (c *classifier) checkTimeouts() {
-	stats := c.run.Driver
-	if c.run.Expired > 0 {
+	stats := c.round.Driver
+	if c.round.Expired > 0 {
 		c.invalid.addIf(stats.Queued == 0, latency.ReasonDriverLate)
 		c.saturated.addIf(stats.Queued > 0, latency.ReasonTimeouts)
 	}
-	tolerance := (1 - minAchievedRatio) * float64(c.run.Offered)
-	_, timedOut := c.run.FailedIn(c.span)
+	tolerance := (1 - minAchievedRatio) * float64(c.round.Offered)
+	_, timedOut := c.round.FailedIn(c.span)
 	c.saturated.addIf(float64(timedOut) > tolerance, latency.ReasonTimeouts)
 	if len(c.saturated) > 0 || float64(stats.Queued) > tolerance {
 		c.checkWorkers()
@@ -159,16 +159,16 @@ func (c *classifier) checkTimeouts() {
 func (c *classifier) checkWorkers() {
 	seconds := float64(c.plan.OpTimeoutNS+c.plan.HoldNS) / 1e9
 	needed := math.Ceil(c.plan.DriverRate() * seconds)
-	stats := c.run.Driver
+	stats := c.round.Driver
 	c.saturated.addIf(stats.Queued > 0 && float64(stats.Workers) < needed, latency.ReasonWorkers)
 }
 
 // checkRedisCPU checks for a CPU-bound Redis server.
 func (c *classifier) checkRedisCPU() {
-	for name, ns := range c.run.CPUNS {
+	for name, ns := range c.round.CPUNS {
 		switch results.RoleOf(name) {
 		case results.RolePrimary, results.RoleReplica, results.RoleRedlock:
-			busy := ns * c.run.AchievedPerS / 1e9
+			busy := ns * c.round.AchievedPerS / 1e9
 			c.saturated.addIf(busy > maxRedisUtilization, latency.ReasonRedisCPU)
 		}
 	}
@@ -178,7 +178,7 @@ func (c *classifier) checkRedisCPU() {
 func (c *classifier) checkPools() {
 	const at = results.P50 // not the P99, because any long stall of a server exhausts the pool
 	name := c.latencySpan()
-	stats := c.run.Driver
+	stats := c.round.Driver
 	fewestBusy := c.plan.DriverRate() * float64(stats.MinUseNS) / 1e9 // by Little's law
 	c.saturated.addIf(stats.PoolWaitNS > 0 && fewestBusy > float64(stats.PoolSize), latency.ReasonPoolTooSmall)
 
@@ -188,7 +188,7 @@ func (c *classifier) checkPools() {
 			return
 		}
 		reason, size = latency.ReasonLedgerPoolWait, stats.LedgerPoolSize
-		if _, found := c.run.Spans[latency.SpanJob]; found {
+		if _, found := c.round.Spans[latency.SpanJob]; found {
 			name = latency.SpanJob
 		}
 	}
@@ -197,16 +197,16 @@ func (c *classifier) checkPools() {
 		c.plan.DriverRate()*float64(stats.MeanUseNS)/1e9 < stable*float64(size) {
 		return
 	}
-	wait, okWait := c.run.Spans[latency.SpanPoolWait].At(at)
-	measured, okLatency := c.run.Spans[name].At(at)
+	wait, okWait := c.round.Spans[latency.SpanPoolWait].At(at)
+	measured, okLatency := c.round.Spans[name].At(at)
 	if !okWait || !okLatency || float64(wait) <= maxPoolWaitRatio*float64(measured) {
 		return
 	}
 	c.saturated.addIf(size > 0 && size < stats.Workers, reason)
 }
 
-// hasReason reports whether the verdict of a run's span has a reason.
-func hasReason(run latency.Run, span latency.SpanName, reason latency.Reason) bool {
-	_, reasons := run.VerdictOf(span)
+// hasReason reports whether the verdict of a round's span has a reason.
+func hasReason(round latency.Round, span latency.SpanName, reason latency.Reason) bool {
+	_, reasons := round.VerdictOf(span)
 	return slices.Contains(reasons, reason)
 }

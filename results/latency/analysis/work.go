@@ -6,32 +6,32 @@ import (
 	"lockcost/results/latency"
 )
 
-// soloRun returns a complete run in which the path had the servers to itself and nearly
+// soloRound returns a complete round in which the path had the servers to itself and nearly
 // every job succeeded, or the zero Run. Driver stalls invalidate its times, but not its counts.
-func soloRun(p latency.Path) latency.Run {
-	for _, run := range withSolo(p) {
-		if run.Interleaved <= 1 && !run.Interrupted && float64(run.Granted) >= minAchievedRatio*float64(run.Offered) {
-			return run
+func soloRound(e latency.Entry) latency.Round {
+	for _, round := range withSolo(e) {
+		if round.Interleaved <= 1 && !round.Interrupted && float64(round.Granted) >= minAchievedRatio*float64(round.Offered) {
+			return round
 		}
 	}
-	return latency.Run{}
+	return latency.Round{}
 }
 
-// withSolo returns the runs of a path's rounds, followed by its solo run if it has one.
-func withSolo(p latency.Path) []latency.Run {
-	if p.Solo == nil {
-		return p.Runs
+// withSolo returns the rounds of an entry, followed by its solo round if it has one.
+func withSolo(e latency.Entry) []latency.Round {
+	if e.Solo == nil {
+		return e.Rounds
 	}
-	return append(slices.Clip(p.Runs), *p.Solo)
+	return append(slices.Clip(e.Rounds), *e.Solo)
 }
 
 // WorkOf returns the round trips and commits of one job.
-func WorkOf(p latency.Path) latency.Work { return soloRun(p).Work }
+func WorkOf(e latency.Entry) latency.Work { return soloRound(e).Work }
 
 // ServerCPUs returns how many CPUs all servers together use for the path's rate.
-func ServerCPUs(p latency.Path) (cpus float64) {
-	for _, ns := range soloRun(p).CPUNS {
-		cpus += ns * p.RatePerS / 1e9
+func ServerCPUs(e latency.Entry) (cpus float64) {
+	for _, ns := range soloRound(e).CPUNS {
+		cpus += ns * e.RatePerS / 1e9
 	}
 	return cpus
 }

@@ -19,10 +19,10 @@ func (d Drivers) mergeLogs(i int) (sum []hlog.Interval, err error) {
 	}
 	position := map[second]int{}
 	for n, driver := range d {
-		path := driver.Paths[i]
-		intervals, err := hlog.Read(path, driver.dir)
+		entry := driver.Entries[i]
+		intervals, err := hlog.Read(entry, driver.dir)
 		if err == nil {
-			err = checkComplete(path, intervals)
+			err = checkComplete(entry, intervals)
 		}
 		if err != nil {
 			return nil, fmt.Errorf("driver %d, %s: %w", n+1, driver.dir, err)
@@ -43,22 +43,22 @@ func (d Drivers) mergeLogs(i int) (sum []hlog.Interval, err error) {
 }
 
 // checkComplete returns an error if the log lacks samples that the record has.
-func checkComplete(p latency.Path, intervals []hlog.Interval) error {
-	for _, run := range p.Runs {
-		for name, span := range run.Spans {
-			n := hlog.Pool(intervals, func(i hlog.Interval) bool { return i.Round == run.Round && i.Span == name }).Count()
+func checkComplete(e latency.Entry, intervals []hlog.Interval) error {
+	for _, round := range e.Rounds {
+		for name, span := range round.Spans {
+			n := hlog.Pool(intervals, func(i hlog.Interval) bool { return i.Round == round.Number && i.Span == name }).Count()
 			if n != span.Count {
 				return fmt.Errorf("%s has %d of %d samples of %s in run %d: the log is incomplete, copy it again",
-					p.FileName(), n, span.Count, name, run.Round)
+					e.FileName(), n, span.Count, name, round.Number)
 			}
 		}
 	}
 	return nil
 }
 
-// writeLog appends a run to the path's log in dir.
-func writeLog(dir string, p latency.Path, run latency.Run, intervals []hlog.Interval) error {
-	log := hlog.RunLog{Dir: dir, File: p.FileName(), Round: run.Round, Conditions: p.Conditions, Start: run.StartedAt}
+// writeLog appends a round to the path's log in dir.
+func writeLog(dir string, e latency.Entry, round latency.Round, intervals []hlog.Interval) error {
+	log := hlog.RunLog{Dir: dir, File: e.FileName(), Round: round.Number, Conditions: e.Conditions, Start: round.StartedAt}
 	if err := log.Open(); err != nil {
 		return err
 	}

@@ -19,9 +19,9 @@ import (
 func (d Drivers) Merge(dst *store.Dir[latency.Record]) (_ *latency.Record, err error) {
 	first := d[0].Record
 	defer func() {
-		for _, p := range first.Paths {
+		for _, e := range first.Entries {
 			if err != nil {
-				_ = os.Remove(dst.Path(p.FileName()))
+				_ = os.Remove(dst.Path(e.FileName()))
 			}
 		}
 	}()
@@ -38,49 +38,49 @@ func (d Drivers) Merge(dst *store.Dir[latency.Record]) (_ *latency.Record, err e
 			merged.EndedAt = r.EndedAt
 		}
 	}
-	for i := range first.Paths {
-		path, err := d.mergePath(i, merged, dst.Name())
+	for i := range first.Entries {
+		entry, err := d.mergePath(i, merged, dst.Name())
 		if err != nil {
 			return nil, err
 		}
-		merged.Paths = append(merged.Paths, path)
-		merged.Interrupted = merged.Interrupted || len(path.Runs) < merged.Plan.Rounds
+		merged.Entries = append(merged.Entries, entry)
+		merged.Interrupted = merged.Interrupted || len(entry.Rounds) < merged.Plan.Rounds
 	}
-	if err := analysis.Summarize(merged.Paths); err != nil {
+	if err := analysis.Summarize(merged.Entries); err != nil {
 		return nil, err
 	}
 	return merged, dst.Save(merged)
 }
 
-// mergePath merges the runs of path i and writes its interval log into dir.
-func (d Drivers) mergePath(i int, merged *latency.Record, dir string) (latency.Path, error) {
-	path := d[0].Paths[i]
-	if len(path.Runs) == 0 { // the run has ended before this path's turn, so it may have no log
-		return path, nil
+// mergePath merges the rounds of path i and writes its interval log into dir.
+func (d Drivers) mergePath(i int, merged *latency.Record, dir string) (latency.Entry, error) {
+	entry := d[0].Entries[i]
+	if len(entry.Rounds) == 0 { // the run has ended before this path's turn, so it may have no log
+		return entry, nil
 	}
 	log, err := d.mergeLogs(i)
 	if err != nil {
-		return path, err
+		return entry, err
 	}
-	path.Runs = nil
-	for n := range d[0].Paths[i].Runs {
-		runs := make([]latency.Run, len(d))
+	entry.Rounds = nil
+	for n := range d[0].Entries[i].Rounds {
+		rounds := make([]latency.Round, len(d))
 		for j, r := range d {
-			runs[j] = r.Paths[i].Runs[n]
+			rounds[j] = r.Entries[i].Rounds[n]
 		}
-		intervals := slices.DeleteFunc(slices.Clone(log), func(i hlog.Interval) bool { return i.Round != runs[0].Round })
-		run, err := mergeRuns(runs, intervals)
+		intervals := slices.DeleteFunc(slices.Clone(log), func(i hlog.Interval) bool { return i.Round != rounds[0].Number })
+		round, err := mergeRounds(rounds, intervals)
 		if err != nil {
-			return path, err
+			return entry, err
 		}
-		run.Disturbance = analysis.Disturbance(run.Noise)
-		classify(&run, runs, path, merged.Plan)
-		if err := writeLog(dir, path, run, intervals); err != nil {
-			return path, err
+		round.Disturbance = analysis.Disturbance(round.Noise)
+		classify(&round, rounds, entry, merged.Plan)
+		if err := writeLog(dir, entry, round, intervals); err != nil {
+			return entry, err
 		}
-		path.Runs = append(path.Runs, run)
+		entry.Rounds = append(entry.Rounds, round)
 	}
-	return path, nil
+	return entry, nil
 }
 
 // environment returns the environment of the first driver, with the notes, incidents and reports of all.

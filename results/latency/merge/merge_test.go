@@ -65,10 +65,10 @@ func (m fixture) writeDriver(dir string, driver, drivers int) string {
 		},
 		Environment: results.Environment{Lockcost: "abc",
 			Servers: []results.Server{{Name: "primary", Address: "10.0.0.5:6379"}}},
-		Paths: []latency.Path{{Path: "setnx"}},
+		Entries: []latency.Entry{{Path: "setnx"}},
 	}
 	for run := range testRuns {
-		r.Paths[0].Runs = append(r.Paths[0].Runs, m.run(dir, run, driver, max(drivers, 1)))
+		r.Entries[0].Rounds = append(r.Entries[0].Rounds, m.run(dir, run, driver, max(drivers, 1)))
 	}
 	if m.edit != nil {
 		m.edit(driver, r)
@@ -80,7 +80,7 @@ func (m fixture) writeDriver(dir string, driver, drivers int) string {
 }
 
 // run records the driver's round-robin subset of the samples.
-func (m fixture) run(dir string, run, driver, drivers int) latency.Run {
+func (m fixture) run(dir string, run, driver, drivers int) latency.Round {
 	started := m.start.Add(time.Duration(run) * time.Minute)
 	log := hlog.RunLog{Dir: dir, File: "setnx.hlog", Round: run, Start: started}
 	if err := log.Open(); err != nil {
@@ -103,8 +103,8 @@ func (m fixture) run(dir string, run, driver, drivers int) latency.Run {
 	}
 	n := all.Count()
 	cpu := 1000.0
-	return latency.Run{
-		Round: run, Interleaved: 1, StartedAt: started, AchievedPerS: float64(n) / testSeconds,
+	return latency.Round{
+		Number: run, Interleaved: 1, StartedAt: started, AchievedPerS: float64(n) / testSeconds,
 		Spans: map[latency.SpanName]results.Span{latency.SpanAcquire: hlog.Record(
 			latency.SpanAcquire, all, all), latency.SpanJob: hlog.Record(latency.SpanJob, all, all)},
 		Driver:   latency.DriverStats{Workers: 600 / drivers, StallMaxNS: 1000},
@@ -134,13 +134,13 @@ func merge(t *testing.T, out string) (*latency.Record, string) {
 func TestMerge_KeepsProblemsOfOneDriver(t *testing.T) {
 	const audit = "the ledger was not audited: timeout"
 	load := fixture{t: t, start: time.Unix(1e9, 0), edit: func(driver int, r *latency.Record) {
-		if run := &r.Paths[0].Runs[0]; driver == 2 {
-			run.AuditFailure, run.DriverPauseRatio, run.TimedOut = audit, 0.25, 3
+		if round := &r.Entries[0].Rounds[0]; driver == 2 {
+			round.AuditFailure, round.DriverPauseRatio, round.TimedOut = audit, 0.25, 3
 			r.Anomalies = []latency.Anomaly{{Kind: latency.DuplicateCharge, Count: 2}}
 		}
 	}}
 	merged, _ := merge(t, load.write(2))
-	if got := merged.Paths[0].Runs[0]; got.AuditFailure != audit || got.DriverPauseRatio != 0.25 || got.TimedOut != 3 {
+	if got := merged.Entries[0].Rounds[0]; got.AuditFailure != audit || got.DriverPauseRatio != 0.25 || got.TimedOut != 3 {
 		t.Errorf("audit failure %q, pauses %v, %d timeouts; want %q, 0.25, 3",
 			got.AuditFailure, got.DriverPauseRatio, got.TimedOut, audit)
 	}
@@ -156,8 +156,8 @@ func TestMerge_EqualsSingleDriver(t *testing.T) {
 		t.Fatal(err)
 	}
 	merged, out := merge(t, load.write(3))
-	for i, want := range single.Paths[0].Runs {
-		got := merged.Paths[0].Runs[i]
+	for i, want := range single.Entries[0].Rounds {
+		got := merged.Entries[0].Rounds[i]
 		for name, span := range want.Spans {
 			off := got.Spans[name].MeanNS - span.MeanNS // each driver's is rounded
 			if off < -1 || off > 1 {
@@ -171,7 +171,7 @@ func TestMerge_EqualsSingleDriver(t *testing.T) {
 			t.Errorf("run %d:\n got %+v\nwant %+v", i, got, want)
 		}
 	}
-	intervals, err := hlog.Read(merged.Paths[0], out)
+	intervals, err := hlog.Read(merged.Entries[0], out)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -191,54 +191,54 @@ func TestMerge_EqualsSingleDriver(t *testing.T) {
 func TestMerge_WorstVerdictWins(t *testing.T) {
 	for _, c := range []struct {
 		name    string
-		edit    func(driver int, r *latency.Run)
+		edit    func(driver int, r *latency.Round)
 		verdict latency.Verdict
 		reason  string // the reasons and the drivers
 	}{
-		{"all valid", func(int, *latency.Run) {}, latency.Valid, ""},
-		{"one invalid", func(driver int, r *latency.Run) {
+		{"all valid", func(int, *latency.Round) {}, latency.Valid, ""},
+		{"one invalid", func(driver int, r *latency.Round) {
 			if driver == 2 {
 				r.Verdict, r.Reasons = latency.Invalid, []latency.Reason{latency.ReasonDriverStalls}
 			}
 		}, latency.Invalid, "[driver-stalls] [2]"},
-		{"one saturated", func(driver int, r *latency.Run) {
+		{"one saturated", func(driver int, r *latency.Round) {
 			if driver == 1 {
 				r.Verdict = latency.Saturated
 			}
 		}, latency.Saturated, "[1]"},
-		{"one saturated, merged invalid", func(driver int, r *latency.Run) {
+		{"one saturated, merged invalid", func(driver int, r *latency.Round) {
 			r.AchievedPerS /= 2
 			if driver == 1 {
 				r.Verdict = latency.Saturated
 			}
 		}, latency.Invalid, "[driver-late] []"},
-		{"merged rate missed", func(_ int, r *latency.Run) { r.AchievedPerS /= 2 }, latency.Invalid, "[driver-late]"},
+		{"merged rate missed", func(_ int, r *latency.Round) { r.AchievedPerS /= 2 }, latency.Invalid, "[driver-late]"},
 	} {
 		load := fixture{t: t, start: time.Unix(1e9, 0), edit: func(driver int, r *latency.Record) {
-			c.edit(driver, &r.Paths[0].Runs[0])
+			c.edit(driver, &r.Entries[0].Rounds[0])
 		}}
 		merged, _ := merge(t, load.write(3))
-		run := merged.Paths[0].Runs[0]
-		text := fmt.Sprint(run.Reasons, run.VerdictDrivers)
-		if run.Verdict != c.verdict || !strings.Contains(text, c.reason) {
-			t.Errorf("%s: got %s (%q), want %s (%q)", c.name, run.Verdict, text, c.verdict, c.reason)
+		round := merged.Entries[0].Rounds[0]
+		text := fmt.Sprint(round.Reasons, round.VerdictDrivers)
+		if round.Verdict != c.verdict || !strings.Contains(text, c.reason) {
+			t.Errorf("%s: got %s (%q), want %s (%q)", c.name, round.Verdict, text, c.verdict, c.reason)
 		}
 	}
 }
 
 func TestMerge_PropagatesBounds(t *testing.T) {
 	load := fixture{t: t, start: time.Unix(1e9, 0), edit: func(driver int, r *latency.Record) {
-		if span := r.Paths[0].Runs[0].Spans[latency.SpanAcquire]; driver == 2 {
+		if span := r.Entries[0].Rounds[0].Spans[latency.SpanAcquire]; driver == 2 {
 			adjusted := hlog.NewHistogram()
 			for range span.Count + 1 {
 				adjusted.Record(1000)
 			}
 			span.TimedOutNS, span.AdjustedHistogram = 5e8, adjusted.Encode()
-			r.Paths[0].Runs[0].Spans[latency.SpanAcquire] = span
+			r.Entries[0].Rounds[0].Spans[latency.SpanAcquire] = span
 		}
 	}}
 	merged, _ := merge(t, load.write(2))
-	if got := merged.Paths[0].Runs[0].Spans[latency.SpanAcquire]; got.TimedOutNS != 5e8 ||
+	if got := merged.Entries[0].Rounds[0].Spans[latency.SpanAcquire]; got.TimedOutNS != 5e8 ||
 		got.AdjustedNS[results.P50] != 1000 {
 		t.Errorf("%+v, want the timeout and the short half of driver 2", got)
 	}
@@ -267,7 +267,7 @@ func TestOpen_InconsistentDrivers(t *testing.T) {
 
 		"RUN/driver-1 and RUN/driver-3 belong to different runs": third(func(r *latency.Record) { r.Plan.RunID = "b" }),
 		"RUN/driver-3 holds the results of driver 2":             third(func(r *latency.Record) { r.Plan.Driver = 2 }),
-		"RUN has no round that all drivers completed":            third(func(r *latency.Record) { r.Paths[0].Runs = nil }),
+		"RUN has no round that all drivers completed":            third(func(r *latency.Record) { r.Entries[0].Rounds = nil }),
 	} {
 		if _, err := Open(run); err == nil || err.Error() != strings.ReplaceAll(want, "RUN", run) {
 			t.Errorf("Open:\ngot  %v\nwant %s", err, want)
@@ -278,18 +278,18 @@ func TestOpen_InconsistentDrivers(t *testing.T) {
 func TestMerge_KeepsCompletedRounds(t *testing.T) {
 	load := fixture{t: t, start: time.Unix(1e9, 0), edit: func(number int, r *latency.Record) {
 		r.Environment.Incidents = []string{"driver 2 of 3 was interrupted"}
-		r.Paths[0].Runs[1].Interrupted = number == 2
+		r.Entries[0].Rounds[1].Interrupted = number == 2
 	}}
 	_, out := merge(t, load.write(3))
 	merged, err := runstore.Runs.Load(out)
 	if err != nil {
 		t.Fatal(err)
 	}
-	runs := merged.Paths[0].Runs
-	if len(runs) != 1 || runs[0].Offered != testRate*testSeconds || !merged.Interrupted ||
+	rounds := merged.Entries[0].Rounds
+	if len(rounds) != 1 || rounds[0].Offered != testRate*testSeconds || !merged.Interrupted ||
 		len(merged.Environment.Incidents) != 1 {
 		t.Errorf("got %d rounds, interrupted %v, incidents %q; want the first round, and the reason once",
-			len(runs), merged.Interrupted, merged.Environment.Incidents)
+			len(rounds), merged.Interrupted, merged.Environment.Incidents)
 	}
 }
 

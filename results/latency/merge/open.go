@@ -68,7 +68,7 @@ func Open(run string) (Drivers, error) {
 			return nil, fmt.Errorf("%s and %s belong to different runs", all[0].dir, dir)
 		case r.Plan.Driver != number:
 			return nil, fmt.Errorf("%s holds the results of driver %d", dir, r.Plan.Driver)
-		case !slices.EqualFunc(r.Paths, first.Paths, func(a, b latency.Path) bool { return a.Label() == b.Label() }):
+		case !slices.EqualFunc(r.Entries, first.Entries, func(a, b latency.Entry) bool { return a.Label() == b.Label() }):
 			return nil, fmt.Errorf("%s and %s have measured different paths", all[0].dir, dir)
 		}
 		all = append(all, driver{dir, r})
@@ -79,19 +79,19 @@ func Open(run string) (Drivers, error) {
 	return all, nil
 }
 
-// truncate drops the runs that any driver has not completed, because they had only a part of the load.
+// truncate drops the rounds that any driver has not completed, because they had only a part of the load.
 func (d Drivers) truncate() {
-	for i := range d[0].Paths {
-		completed := len(d[0].Paths[i].Runs)
+	for i := range d[0].Entries {
+		completed := len(d[0].Entries[i].Rounds)
 		for _, r := range d {
-			runs := r.Paths[i].Runs
-			if n := slices.IndexFunc(runs, func(run latency.Run) bool { return run.Interrupted }); n >= 0 {
-				runs = runs[:n]
+			rounds := r.Entries[i].Rounds
+			if n := slices.IndexFunc(rounds, func(round latency.Round) bool { return round.Interrupted }); n >= 0 {
+				rounds = rounds[:n]
 			}
-			completed = min(completed, len(runs))
+			completed = min(completed, len(rounds))
 		}
 		for _, r := range d {
-			r.Paths[i].Runs = r.Paths[i].Runs[:completed]
+			r.Entries[i].Rounds = r.Entries[i].Rounds[:completed]
 		}
 	}
 }

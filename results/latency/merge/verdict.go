@@ -8,9 +8,9 @@ import (
 )
 
 // classify sets the verdicts of a merged run, which are never better than any driver's.
-func classify(r *latency.Run, drivers []latency.Run, path latency.Path, plan latency.Plan) {
-	r.Verdict, r.Reasons = verdictOf(*r, drivers, path, plan, latency.SpanJob)
-	r.AcquireVerdict, r.AcquireReasons = verdictOf(*r, drivers, path, plan, latency.SpanAcquire)
+func classify(r *latency.Round, drivers []latency.Round, entry latency.Entry, plan latency.Plan) {
+	r.Verdict, r.Reasons = verdictOf(*r, drivers, entry, plan, latency.SpanJob)
+	r.AcquireVerdict, r.AcquireReasons = verdictOf(*r, drivers, entry, plan, latency.SpanAcquire)
 	for i, part := range drivers {
 		if part.Verdict == r.Verdict && r.Verdict != latency.Valid {
 			r.VerdictDrivers = append(r.VerdictDrivers, i+1)
@@ -18,10 +18,10 @@ func classify(r *latency.Run, drivers []latency.Run, path latency.Path, plan lat
 	}
 }
 
-func verdictOf(r latency.Run, drivers []latency.Run, path latency.Path, plan latency.Plan,
+func verdictOf(r latency.Round, drivers []latency.Round, entry latency.Entry, plan latency.Plan,
 	span latency.SpanName) (latency.Verdict, []latency.Reason) {
 	severity := []latency.Verdict{latency.Valid, latency.Failing, latency.Saturated, latency.Invalid}
-	verdict, reasons := analysis.Classify(r, path, plan, span)
+	verdict, reasons := analysis.Classify(r, entry, plan, span)
 	for _, part := range drivers {
 		if v, why := part.VerdictOf(span); slices.Index(severity, v) > slices.Index(severity, verdict) {
 			verdict, reasons = v, why

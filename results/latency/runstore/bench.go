@@ -56,10 +56,10 @@ func writeBench(w io.Writer, r *latency.Record) error {
 		config("hold", time.Duration(r.Plan.HoldNS).String())
 	}
 	for _, control := range []bool{false, true} {
-		for _, p := range r.Paths {
+		for _, e := range r.Entries {
 			for _, span := range latency.Metrics {
-				if p.Control == control && p.Measures(span) {
-					writeBenchmark(out, p, span)
+				if e.Control == control && e.Measures(span) {
+					writeBenchmark(out, e, span)
 				}
 			}
 		}
@@ -71,21 +71,21 @@ var benchPercentiles = []results.Percentile{results.P50, results.P99, results.P9
 
 func benchUnit(at results.Percentile) string { return strings.ToLower(at.Title()) + "-ns" }
 
-func writeBenchmark(w io.Writer, p latency.Path, span latency.SpanName) {
-	name := "BenchmarkCharge/" + BenchName(p)
+func writeBenchmark(w io.Writer, e latency.Entry, span latency.SpanName) {
+	name := "BenchmarkCharge/" + BenchName(e)
 	if span == latency.SpanAcquire {
-		name = "BenchmarkAcquire/" + BenchName(p)
+		name = "BenchmarkAcquire/" + BenchName(e)
 	}
 	var completed int64
 	var rounds strings.Builder
-	for _, run := range p.Usable() {
-		completed += run.Completed
-		if metrics := roundMetrics(run, benchSpan(p, span)); metrics != nil && run.Completed > 0 {
-			writeLine(&rounds, name, run.Completed, metrics)
+	for _, round := range e.Usable() {
+		completed += round.Completed
+		if metrics := roundMetrics(round, benchSpan(e, span)); metrics != nil && round.Completed > 0 {
+			writeLine(&rounds, name, round.Completed, metrics)
 		}
 	}
 	if completed > 0 {
-		writeLine(w, name, completed, BenchMetrics(p, span))
+		writeLine(w, name, completed, BenchMetrics(e, span))
 		fmt.Fprint(w, rounds.String())
 	}
 }
@@ -99,8 +99,8 @@ func writeLine(w io.Writer, name string, iterations int64, metrics []BenchMetric
 }
 
 // benchSpan replaces the acquire by the wait for the key if the path had hot keys.
-func benchSpan(p latency.Path, span latency.SpanName) latency.SpanName {
-	if span == latency.SpanAcquire && p.HotKey != nil {
+func benchSpan(e latency.Entry, span latency.SpanName) latency.SpanName {
+	if span == latency.SpanAcquire && e.HotKey != nil {
 		return latency.SpanKeyWait
 	}
 	return span
@@ -114,19 +114,19 @@ type BenchMetric struct {
 
 // BenchMetrics returns the results of a summarized path's acquire or job. Warnings are metrics with the value 1,
 // because configuration lines would keep benchstat from comparing the result with others.
-func BenchMetrics(p latency.Path, metric latency.SpanName) (all []BenchMetric) {
-	span := benchSpan(p, metric)
+func BenchMetrics(e latency.Entry, metric latency.SpanName) (all []BenchMetric) {
+	span := benchSpan(e, metric)
 	for _, at := range benchPercentiles {
-		if measured, ok := p.Summary[span][at]; ok {
+		if measured, ok := e.Summary[span][at]; ok {
 			all = append(all, BenchMetric{float64(measured.ValueNS), benchUnit(at)})
 		}
 	}
-	all = append(all, BenchMetric{analysis.FailedRatio(p, span), "failed/op"},
-		BenchMetric{analysis.LeftOutRatio(p, metric), "left-out/op"})
-	if p.Disturbed(span) {
+	all = append(all, BenchMetric{analysis.FailedRatio(e, span), "failed/op"},
+		BenchMetric{analysis.LeftOutRatio(e, metric), "left-out/op"})
+	if e.Disturbed(span) {
 		all = append(all, BenchMetric{1, "DISTURBED"})
 	}
-	switch problem := analysis.ProblemOf(p, metric); {
+	switch problem := analysis.ProblemOf(e, metric); {
 	case problem.IsResult():
 		all = append(all, BenchMetric{1, "OVERLOADED"})
 	case problem != nil && problem.Kind != analysis.TooFewSamples: // the percentile that needs more is omitted
@@ -135,13 +135,13 @@ func BenchMetrics(p latency.Path, metric latency.SpanName) (all []BenchMetric) {
 	return all
 }
 
-func roundMetrics(run latency.Run, span latency.SpanName) (all []BenchMetric) {
+func roundMetrics(round latency.Round, span latency.SpanName) (all []BenchMetric) {
 	for _, at := range benchPercentiles {
-		if ns, ok := run.Spans[span].At(at); ok {
+		if ns, ok := round.Spans[span].At(at); ok {
 			all = append(all, BenchMetric{float64(ns), "round-" + benchUnit(at)})
 		}
 	}
-	if ns, ok := run.Spans[latency.SpanLag].At(results.P99); ok {
+	if ns, ok := round.Spans[latency.SpanLag].At(results.P99); ok {
 		all = append(all, BenchMetric{float64(ns), "round-lag-p99-ns"})
 	}
 	return all
@@ -151,15 +151,15 @@ func formatFloat(x float64) string { return strconv.FormatFloat(x, 'f', -1, 64) 
 
 // BenchName returns the name of a path's sub-benchmark in benchstat's form, such as
 // path=setnx/rate=1000/replica-rtt=1ms. It leaves out the RTTs that are 0.
-func BenchName(p latency.Path) string {
-	path := strings.NewReplacer(" ", "_", "\t", "_", "\n", "_", "/", "_").Replace(p.Name())
-	name := "path=" + path + "/rate=" + formatFloat(p.RatePerS)
+func BenchName(e latency.Entry) string {
+	path := strings.NewReplacer(" ", "_", "\t", "_", "\n", "_", "/", "_").Replace(e.Name())
+	name := "path=" + path + "/rate=" + formatFloat(e.RatePerS)
 	for _, hop := range results.Hops {
-		if rtt := p.RTT(hop); rtt > 0 {
+		if rtt := e.RTT(hop); rtt > 0 {
 			name += fmt.Sprintf("/%s=%v", hop, rtt)
 		}
 	}
-	if p.LedgerSync {
+	if e.LedgerSync {
 		name += "/ledger-sync=true"
 	}
 	return name

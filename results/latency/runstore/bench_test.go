@@ -29,36 +29,36 @@ func benchText(t *testing.T, r *latency.Record) string {
 }
 
 func TestWriteBench_Golden(t *testing.T) {
-	run := latency.Run{
+	round := latency.Round{
 		Judgment: latency.Judgment{Verdict: latency.Valid},
 		Counts:   latency.Counts{Offered: 6000, Completed: 6000, Held: 3000},
 		Spans: map[latency.SpanName]results.Span{
 			latency.SpanAcquire: resultstest.SpanOf(1_000_000), latency.SpanJob: resultstest.SpanOf(2_000_000),
 			latency.SpanLag: resultstest.SpanOf(50_000)},
 	}
-	path := func(name string, effect latency.Effect, runs ...latency.Run) latency.Path {
-		return latency.Path{Path: name, Conditions: latency.Conditions{RatePerS: 1e6, Effect: effect}, Runs: runs}
+	path := func(name string, effect latency.Effect, rounds ...latency.Round) latency.Entry {
+		return latency.Entry{Path: name, Conditions: latency.Conditions{RatePerS: 1e6, Effect: effect}, Rounds: rounds}
 	}
-	wait := path("setnx-wait", latency.EffectCharge, run)
+	wait := path("setnx-wait", latency.EffectCharge, round)
 	wait.Options, wait.ReplicaRTTNS = map[string]string{"round-trips": "2"}, 1e6
 	resultstest.Golden(t, "bench.txt", benchText(t, &latency.Record{
 		Plan:        latency.Plan{Locking: latency.Locking{Keys: 1, HotShare: 0.5, HoldNS: 5e6}},
 		Environment: results.Environment{OS: "linux", CPU: "a CPU"},
-		Paths: []latency.Path{
+		Entries: []latency.Entry{
 			wait,
-			path("fencing", latency.EffectNone, run), // no BenchmarkCharge
-			path("optimistic", latency.EffectCharge, run), // no BenchmarkAcquire
+			path("fencing", latency.EffectNone, round),      // no BenchmarkCharge
+			path("optimistic", latency.EffectCharge, round), // no BenchmarkAcquire
 			// 200 samples have a P50 and no P99. A run without operations has no line, but a failing path has.
-			path("setnx", latency.EffectNone, resultstest.Run(0, slices.Repeat([]int64{1000}, 200)...), resultstest.Run(1)),
-			resultstest.FailingPath(),
+			path("setnx", latency.EffectNone, resultstest.Round(0, slices.Repeat([]int64{1000}, 200)...), resultstest.Round(1)),
+			resultstest.FailingEntry(),
 		},
 	}))
 }
 
 func TestWriteBench_P99IsPooled(t *testing.T) {
-	r := &latency.Record{Paths: []latency.Path{resultstest.Path("setnx", 100, 100, 9000)}}
-	r.Paths[0].Effect = latency.EffectNone
-	if err := analysis.Summarize(r.Paths); err != nil {
+	r := &latency.Record{Entries: []latency.Entry{resultstest.Entry("setnx", 100, 100, 9000)}}
+	r.Entries[0].Effect = latency.EffectNone
+	if err := analysis.Summarize(r.Entries); err != nil {
 		t.Fatal(err)
 	}
 	got := regexp.MustCompile(`\d+ \S*p99-ns`).FindAllString(benchText(t, r), -1)
@@ -70,14 +70,14 @@ func TestWriteBench_P99IsPooled(t *testing.T) {
 
 func TestWriteBench_Benchfmt(t *testing.T) {
 	r := resultstest.Reference[latency.Record](t, "charge/run.json")
-	r.Paths = r.Paths[:5] // the first network
-	for i := range r.Paths {
-		for j := range r.Paths[i].Runs {
-			r.Paths[i].Runs[j].Verdict, r.Paths[i].Runs[j].AcquireVerdict = latency.Valid, latency.Valid
+	r.Entries = r.Entries[:5] // the first network
+	for i := range r.Entries {
+		for j := range r.Entries[i].Rounds {
+			r.Entries[i].Rounds[j].Verdict, r.Entries[i].Rounds[j].AcquireVerdict = latency.Valid, latency.Valid
 		}
 	}
-	r.Paths[3].Options = map[string]string{"note": "a b/c"}
-	r.Paths[3].Runs[0].AcquireVerdict = latency.Saturated
+	r.Entries[3].Options = map[string]string{"note": "a b/c"}
+	r.Entries[3].Rounds[0].AcquireVerdict = latency.Saturated
 	reader := benchfmt.NewReader(strings.NewReader(benchText(t, r)), "bench.txt")
 	lines := 0
 	for reader.Scan() {
@@ -91,7 +91,7 @@ func TestWriteBench_Benchfmt(t *testing.T) {
 			}
 		}
 	}
-	if lines != len(r.Paths)+r.Count() {
+	if lines != len(r.Entries)+r.Count() {
 		t.Errorf("got %d results, want one for each path, and for each of %d runs", lines, r.Count())
 	}
 }
@@ -101,10 +101,10 @@ func TestWriteBench_Benchstat(t *testing.T) {
 	// The guide's command compares two runs on different networks, one of which has a saturated round.
 	args := []string{"tool", "-modfile=../../../.ci/tools/go.mod", "benchstat", "-ignore", "/replica-rtt"}
 	for i, verdict := range []latency.Verdict{latency.Valid, latency.Saturated} {
-		p := resultstest.Path("setnx-wait", slices.Repeat([]int64{int64(1+i) * 1000}, 6)...)
-		p.ReplicaRTTNS, p.Runs[0].Verdict = int64(i)*1e6, verdict
+		e := resultstest.Entry("setnx-wait", slices.Repeat([]int64{int64(1+i) * 1000}, 6)...)
+		e.ReplicaRTTNS, e.Rounds[0].Verdict = int64(i)*1e6, verdict
 		file := filepath.Join(t.TempDir(), "bench.txt")
-		if err := os.WriteFile(file, []byte(benchText(t, &latency.Record{Paths: []latency.Path{p}})), 0o644); err != nil {
+		if err := os.WriteFile(file, []byte(benchText(t, &latency.Record{Entries: []latency.Entry{e}})), 0o644); err != nil {
 			t.Fatal(err)
 		}
 		args = append(args, file)

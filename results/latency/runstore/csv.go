@@ -21,40 +21,40 @@ func WriteCSV(w io.Writer, r *latency.Record) error {
 		"path", "rate_per_s", "replica_rtt_ns", "ledger_rtt_ns", "client_rtt_ns", "metric", "percentile",
 		"value_ns", "diff_ns", "diff_low_ns", "diff_high_ns", "ops", "errors", "value_low_ns", "value_high_ns", "bound",
 	}}
-	for _, p := range r.Paths {
+	for _, e := range r.Entries {
 		metrics := latency.Metrics
 		if r.Plan.Keys > 0 {
 			metrics = append(slices.Clip(metrics), latency.SpanKeyWait)
 		}
 		for _, span := range metrics {
-			if !p.Measures(span) {
+			if !e.Measures(span) {
 				continue
 			}
 			for _, at := range []results.Percentile{results.P50, results.P99, results.P999} {
-				rows = append(rows, csvRow(p, span, at))
+				rows = append(rows, csvRow(e, span, at))
 			}
 		}
 	}
 	return csv.NewWriter(w).WriteAll(rows)
 }
 
-func csvRow(p latency.Path, span latency.SpanName, at results.Percentile) []string {
+func csvRow(e latency.Entry, span latency.SpanName, at results.Percentile) []string {
 	optional := func(n int64, known bool) string {
 		if !known {
 			return ""
 		}
 		return fmt.Sprint(n)
 	}
-	measured, hasLatency := p.Summary[span][at]
-	cost := p.Cost[span][at]
+	measured, hasLatency := e.Summary[span][at]
+	cost := e.Cost[span][at]
 	level, diff := cmp.Or(measured.Interval, &stats.Interval{}), cmp.Or(cost.Interval, &stats.Interval{})
-	failed, offered := analysis.Failures(p, span)
+	failed, offered := analysis.Failures(e, span)
 	metric := string(span)
-	if p.LedgerSync { // its network also has rows without synced commits
+	if e.LedgerSync { // its network also has rows without synced commits
 		metric += "_synced"
 	}
 	return []string{
-		p.Name(), formatFloat(p.RatePerS), fmt.Sprint(p.ReplicaRTTNS), fmt.Sprint(p.LedgerRTTNS), fmt.Sprint(p.ClientRTTNS),
+		e.Name(), formatFloat(e.RatePerS), fmt.Sprint(e.ReplicaRTTNS), fmt.Sprint(e.LedgerRTTNS), fmt.Sprint(e.ClientRTTNS),
 		metric, strings.ToLower(at.Title()),
 		optional(measured.ValueNS, hasLatency), optional(cost.DiffNS, cost.Resolved()),
 		optional(diff.LowNS, cost.Interval != nil), optional(diff.HighNS, cost.Interval != nil),

@@ -13,10 +13,10 @@ func TestCSVRow_Bound(t *testing.T) {
 		"upper": {ValueNS: 100, LowNS: 89},
 		"lower": {ValueNS: 100, LowNS: 100, LowerBound: true},
 	} {
-		p := latency.Path{Summary: map[latency.SpanName]map[results.Percentile]latency.Latency{
+		e := latency.Entry{Summary: map[latency.SpanName]map[results.Percentile]latency.Latency{
 			latency.SpanJob: {results.P99: measured},
 		}}
-		if row := csvRow(p, latency.SpanJob, results.P99); row[len(row)-1] != want {
+		if row := csvRow(e, latency.SpanJob, results.P99); row[len(row)-1] != want {
 			t.Errorf("%+v: got row %q, want bound %q", measured, row, want)
 		}
 	}

@@ -50,7 +50,7 @@ func (h *HotKeys) Now() time.Duration { return time.Since(h.epoch) }
 
 // Record computes the contention for the hot keys from h.Turns, and stores it in run. Call it once, after the
 // schedule has ended.
-func (h *HotKeys) Record(run *latency.Run, r *load.Recording) {
+func (h *HotKeys) Record(round *latency.Round, r *load.Recording) {
 	// Drop the turns of the jobs that never started.
 	turns := slices.DeleteFunc(h.Turns, func(t analysis.Turn) bool { return t.Ended == 0 })
 	start := r.WindowStart.Sub(h.epoch)
@@ -58,7 +58,7 @@ func (h *HotKeys) Record(run *latency.Run, r *load.Recording) {
 		t := &turns[i]
 		t.Arrived, t.Waited, t.Ended = t.Arrived-start, t.Waited-start, t.Ended-start
 	}
-	analysis.SetContention(run, turns, h.keys, r.Window, h.Timeout)
+	analysis.SetContention(round, turns, h.keys, r.Window, h.Timeout)
 	h.Turns = nil
 }
 

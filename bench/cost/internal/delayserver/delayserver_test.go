@@ -43,7 +43,7 @@ func TestLoad_Resolves100Microseconds(t *testing.T) {
 
 func testLoadResolves100Microseconds(t *testing.T, times *envtest.Times) {
 	plan := load.Plan{Rate: 1000, Duration: 400 * time.Millisecond, Warmup: 20 * time.Millisecond, Timeout: time.Second}
-	paths := []latency.Path{{Path: "fast"}, {Path: "slower"}}
+	entries := []latency.Entry{{Path: "fast"}, {Path: "slower"}}
 	for i, delay := range []time.Duration{200 * time.Microsecond, 300 * time.Microsecond} {
 		server, err := Start(t.Context(), placement.Current().Pin(), delay)
 		if err != nil {
@@ -52,16 +52,16 @@ func testLoadResolves100Microseconds(t *testing.T, times *envtest.Times) {
 		defer server.Close()
 		for round := range 9 {
 			spans := drive(t, plan, server.Locker()).Recorded
-			paths[i].Runs = append(paths[i].Runs, latency.Run{
-				Round: round, Spans: spans,
+			entries[i].Rounds = append(entries[i].Rounds, latency.Round{
+				Number: round, Spans: spans,
 				Judgment: latency.Judgment{Verdict: latency.Valid},
 			})
 		}
 	}
-	if err := analysis.Summarize(paths); err != nil {
+	if err := analysis.Summarize(entries); err != nil {
 		t.Fatal(err)
 	}
-	cost := paths[1].Cost[latency.SpanAcquire][results.P50]
+	cost := entries[1].Cost[latency.SpanAcquire][results.P50]
 	if !cost.Resolved() || cost.DiffNS < 50_000 || cost.DiffNS > 200_000 {
 		times.Errorf("P50 difference = %s, want about 100 µs", latencytext.Cost(cost))
 	}

@@ -42,16 +42,16 @@ type entry struct {
 
 // Open returns a Writer with a log in dir for each path, or nil if dir is "". window is the measured time of
 // all paths together.
-func Open(dir string, paths []latency.Path, round int, window time.Duration) (*Writer, error) {
+func Open(dir string, entries []latency.Entry, round int, window time.Duration) (*Writer, error) {
 	if dir == "" {
 		return nil, nil
 	}
 	w := &Writer{
 		live:    window > maxUnlogged,
-		entries: make(chan entry, maxBacklog*len(paths)), done: make(chan struct{}),
+		entries: make(chan entry, maxBacklog*len(entries)), done: make(chan struct{}),
 	}
-	for _, path := range paths {
-		log := hlog.RunLog{Dir: dir, File: path.FileName(), Round: round, Conditions: path.Conditions}
+	for _, entry := range entries {
+		log := hlog.RunLog{Dir: dir, File: entry.FileName(), Round: round, Conditions: entry.Conditions}
 		if err := log.Open(); err != nil {
 			return nil, err
 		}

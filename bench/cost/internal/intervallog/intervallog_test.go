@@ -17,7 +17,7 @@ import (
 
 func mustOpenLogs(t *testing.T, dir string, window time.Duration) *Writer {
 	t.Helper()
-	w, err := Open(dir, []latency.Path{{Path: "setnx"}}, 0, window)
+	w, err := Open(dir, []latency.Entry{{Path: "setnx"}}, 0, window)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -45,13 +45,13 @@ func TestWriter_WritesEveryInterval(t *testing.T) {
 			}
 		}
 		// The long window has overfilled the backlog, so some of it must be written by now.
-		if _, err := hlog.Read(latency.Path{Path: "setnx"}, dir); (err == nil) != (window > maxUnlogged) {
+		if _, err := hlog.Read(latency.Entry{Path: "setnx"}, dir); (err == nil) != (window > maxUnlogged) {
 			t.Errorf("reading the log during a window of %v: got error %v", window, err)
 		}
 		if err := w.Close(); err != nil {
 			t.Fatal(err)
 		}
-		intervals, err := hlog.Read(latency.Path{Path: "setnx"}, dir)
+		intervals, err := hlog.Read(latency.Entry{Path: "setnx"}, dir)
 		h := hlog.Pool(intervals, func(hlog.Interval) bool { return true })
 		if n := int64(seconds); err != nil || h.Count() != 10*n || h.Span().MinNS != 1000 || h.Span().MaxNS != 1000*n {
 			t.Errorf("got %d operations of %d to %d ns, %v; want %d of 1000 to %d",

@@ -10,25 +10,25 @@ import (
 )
 
 // WatchProxies probes the proxies until stop is called, which adds the measured RTTs to
-// the runs and checks that no traffic bypassed a proxy.
-func WatchProxies(ctx context.Context, stack *env.Stack) (stop func(context.Context, []latency.Run) error, err error) {
+// the rounds and checks that no traffic bypassed a proxy.
+func WatchProxies(ctx context.Context, stack *env.Stack) (stop func(context.Context, []latency.Round) error, err error) {
 	if stack.Delayer == nil {
-		return func(context.Context, []latency.Run) error { return nil }, nil
+		return func(context.Context, []latency.Round) error { return nil }, nil
 	}
 	if err := stack.Delayer.StartWatch(ctx); err != nil {
 		return nil, fmt.Errorf("probing the proxies: %w", err)
 	}
-	return func(ctx context.Context, runs []latency.Run) error {
+	return func(ctx context.Context, rounds []latency.Round) error {
 		fault := stack.Delayer.Check(ctx)
 		replica, client, err := stack.Delayer.StopWatch(ctx)
-		for i := range runs {
-			run := &runs[i]
+		for i := range rounds {
+			round := &rounds[i]
 			if fault != nil {
-				run.ProxyFault = fault.Error()
+				round.ProxyFault = fault.Error()
 			}
-			run.ReplicaRTT, run.ClientRTT = toMeasuredRTT(replica), toMeasuredRTT(client)
-			warn(run, run.ReplicaRTT.Warning(results.ReplicaRTT))
-			warn(run, run.ClientRTT.Warning(results.ClientRTT))
+			round.ReplicaRTT, round.ClientRTT = toMeasuredRTT(replica), toMeasuredRTT(client)
+			warn(round, round.ReplicaRTT.Warning(results.ReplicaRTT))
+			warn(round, round.ClientRTT.Warning(results.ClientRTT))
 		}
 		if err != nil {
 			return fmt.Errorf("probing the proxies: %w", err)
@@ -47,9 +47,9 @@ func toMeasuredRTT(t env.RTT) *results.MeasuredRTT {
 	}
 }
 
-// warn adds a warning to the run, unless it is empty.
-func warn(run *latency.Run, warning string) {
+// warn adds a warning to the round, unless it is empty.
+func warn(round *latency.Round, warning string) {
 	if warning != "" {
-		run.Warnings = append(run.Warnings, warning)
+		round.Warnings = append(round.Warnings, warning)
 	}
 }

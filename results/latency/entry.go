@@ -7,13 +7,13 @@ import (
 	"lockcost/results"
 )
 
-// Path is one path with its runs and results.
-type Path struct {
+// Entry holds the rounds and results of one path under one set of Conditions.
+type Entry struct {
 	Path    string            `json:"path"`
 	Options map[string]string `json:"options"`
 	Conditions
 	// Series is set in a sweep. The path then has rounds of its own, unless TakesTurns is set. That is so at the user's
-	// rates, for the paths that have not overloaded anything in their solo runs.
+	// rates, for the paths that have not overloaded anything in their solo rounds.
 	Series     Series `json:"series,omitempty"`
 	TakesTurns bool   `json:"takes_turns,omitempty"`
 	// Control is set for the paths null and ping. They take no lock and only show how long the driver and the
@@ -24,21 +24,21 @@ type Path struct {
 	// queue would be an artifact of running all servers on one machine. It is not set in a sweep, with hot keys or
 	// on the user's servers, where a queue is part of the result.
 	NeedsHeadroom bool `json:"needs_headroom,omitempty"`
-	// JobOnly is set if another Path in the record has the latency of the acquire, at the planned rate. Either the job
+	// JobOnly is set if another Entry in the record has the latency of the acquire, at the planned rate. Either the job
 	// had to be measured at a lower rate, or the ledger would have delayed the acquire on a CPU that they share.
 	JobOnly bool `json:"job_only,omitempty"`
 	// JobQueued is set if jobs queued at the ledger during the rounds, so that their latency is not reported. A
-	// later Path in the record has the job at a lower rate.
+	// later Entry in the record has the job at a lower rate.
 	JobQueued bool `json:"job_queued,omitempty"`
 	// Durability is nil for the controls.
 	Durability *Durability `json:"durability,omitempty"`
-	// Solo is a run of the path alone, before the rounds. It checks that the path sustains the
+	// Solo is a round of the path alone, before the others. It checks that the path sustains the
 	// rate and measures its resource usage, and counts in no percentile. It is nil for controls, in a sweep at other
 	// rates than the user's, in a run with several drivers, and for the acquires of a path whose jobs have sustained the
 	// rate.
-	Solo *Run  `json:"solo,omitempty"`
-	Runs []Run `json:"runs"` // one for each round
-	// Summary holds the percentiles of the Usable runs, for each of PooledSpans.
+	Solo   *Round  `json:"solo,omitempty"`
+	Rounds []Round `json:"runs"` // one for each round
+	// Summary holds the percentiles of the Usable rounds, for each of PooledSpans.
 	Summary map[SpanName]map[results.Percentile]Latency `json:"summary"`
 	// Cost holds the differences from the baseline, for acquire and job. A difference is missing if
 	// either side is only a lower bound, or if jobs queued because the machine was too busy.
@@ -82,38 +82,38 @@ const NullPath = "null"
 var lockless = map[string]bool{"optimistic": true, "row-lock": true}
 
 // IsClient reports whether the path locks with a library in another process, so that its latencies include IPC
-// overhead. It requires that p.Summary has been computed.
-func (p Path) IsClient() bool { return len(p.Summary[SpanClientCall]) > 0 }
+// overhead. It requires that e.Summary has been computed.
+func (e Entry) IsClient() bool { return len(e.Summary[SpanClientCall]) > 0 }
 
 // Measures reports whether a span means anything for the path: acquire needs a lock,
 // and job needs a ledger.
-func (p Path) Measures(span SpanName) bool {
+func (e Entry) Measures(span SpanName) bool {
 	switch span {
 	case SpanAcquire, SpanAcquireIntended, SpanAcquireQuiet:
-		return !p.Lockless() && !p.LedgerSync && !p.JobOnly
+		return !e.Lockless() && !e.LedgerSync && !e.JobOnly
 	case SpanJob, SpanJobIntended, SpanJobQuiet, SpanEffect:
-		return p.Effect == EffectCharge && !p.JobQueued
+		return e.Effect == EffectCharge && !e.JobQueued
 	}
 	return true
 }
 
 // Lockless reports whether the path takes no lock, so that its acquire does nothing.
 // It is false for the controls.
-func (p Path) Lockless() bool { return lockless[p.Path] }
+func (e Entry) Lockless() bool { return lockless[e.Path] }
 
 // Label returns the path's name with its options and added RTTs, such as
 // setnx-wait:round-trips=2@replica=1ms.
-func (p Path) Label() string { return p.Name() + p.suffix() }
+func (e Entry) Label() string { return e.Name() + e.suffix() }
 
 // FileName is the name of the path's interval log. All conditions share one log.
-func (p Path) FileName() string { return results.SafeName(p.Name()) + results.LogExtension }
+func (e Entry) FileName() string { return results.SafeName(e.Name()) + results.LogExtension }
 
 // Name returns the path's name with its options, without the network.
-func (p Path) Name() string { return results.PathName(p.Path, p.Options) }
+func (e Entry) Name() string { return results.PathName(e.Path, e.Options) }
 
-// Usable returns the Selected runs without the invalid ones, and without those that were aborted and then repeated.
-func (p Path) Usable() []Run {
-	return slices.DeleteFunc(p.Selected(), func(run Run) bool {
-		return run.Verdict == Invalid || run.Aborted != "" && run.Round != p.Runs[len(p.Runs)-1].Round
+// Usable returns the Selected rounds without the invalid ones, and without those that were aborted and then repeated.
+func (e Entry) Usable() []Round {
+	return slices.DeleteFunc(e.Selected(), func(round Round) bool {
+		return round.Verdict == Invalid || round.Aborted != "" && round.Number != e.Rounds[len(e.Rounds)-1].Number
 	})
 }

@@ -10,54 +10,54 @@ import (
 	"lockcost/results/latency"
 )
 
-// mergeRuns adds up the runs that the drivers made of one path in one round. It does not set the verdict. log
-// holds the merged intervals of those runs.
-func mergeRuns(runs []latency.Run, log []hlog.Interval) (latency.Run, error) {
-	sum := latency.Run{
-		Round: runs[0].Round, Interleaved: 1, StartedAt: runs[0].StartedAt,
+// mergeRounds adds up what the drivers measured of one path in one round. It does not set the verdict. log
+// holds the merged intervals of that round.
+func mergeRounds(rounds []latency.Round, log []hlog.Interval) (latency.Round, error) {
+	sum := latency.Round{
+		Number: rounds[0].Number, Interleaved: 1, StartedAt: rounds[0].StartedAt,
 		Spans:    map[latency.SpanName]results.Span{},
 		Counts:   latency.Counts{Errors: map[string]int64{}},
-		Judgment: latency.Judgment{Failovers: runs[0].Failovers},
-		Usage:    latency.Usage{CPUNS: runs[0].CPUNS, Work: runs[0].Work},
+		Judgment: latency.Judgment{Failovers: rounds[0].Failovers},
+		Usage:    latency.Usage{CPUNS: rounds[0].CPUNS, Work: rounds[0].Work},
 	}
-	for i, run := range runs {
-		if run.StartedAt.Before(sum.StartedAt) {
-			sum.StartedAt = run.StartedAt
+	for i, round := range rounds {
+		if round.StartedAt.Before(sum.StartedAt) {
+			sum.StartedAt = round.StartedAt
 		}
-		sum.Offered += run.Offered
-		sum.Completed += run.Completed
-		sum.Expired += run.Expired
-		sum.TimedOut += run.TimedOut
-		sum.FailedAfterAcquire += run.FailedAfterAcquire
-		sum.TimedOutAfterAcquire += run.TimedOutAfterAcquire
-		sum.Granted += run.Granted
-		sum.Held += run.Held
-		sum.Unreplicated += run.Unreplicated
-		sum.RatePerS += run.RatePerS
-		sum.AchievedPerS += run.AchievedPerS
-		if run.DriverPauseRatio >= sum.DriverPauseRatio { // with the user's servers, all noise shows as such pauses
-			sum.Noise = run.Noise
+		sum.Offered += round.Offered
+		sum.Completed += round.Completed
+		sum.Expired += round.Expired
+		sum.TimedOut += round.TimedOut
+		sum.FailedAfterAcquire += round.FailedAfterAcquire
+		sum.TimedOutAfterAcquire += round.TimedOutAfterAcquire
+		sum.Granted += round.Granted
+		sum.Held += round.Held
+		sum.Unreplicated += round.Unreplicated
+		sum.RatePerS += round.RatePerS
+		sum.AchievedPerS += round.AchievedPerS
+		if round.DriverPauseRatio >= sum.DriverPauseRatio { // with the user's servers, all noise shows as such pauses
+			sum.Noise = round.Noise
 		}
-		sum.AuditFailure = cmp.Or(sum.AuditFailure, run.AuditFailure)
-		for kind, n := range run.Errors {
+		sum.AuditFailure = cmp.Or(sum.AuditFailure, round.AuditFailure)
+		for kind, n := range round.Errors {
 			sum.Errors[kind] += n
 		}
-		for _, warning := range run.Warnings {
+		for _, warning := range round.Warnings {
 			sum.Warnings = append(sum.Warnings, fmt.Sprintf("%s (driver %d)", warning, i+1))
 		}
-		mergeDriverStats(&sum.Driver, run.Driver)
+		mergeDriverStats(&sum.Driver, round.Driver)
 	}
 	for _, first := range log {
 		name := first.Span
 		if _, done := sum.Spans[name]; done {
 			continue
 		}
-		_, adjusted, err := hlog.MergeRuns(runs, name)
+		_, adjusted, err := hlog.MergeRounds(rounds, name)
 		if err != nil {
 			return sum, err
 		}
 		pooled := hlog.Pool(log, func(i hlog.Interval) bool { return i.Span == name })
-		sum.Spans[name] = mergeSpan(runs, name, pooled, adjusted)
+		sum.Spans[name] = mergeSpan(rounds, name, pooled, adjusted)
 	}
 	return sum, nil
 }
@@ -65,12 +65,12 @@ func mergeRuns(runs []latency.Run, log []hlog.Interval) (latency.Run, error) {
 // mergeSpan reads the percentiles from the pooled samples. It takes minimum,
 // maximum, mean and bounds from the records, because the logs do not have them
 // exactly.
-func mergeSpan(runs []latency.Run, name latency.SpanName, pooled, adjusted *hlog.Histogram) results.Span {
+func mergeSpan(rounds []latency.Round, name latency.SpanName, pooled, adjusted *hlog.Histogram) results.Span {
 	sum := hlog.Record(name, pooled, adjusted)
 	sum.MinNS, sum.MaxNS = math.MaxInt64, 0
 	total := 0.0
-	for _, run := range runs {
-		if span, ok := run.Spans[name]; ok {
+	for _, round := range rounds {
+		if span, ok := round.Spans[name]; ok {
 			sum.MinNS = min(sum.MinNS, span.MinNS)
 			sum.MaxNS = max(sum.MaxNS, span.MaxNS)
 			total += float64(span.MeanNS) * float64(span.Count)

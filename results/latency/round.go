@@ -7,20 +7,20 @@ import (
 	"lockcost/results"
 )
 
-// Run holds the measurements of one path in one round. The paths of a round take turns in short time slices, and a
-// Run covers all the slices of its path. Each run uses new keys.
+// Round holds the measurements of one path in one round. The paths of a round take turns in short time slices, and a
+// Round covers all the slices of its path. Each round uses new keys.
 //
 //	Offered   = Completed + Expired
 //	Completed = Granted + Held + Unreplicated + the sum of Errors
-type Run struct {
-	Round       int       `json:"round"`       // from 0
+type Round struct {
+	Number      int       `json:"round"`       // from 0
 	Interleaved int       `json:"interleaved"` // paths sharing the schedule; 1 if solo
 	StartedAt   time.Time `json:"started_at"`
 	Interrupted bool      `json:"interrupted"`
 	Aborted     string    `json:"aborted,omitempty"` // the error that interrupted it, such as a dead server
 	Judgment
 	Counts
-	RatePerS     float64                   `json:"rate_per_s"`     // planned, for the drivers that made this run
+	RatePerS     float64                   `json:"rate_per_s"`     // planned, for the drivers that made this round
 	AchievedPerS float64                   `json:"achieved_per_s"` // completions within the window
 	Spans        map[SpanName]results.Span `json:"spans"`
 	Driver       DriverStats               `json:"driver_stats"`
@@ -40,20 +40,20 @@ type Run struct {
 	Contention *Contention `json:"contention,omitempty"` // only with hot keys
 }
 
-// Judgment says how far the measurements of a run can be trusted.
+// Judgment says how far the measurements of a round can be trusted.
 type Judgment struct {
 	// Verdict judges the whole job, and AcquireVerdict the acquire alone: see VerdictOf.
 	Verdict        Verdict  `json:"verdict"`
 	Reasons        []Reason `json:"reasons,omitempty"`
 	AcquireVerdict Verdict  `json:"acquire_verdict,omitempty"`
 	AcquireReasons []Reason `json:"acquire_reasons,omitempty"`
-	VerdictDrivers []int    `json:"verdict_drivers,omitempty"` // of a merged run: those with that Verdict
+	VerdictDrivers []int    `json:"verdict_drivers,omitempty"` // of a merged round: those with that Verdict
 	Warnings       []string `json:"warnings,omitempty"`        // do not affect the verdict
 	Failovers      []string `json:"failovers,omitempty"`       // changes of primary
 	AuditFailure   string   `json:"audit_failure,omitempty"`   // why the ledger could not be audited
 }
 
-// Counts says how the operations of a run have ended.
+// Counts says how the operations of a round have ended.
 type Counts struct {
 	Offered      int64            `json:"offered"`
 	Completed    int64            `json:"completed"`
@@ -68,15 +68,15 @@ type Counts struct {
 	TimedOutAfterAcquire int64 `json:"timed_out_after_acquire,omitempty"`
 }
 
-// Proxies is what the proxies that add an RTT have seen of a run.
+// Proxies is what the proxies that add an RTT have seen of a round.
 type Proxies struct {
 	ReplicaRTT *results.MeasuredRTT `json:"replica_rtt,omitempty"` // nil without a proxy
 	ClientRTT  *results.MeasuredRTT `json:"client_rtt,omitempty"`  // nil without a proxy
-	// why the run is invalid, if traffic has bypassed a proxy
+	// why the round is invalid, if traffic has bypassed a proxy
 	ProxyFault string `json:"proxy_fault,omitempty"`
 }
 
-// Usage is what the operations of a run have asked of the servers.
+// Usage is what the operations of a round have asked of the servers.
 type Usage struct {
 	// CPUNS is the mean CPU time that an operation took on each server. If several paths were interleaved, CPUNS
 	// is nil and Work is zero.
@@ -177,13 +177,13 @@ func (s SpanName) Quiet() SpanName { return s + "_quiet" }
 // Metrics lists the latencies that the summary compares.
 var Metrics = []SpanName{SpanAcquire, SpanJob}
 
-// PooledSpans lists the spans whose samples are merged over all runs of a path to give Path.Summary.
+// PooledSpans lists the spans whose samples are merged over all rounds of a path to give Entry.Summary.
 var PooledSpans = []SpanName{
 	SpanAcquire, SpanJob, SpanAcquireIntended, SpanJobIntended, SpanAcquireFailed, SpanJobFailed, SpanWrite, SpanWait,
 	SpanClientCall, SpanClientIPC, SpanClientPlain, SpanKeyWait, SpanKeyWaitFailed, SpanIdealWait, SpanColdJob,
 }
 
-// DriverStats holds what the driver measured about itself during one run. Queued, Excluded and Overflow count only
+// DriverStats holds what the driver measured about itself during one round. Queued, Excluded and Overflow count only
 // this path's operations. The other fields cover all paths that were interleaved with it.
 type DriverStats struct {
 	Workers          int     `json:"workers"`             // maximum number of operations in flight
@@ -210,7 +210,7 @@ type DriverStats struct {
 }
 
 // Failed counts the errors of all kinds.
-func (r Run) Failed() (n int64) {
+func (r Round) Failed() (n int64) {
 	for _, count := range r.Errors {
 		n += count
 	}
@@ -219,7 +219,7 @@ func (r Run) Failed() (n int64) {
 
 // VerdictOf returns the verdict of a span, and its reasons. What goes wrong under the lock,
 // such as a stall of the ledger, does not count against the acquire.
-func (r Run) VerdictOf(span SpanName) (Verdict, []Reason) {
+func (r Round) VerdictOf(span SpanName) (Verdict, []Reason) {
 	if span.InAcquire() && r.AcquireVerdict != "" {
 		return r.AcquireVerdict, r.AcquireReasons
 	}
@@ -228,7 +228,7 @@ func (r Run) VerdictOf(span SpanName) (Verdict, []Reason) {
 
 // FailedIn counts the errors that ended an operation before the end of a span, and the
 // timeouts among them.
-func (r Run) FailedIn(span SpanName) (failed, timedOut int64) {
+func (r Round) FailedIn(span SpanName) (failed, timedOut int64) {
 	if span.InAcquire() {
 		return r.Failed() - r.FailedAfterAcquire, r.TimedOut - r.TimedOutAfterAcquire
 	}
@@ -237,7 +237,7 @@ func (r Run) FailedIn(span SpanName) (failed, timedOut int64) {
 
 // Failures counts the operations that did not reach the end of a span, whatever the reason was, and all operations
 // that the span applies to.
-func (r Run) Failures(span SpanName) (failed, offered int64) {
+func (r Round) Failures(span SpanName) (failed, offered int64) {
 	if c := r.Contention; span == SpanKeyWait && c != nil {
 		return c.Jobs - c.Granted, c.Jobs
 	}
@@ -246,4 +246,4 @@ func (r Run) Failures(span SpanName) (failed, offered int64) {
 }
 
 // Censored counts the operations whose latency is unknown because they never started or timed out.
-func (r Run) Censored() int64 { return r.Expired + r.TimedOut }
+func (r Round) Censored() int64 { return r.Expired + r.TimedOut }
