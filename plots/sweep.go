@@ -71,14 +71,14 @@ func RateSVG(sweep latencytext.Sweep) ([]byte, error) {
 		body = chart.Panels{newSweepPlotter(sweep).ratePanel(series[0])}
 		body[0].MinHeight = 120
 	}
-	return chart.Page{Body: body, Notes: []string{rateNote}}.SVG()
+	return chart.Page{Body: body, Notes: []string{symbolNote + " Remedies with the same lock share a line."}}.SVG()
 }
 
 // line returns the latencies of a ladder. It leaves out the steps that only show the limit of the test machine.
 func (s sweepPlotter) line(c latency.Capacity, series latency.Series, x func(latency.Step) float64) chart.Line {
 	line := chart.Line{Name: s.Label(c.Name), Stroke: s.styles[c.Name].stroke(1.5), Dots: true}
 	for _, other := range s.Capacity {
-		if series != latency.SeriesJob && other.LockOf == c.Name && other.Name != c.Name {
+		if series != latency.SeriesJob && other.LockOf == c.Name && other.Name != c.Name && s.Names == nil {
 			line.Name += ", " + s.Label(other.Name)
 		}
 	}

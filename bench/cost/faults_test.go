@@ -244,7 +244,8 @@ func TestMeasure_ReplicaRestart(t *testing.T) {
 		}
 	})
 	if round.Unreplicated == 0 || round.Granted < round.Offered/4 || len(round.Errors) > 0 {
-		t.Errorf("granted %d, unreplicated %d, errors %v of %d", round.Granted, round.Unreplicated, round.Errors, round.Offered)
+		t.Errorf("granted %d, unreplicated %d, errors %v of %d",
+			round.Granted, round.Unreplicated, round.Errors, round.Offered)
 	}
 	if round.Completed != round.Granted+round.Held+round.Unreplicated {
 		t.Errorf("completed %d is not granted %d + held %d + unreplicated %d",

@@ -38,7 +38,7 @@ func nextRate(l latency.Ladder, sweep latency.Sweep) float64 {
 
 // dependsOnRate reports whether a lower rate might meet the SLO that a step has not met.
 func dependsOnRate(s latency.Step) bool {
-	return s.Bottleneck != "" && !slices.Contains([]latency.Bottleneck{
+	return s.Bottleneck != "" && !s.Passing && !slices.Contains([]latency.Bottleneck{
 		latency.BottleneckLatency, latency.BottleneckReplica, latency.BottleneckErrors, latency.BottleneckFailover,
 	}, s.Bottleneck)
 }
@@ -130,10 +130,10 @@ func (p Plan) nextSteps(r *latency.Record, fits func(stepID) bool) []stepID {
 }
 
 // lagStart returns the step of a lock at whose rate the replica is delayed. That is the highest of the user's rates at
-// which nothing has run out yet, or else a lower one.
+// which it has met the SLO, or else a lower one.
 func lagStart(l latency.Ladder, sweep latency.Sweep) latency.Step {
 	for _, rate := range slices.Backward(sweep.RatesPerS) {
-		if s := l.At(rate); s.RatePerS == rate && s.Bottleneck == "" {
+		if s := l.At(rate); s.RatePerS == rate && s.Outcome == latency.SLOMet {
 			return s
 		}
 	}
@@ -193,7 +193,9 @@ const clearRounds = 3
 // So a step has only two chances to meet the SLO, each with an error of stats.TailProbability.
 func (p Plan) needsRound(c latency.Comparison) bool {
 	all := func(is func(latency.Step) bool) bool {
-		return !slices.ContainsFunc(c.Entries, func(entry *latency.Entry) bool { return !is(analysis.StepOf(*entry, p.SLOs)) })
+		return !slices.ContainsFunc(c.Entries, func(entry *latency.Entry) bool {
+			return !is(analysis.StepOf(*entry, p.SLOs))
+		})
 	}
 	overloaded := func(s latency.Step) bool { return s.Overloaded && !s.Passing }
 	decided := func(s latency.Step) bool { return s.Outcome == latency.SLOMet || s.Bottleneck != "" && !s.Passing }

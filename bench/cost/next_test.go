@@ -51,7 +51,8 @@ func outcome(number int, letter byte) latency.Round {
 		round.Verdict, round.AcquireVerdict = latency.Saturated, latency.Saturated
 	}
 	if letter == 'D' || letter == 'Q' {
-		round.Noise, round.Disturbance = latency.Noise{WindowNS: 1e9, CPUs: 2, StealRatio: 0.1, DisturbedRatio: 1}, latency.Steal
+		round.Noise = latency.Noise{WindowNS: 1e9, CPUs: 2, StealRatio: 0.1, DisturbedRatio: 1}
+		round.Disturbance = latency.Steal
 	}
 	round.Spans = map[latency.SpanName]results.Span{
 		latency.SpanEffect: effect, latency.SpanJob: resultstest.SpanOf(6 * ms),

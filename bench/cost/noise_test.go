@@ -152,7 +152,8 @@ func TestMeasure_SnapshotIsNoNoise(t *testing.T) {
 		if !round.Strained {
 			t.Errorf("got the noise %+v, want it marked as possibly caused by the snapshot", round.Noise)
 		}
-		if others := time.Duration(round.OtherProcessesRatio * float64(round.CPUs) * float64(round.WindowNS)); others > child/2 {
+		others := time.Duration(round.OtherProcessesRatio * float64(round.CPUs) * float64(round.WindowNS))
+		if others > child/2 {
 			times.Errorf("other processes ran for %v during a snapshot of %v", others, child)
 		}
 	})

@@ -3,6 +3,7 @@ package cost
 import (
 	"context"
 	"errors"
+	"fmt"
 	"strconv"
 	"sync"
 	"testing"
@@ -202,12 +203,13 @@ func TestOpen_ReplicaBeyondTheWaitTimeout(t *testing.T) {
 	}
 }
 
-// dials returns how many connections the primary of a stack accepts during a call of f.
+// dials returns how many clients log in to the primary of a stack during a call of f. The probes of a proxy do not.
 func dials(t *testing.T, stack *env.Stack, f func()) int {
 	t.Helper()
 	admin := envtest.Client(t, stack, stack.Redis.Primary)
 	count := func() int {
-		n, err := strconv.Atoi(admin.InfoMap(t.Context(), "stats").Item("Stats", "total_connections_received"))
+		var n int
+		_, err := fmt.Sscanf(admin.InfoMap(t.Context(), "commandstats").Item("Commandstats", "cmdstat_hello"), "calls=%d", &n)
 		noError(t, err)
 		return n
 	}
@@ -242,7 +244,6 @@ func TestMeasure_OverloadedPoolKeepsItsConnections(t *testing.T) {
 	plan.Rate, plan.WaitTimeout, plan.Warmup, plan.Duration = 200, 500*time.Millisecond, 2*time.Second, 2*time.Second
 	stack := processtest.Start(t, plan.Spec())
 	testbed := checkedTestbed(t, plan, stack)
-	noError(t, setProxies(t.Context(), stack, plan.Networks()[0])) // their calibration dials too
 	var round latency.Round
 	got := dials(t, stack, func() {
 		rounds, err := testbed.Measure(t.Context(), schedule(plan, plan.Networks()[0]), func(experiment.Interval) {})

@@ -153,8 +153,7 @@ func (t *Testbed) arrange(c latency.Comparison) (number int, groups [][]*latency
 			number = max(number, round.Number+1)
 		}
 		path := t.Path(*entry)
-		mayDrainPool := path.WaitsForReplicas() && t.combinesPools(c.Conditions)
-		if mayDrainPool || t.plan.isolated(path, *entry, t.plan.duration(c)) {
+		if t.lacksConnections(c.Conditions, path, t.Paths) || t.plan.isolated(path, *entry, t.plan.duration(c)) {
 			groups = append(groups, []*latency.Entry{entry})
 		} else {
 			groups[0] = append(groups[0], entry)

@@ -154,7 +154,8 @@ func testRunLedgerStall(t *testing.T, times *envtest.Times) {
 		}
 	}
 	for _, metric := range latency.Metrics {
-		if cost := record.Entries[2].Cost[metric][results.P50]; cost.Interval == nil || cost.DiffNS > int64(plan.OpTimeout/20) {
+		if cost := record.Entries[2].Cost[metric][results.P50]; cost.Interval == nil ||
+			cost.DiffNS > int64(plan.OpTimeout/20) {
 			times.Errorf("%s: cost %s, want that of a round without a stall", metric, latencytext.Cost(cost))
 		}
 	}
@@ -248,7 +249,8 @@ func testRunExtraRoundTrips(t *testing.T, times *envtest.Times) {
 			t.Errorf("%s: extra work = %q, want %q", c.path, got, c.work)
 		}
 		for _, round := range e.Rounds {
-			if jobs := round.Spans[latency.SpanEffect].Count + round.Driver.Excluded; jobs != round.Offered || round.Interleaved != 7 {
+			if jobs := round.Spans[latency.SpanEffect].Count + round.Driver.Excluded; jobs != round.Offered ||
+				round.Interleaved != 7 {
 				t.Errorf("%s: %d jobs in %d operations, %d paths interleaved", c.path, jobs, round.Offered, round.Interleaved)
 			}
 		}

@@ -89,7 +89,8 @@ func (s servers) settings(c latency.Conditions) workloads.Settings {
 }
 
 // pooledSettings returns the settings with which a schedule opens its paths. If their pools need too many connections,
-// it combines those of WAIT with the others. If that is not enough, the error wraps env.ErrBudget.
+// it combines those of WAIT with the others. Next it gives up those of the paths outside the schedule. If that is not
+// enough, the error wraps env.ErrBudget.
 func (s servers) pooledSettings(c latency.Conditions, paths ...workloads.Path) (workloads.Settings, error) {
 	settings := s.settings(c)
 	settings.Pools = s.pools
@@ -98,13 +99,19 @@ func (s servers) pooledSettings(c latency.Conditions, paths ...workloads.Path) (
 		demand.Combined = true
 		settings.Demands[env.KindRedis] = demand
 	}
+	if demand := settings.Demands[env.KindRedis]; settings.CheckDemands(s.stack) != nil {
+		others := slices.DeleteFunc(demand.Paths[len(paths):], func(p workloads.Path) bool { return p.Client() == nil })
+		demand.Paths = slices.Concat(paths, others) // a lock library stays connected
+		settings.Demands[env.KindRedis] = demand
+	}
 	return settings, settings.CheckDemands(s.stack)
 }
 
-// combinesPools reports whether the paths that wait for replicas have no pools of their own.
-func (s servers) combinesPools(c latency.Conditions) bool {
-	settings, _ := s.pooledSettings(c) // open reports the error
-	return settings.Demands[env.KindRedis].Combined
+// lacksConnections reports whether a path has to run alone, because the pools of all paths cannot be open at once, or
+// because its WAIT could drain a pool that others use.
+func (s servers) lacksConnections(c latency.Conditions, path workloads.Path, all []workloads.Path) bool {
+	settings, err := s.pooledSettings(c, all...)
+	return err != nil || path.WaitsForReplicas() && settings.Demands[env.KindRedis].Combined
 }
 
 // checkDemands returns an error that wraps env.ErrBudget if a schedule would need too many connections.

@@ -83,7 +83,8 @@ func TestRun_BacklogOnASharedConnection(t *testing.T) {
 	record, err := Run(t.Context(), plan, connect(t, servers.Redis.Primary), newRunDir(t), nil,
 		func(experiment.Progress) {})
 	noError(t, err)
-	if round := record.Entries[1].Rounds[0]; round.TimedOut == 0 || round.Granted+round.Unreplicated+round.Failed()+round.Expired != 100 {
+	if round := record.Entries[1].Rounds[0]; round.TimedOut == 0 ||
+		round.Granted+round.Unreplicated+round.Failed()+round.Expired != 100 {
 		t.Errorf("got %+v, want timeouts, and all 100 operations", round.Counts)
 	}
 	admin := envtest.Client(t, servers, servers.Redis.Primary)

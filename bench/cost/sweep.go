@@ -10,6 +10,7 @@ import (
 
 	"lockcost/bench/internal/experiment"
 	"lockcost/bench/load"
+	"lockcost/env/poll"
 	"lockcost/results"
 	"lockcost/results/latency"
 	"lockcost/results/latency/analysis"
@@ -37,7 +38,8 @@ func (p Plan) sweeps() bool { return p.Rates != nil }
 // the same path on a pool of its own. It adds none that the user has listed.
 func (p Plan) withOwnPools() (paths []workloads.Path) {
 	rate := slices.Max(p.Rates) / float64(max(p.Instances, 1))
-	size := min(analysis.PoolForWait(rate, p.WaitTimeout, p.SLOs), workloads.MaxPool)
+	release := p.Networks()[0].RTT(results.ClientRTT)
+	size := min(analysis.PoolForWait(rate, p.WaitTimeout, release, p.SLOs), workloads.MaxPool)
 	for _, path := range p.Paths {
 		paths = append(paths, path)
 		if path.BlocksConnection(p.settings()) && p.onOwnPool(path, slices.Concat(p.Paths, paths)) == "" {
@@ -176,6 +178,7 @@ func (r *runner) sweep(ctx context.Context) (err error) {
 		if err = r.finishSteps(ctx, latency.Comparisons(r.record.Entries[from:])); err != nil || ctx.Err() != nil {
 			break
 		}
+		r.watchIdle(ctx, r.record.Entries[from:])
 		from = len(r.record.Entries)
 		if err = r.addSteps(ctx); from == len(r.record.Entries) {
 			break
@@ -239,6 +242,32 @@ func (r *runner) finishSteps(ctx context.Context, steps []latency.Comparison) er
 				abort(c, err)
 				return err
 			}
+		}
+	}
+}
+
+// watchIdle looks for stalls without any load if Redis has stalled in most rounds of an entry. That tells a limit of
+// the server from the work of another client.
+func (r *runner) watchIdle(ctx context.Context, entries []latency.Entry) {
+	const idleRounds = 3
+	t := r.testbed
+	var idle latency.ServerStalls
+	for _, c := range latency.Comparisons(entries) {
+		for _, e := range c.Entries {
+			step := analysis.StepOf(*e, t.plan.SLOs)
+			if step.Bottleneck != latency.BottleneckServerStalls || e.IdleStalls.WatchedNS > 0 ||
+				!analysis.TooSlow(*e, step.SLOCheck) {
+				continue
+			}
+			if idle.WatchedNS == 0 {
+				_ = poll.Sleep(ctx, time.Second) // the last stall of the load may still go on
+				t.probe.Take()
+				if poll.Sleep(ctx, max(idleRounds*t.plan.roundLength(c), 5*time.Second)) != nil {
+					return
+				}
+				idle = t.probe.Take()
+			}
+			e.IdleStalls = idle
 		}
 	}
 }

@@ -85,6 +85,7 @@ func (t *Testbed) prepare(ctx context.Context, watch func(step string)) (err err
 	if len(t.skipped) > 0 && !slices.ContainsFunc(t.Paths, isSubject) {
 		return fmt.Errorf("no path can run: %s", t.skipped[len(t.skipped)-1])
 	}
+	t.pools.Close() // the checks have filled some, and inspecting the servers takes connections too
 	if t.Paths, err = workloads.Observe(ctx, t.stack, t.baseSettings(), t.Paths); err != nil {
 		return err
 	}
@@ -106,7 +107,7 @@ func (t *Testbed) prepare(ctx context.Context, watch func(step string)) (err err
 	notes, err := warmUp(ctx, t.servers, t.Paths, watch)
 	t.Environment.Notes = append(t.Environment.Notes, notes...)
 	if t.plan.sweeps() && t.plan.Uses(workloads.Redis) {
-		t.probe = monitor.StartProbe(ctx, t.stack)
+		t.probe = monitor.StartProbe(ctx, t.stack, t.namespace.KeyPrefix())
 	}
 	return err
 }
@@ -122,7 +123,9 @@ func (t *Testbed) checkConnections() (err error) {
 		if t.plan.sweeps() && t.stack.Owned { // jobs run only at a low rate
 			c.Effect = latency.EffectNone
 		}
-		err = cmp.Or(err, t.checkDemands(c, t.Paths...))
+		for _, path := range t.Paths {
+			err = cmp.Or(err, t.checkDemands(c, path))
+		}
 	}
 	return err
 }

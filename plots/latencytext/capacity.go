@@ -39,7 +39,7 @@ func (s Sweep) Verdicts(outcome latency.SLOOutcome) string {
 		case step.RatePerS == 0:
 			return "because not every rate was measured."
 		default:
-			return "at " + perSecond(step.RatePerS) + ".\n" + whatDecidesStep(step)
+			return "at " + perSecond(step.RatePerS) + ".\n" + s.whatDecides(step)
 		}
 	}) {
 		verbs := map[latency.SLOOutcome][2]string{
@@ -73,12 +73,15 @@ func (s Sweep) cure(c latency.Capacity, step latency.Step) string {
 	return fmt.Sprintf(", which should have %d* connections in each instance for %s", c.LockPool.Size, perSecond(peak))
 }
 
-func whatDecidesStep(step latency.Step) string {
+func (s Sweep) whatDecides(step latency.Step) string {
 	switch step.Bottleneck {
 	case latency.BottleneckBudget:
 		return "lockcost's own connections were the limit; a higher --max-connections would decide."
 	case latency.BottleneckMachine:
 		return "The test machine was the limit; a sweep of the real servers would decide."
+	}
+	if s.Names != nil { // its readers do not know the flags
+		return "A longer test on an idle machine would decide."
 	}
 	return whatDecides(step.SLOCheck)
 }
@@ -132,7 +135,7 @@ func (s Sweep) Stalls() string {
 	}
 	if seen := worst.Stalls; seen.LengthsNS != nil {
 		long := slices.DeleteFunc(slices.Clone(seen.LengthsNS), func(ns int64) bool { return ns <= worst.SLO.LimitNS })
-		return fmt.Sprintf("Redis stalled %s in %.0f s, for up to %s ms, and did not even answer a PING. That counts "+
+		return fmt.Sprintf("Redis stalled at least %s in %.0f s, for up to %s ms, for all its clients. That counts "+
 			"against every lock; look for the cause with SLOWLOG GET and LATENCY DOCTOR.",
 			howOften(len(long)), float64(seen.WatchedNS)/1e9, units.MillisUp(seen.LongestNS()))
 	}
@@ -155,7 +158,7 @@ func (s Sweep) BreaksFirst() string {
 	if lag == "" || s.Verdicts(latency.SLOMissed) != "" {
 		return text.JoinNonEmpty(" ", rate, lag)
 	}
-	return "With WAIT, a lagging replica breaks the SLO first. " + lag + " " + rate
+	return "With WAIT, the weak point is the replica. " + lag + " " + rate
 }
 
 // rateLimit names the lowest limit that any path has reached, or else the rate up to which all have met the SLO.
@@ -186,18 +189,20 @@ func (s Sweep) rateLimit() string {
 	}
 	switch peak := s.Plan.Sweep.Peak(); {
 	case names != nil && first.Passing:
-		return fmt.Sprintf("The SLO fails first because of %s%s, and not because of the rate.",
+		return fmt.Sprintf("The SLO fails first because of %s%s, which came and went.",
 			cause(first.Bottleneck), whose)
 	case names != nil && first.RatePerS <= peak:
+		rates := s.Plan.Sweep.RatesPerS
+		given, _ := slices.BinarySearch(rates, first.RatePerS)
 		return fmt.Sprintf("The first limit is %s%s, which misses the SLO at %s.",
-			cause(first.Bottleneck), whose, perSecond(peak))
-	case safe == 0 || math.IsInf(safe, 1):
-		return "The test could not tell how much traffic all of them can take."
+			cause(first.Bottleneck), whose, perSecond(rates[given]))
+	case safe < peak || math.IsInf(safe, 1):
+		return "The test did not find the highest rate of every remedy."
 	case names != nil:
 		return fmt.Sprintf("With more traffic, all meet the SLO up to %s, and the first limit found is %s%s.",
 			perSecond(safe), cause(first.Bottleneck), whose)
 	}
-	return "All meet the SLO up to at least " + perSecond(safe) + ", and the test did not reach their limits."
+	return "All remedies meet the SLO up to at least " + perSecond(safe) + ", and the test did not reach their limits."
 }
 
 // waiting returns the locks that wait for replicas.
@@ -262,10 +267,7 @@ func (s Sweep) PoolTerms() string {
 	if !slices.ContainsFunc(s.Capacity, func(c latency.Capacity) bool { return c.LockPool.Size+c.LedgerPool.Size > 0 }) {
 		return ""
 	}
-	terms, lag := "Callers must wait for a free connection instead of failing.", "a replica lag"
-	if s.Plan.External() {
-		lag = "a further replica lag"
-	}
+	terms := "Callers must wait for a free connection, and idle ones must stay open."
 	var shortest int64
 	for _, c := range s.waiting() {
 		if c.PoolLagNS > 0 {
@@ -273,9 +275,18 @@ func (s Sweep) PoolTerms() string {
 		}
 	}
 	if shortest > 0 {
-		terms += fmt.Sprintf(" The advised pool for WAIT is large enough for %s of %s ms.", lag, units.MillisDown(shortest))
+		terms += fmt.Sprintf(" The advised pool for WAIT has room for %s of %s ms.",
+			s.lagName(), units.MillisDown(shortest))
 	}
 	return terms
+}
+
+// lagName names a computed lag. That of the user's own replica is unknown, and comes on top.
+func (s Sweep) lagName() string {
+	if s.Plan.External() {
+		return "a further replica lag"
+	}
+	return "a replica lag"
 }
 
 // Caveats returns a sentence for each thing that has disturbed or limited this sweep.
@@ -296,7 +307,7 @@ func (s Sweep) background() (notes []string) {
 		note := fmt.Sprintf("If every WAIT timed out, %s would keep %s connections of each instance busy.",
 			s.Name(c.Name), units.Rounded(c.BusyWithoutReplica))
 		if c.PoolsRunOutNS > max(s.Plan.Networks[0].ReplicaRTTNS, 1) {
-			note += " The pools that were tested run out at an added replica lag of " +
+			note += " The pools that were tested run out at " + s.lagName() + " of " +
 				units.MillisDown(c.PoolsRunOutNS) + " ms."
 		}
 		notes = append(notes, note)
@@ -310,7 +321,7 @@ func (s Sweep) background() (notes []string) {
 		notes = append(notes, s.subject(g.names, "takes", "take")+" the same lock as "+g.text+".")
 	}
 	if !s.Plan.External() && s.Plan.Effect == latency.EffectCharge {
-		note := "The database's limit needs a sweep of the real servers. Its time here is that of the fastest job."
+		note := "The database's limit needs a sweep of the real servers. The table has the fastest job's time there."
 		if !s.Plan.SyncsLedger() {
 			note += " It did not fsync, so its pool allows another " + units.Lease(int64(analysis.AssumedSync)) +
 				" for each commit."

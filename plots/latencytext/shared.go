@@ -22,7 +22,7 @@ func (s Sweep) Connections() string {
 			continue
 		}
 		size := ""
-		if n := s.Capacity[i].Pool; n > 0 {
+		if n := max(s.Capacity[i].Pool, s.Capacity[i].LockPool.Size); n > 0 {
 			size = " of " + units.Count(n, "connection")
 		}
 		format := "To keep the shared connection free, give WAIT its own pool%s in each instance."
@@ -35,7 +35,7 @@ func (s Sweep) Connections() string {
 		return c.WaitTimeoutNS > 0
 	}
 	if !slices.ContainsFunc(s.Capacity, blocksConnection) && slices.ContainsFunc(s.Capacity, waits) {
-		return "The verdict on WAIT does not hold for the shared connection of Spring Boot, Lettuce or ioredis."
+		return "WAIT was measured on a pool, and is slower on the shared connection of Lettuce (Spring Boot) or ioredis."
 	}
 	return text.JoinNonEmpty(" ", sentences...)
 }

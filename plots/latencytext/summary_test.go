@@ -84,7 +84,8 @@ func TestSummary_Golden(t *testing.T) {
 		},
 		"wrong-data": func(r *latency.Record) {
 			r.Entries[0].Rounds[0].Errors = map[string]int64{"lost": 300}
-			r.Entries[0].Rounds[0].Verdict, r.Entries[0].Rounds[0].Reasons = latency.Failing, []latency.Reason{latency.ReasonErrors}
+			r.Entries[0].Rounds[0].Verdict = latency.Failing
+			r.Entries[0].Rounds[0].Reasons = []latency.Reason{latency.ReasonErrors}
 			r.Anomalies = []latency.Anomaly{
 				{Kind: latency.LostLock, Count: 300, Paths: []string{"setnx"}},
 				{Kind: latency.DuplicateCharge, Count: 4, Paths: []string{"setnx"}},

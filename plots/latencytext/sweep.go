@@ -16,7 +16,7 @@ import (
 // Sweep puts the Capacity of a summarized sweep into tables and sentences. It does not need the record's Entries.
 type Sweep struct {
 	*latency.Record
-	Names map[string]string // what to call some of the paths instead of their names; may be nil
+	Names map[string]string // what a review calls the paths; nil in the summary of a sweep
 }
 
 // Label returns what a path is called in a table or a figure, which is its Name without an article.

@@ -278,7 +278,7 @@ func (r review) outlastLock() string {
 		advice = "Also retry for longer than the TTL of " + setting(best.LeaseNS)
 	}
 	if last <= lease && r.lockIsOptional() && best.Guard != "claim" {
-		advice += ", or drop the lock"
+		advice += ", or do without the lock"
 	}
 	return fmt.Sprintf("%s. Our retries end after %s, %s", advice, r.assumed(setting(int64(last)), "retries"),
 		consequence)

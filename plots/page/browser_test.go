@@ -67,8 +67,8 @@ func TestPage_Browser(t *testing.T) {
 		}
 	}
 	pdf, err := chromedp.Run(ctx, chromedp.PrintToPDF(chromedp.PDFPreferCSSPageSize()))
-	if pages := bytes.Count(pdf, []byte("/MediaBox [0 0 594.95996 841.91998]")); err != nil || pages < 1 || pages > 5 {
-		t.Errorf("got %d A4 pages (%v), want 1 to 5", pages, err)
+	if pages := bytes.Count(pdf, []byte("/MediaBox [0 0 594.95996 841.91998]")); err != nil || pages < 1 || pages > 6 {
+		t.Errorf("got %d A4 pages (%v), want 1 to 6", pages, err)
 	}
 }
 

@@ -70,9 +70,9 @@ func (r review) capacityAnswers() []answer {
 		withoutReplica = s.WithoutReplica()
 	}
 	return []answer{
-		{"Which remedies can we afford?", text.JoinNonEmpty(" ", r.affordable(), s.Connections(), r.recommendation())},
+		{"Which remedies can we afford?", text.JoinNonEmpty(" ", r.affordable(), r.recommendation(), s.Connections())},
 		{"What must we provision?", text.JoinNonEmpty(" ", r.pools(), s.PoolTerms(), r.servers())},
-		{"What breaks first?", text.JoinNonEmpty(" ", s.BreaksFirst(), s.Stalls(), withoutReplica)},
+		{"What breaks first?", text.JoinNonEmpty(" ", r.breaksFirst(), withoutReplica)},
 	}
 }
 
@@ -90,6 +90,38 @@ func (r review) affordable() string {
 	return text.JoinNonEmpty(" ", met, missed, open)
 }
 
+// breaksFirst adds the pool of the database to what the sweep has found. It comes first unless an SLO was missed.
+func (r review) breaksFirst() string {
+	const usualPool = 10 // the default of HikariCP
+	s, database := r.sweep(), ""
+	if held := r.heldPool(); held.Size > usualPool {
+		peak := s.Plan.Sweep.Peak()
+		database = fmt.Sprintf("A small database pool breaks early if it is held while %s, because %s/s keep "+
+			"%.0f connections of each instance busy on average. A pool of %d runs out at about %s/s.",
+			r.work(), units.Rate(peak), math.Ceil(held.Busy), usualPool, amount(peak*usualPool/held.Busy))
+	}
+	if s.Verdicts(latency.SLOMissed) != "" {
+		return text.JoinNonEmpty(" ", s.BreaksFirst(), s.Stalls(), database)
+	}
+	return text.JoinNonEmpty(" ", database, s.BreaksFirst(), s.Stalls())
+}
+
+// heldPool returns the largest pool that any remedy needs if the service holds its connection while it pays.
+func (r review) heldPool() (held latency.PoolAdvice) {
+	for _, c := range r.sweep().Capacity {
+		held = latency.PoolAdvice{Busy: max(held.Busy, c.HeldLedgerPool.Busy), Size: max(held.Size, c.HeldLedgerPool.Size)}
+	}
+	return held
+}
+
+// work names what the service does under the lock.
+func (r review) work() string {
+	if r.Service.DatabaseOnly {
+		return "working"
+	}
+	return "paying"
+}
+
 // recommendation names the change that has passed the trials, or returns "".
 func (r review) recommendation() string {
 	if r.Changed == nil || r.Service.NoProviderKeys || !r.Passes(r.Changed) {
@@ -102,7 +134,6 @@ func (r review) recommendation() string {
 func (r review) pools() string {
 	s := r.sweep()
 	var plain, wait, ledger int
-	var held latency.PoolAdvice
 	for _, c := range s.Capacity {
 		if c.WaitsForReplicas {
 			wait = max(wait, c.LockPool.Size)
@@ -110,35 +141,35 @@ func (r review) pools() string {
 			plain = max(plain, c.LockPool.Size)
 		}
 		ledger = max(ledger, c.LedgerPool.Size)
-		held = latency.PoolAdvice{Busy: max(held.Busy, c.HeldLedgerPool.Busy), Size: max(held.Size, c.HeldLedgerPool.Size)}
 	}
 	var redis, database string
 	switch {
 	case plain > 0 && wait > 0:
-		redis = fmt.Sprintf("%d connections to Redis (%d with WAIT)", plain, wait)
+		redis = fmt.Sprintf("%d Redis connections (%d with WAIT)", plain, wait)
 	case plain > 0:
-		redis = fmt.Sprintf("%d connections to Redis without WAIT", plain)
+		redis = fmt.Sprintf("%d Redis connections without WAIT", plain)
 	case wait > 0:
-		redis = fmt.Sprintf("%d connections to Redis if we use WAIT,", wait)
+		redis = fmt.Sprintf("%d Redis connections if we use WAIT,", wait)
+	case ledger > 0:
+		redis = "a pool to Redis that the test could not size,"
 	}
 	if ledger > 0 {
-		database = fmt.Sprintf("%d connections to the database", ledger)
+		database = fmt.Sprintf("%d database connections", ledger)
+	}
+	held := r.heldPool()
+	if held.Size > 0 {
+		database += fmt.Sprintf(" (%d if it holds one while %s)", held.Size, r.work())
 	}
 	if redis+database == "" {
 		return "The test could not size our pools."
 	}
-	sentence := fmt.Sprintf("For %s/s, each instance needs %s, besides those for its other work.",
+	sentence := fmt.Sprintf("For %s/s, each instance needs %s.",
 		units.Rate(s.Plan.Sweep.Peak()), strings.TrimSuffix(text.JoinNonEmpty(" and ", redis, database), ","))
-	if held.Size == 0 {
-		return sentence
+	if held.Size > 0 {
+		sentence += fmt.Sprintf(" Holding one, as @Transactional does, for %s on average makes %d for all instances.",
+			r.assumed(setting(int64(r.meanPayment())), "hold"), held.Size*max(s.Plan.Instances, 1))
 	}
-	work := "pays"
-	if r.Service.DatabaseOnly {
-		work = "works"
-	}
-	return fmt.Sprintf("%s If it holds its database connection while it %s for %s, as under @Transactional, it needs %d "+
-		"instead, of which %.0f are busy on average.",
-		sentence, work, r.assumed(setting(int64(r.meanPayment())), "hold"), held.Size, math.Ceil(held.Busy))
+	return sentence + " That covers any remedy, but no other work."
 }
 
 // servers says what the remedies ask of Redis and of the database.
@@ -161,11 +192,10 @@ func (r review) servers() string {
 	sentences = append(sentences, text.JoinNonEmpty(", or ",
 		"The database must take "+units.Rate(commits)+" commits a second", text.List(more, "and"))+".")
 	if !s.Plan.External() {
-		sentences = append(sentences, "Whether ours can was not tested.")
+		sentences = append(sentences, "Ours was not tested for that.")
 	}
 	if r.storesIntent() {
-		sentences = append(sentences, "Storing a payment intent for the idempotency key can add "+
-			units.Rate(s.Plan.Sweep.Peak())+" more.")
+		sentences = append(sentences, "The idempotency key can add a commit and a call to the provider to each order.")
 	}
 	return strings.Join(sentences, " ")
 }
@@ -212,12 +242,17 @@ func (r review) capacityConditions() string {
 		where = fmt.Sprintf("a test machine with %s, %s", units.Count(r.Sweep.Environment.CPUs, "CPU"),
 			injected(plan.Networks[0], mark))
 	}
+	future := ""
+	if peak := plan.Sweep.Peak(); peak > r.Service.RatePerS {
+		future = " and plan for " + units.Rate(peak)
+	}
 	model := "a model of our service"
 	if name := r.library(); name != "" {
 		model = "hand-written locks in place of our " + name + ", which has its own pools and timeouts,"
 	}
-	return fmt.Sprintf("We take %s orders a second today, on %s with %s. Our SLO is %s. lockcost measured %s on %s.",
-		r.assumed(units.Rate(r.Service.RatePerS), "rate"), mark(units.Count(max(plan.Instances, 1), "instance"), "instances"),
+	return fmt.Sprintf("We take %s orders a second today%s, on %s with %s. Our SLO is %s. lockcost measured %s on %s.",
+		r.assumed(units.Rate(r.Service.RatePerS), "rate"), future,
+		mark(units.Count(max(plan.Instances, 1), "instance"), "instances"),
 		mark(pools, "pool"), mark(r.sweep().SLOs(), "slo"), model, where)
 }
 
@@ -246,7 +281,9 @@ func (r review) capacityNote() string {
 	if s.Plan.WaitReplicas > 1 {
 		tested += ", with WAIT 1"
 	}
-	return strings.Join(slices.Concat([]string{tested + ".", s.Legend(), defaultsNote}, s.Caveats(),
+	wait := fmt.Sprintf("WAIT waits up to %s until the lock has reached %s.", setting(s.Plan.WaitTimeoutNS),
+		units.Count(s.Plan.WaitReplicas, "replica"))
+	return strings.Join(slices.Concat([]string{wait, tested + ".", s.Legend(), defaultsNote}, s.Caveats(),
 		[]string{"The test ran on " + s.StartedAt.Format(time.DateOnly) + "."}), " ")
 }
 
@@ -285,7 +322,7 @@ func (r review) prevents(path string) string {
 			finding = "a second charge"
 		}
 		if remedy.With(harm) != nil {
-			finding += " only in " + nouns(spared, "or")
+			finding += " in " + nouns(spared, "or") + ", but not in the other faults"
 		} else if n > 0 {
 			finding += ", but not a second charge"
 		}

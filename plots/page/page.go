@@ -12,6 +12,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -144,7 +145,8 @@ var (
 )
 
 func (r review) writeHTML(w io.Writer, figure []byte) error {
-	page, err := template.New("page").Funcs(template.FuncMap{"marked": marked, "shade": shade}).Parse(pageTemplate)
+	funcs := template.FuncMap{"marked": marked, "leading": leading, "shade": shade}
+	page, err := template.New("page").Funcs(funcs).Parse(pageTemplate)
 	if err != nil {
 		return err
 	}
@@ -158,10 +160,18 @@ func (r review) writeHTML(w io.Writer, figure []byte) error {
 	})
 }
 
+var beforeUnit = regexp.MustCompile(`(\d) (%|ms\b|s\b|\d)`)
+
+// leading returns a paragraph with its first sentence in bold.
+func leading(paragraph string) template.HTML {
+	first, rest, _ := strings.Cut(paragraph+" ", ". ")
+	return marked(text.Bold(first+".")) + " " + marked(rest)
+}
+
 // marked turns the markup of package text into HTML.
 func marked(cell string) template.HTML {
 	plain, mark := text.StripMarkup(cell)
-	plain = template.HTMLEscapeString(plain)
+	plain = beforeUnit.ReplaceAllString(template.HTMLEscapeString(plain), "$1&nbsp;$2")
 	switch mark {
 	case "**":
 		plain = "<strong>" + plain + "</strong>"

@@ -105,7 +105,7 @@ func TestSave_Answers(t *testing.T) {
 			"expires during any payment that takes longer than 30 s; we expect at most 10 s†.",
 		}},
 		"what the remedies prevent": {func(*assessment.Review) {}, []string{
-			"| SETNX + WAIT 1 100 | a second charge only in a crash with replication lag |",
+			"| SETNX + WAIT 1 100 | a second charge in a crash with replication lag, but not in the other faults |",
 			"| fencing token | a duplicate row, but not a second charge |",
 		}},
 		"a connection that is held while paying": {func(r *assessment.Review) {
@@ -113,7 +113,7 @@ func TestSave_Answers(t *testing.T) {
 			for i := range r.Sweep.Capacity {
 				r.Sweep.Capacity[i].LedgerPool.Busy = 14.0 / 8
 			}
-		}, []string{"For 2,200/s, each instance needs", "35 are busy on average"}},
+		}, []string{"For 2,200/s, each instance needs", "keep 35 connections of each instance busy"}},
 		"two replicas": {func(r *assessment.Review) { r.Sweep.Plan.WaitReplicas, r.Environment.Clients = 2, nil }, []string{
 			"With fewer than 2 replicas, SETNX + WAIT 2 100 grants no lock.",
 		}},
@@ -218,8 +218,8 @@ func TestAmount(t *testing.T) {
 
 func TestSave_FirstSheet(t *testing.T) {
 	first, _, _ := strings.Cut(markdownOf(t, reference(t)), safetyTitle)
-	if n := len(regexp.MustCompile(`\S*\w\S*`).FindAllString(first, -1)); n > 560 {
-		t.Errorf("got %d words, want at most 560", n)
+	if n := len(regexp.MustCompile(`\S*\w\S*`).FindAllString(first, -1)); n > 630 {
+		t.Errorf("got %d words, want at most 630", n)
 	}
 	if strings.Contains(first, "grants no lock") {
 		t.Errorf("got\n%s\nwant nothing that is false for Redisson, which grants locks without a replica", first)

@@ -14,7 +14,7 @@ import (
 )
 
 // ReviewSchema is the schema of review.json.
-const ReviewSchema = "lockcost/review/v4"
+const ReviewSchema = "lockcost/review/v5"
 
 // Review is the content of review.json: all that the page of a review shows. It is computed
 // from the runs and trials in the directories beside it.
@@ -129,7 +129,7 @@ func (r *Review) Problems() (all []string) {
 		outcome, _ := analysis.Verdict(c, r.Sweep.Plan.Sweep.RatesPerS)
 		return outcome == latency.SLOInconclusive
 	}) {
-		all = append(all, "the SLO could not be decided for every remedy")
+		all = append(all, "for some remedies, the SLO could not be decided")
 	}
 	if r.Sweep != nil && r.Sweep.Plan.Sweep.Peak() < r.Service.RatePerS {
 		all = append(all, "the capacity was planned for less than our rate")

@@ -58,8 +58,8 @@ type Capacity struct {
 	// RedisCPURatio is the measured share of one CPU that the busiest primary used. On the user's servers it includes the
 	// work for other clients.
 	RedisCPURatio float64 `json:"redis_cpu_ratio"`
-	// LockPool has room for a lock server that takes twice as long. If the path waits for replicas, it has room for as
-	// much lag as the SLO allows instead, which is PoolLagNS. On the user's servers, that is in addition to today's lag.
+	// LockPool has room for a lock server that takes twice as long. If the path waits for replicas, it also has room for
+	// as much lag as the SLO allows, which is PoolLagNS. On the user's servers, that is in addition to today's lag.
 	LockPool  PoolAdvice `json:"lock_pool"`
 	PoolLagNS int64      `json:"pool_lag_ns"`
 	// PoolsRunOutNS is the lag of the replica, computed as an RTT, from which every connection of the pools is busy. It
@@ -117,9 +117,13 @@ type Step struct {
 }
 
 // Limit returns the index of the first step that has a bottleneck, or len(l), and that of the last step before it that
-// has met the SLO, or -1. Any steps between them were too close to call.
+// has met the SLO, or -1. Any steps between them were too close to call. A Passing bottleneck counts only if
+// none of the service lasts.
 func (l Ladder) Limit() (met, beyond int) {
-	for met = -1; beyond < len(l) && l[beyond].Bottleneck == ""; beyond++ {
+	lasting := slices.ContainsFunc(l, func(s Step) bool {
+		return s.Bottleneck != "" && !s.Bottleneck.Local() && !s.Passing
+	})
+	for met = -1; beyond < len(l) && (l[beyond].Bottleneck == "" || lasting && l[beyond].Passing); beyond++ {
 		if l[beyond].Outcome == SLOMet {
 			met = beyond
 		}

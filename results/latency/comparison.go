@@ -73,7 +73,9 @@ func (c Comparison) Subjects() []*Entry {
 
 // Superseded reports whether a later comparison replaces all results of this one (see Entry.JobQueued).
 func (c Comparison) Superseded() bool {
-	return c.Entries[0].JobQueued && !slices.ContainsFunc(c.Entries, func(e *Entry) bool { return e.Measures(SpanAcquire) })
+	return c.Entries[0].JobQueued && !slices.ContainsFunc(c.Entries, func(e *Entry) bool {
+		return e.Measures(SpanAcquire)
+	})
 }
 
 // Rounds returns how many rounds every path has completed.

@@ -38,6 +38,8 @@ type Entry struct {
 	// rate.
 	Solo   *Round  `json:"solo,omitempty"`
 	Rounds []Round `json:"runs"` // one for each round
+	// IdleStalls are those of Redis without any load, right after a step in most of whose rounds it has stalled.
+	IdleStalls ServerStalls `json:"idle_stalls,omitzero"`
 	// Summary holds the percentiles of the Usable rounds, for each of PooledSpans.
 	Summary map[SpanName]map[results.Percentile]Latency `json:"summary"`
 	// Cost holds the differences from the baseline, for acquire and job. A difference is missing if

@@ -114,5 +114,7 @@ func (e Entry) Selected() (rounds []Round) {
 // Disturbed reports whether a span of the path includes disturbances of the machine that could not be left out. Its
 // percentiles above the median are then probably too high.
 func (e Entry) Disturbed(span SpanName) bool {
-	return slices.ContainsFunc(e.Rounds, func(r Round) bool { return r.Disturbance != "" && !r.LeftOut && !r.Filtered(span) })
+	return slices.ContainsFunc(e.Rounds, func(r Round) bool {
+		return r.Disturbance != "" && !r.LeftOut && !r.Filtered(span)
+	})
 }

@@ -21,7 +21,7 @@ import (
 
 // Schema names the layout of run.json. It gets a new number when a change breaks
 // existing readers.
-const Schema = "lockcost/run/v8"
+const Schema = "lockcost/run/v9"
 
 // Record is the content of run.json: the record of one `lockcost run` or `lockcost sweep`. All times
 // are in nanoseconds.

@@ -2,7 +2,7 @@ package latency
 
 import "slices"
 
-// ServerStalls are the times in which a Redis primary did not even answer a PING on an idle connection, for example
+// ServerStalls are the times in which a Redis primary did not even answer a probe on an idle connection, for example
 // because it ran another client's slow command. Such a stall holds up whichever path has its turn.
 type ServerStalls struct {
 	WatchedNS int64   `json:"watched_ns"` // the time in which they were looked for

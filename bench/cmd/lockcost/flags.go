@@ -230,9 +230,6 @@ var hopEnds = map[results.Hop]string{
 // rttFlag defines the flag for the RTT of a hop, such as --replica-rtt.
 func rttFlag(set *pflag.FlagSet, hop results.Hop, rtt *time.Duration) {
 	set.DurationVar(rtt, string(hop), *rtt, "RTT to inject between "+hopEnds[hop])
-	if flag := set.Lookup(string(hop)); hop == results.ReplicaRTT {
-		flag.Value = oneReplicaRTT{flag.Value}
-	}
 }
 
 // oneReplicaRTT is a flag for a duration that says what to give in place of a list.

@@ -112,8 +112,8 @@ func TestRun_NamesTheLimitThatIsTooLow(t *testing.T) {
 	refused(t, exitFailed, "--max-connections is 2", "--redis", addr, "--max-connections", "2")
 	redisDo(t, addr, "config set maxclients 100")
 	// At this rate, the measured RTT adds no connection to the total.
-	refused(t, exitFailed, `needs 48 .*maxclients 100.*own pools of 40`,
-		"--redis", addr, "--rate", "20", "--paths", "setnx:pool=21,setnx:pool=19")
+	refused(t, exitFailed, `needs 44 .*maxclients 100.*own pools of 40`,
+		"--redis", addr, "--rate", "20", "--paths", "setnx:pool=40")
 	checkNoKeys(t, addr)
 }
 

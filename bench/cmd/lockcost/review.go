@@ -117,6 +117,8 @@ func (f *reviewFlags) flags(c *cobra.Command) {
 		downAfterFlag(set, (*time.Duration)(&p.DownAfterNS))
 		f.programFlags(set)
 	})
+	replica := c.Flag(string(results.ReplicaRTT))
+	replica.Value = oneReplicaRTT{replica.Value}
 	annotate(c.Flag("drill"), keyAdjust, "true")
 	annotate(c.Flag("sweep"), keyAdjust, "true")
 }

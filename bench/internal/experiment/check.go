@@ -63,5 +63,5 @@ func CheckWait(paths []workloads.Path, s workloads.LockSettings, timeoutFlag str
 }
 
 // WhichReplica tells a user whose replicas are at different distances which RTT to give.
-const WhichReplica = "WAIT 1 takes as long as the nearest replica that is up, so give the RTT of the second nearest " +
-	"to plan for its loss, or with --wait-replicas 2"
+const WhichReplica = "with two --replicas, give the farther one: WAIT 1 waits for it when the nearer one is down, " +
+	"and --wait-replicas 2 always does"

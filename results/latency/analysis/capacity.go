@@ -94,9 +94,10 @@ func longestWait(timeoutNS int64, slos []latency.SLO) int64 {
 	return timeoutNS
 }
 
-// PoolForWait returns the pool that an instance needs at a rate if each WAIT takes as long as the SLOs allow.
-func PoolForWait(ratePerS float64, timeout time.Duration, slos []latency.SLO) int {
-	return PoolFor(ratePerS*float64(longestWait(int64(timeout), slos))/1e9, slos)
+// PoolForWait returns the pool that an instance needs at a rate if each acquire takes as long as WAIT's timeout and the
+// SLOs allow, given the time of a release.
+func PoolForWait(ratePerS float64, timeout, release time.Duration, slos []latency.SLO) int {
+	return PoolFor(ratePerS*(time.Duration(longestWait(int64(timeout), slos))+release).Seconds(), slos)
 }
 
 // instanceRate returns the jobs per second of one instance at the highest of the user's rates.
@@ -187,7 +188,8 @@ func provisionLock(c *latency.Capacity, entries []latency.Entry, ladder latency.
 	}
 	e, step := entries[Sustained(ladder, peak)], ladder[Sustained(ladder, peak)]
 	use, pools := lockUse(e), float64(e.Rounds[0].Driver.PoolSize)
-	slowMachine := step.Bottleneck.Local() || step.Outcome == latency.SLOInconclusive && step.ValueNS > step.SLO.LimitNS
+	slowMachine := step.Bottleneck.Local() ||
+		step.Outcome == latency.SLOInconclusive && step.Doubt != latency.DoubtRareStall && step.ValueNS > step.SLO.LimitNS
 	if use == 0 || pools == 0 || slowMachine {
 		return
 	}
@@ -196,8 +198,10 @@ func provisionLock(c *latency.Capacity, entries []latency.Entry, ladder latency.
 	if !c.WaitsForReplicas {
 		return
 	}
-	if spare := longestWait(plan.WaitTimeoutNS, plan.Sweep.SLOs) - stats.Nearest(1e9*use); spare > 0 {
-		c.LockPool.Size = PoolForWait(peak/instances, time.Duration(plan.WaitTimeoutNS), plan.Sweep.SLOs)
+	release := medianOfRounds(e.Selected(), latency.SpanRelease, results.P50)
+	if spare := longestWait(plan.WaitTimeoutNS, plan.Sweep.SLOs) + release - stats.Nearest(1e9*use); spare > 0 {
+		c.LockPool.Size = max(c.LockPool.Size,
+			PoolForWait(peak/instances, time.Duration(plan.WaitTimeoutNS), time.Duration(release), plan.Sweep.SLOs))
 		c.PoolLagNS = e.ReplicaRTTNS + spare
 	}
 	c.BusyWithoutReplica = peak * float64(plan.WaitTimeoutNS) / 1e9 / instances
@@ -216,7 +220,7 @@ func lockUse(e latency.Entry) float64 { return medianOf(e, connectionUse) / 1e9 
 func connectionUse(round latency.Round) float64 {
 	acquire, ok := round.Spans[latency.SpanAcquireService].At(results.P50)
 	release, _ := round.Spans[latency.SpanRelease].At(results.P50)
-	if ok && round.ServerStalls.LengthsNS != nil {
+	if ok && len(round.ServerStalls.LengthsNS) > 0 {
 		return float64(min(acquire+release, round.Driver.MeanUseNS))
 	}
 	return float64(round.Driver.MeanUseNS)

@@ -2,6 +2,7 @@ package analysis
 
 import (
 	"slices"
+	"time"
 
 	"lockcost/results/hlog"
 	"lockcost/results/latency"
@@ -124,4 +125,13 @@ func stallsDecide(e latency.Entry, c latency.SLOCheck) bool {
 		return false
 	}
 	return above(c, e.Usable(), onlyStalls) || !above(c, withoutStalls(e).Usable(), asMeasured)
+}
+
+// briefStallsDecide reports whether a path has missed an SLO because of stalls so brief that the probe sees only some
+// of them. It then sees some in most rounds, and the path has no longer spikes.
+func briefStallsDecide(e latency.Entry, c latency.SLOCheck) bool {
+	const alwaysSeen = 12 * time.Millisecond
+	return c.Outcome == latency.SLOMissed && mostRounds(e, func(r latency.Round) bool { return r.CommonStalls != nil }) &&
+		causeOfMiss(e, c, true) == latency.BottleneckStalls &&
+		c.ValueNS < int64(alwaysSeen)
 }

@@ -8,8 +8,8 @@ import (
 	"lockcost/results/resultstest"
 )
 
-// stall holds up the acquires of a path's first round for some milliseconds, at one a millisecond. If the PING was held
-// up too, it is a stall of the server.
+// stall holds up the acquires of a path's first round for some milliseconds, at one a millisecond. If the probe was
+// held up too, it is a stall of the server.
 func stall(e *latency.Entry, ms int64, ofServer bool) {
 	var slow []int64
 	for i := range ms {
@@ -38,7 +38,11 @@ func TestCapacity_WhoseStall(t *testing.T) {
 			[2]latency.SLOOutcome{missed, missed}, latency.BottleneckServerStalls},
 		"Redis, too briefly to decide": {func(e []latency.Entry) { stall(&e[plain], 45, true) },
 			[2]latency.SLOOutcome{open, open}, ""},
-		"the replica": {func(e []latency.Entry) { stall(&e[wait], 90, false) },
+		"the replica": {func(e []latency.Entry) {
+			stall(&e[wait], 90, false)
+			e[wait].Durability = &latency.Durability{Memory: 2}
+		}, [2]latency.SLOOutcome{met, missed}, latency.BottleneckReplica},
+		"one path, for no known reason": {func(e []latency.Entry) { stall(&e[wait], 90, false) },
 			[2]latency.SLOOutcome{met, missed}, latency.BottleneckStalls},
 		"Redis, at a higher rate": {func(e []latency.Entry) { stall(&e[higherRate], 300, true) },
 			[2]latency.SLOOutcome{met, met}, ""},
@@ -62,6 +66,25 @@ func TestCapacity_WhoseStall(t *testing.T) {
 			if step.Bottleneck != "" && !step.Passing {
 				t.Errorf("%s: got %+v, want no limit of the rate", name, step)
 			}
+		}
+	}
+}
+
+func TestStepOf_StallsThatComeWithTheLoad(t *testing.T) {
+	for idleNS, want := range map[int64]latency.Bottleneck{
+		1e6: latency.BottleneckLock, 80e6: latency.BottleneckServerStalls,
+	} {
+		step := summarizedSweep(t, func(r *latency.Record) {
+			r.Plan.Env = results.ExternalEnv
+			e := &r.Entries[2]
+			e.IdleStalls = latency.ServerStalls{WatchedNS: 5e9, Primaries: 1, LengthsNS: []int64{idleNS}}
+			for i := range e.Rounds {
+				e.Rounds[i].ServerStalls = latency.ServerStalls{WatchedNS: 5e8, Primaries: 1, LengthsNS: []int64{80e6}}
+				e.Rounds[i].Driver.PoolSize = 600
+			}
+		})[0].Lock.At(8000)
+		if step.Bottleneck != want || step.Passing != (want == latency.BottleneckServerStalls) {
+			t.Errorf("with a stall of %d ns without load: got %+v, want %q", idleNS, step, want)
 		}
 	}
 }

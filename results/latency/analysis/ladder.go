@@ -15,13 +15,19 @@ func ladderOf(r *latency.Record, name string, series latency.Series) (ladder lat
 	entries := entriesOf(r, name, series)
 	for _, e := range entries {
 		step := StepOf(e, r.Plan.Sweep.SLOs)
-		step.Stalls = sumStalls(stallsByRound(comparisonOf(r, e)))
+		column := comparisonOf(r, e)
+		step.Stalls = sumStalls(stallsByRound(column))
 		if series != latency.SeriesLag {
 			step.Bottleneck = attribute(step, e, entries[0], r.Plan)
 			step.Passing = step.Passing && step.Bottleneck != latency.BottleneckPool
 		}
+		if step.Bottleneck == latency.BottleneckStalls && followsWait(e, column, step.SLOCheck) {
+			step.Bottleneck, step.Passing = latency.BottleneckReplica, true
+		}
 		if series == latency.SeriesLag || !slices.Contains(r.Plan.Sweep.RatesPerS, e.RatePerS) {
 			step = onlyIfLasting(step, e)
+		} else if step.Bottleneck == latency.BottleneckStalls { // nothing shows that a lower rate would be spared
+			step.Passing = true
 		}
 		applyBottleneck(&step.SLOCheck, step)
 		for i := range step.Others {
@@ -35,15 +41,26 @@ func ladderOf(r *latency.Record, name string, series latency.Series) (ladder lat
 	return ladder
 }
 
-// onlyIfLasting keeps a passing event from ending the search for a limit. If Redis stalls in most rounds only from this
-// rate on, the load is the cause, as when it uses up a CPU quota.
+// followsWait reports whether a path that waits for replicas has spikes that a path that does not was spared.
+func followsWait(e latency.Entry, column latency.Comparison, c latency.SLOCheck) bool {
+	waits := func(e *latency.Entry) bool { return e.Durability != nil && e.Durability.Memory > 1 }
+	onRedis := e.Rounds[0].ServerStalls.WatchedNS > 0
+	return onRedis && c.Span == latency.SpanAcquire && waits(&e) &&
+		slices.ContainsFunc(column.Entries, func(other *latency.Entry) bool {
+			return !waits(other) && !above(c, withoutStalls(*other).Usable(), asMeasured)
+		})
+}
+
+// onlyIfLasting keeps an event in a few rounds from ending the search for a limit.
 func onlyIfLasting(s latency.Step, e latency.Entry) latency.Step {
-	switch {
-	case !s.Passing:
-	case !TooSlow(e, s.SLOCheck):
-		s.Outcome, s.Doubt, s.Bottleneck, s.Passing = latency.SLOInconclusive, latency.DoubtRareStall, "", false
-	case s.Bottleneck == latency.BottleneckServerStalls && s.Stalls.Ratio() > maxPassingStalls:
-		s.Bottleneck, s.Passing = latency.BottleneckLock, false
+	if !s.Passing || TooSlow(e, s.SLOCheck) {
+		return s
+	}
+	s.Outcome, s.Doubt, s.Bottleneck, s.Passing = latency.SLOInconclusive, latency.DoubtRareStall, "", false
+	for i, c := range s.Others {
+		if c.Outcome == latency.SLOMissed {
+			s.Others[i].Outcome, s.Others[i].Doubt = s.Outcome, s.Doubt
+		}
 	}
 	return s
 }
@@ -128,9 +145,20 @@ func StepOf(e latency.Entry, slos []latency.SLO) latency.Step {
 	}
 	// The acquire can be fast at a rate that the rest of the job does not sustain.
 	s.Overloaded = mostRounds(e, overloadedAnyway)
+	nameBottleneck(&s, e)
+	return s
+}
+
+// nameBottleneck sets the Bottleneck of a step that is beyond a limit or has missed its SLO, and whether it was
+// Passing.
+func nameBottleneck(s *latency.Step, e latency.Entry) {
 	own := withoutStalls(e)
 	lasting := TooSlow(own, s.SLOCheck)
 	switch stalls := !lasting && stallsDecide(e, s.SLOCheck); {
+	case briefStallsDecide(e, s.SLOCheck): // it would prove nothing if the probe saw none without load
+		s.Bottleneck, s.Passing = latency.BottleneckServerStalls, true
+	case stalls && e.IdleStalls.WatchedNS > 0 && e.IdleStalls.LongestNS() <= s.SLO.LimitNS:
+		s.Bottleneck = latency.BottleneckLock // the load causes them, as when it uses up a CPU quota
 	case stalls && s.Outcome == latency.SLOMissed:
 		s.Bottleneck, s.Passing = latency.BottleneckServerStalls, true
 	case stalls:
@@ -146,7 +174,6 @@ func StepOf(e latency.Entry, slos []latency.SLO) latency.Step {
 		s.Bottleneck = causeOfMiss(own, s.SLOCheck, lasting)
 		s.Passing = !lasting && s.Bottleneck != latency.BottleneckBlocked
 	}
-	return s
 }
 
 // causeOfMiss names the bottleneck of a path that has not met an SLO. lasting says whether most rounds were too slow.

@@ -152,7 +152,8 @@ func TestPoolFor(t *testing.T) {
 func TestStepOf_MetOnlyAfterExclusions(t *testing.T) {
 	e := resultstest.Entry("setnx", repeat(6, 3350)...)
 	e.Rounds[0].Driver.Excluded = 35
-	e.Rounds[0].Spans[latency.SpanAcquireIntended] = resultstest.Entry("setnx", 40_000).Rounds[0].Spans[latency.SpanAcquire]
+	slow := resultstest.Entry("setnx", 40_000)
+	e.Rounds[0].Spans[latency.SpanAcquireIntended] = slow.Rounds[0].Spans[latency.SpanAcquire]
 	if got := StepOf(e, []latency.SLO{p99of5ms}); got.Doubt != latency.DoubtDriver {
 		t.Errorf("got %+v, want a step that the driver has left inconclusive", got)
 	}

@@ -51,7 +51,8 @@ func TestBottleneck(t *testing.T) {
 			latency.ReasonBacklog, latency.BottleneckDriver},
 		"too few workers": {[]change{func(r *latency.Round) { r.Driver.Workers, r.Driver.Queued = 10, 100 }},
 			latency.ReasonWorkers, latency.BottleneckDriver},
-		"a slow ledger": {[]change{behind, func(r *latency.Round) { r.Spans[latency.SpanEffect] = results.Span{MeanNS: 1e8} }},
+		"a slow ledger": {[]change{behind,
+			func(r *latency.Round) { r.Spans[latency.SpanEffect] = results.Span{MeanNS: 1e8} }},
 			latency.ReasonBacklog, latency.BottleneckLedger},
 		"the ledger's pool": {[]change{fullPool(1e5, 1e5), func(r *latency.Round) {
 			r.Driver.LedgerPoolSize, r.Driver.LedgerPoolWaitNS = 10, 9e9

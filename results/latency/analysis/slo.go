@@ -114,8 +114,11 @@ func doubt(e latency.Entry, c latency.SLOCheck, overloaded *Problem) latency.Dou
 
 // stalledOutsideRounds reports whether a server had a stall that is in no percentile, but could decide a check.
 func stalledOutsideRounds(e latency.Entry, c latency.SLOCheck) bool {
+	if e.Series != "" { // a sweep has its probe for Redis, which treats all paths alike
+		return int64(HeldUp(e)) > c.SLO.LimitNS
+	}
 	return max(int64(HeldUp(e)), LongestLeftOut(e)) > c.SLO.LimitNS ||
-		e.Solo != nil && e.Series == "" && above(c, append(e.Usable(), *e.Solo), withoutNoise)
+		e.Solo != nil && above(c, append(e.Usable(), *e.Solo), withoutNoise)
 }
 
 // above reports whether the percentile of a check is above its limit in one view of some rounds.

@@ -89,7 +89,8 @@ func percentilesOf(entry latency.Entry) (map[latency.SpanName]map[results.Percen
 }
 
 // addIntervals gives the percentiles in the tail of a metric their confidence intervals.
-func addIntervals(latencies map[results.Percentile]latency.Latency, rounds []latency.Round, span latency.SpanName) error {
+func addIntervals(latencies map[results.Percentile]latency.Latency, rounds []latency.Round, span latency.SpanName,
+) error {
 	if len(rounds) < stats.MinRounds || !slices.Contains(latency.Metrics, span) {
 		return nil
 	}

@@ -103,7 +103,8 @@ func TestClassify(t *testing.T) {
 			plan.Arrivals = "poisson"
 			r.Offered, r.AchievedPerS = 6120, 900
 		}, latency.Invalid, latency.ReasonDriverLate},
-		{"queued alone", func(r *latency.Round, _ *latency.Entry, _ *latency.Plan) { r.Driver.Queued = 50 }, latency.Valid, ""},
+		{"queued alone",
+			func(r *latency.Round, _ *latency.Entry, _ *latency.Plan) { r.Driver.Queued = 50 }, latency.Valid, ""},
 		{"expired", func(r *latency.Round, _ *latency.Entry, _ *latency.Plan) {
 			r.Expired, r.Driver.Queued = 1, 50
 		}, latency.Saturated, latency.ReasonTimeouts},

@@ -267,7 +267,9 @@ func TestOpen_InconsistentDrivers(t *testing.T) {
 
 		"RUN/driver-1 and RUN/driver-3 belong to different runs": third(func(r *latency.Record) { r.Plan.RunID = "b" }),
 		"RUN/driver-3 holds the results of driver 2":             third(func(r *latency.Record) { r.Plan.Driver = 2 }),
-		"RUN has no round that all drivers completed":            third(func(r *latency.Record) { r.Entries[0].Rounds = nil }),
+		"RUN has no round that all drivers completed": third(func(r *latency.Record) {
+			r.Entries[0].Rounds = nil
+		}),
 	} {
 		if _, err := Open(run); err == nil || err.Error() != strings.ReplaceAll(want, "RUN", run) {
 			t.Errorf("Open:\ngot  %v\nwant %s", err, want)

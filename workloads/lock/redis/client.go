@@ -134,11 +134,8 @@ const maxRedirects = 5
 // do sends a command to the primary that owns key, following redirections. If wait is not nil, it is sent after
 // each attempt, on the same connection. The error is the command's, or else that of wait.
 func (c *Client) do(ctx context.Context, key string, wait *waitCommand, args ...any) (*redis.Cmd, error) {
-	if deadline, ok := ctx.Deadline(); ok && c.minReplyTime > 0 && time.Until(deadline) < c.minReplyTime {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(context.WithoutCancel(ctx), c.minReplyTime)
-		defer cancel()
-	}
+	ctx, cancel := c.replyContext(ctx)
+	defer cancel()
 	to := target{node: c.router.route(key)}
 	for redirects := 0; ; redirects++ {
 		cmd := redis.NewCmd(ctx, args...)
@@ -151,6 +148,14 @@ func (c *Client) do(ctx context.Context, key string, wait *waitCommand, args ...
 			return cmd, err
 		}
 	}
+}
+
+// replyContext returns a context that lasts for at least Config.MinReplyTime.
+func (c *Client) replyContext(ctx context.Context) (context.Context, context.CancelFunc) {
+	if deadline, ok := ctx.Deadline(); ok && c.minReplyTime > 0 && time.Until(deadline) < c.minReplyTime {
+		return context.WithTimeout(context.WithoutCancel(ctx), c.minReplyTime)
+	}
+	return ctx, func() {}
 }
 
 // NodeFor returns the name of the primary to which the client would send key. On a cluster

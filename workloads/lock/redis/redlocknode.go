@@ -46,24 +46,32 @@ type redlockNode struct {
 // Nodes are contacted concurrently and a pool.Trace is not safe for that, so only
 // Client.PoolWait records the wait.
 func (n redlockNode) Get(ctx context.Context) (redsyncredis.Conn, error) {
-	if err := n.client.enter(pool.WithTrace(ctx, new(pool.Trace))); err != nil {
+	var trace pool.Trace
+	if err := n.client.enter(pool.WithTrace(ctx, &trace)); err != nil {
 		return nil, err
+	}
+	cancel := func() {}
+	if trace.Wait > 0 { // otherwise a short deadline is Redlock's own timeout for a node
+		ctx, cancel = n.client.replyContext(ctx)
 	}
 	conn, err := n.pool.Get(ctx)
 	if err != nil {
+		cancel()
 		n.client.leave()
 		return nil, err
 	}
-	return redlockConn{Conn: conn, client: n.client}, nil
+	return redlockConn{Conn: conn, client: n.client, cancel: cancel}, nil
 }
 
 // redlockConn frees its connection when it is closed.
 type redlockConn struct {
 	redsyncredis.Conn
 	client *Client
+	cancel func()
 }
 
 func (c redlockConn) Close() error {
 	defer c.client.leave()
+	defer c.cancel()
 	return c.Conn.Close()
 }

@@ -20,7 +20,7 @@ func (c *Client) WarmUp(ctx context.Context, connections int) error {
 	if err := c.LoadScripts(ctx); err != nil {
 		return err
 	}
-	return c.fill(ctx, min(connections, c.PoolSize()))
+	return c.fill(ctx, connections)
 }
 
 // LoadScripts caches the lockers' scripts on every primary, so that none is sent in full
@@ -49,7 +49,9 @@ func (c *Client) Fill(ctx context.Context) error { return c.fill(ctx, c.PoolSize
 
 func (c *Client) fill(ctx context.Context, connections int) error {
 	for n := range c.router.tags() {
-		err := c.eachConnection(ctx, n, connections, func(ctx context.Context, conn *redis.Conn) (func(), error) {
+		// Those that are open get a PING too, or the idle timeout of a server or a proxy would close them unnoticed.
+		count := min(max(connections, int(n.PoolStats().TotalConns)), c.PoolSize())
+		err := c.eachConnection(ctx, n, count, func(ctx context.Context, conn *redis.Conn) (func(), error) {
 			return nil, ping(ctx, pooledLink{conn})
 		})
 		if err != nil {
@@ -64,11 +66,12 @@ func (c *Client) fill(ctx context.Context, connections int) error {
 func (c *Client) eachConnection(ctx context.Context, n *node, count int,
 	f func(context.Context, *redis.Conn) (undo func(), err error)) error {
 	var handshake sync.Mutex
+	handshakes := n.Options().TLSConfig != nil && count > int(n.PoolStats().TotalConns)
 	return pool.Fill(ctx, "Redis at "+n.name, count, func(ctx context.Context) (func(), error) {
 		if err := c.enter(ctx); err != nil {
 			return nil, err
 		}
-		if n.Options().TLSConfig != nil { // each takes a millisecond of Redis's only thread, so a burst would stall it
+		if handshakes { // each takes a millisecond of Redis's only thread, so a burst would stall it
 			handshake.Lock()
 			defer handshake.Unlock()
 		}

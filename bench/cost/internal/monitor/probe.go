@@ -16,14 +16,16 @@ import (
 )
 
 const (
-	probeInterval = 5 * time.Millisecond // from a reply to the next PING
+	probeInterval = 5 * time.Millisecond // from a reply to the next command
 	probeTick     = 2 * time.Millisecond // between two looks at the clock while a reply is due
 	minLate       = 6 * time.Millisecond // a scheduler can keep any server waiting for less
 )
 
-// A Probe sends a PING to each Redis primary every few milliseconds, on a connection of its own, to find the stalls
-// that hold up every client. A lagging replica, a full pool or a blocked connection does not delay it. Take and Close
-// accept a nil Probe.
+// A Probe sends a command to each Redis primary every few milliseconds, on a connection of its own, to find the stalls
+// that hold up every lock. A lagging replica, a full pool or a blocked connection does not delay it. The command
+// deletes a key that does not exist, because Redis answers a PING even while it pauses all writes, and so may a proxy.
+//
+// Take and Close accept a nil Probe.
 type Probe struct {
 	stop   context.CancelFunc
 	done   sync.WaitGroup
@@ -39,18 +41,23 @@ type stall struct {
 	over bool
 }
 
-// StartProbe starts probing. The caller must call Close.
-func StartProbe(ctx context.Context, stack *env.Stack) *Probe {
+// StartProbe starts probing with keys that begin with prefix. The caller must call Close.
+func StartProbe(ctx context.Context, stack *env.Stack, prefix string) *Probe {
 	p := &Probe{since: time.Now(), shards: len(stack.Redis.AllShards())}
 	ctx, p.stop = context.WithCancel(ctx)
 	for _, shard := range stack.Redis.AllShards() {
 		c := stack.Redis.Client(shard.Primary)
-		context.AfterFunc(ctx, func() { _ = c.Close() }) // ends a PING that hangs
+		context.AfterFunc(ctx, func() { _ = c.Close() }) // ends a command that hangs
+		key := prefix + "probe"
+		if stack.Redis.IsCluster() && len(shard.Slots) > 0 {
+			key += env.SlotTag(shard.Slots[0].Start)
+		}
+		send := func() error { return unlessReply(c.Del(ctx, key).Err()) }
 		p.done.Go(func() {
-			rtt := env.MinRTT(func() error { return ping(ctx, c) })
+			rtt := env.MinRTT(send)
 			for poll.Sleep(ctx, probeInterval) == nil {
-				if p.time(ctx, c, rtt) != nil {
-					_ = poll.Sleep(ctx, time.Second) // the next PING dials again
+				if p.time(send, rtt) != nil {
+					_ = poll.Sleep(ctx, time.Second) // the next command dials again
 				}
 			}
 		})
@@ -58,20 +65,19 @@ func StartProbe(ctx context.Context, stack *env.Stack) *Probe {
 	return p
 }
 
-// ping fails only if there is no reply. An error such as NOPERM takes the server as long as a PONG.
-func ping(ctx context.Context, c *redis.Client) error {
-	err := c.Ping(ctx).Err()
+// unlessReply returns err, unless it is a reply such as NOREPLICAS, which shows just as well that Redis answers.
+func unlessReply(err error) error {
 	if _, replied := errors.AsType[redis.Error](err); replied {
 		return nil
 	}
 	return err
 }
 
-// time sends one PING, and records a stall if the reply is late. Only the time in which this process was running
+// time sends one command, and records a stall if the reply is late. Only the time in which this process was running
 // counts, so that a pause of its own is not taken for one of the server.
-func (p *Probe) time(ctx context.Context, c *redis.Client, rtt time.Duration) error {
+func (p *Probe) time(send func() error, rtt time.Duration) error {
 	reply, last := make(chan error), time.Now()
-	go func() { reply <- ping(ctx, c) }()
+	go func() { reply <- send() }()
 	ticker := time.NewTicker(probeTick)
 	defer ticker.Stop()
 	s := &stall{Moment: load.Moment{From: last.Add(-probeInterval)}}
@@ -99,7 +105,7 @@ func (p *Probe) extend(s *stall, late time.Duration, over bool) {
 	if s.To.IsZero() {
 		p.stalls = append(p.stalls, s)
 	}
-	// On average, the stall began half an interval before the PING, and ended half a tick after the last one.
+	// On average, the stall began half an interval before the command, and ended half a tick after the last one.
 	s.To, s.Lost, s.over = time.Now(), late+(probeInterval+probeTick)/2, over
 }
 

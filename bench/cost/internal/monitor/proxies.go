@@ -11,7 +11,8 @@ import (
 
 // WatchProxies probes the proxies until stop is called, which adds the measured RTTs to
 // the rounds and checks that no traffic bypassed a proxy.
-func WatchProxies(ctx context.Context, stack *env.Stack) (stop func(context.Context, []latency.Round) error, err error) {
+func WatchProxies(ctx context.Context, stack *env.Stack,
+) (stop func(context.Context, []latency.Round) error, err error) {
 	if stack.Delayer == nil {
 		return func(context.Context, []latency.Round) error { return nil }, nil
 	}
