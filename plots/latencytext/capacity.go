@@ -199,8 +199,8 @@ func (s Sweep) rateLimit() string {
 	case safe < peak || math.IsInf(safe, 1):
 		return "The test did not find the highest rate of every remedy."
 	case names != nil:
-		return fmt.Sprintf("With more traffic, all meet the SLO up to %s, and the first limit found is %s%s.",
-			perSecond(safe), cause(first.Bottleneck), whose)
+		return fmt.Sprintf("All remedies meet the SLO up to at least %s. The first limit found is %s%s, at %s.",
+			perSecond(safe), cause(first.Bottleneck), whose, perSecond(first.RatePerS))
 	}
 	return "All remedies meet the SLO up to at least " + perSecond(safe) + ", and the test did not reach their limits."
 }

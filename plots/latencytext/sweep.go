@@ -265,7 +265,7 @@ func stepCell(step latency.Step, usual latency.SLO) string {
 }
 
 // Limit formats the highest rate of a ladder that has met the SLO. That has ≥ in front unless the path's own limit was
-// found.
+// found just above it.
 func Limit(l latency.Ladder) string {
 	met, beyond := l.Limit()
 	switch found := beyond < len(l) && !l[beyond].Bottleneck.Local() && !l[beyond].Passing; {
@@ -275,7 +275,7 @@ func Limit(l latency.Ladder) string {
 		return "<" + perSecond(l[beyond].RatePerS)
 	case met < 0, beyond < len(l) && l[beyond].Passing && !l[beyond].Bottleneck.Local(): // it can come at any rate
 		return "unknown"
-	case found:
+	case found && beyond <= met+2: // several inconclusive steps leave it open
 		return perSecond(l[met].RatePerS)
 	}
 	return "≥" + perSecond(l[met].RatePerS)

@@ -100,3 +100,17 @@ func TestSweep_LagLimitIsTheSafeEnd(t *testing.T) {
 		t.Errorf("got %q, want it to end with %q", got, want)
 	}
 }
+
+func TestLimit(t *testing.T) {
+	met := latency.Step{SLOCheck: latency.SLOCheck{RatePerS: 500, Outcome: latency.SLOMet}}
+	var open latency.Step
+	full := latency.Step{Bottleneck: latency.BottleneckLockCPU}
+	stalled := latency.Step{Bottleneck: latency.BottleneckServerStalls, Passing: true}
+	for want, l := range map[string]latency.Ladder{
+		"500/s": {met, full}, "≥500/s": {met, open, open, full}, "unknown": {met, stalled},
+	} {
+		if got := Limit(l); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
