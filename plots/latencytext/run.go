@@ -82,7 +82,7 @@ func latencies(c latency.Comparison, title string, span latency.SpanName) text.S
 		return e.Summary[span][results.P50].UnfilteredNS > 0
 	})
 	if filtered {
-		rows[0] = slices.Replace(rows[0], 2, 3, "quiet moments", "all moments")
+		rows[0] = slices.Replace(rows[0], 2, 3, "when quiet", "all moments")
 	}
 	for _, e := range c.Entries {
 		name := e.Name()

@@ -50,8 +50,8 @@ func TestPage_Browser(t *testing.T) {
 		width           int64
 		what, condition string
 	}{
-		{1280, "the first answers and their table fit the first screen",
-			`document.querySelector(".capacity").getBoundingClientRect().bottom <= innerHeight`},
+		{1280, "the three answers fit the first screen",
+			`document.querySelector("header dl").getBoundingClientRect().bottom <= innerHeight`},
 		{1280, "nothing is loaded", `performance.getEntriesByType("resource").length == 0`},
 		{1280, "the figure is drawn", `document.querySelector(".rate").naturalWidth > 0`},
 		{1280, "a bar is drawn", `document.querySelector(".bar.unrecorded").offsetWidth > 100`},
