@@ -72,8 +72,9 @@ func TestSweep_AdviceHolds(t *testing.T) {
 	plan.Pool = short.LockPool.Size
 	capacity := runSweep(t, plan, stack).Capacity
 	wait, plain := capacity[0], capacity[1]
-	if step := wait.Lock.At(rate); step.Outcome != latency.SLOMet || plan.Pool > 14 {
-		t.Errorf("with the advised pool of %d: got %+v, want the SLO met with at most 14", plan.Pool, step)
+	const most = 19 // a server that takes twice as long keeps 8 busy, which takes 17 with random arrivals
+	if step := wait.Lock.At(rate); step.Outcome != latency.SLOMet || plan.Pool > most {
+		t.Errorf("with the advised pool of %d: got %+v, want the SLO met with at most %d", plan.Pool, step, most)
 	}
 	if last := wait.Lag[len(wait.Lag)-1]; last.ReplicaRTTNS <= int64(plan.WaitTimeout) || last.FailedRatio < 0.9 {
 		t.Errorf("at the longest lag: got %+v, want hardly any lock beyond the timeout", last)
