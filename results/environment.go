@@ -68,11 +68,11 @@ type UnavailableCommand struct {
 // Placement describes which CPUs the driver and the servers used.
 type Placement struct {
 	Pinned       bool  `json:"pinned"`
-	HighPriority bool  `json:"high_priority"` // the driver ran at nice -20
+	HighPriority bool  `json:"high_priority"` // the driver ran at nice -20, as it did for root before run/v10
 	DriverCPUs   []int `json:"driver_cpus"`
 	ServerCPUs   []int `json:"server_cpus"`
-	// RedisPriority describes how Redis got priority over the other servers on its CPUs:
-	// realtime, nice, others lowered, or "" for no priority.
+	// RedisPriority is "others lowered" if the ledger had a lower priority than Redis on their CPUs. Before run/v10, root
+	// got "realtime" or "nice".
 	RedisPriority string `json:"redis_priority,omitempty"`
 	Note          string `json:"note,omitempty"` // what is not pinned, and why
 }

@@ -16,6 +16,10 @@ import (
 // Paths whose pools would be alike use the same ones. The zero Pools is ready to use. It is not safe for concurrent
 // use.
 type Pools struct {
+	// Swapped makes the paths that wait for replicas and the others use each other's pools, if those are alike. Behind a
+	// load balancer, connections can have different RTTs. Swapping between rounds keeps that out of the cost of WAIT.
+	Swapped bool
+
 	configs map[poolKind]redis.Config
 	redis   map[poolID]redis.Quorum // a single client, except for Redlock
 
@@ -27,7 +31,8 @@ type Pools struct {
 type poolKind struct {
 	given, instances int // see Path.givenPool
 	redlock, library bool
-	// A WAIT that hangs must not take the connections of a path that does not wait.
+	// A WAIT that hangs must not take the connections of a path that does not wait. One that blocks a shared connection
+	// never runs beside another path.
 	waits bool
 }
 
@@ -40,7 +45,7 @@ type poolID struct {
 func (p Path) poolKind(s Settings) poolKind {
 	return poolKind{
 		given: p.givenPool(s), instances: p.instances(s), redlock: p.service == RedlockNodes, library: p.client != nil,
-		waits: p.waitsForReplicas && p.client == nil && !s.Demands[env.KindRedis].Combined,
+		waits: p.waitsForReplicas && p.client == nil && !p.SharesConnection(s) && !s.Demands[env.KindRedis].Combined,
 	}
 }
 
@@ -60,6 +65,7 @@ func (p *Pools) Resize(stack *env.Stack, s Settings) error {
 			return err
 		}
 		config.MinReplyTime = (min(s.WaitTimeout, s.OpTimeout) + s.OpTimeout) / 2
+		config.FIFO = true // or one connection's RTT would decide a percentile
 		wanted[path.poolKind(s)] = config
 	}
 	if maps.EqualFunc(p.configs, wanted, suffices) {
@@ -85,6 +91,11 @@ func suffices(has, wants redis.Config) bool {
 func (p *Pools) clients(ctx context.Context, stack *env.Stack, path Path, service *lock.Service, s Settings,
 ) (redis.Quorum, error) {
 	id := poolID{path.poolKind(s), service, s.instance}
+	other := id
+	other.waits = !id.waits
+	if config, found := p.configs[other.poolKind]; p.Swapped && found && config.PoolSize == p.configs[id.poolKind].PoolSize {
+		id = other
+	}
 	if p.redis == nil {
 		p.redis = map[poolID]redis.Quorum{}
 	}
@@ -126,5 +137,5 @@ func (p *Pools) Close() {
 	if p.ledger != nil {
 		p.ledger.Close()
 	}
-	*p = Pools{}
+	*p = Pools{Swapped: p.Swapped}
 }

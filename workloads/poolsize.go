@@ -112,7 +112,13 @@ func (p Path) poolRange(s Settings, server env.Kind) (need, want int) {
 func (p Path) demand(s Settings) (need, want int) {
 	d := s.Demands[env.KindRedis]
 	need, want = d.Need, d.Want
-	if p.waitsForReplicas || d.Combined {
+	// Pools that are swapped must be alike.
+	swaps := s.Pools != nil && slices.ContainsFunc(d.Paths, func(other Path) bool {
+		kind := p.poolKind(s)
+		kind.waits = true
+		return other.poolKind(s) == kind
+	})
+	if p.waitsForReplicas || d.Combined || swaps {
 		need, want = cmp.Or(d.WaitNeed, need), cmp.Or(d.WaitWant, want)
 	}
 	if n := p.instances(s); n > 1 {

@@ -70,6 +70,9 @@ func (p Path) open(ctx context.Context, stack *env.Stack, s Settings, session *S
 	for _, client := range session.pools() {
 		session.PoolSize += client.PoolSize()
 	}
+	if session.redis != nil && stack.Redis.IsCluster() { // it has such a pool to each shard
+		session.PoolSize += (len(stack.Redis.Shards) - 1) * session.redis.PoolSize()
+	}
 	if s.Ledger {
 		session.db = s.DB
 		if s.DB == nil {

@@ -191,13 +191,11 @@ const clearRounds = 3
 // it in most rounds, it is extended once, and the verdict at the end of that stands.
 //
 // So a step has only two chances to meet the SLO, each with an error of stats.TailProbability.
-func (p Plan) needsRound(c latency.Comparison) bool {
+func (p Plan) needsRound(r *latency.Record, c latency.Comparison) bool {
 	all := func(is func(latency.Step) bool) bool {
-		return !slices.ContainsFunc(c.Entries, func(entry *latency.Entry) bool {
-			return !is(analysis.StepOf(*entry, p.SLOs))
-		})
+		return !slices.ContainsFunc(c.Entries, func(entry *latency.Entry) bool { return !is(analysis.StepOf(r, *entry)) })
 	}
-	overloaded := func(s latency.Step) bool { return s.Overloaded && !s.Passing }
+	overloaded := func(s latency.Step) bool { return s.Overloaded && s.Bottleneck != latency.BottleneckNoise }
 	decided := func(s latency.Step) bool { return s.Outcome == latency.SLOMet || s.Bottleneck != "" && !s.Passing }
 	planned, extended := p.stepRounds(*c.Entries[0])
 	done := c.Rounds()

@@ -58,12 +58,16 @@ func TestNextLag(t *testing.T) {
 	}
 }
 
+func needsRound(plan Plan, entry latency.Entry) bool {
+	return plan.needsRound(resultstest.SweepOf(entry, DefaultSLO), latency.Comparison{Entries: []*latency.Entry{&entry}})
+}
+
 func TestNeedsRound_AfterNoise(t *testing.T) {
 	plan := DefaultPlan()
 	plan.Rounds, plan.SLOs = stats.MinRounds, []latency.SLO{DefaultSLO}
 	entry := latency.Entry{Series: latency.SeriesLock}
 	c := latency.Comparison{Entries: []*latency.Entry{&entry}}
-	for plan.needsRound(c) {
+	for needsRound(plan, entry) {
 		round := resultstest.WithNoise(len(entry.Rounds), slices.Repeat([]int64{1e6}, 600), nil)
 		if round.Number < plan.Rounds {
 			round = resultstest.WithNoise(round.Number, nil, slices.Repeat([]int64{1e6, 1e6, 9e6}, 200))
@@ -71,7 +75,7 @@ func TestNeedsRound_AfterNoise(t *testing.T) {
 		entry.Rounds = append(entry.Rounds, round)
 		noError(t, analysis.SummarizeComparison(c))
 	}
-	if step := analysis.StepOf(entry, plan.SLOs); step.Outcome != latency.SLOMet || step.Disturbed {
+	if step := analysis.StepOf(resultstest.SweepOf(entry, DefaultSLO), entry); step.Outcome != latency.SLOMet || step.Disturbed {
 		t.Errorf("once the machine was calm: got %+v, want the SLO met", step)
 	}
 }
@@ -97,7 +101,7 @@ func TestNeedsRound(t *testing.T) {
 		}, 12},
 	} {
 		entry := latency.Entry{Series: latency.SeriesLock}
-		for plan.needsRound(latency.Comparison{Entries: []*latency.Entry{&entry}}) {
+		for needsRound(plan, entry) {
 			entry.Rounds = append(entry.Rounds, c.round(len(entry.Rounds)))
 		}
 		if len(entry.Rounds) != c.want {
@@ -117,7 +121,7 @@ func TestNeedsRound_RarelyMetByChance(t *testing.T) {
 		random, met := rand.New(rand.NewPCG(1, uint64(burst))), 0
 		for range sweeps {
 			entry := latency.Entry{Series: latency.SeriesLock, Conditions: latency.Conditions{RatePerS: 1000}}
-			for plan.needsRound(latency.Comparison{Entries: []*latency.Entry{&entry}}) {
+			for needsRound(plan, entry) {
 				var all []int64
 				for len(all) < samples {
 					ns := DefaultSLO.LimitNS / 5
@@ -128,7 +132,7 @@ func TestNeedsRound_RarelyMetByChance(t *testing.T) {
 				}
 				entry.Rounds = append(entry.Rounds, resultstest.Round(len(entry.Rounds), all...))
 			}
-			if analysis.StepOf(entry, plan.SLOs).Outcome == latency.SLOMet {
+			if analysis.StepOf(resultstest.SweepOf(entry, DefaultSLO), entry).Outcome == latency.SLOMet {
 				met++
 			}
 		}

@@ -56,16 +56,16 @@ func (m *measurement) run(ctx context.Context) ([]latency.Round, error) {
 		return job.Classify(err)
 	}
 	plan.Observe = m.observe
-	if m.probe != nil {
-		plan.Stalls = m.probe.Moments
-	}
 	var endCount func(context.Context, *latency.Round, int64, int)
 	if len(m.schedule.Paths) == 1 { // the servers' counters cannot be split among paths
 		endCount = monitor.CountWork(ctx, m.meter, m.sessions.paths[0])
 	}
 	var jobs []load.Job
-	for _, session := range m.sessions.paths {
+	for i, session := range m.sessions.paths {
 		task := &job.Task{Dataset: m.data, Session: session}
+		if path, prefix := m.schedule.Paths[i], m.namespace.KeyPrefix(); m.probe != nil && path.Service() == workloads.Redis {
+			task.OnGrant = func(key string, took time.Duration) { m.probe.Answered(path.StoredKey(prefix, key), took) }
+		}
 		m.tasks, jobs = append(m.tasks, task), append(jobs, task.Job)
 	}
 
@@ -100,7 +100,7 @@ func (m *measurement) run(ctx context.Context) ([]latency.Round, error) {
 	}
 	seen.DisturbedRatio = recordings[0].DisturbedRatio
 	m.annotate(rounds, failovers, seen)
-	m.addStalls(rounds, recordings[0].CatchUpRatio)
+	m.addStalls(rounds)
 	m.audit(ctx, rounds)
 	return rounds, err
 }
@@ -194,19 +194,14 @@ func (m *measurement) annotate(rounds []latency.Round, failovers []string, seen 
 }
 
 // addStalls adds what the probe has seen to the rounds of the paths that lock in Redis.
-func (m *measurement) addStalls(rounds []latency.Round, catchUp float64) {
+func (m *measurement) addStalls(rounds []latency.Round) {
 	seen := m.probe.Take()
-	seen.CatchUpRatio = catchUp
 	if m.stack.Owned { // Redis has to share its CPU here
 		seen.LengthsNS = slices.DeleteFunc(seen.LengthsNS, func(ns int64) bool { return analysis.Explains(rounds, ns) })
 	}
 	for i, path := range m.schedule.Paths {
 		if path.Service() == workloads.Redis {
 			rounds[i].ServerStalls = seen
-			continue
-		}
-		for _, metric := range latency.Metrics {
-			delete(rounds[i].Spans, metric.Stalled())
 		}
 	}
 }

@@ -307,10 +307,10 @@ func (s *servers) checkSyncs(ctx context.Context, path workloads.Path, locker lo
 
 // prioritizeRedis raises the scheduling priority of Redis above that of the ledger and the Sentinels, which
 // share its CPUs. Otherwise the P99 of Redis would mostly show how long it waits for the ledger to give up a
-// CPU. It applies only to servers that lockcost has pinned to CPUs.
-func prioritizeRedis(stack *env.Stack) placement.PriorityMode {
+// CPU. It applies only to servers that lockcost has pinned to CPUs, and reports whether it has.
+func prioritizeRedis(stack *env.Stack) bool {
 	if len(stack.Pinned) == 0 { // the servers may be on the driver's CPUs
-		return ""
+		return false
 	}
 	var redis, ledger []int
 	for _, n := range stack.Nodes {

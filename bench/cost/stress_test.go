@@ -132,7 +132,8 @@ func checkAgreement(t *testing.T, entry latency.Entry, calls []notedCall) {
 		}
 	}
 	slo := latency.SLO{Span: latency.SpanAcquire, Percentile: results.P99, LimitNS: 30e6}
-	if check := analysis.CheckSLO(entry, slo); check.Outcome != latency.SLOMissed {
+	record := &latency.Record{Entries: []latency.Entry{entry}}
+	if check := analysis.CheckSLOs(record, []latency.SLO{slo})[0]; check.Outcome != latency.SLOMissed {
 		t.Errorf("got %+v, want a miss", check)
 	}
 }

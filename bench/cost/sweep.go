@@ -223,7 +223,7 @@ func (r *runner) addSteps(ctx context.Context) error {
 func (r *runner) finishSteps(ctx context.Context, steps []latency.Comparison) error {
 	var progress experiment.Progress
 	for {
-		steps = slices.DeleteFunc(steps, func(c latency.Comparison) bool { return !r.testbed.plan.needsRound(c) })
+		steps = slices.DeleteFunc(steps, func(c latency.Comparison) bool { return !r.testbed.plan.needsRound(r.record, c) })
 		if len(steps) == 0 {
 			return nil
 		}
@@ -254,7 +254,7 @@ func (r *runner) watchIdle(ctx context.Context, entries []latency.Entry) {
 	var idle latency.ServerStalls
 	for _, c := range latency.Comparisons(entries) {
 		for _, e := range c.Entries {
-			step := analysis.StepOf(*e, t.plan.SLOs)
+			step := analysis.StepOf(r.record, *e)
 			if step.Bottleneck != latency.BottleneckServerStalls || e.IdleStalls.WatchedNS > 0 ||
 				!analysis.TooSlow(*e, step.SLOCheck) {
 				continue

@@ -171,8 +171,8 @@ func TestSweep_AnotherClientBlocksRedis(t *testing.T) {
 	capacity := runSweep(t, plan, connect(t, servers.Redis.Primary)).Capacity
 	for _, c := range capacity {
 		step := c.Lock.At(500)
-		if len(c.Lock) > 1 || step.Outcome != latency.SLOMissed || step.Bottleneck != latency.BottleneckServerStalls {
-			t.Errorf("%s: got %+v, want one step that has missed the SLO because of the stalls", c.Name, c.Lock)
+		if len(c.Lock) > 1 || step.Outcome == latency.SLOMet || step.Bottleneck != latency.BottleneckServerStalls {
+			t.Errorf("%s: got %+v, want one step that has not met the SLO because of the stalls", c.Name, c.Lock)
 		}
 	}
 }

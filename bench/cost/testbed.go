@@ -139,7 +139,9 @@ func (t *Testbed) describe(ctx context.Context) (err error) {
 	}
 	t.Environment.ReleaseCommand = t.releaseCommand
 	t.Environment.Clients = experiment.Clients(t.Paths)
-	t.Environment.Placement.RedisPriority = string(prioritizeRedis(t.stack))
+	if prioritizeRedis(t.stack) {
+		t.Environment.Placement.RedisPriority = "others lowered"
+	}
 	return nil
 }
 
@@ -174,7 +176,7 @@ func (t *Testbed) Plan() latency.Plan {
 	plan := t.plan.record()
 	plan.Env = t.stack.Backend
 	plan.Replicas = t.replicas
-	plan.Sentinels = len(t.stack.Redis.Sentinels)
+	plan.Sentinels, plan.Shards = len(t.stack.Redis.Sentinels), len(t.stack.Redis.Shards)
 	plan.NotRun = t.skipped
 	plan.Sweep = t.sweepPlan()
 	return plan
@@ -254,6 +256,7 @@ func (t *Testbed) Measure(ctx context.Context, s Schedule, watch func(experiment
 	}
 
 	start := time.Now()
+	t.pools.Swapped = s.Round%2 == 1
 	open, err := t.reopen(ctx, s.Conditions, s.Paths...)
 	if err != nil {
 		return nil, err
@@ -282,7 +285,8 @@ func (t *Testbed) Measure(ctx context.Context, s Schedule, watch func(experiment
 	if len(t.namespace.Incidents) > incidents || slices.ContainsFunc(rounds, spoilsConnections) {
 		t.pools.Close()
 	}
-	t.reports.Extend(t.askServers(ctx).Since(before)...)
+	after := t.askServers(ctx).Since(before)
+	t.reports.Extend(after...)
 	t.anomalies = append(t.anomalies, m.anomalies...)
 	judged := t.Plan()
 	judged.RatePerS = s.RatePerS
@@ -291,9 +295,16 @@ func (t *Testbed) Measure(ctx context.Context, s Schedule, watch func(experiment
 		if !t.stack.Owned && !s.Hot && !rounds[i].Interrupted { // the queue of a hot key takes any time to drain
 			rounds[i].UnloadedNS = int64(unloaded + time.Since(rounds[i].StartedAt) - plan.Duration)
 		}
+		rounds[i].ReplicaChanged = slices.ContainsFunc(after, t.replicaChanged)
 		analysis.SetVerdicts(&rounds[i], toEntry(s.Paths[i]), judged)
 	}
 	return rounds, err
+}
+
+// replicaChanged reports whether a replica of Redis has reconnected during a round, or was missing at its end.
+func (t *Testbed) replicaChanged(r results.ServerReport) bool {
+	lacksOne := t.replicas != nil && len(r.Replicas) > 0 && r.Replicas[0].Value < *t.replicas
+	return r.Server != string(results.RoleLedger) && (r.Resyncs > 0 || lacksOne)
 }
 
 // spoilsConnections reports whether the next schedule needs new connections, because these may lead to a former

@@ -36,7 +36,6 @@ type collector struct {
 
 	// Totals over all jobs:
 	offered, inWindow, disturbed int64
-	catchUp                      float64
 	stats                        latency.DriverStats
 }
 
@@ -131,9 +130,6 @@ func (c *collector) drain(until time.Duration) (err error) {
 	if pauses := d.stalls.takePauses(); d.plan.Noise != nil {
 		c.addQuiet(d.plan.Noise(pauses))
 	}
-	if d.plan.Stalls != nil {
-		c.addStalled(d.plan.Stalls())
-	}
 
 	for _, r := range c.recorders {
 		interval := r.endInterval(c.step)
@@ -154,23 +150,10 @@ func (c *collector) addQuiet(latest []Moment) {
 	ofJob := jobSensitivity.disturbances(c.moments, d.clock.Base)
 	for _, r := range c.recorders {
 		stalls := serverStalls(r.acquires, ofAcquire)
-		acquires, disturbed := r.addQuiet(spanAcquireQuiet, spanWriteQuiet, r.acquires, ofAcquire, stalls)
+		c.disturbed += int64(r.addQuiet(spanAcquireQuiet, spanWriteQuiet, r.acquires, ofAcquire, stalls))
 		c.step(len(r.acquires))
-		jobs, _ := r.addQuiet(spanJobQuiet, spanEffectQuiet, r.jobs, ofJob, append(stalls, serverStalls(r.jobs, ofJob)...))
+		r.addQuiet(spanJobQuiet, spanEffectQuiet, r.jobs, ofJob, append(stalls, serverStalls(r.jobs, ofJob)...))
 		c.step(len(r.jobs))
-		r.acquires, r.jobs, c.disturbed = acquires, jobs, c.disturbed+int64(disturbed)
-	}
-}
-
-// addStalled records which of the operations that addQuiet has kept were held up by a stall of the server.
-func (c *collector) addStalled(moments []Moment) {
-	var stalls []period
-	for _, m := range moments {
-		stalls = append(stalls, period{m.From.Sub(c.driver.clock.Base), m.To.Sub(c.driver.clock.Base)})
-	}
-	for _, r := range c.recorders {
-		c.catchUp = max(c.catchUp, r.addStalled(spanAcquireStalled, r.acquires, stalls))
-		r.addStalled(spanJobStalled, r.jobs, stalls)
 	}
 }
 
@@ -236,7 +219,6 @@ func (c *collector) finish() (all []*Recording) {
 		r := recorder.finish(c.stats)
 		r.Interrupted = d.stopped.Load()
 		r.DisturbedRatio = float64(c.disturbed) / float64(max(c.offered, 1))
-		r.CatchUpRatio = c.catchUp
 		r.Slots = d.schedule.taken()
 		r.Window = c.end() - d.plan.Warmup
 		r.InWindow = c.inWindow + c.stats.InFlightAtStart

@@ -59,9 +59,6 @@ type Plan struct {
 	// moments since then in which the machine was disturbed, including those pauses that count as such. If it is nil,
 	// the quiet spans, such as latency.SpanAcquireQuiet, are not recorded.
 	Noise func(driverPauses []Moment) []Moment
-	// Stalls is called after Noise, and returns all moments so far in which the server answered nobody. The operations
-	// that they held up are also recorded in latency.SpanAcquireStalled and SpanJobStalled. It may be nil.
-	Stalls func() []Moment
 
 	// Sleep makes the driver sleep whenever it has nothing to do. That is
 	// necessary if servers may run on its CPUs, because a driver that spins

@@ -15,7 +15,7 @@ import (
 // It picks them by the time at which they were due, and not by whether they overlapped a disturbance, which the slow
 // ones do more often.
 
-// A Moment is a time in which this machine was disturbed, or in which a server stalled.
+// A Moment is a time in which this machine was disturbed.
 type Moment struct {
 	From, To time.Time
 	Lost     time.Duration // the CPU time that was taken at some point between them
@@ -172,25 +172,4 @@ func pickQuiet(all []timing, noise disturbances, stalls []period) (quiet []timin
 		}
 	}
 	return quiet, disturbed
-}
-
-// pickStalled returns the timings that ran into a stall of the server, or into the backlog after it, which is taken to
-// last as long again. catchUp is the longest time that the server needed to answer those that were due in a stall, as a
-// share of that stall.
-func pickStalled(all []timing, fastest time.Duration, stalls []period) (stalled []timing, catchUp float64) {
-	lead := min(fastest, maxLead)
-	for _, t := range all {
-		for _, s := range stalls {
-			length := s.to - s.from
-			hit := func(at time.Duration) bool { return s.from <= at+lead && at < s.to+length }
-			if !hit(t.due) && !hit(t.due+fastest-lead) {
-				continue
-			}
-			if stalled = append(stalled, t); t.due < s.to {
-				catchUp = max(catchUp, float64(t.end()-fastest-s.to)/float64(length))
-			}
-			break
-		}
-	}
-	return stalled, catchUp
 }

@@ -18,8 +18,7 @@ type recorder struct {
 	watched   bool // see Plan.Noise
 	stages    []latency.SpanName
 
-	acquires, jobs   []timing                  // of the current interval
-	fastest          [spanStages]time.Duration // of all intervals, for addStalled
+	acquires, jobs   []timing // of the current interval
 	queued, excluded int64
 }
 
@@ -40,8 +39,6 @@ const (
 	spanJobQuiet
 	spanWriteQuiet
 	spanEffectQuiet
-	spanAcquireStalled
-	spanJobStalled
 	spanStages
 )
 
@@ -60,7 +57,6 @@ func newRecorder(job int, plan Plan, start time.Time) *recorder {
 		spanAcquireFailed: latency.SpanAcquireFailed, spanJobFailed: latency.SpanJobFailed,
 		spanAcquireQuiet: latency.SpanAcquireQuiet, spanJobQuiet: latency.SpanJobQuiet,
 		spanWriteQuiet: latency.SpanWriteQuiet, spanEffectQuiet: latency.SpanEffectQuiet,
-		spanAcquireStalled: latency.SpanAcquireStalled, spanJobStalled: latency.SpanJobStalled,
 	}
 	for _, name := range append(names, plan.Stages...) {
 		r.spans = append(r.spans, span{name: name, all: hlog.NewHistogram(), allAdjusted: hlog.NewHistogram()})
@@ -153,33 +149,16 @@ func (r *recorder) add(s sample, lag, queueing time.Duration, stalls []driverSta
 	r.addStages(s, queueing, stalls)
 }
 
-// addQuiet records and returns what pickQuiet picks.
-func (r *recorder) addQuiet(span, partSpan int, all []timing, noise disturbances, stalls []period,
-) (quiet []timing, disturbed int) {
-	quiet, disturbed = pickQuiet(all, noise, stalls)
+// addQuiet records what pickQuiet picks, and returns how many operations were due in a disturbed moment.
+func (r *recorder) addQuiet(span, partSpan int, all []timing, noise disturbances, stalls []period) int {
+	quiet, disturbed := pickQuiet(all, noise, stalls)
 	for _, t := range quiet {
 		r.spans[span].add(t.latency, t.stalled)
 		if t.part > 0 {
 			r.spans[partSpan].add(t.part, t.stalled)
 		}
 	}
-	return quiet, disturbed
-}
-
-// addStalled records what pickStalled picks among the timings of a metric.
-func (r *recorder) addStalled(span int, all []timing, stalls []period) (catchUp float64) {
-	fastest := fastestOf(all)
-	if earlier := r.fastest[span]; earlier > 0 && (fastest == 0 || earlier < fastest) { // a stall may fill an interval
-		fastest = earlier
-	}
-	r.fastest[span] = fastest
-	stalled, catchUp := pickStalled(all, fastest, stalls)
-	for _, t := range stalled {
-		if r.watched || !t.excluded {
-			r.spans[span].add(t.latency, t.stalled)
-		}
-	}
-	return catchUp
+	return disturbed
 }
 
 func (r *recorder) count(s sample, queueing time.Duration) {

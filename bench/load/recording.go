@@ -50,7 +50,6 @@ type Recording struct {
 	// DisturbedRatio is the share of all operations of the schedule, 0 to 1, whose acquire was due in a disturbed moment
 	// (see Plan.Noise) and succeeded.
 	DisturbedRatio float64
-	CatchUpRatio   float64 // see latency.ServerStalls
 	// Spans has a histogram of the observed durations for each span. Successful operations that a driver stall
 	// delayed are counted in Stats.Excluded, and left out of the spans for the acquire, the job and the stages.
 	Spans map[latency.SpanName]*hlog.Histogram

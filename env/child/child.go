@@ -16,8 +16,9 @@ import (
 
 // Options configure a child process.
 type Options struct {
-	CPUs   []int // CPU affinity; empty means this process's original affinity
-	Policy placement.Policy
+	CPUs []int // CPU affinity; empty means this process's original affinity
+	// ShortSlice lets the child preempt other processes sooner; see placement.ShortenSlice.
+	ShortSlice bool
 	// NewGroup gives the child its own process group, so that Ctrl-C does not reach it.
 	NewGroup bool
 	// KillGroup kills that whole group if this process dies. That is needed if the child is a wrapper
@@ -68,13 +69,16 @@ func Wait(exited <-chan struct{}, timeout time.Duration) bool {
 }
 
 // supervise starts the child and waits for it on the same thread. On Linux a child
-// inherits that thread's affinity and priority, and is killed when the thread exits.
+// inherits that thread's affinity and time slice, and is killed when the thread exits.
 func supervise(cmd *exec.Cmd, o Options, started chan<- error, done chan<- struct{}) {
 	runtime.LockOSThread() // never unlocked, so that the thread and its settings end with this goroutine
 	defer close(done)
-	if err := placement.ConfigureThread(o.CPUs, o.Policy); err != nil && !errors.Is(err, errors.ErrUnsupported) {
-		started <- fmt.Errorf("setting CPU affinity and priority: %w", err)
+	if err := placement.PinThread(o.CPUs); err != nil && !errors.Is(err, errors.ErrUnsupported) {
+		started <- fmt.Errorf("setting CPU affinity: %w", err)
 		return
+	}
+	if o.ShortSlice {
+		placement.ShortenSlice()
 	}
 	if err := cmd.Start(); err != nil {
 		started <- err

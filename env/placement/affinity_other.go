@@ -16,14 +16,15 @@ func Allowed() ([]int, error) { return nil, errNoAffinity }
 // Affinity always fails on this system.
 func Affinity(pid int) ([]int, error) { return nil, errNoAffinity }
 
-// ConfigureThread always fails on this system, with errors.ErrUnsupported.
-func ConfigureThread(cpus []int, policy Policy) error { return errNoAffinity }
+// PinThread always fails on this system, with errors.ErrUnsupported.
+func PinThread(cpus []int) error { return errNoAffinity }
 
 func execPinned(cpus []int, envVar string) error { return errNoAffinity }
 
-func hasHighPriority() bool { return false }
+// ShortenSlice does nothing on this system.
+func ShortenSlice() {}
 
 // Prioritize does nothing on this system.
-func Prioritize(first, others []int) PriorityMode { return "" }
+func Prioritize(first, others []int) bool { return false }
 
 func setProcessAffinity([]int) bool { return false }

@@ -3,6 +3,8 @@
 // Without pinning, the scheduler dominates small latencies: a PING is five times faster
 // while the server happens to share the driver's CPU, and that changes from minute to
 // minute.
+//
+// Nothing here needs privileges or uses them, so that root measures what everybody does.
 package placement
 
 import (
@@ -25,12 +27,10 @@ const (
 
 // Placement is the assignment of CPUs to the driver and the servers.
 type Placement struct {
-	Pinned bool // the driver runs only on Driver, and no server does
-	// HighPriority reports whether the driver runs at nice -20.
-	HighPriority bool
-	Driver       []int  // CPUs of the driver, ascending
-	Servers      []int  // CPUs of the servers, ascending; the same as Driver if not Pinned
-	Note         string // why pinning or priority is unavailable, if it is
+	Pinned  bool   // the driver runs only on Driver, and no server does
+	Driver  []int  // CPUs of the driver, ascending
+	Servers []int  // CPUs of the servers, ascending; the same as Driver if not Pinned
+	Note    string // why the driver is not pinned
 }
 
 // Pin returns the CPUs for the servers, or none if the driver is not pinned.
@@ -43,26 +43,6 @@ func (p Placement) Pin() []int {
 
 // CPUs returns the number of CPUs of the driver and the servers together.
 func (p Placement) CPUs() int { return max(len(p.Driver)+len(p.Pin()), runtime.NumCPU()) }
-
-// Policy is a thread's scheduling policy.
-type Policy int
-
-// The policies (sched(7)).
-const (
-	Normal       Policy = iota // SCHED_OTHER
-	HighPriority               // SCHED_OTHER at the highest priority, nice -20; needs root or CAP_SYS_NICE
-	Realtime                   // SCHED_RR; without the same privileges, a short time slice
-)
-
-// PriorityMode is the mechanism by which Prioritize ranked the servers.
-type PriorityMode string
-
-// The modes, strongest first. The empty mode means that none was permitted.
-const (
-	PriorityRealtime      PriorityMode = "realtime"       // SCHED_FIFO
-	PriorityNice          PriorityMode = "nice"           // nice -20
-	PriorityOthersLowered PriorityMode = "others lowered" // the other servers run as SCHED_BATCH, at nice 10
-)
 
 // Environ returns this process's environment without what Enter added, for
 // processes that run on other CPUs.
@@ -77,7 +57,7 @@ func split(cpus []int) (driver, servers []int) {
 	return cpus[:n], cpus[n:]
 }
 
-// Enter pins this process to the driver's CPUs and raises its priority if permitted. It
+// Enter pins this process to the driver's CPUs. It
 // re-executes the program from a pinned thread, so that all runtime threads inherit the
 // affinity and GOMAXPROCS matches it.
 //
@@ -118,12 +98,9 @@ func Current() Placement {
 	case os.Getenv(PinEnv) == "off":
 		p.Note += PinEnv + "=off"
 	case driver == unpinned:
-		p.HighPriority, p.Note = hasHighPriority(), ""
+		p.Note = ""
 	case err == nil && driver == Format(cpus):
-		p = Placement{Pinned: true, Driver: cpus, Servers: servers, HighPriority: hasHighPriority()}
-		if !p.HighPriority {
-			p.Note = "cannot raise the driver's priority without CAP_SYS_NICE: kernel threads may stall it"
-		}
+		p = Placement{Pinned: true, Driver: cpus, Servers: servers}
 	case driver != "":
 		p.Note += fmt.Sprintf("the affinity changed from CPU %s to %s", driver, Format(cpus))
 	case len(cpus) < 2:

@@ -74,7 +74,7 @@ func TestEnter_PinsAllThreads(t *testing.T) {
 		return
 	}
 	driver, servers := split(cpus)
-	if !out.Pinned || (out.Note == "") != out.HighPriority || !slices.Equal(out.Driver, driver) ||
+	if !out.Pinned || out.Note != "" || !slices.Equal(out.Driver, driver) ||
 		!slices.Equal(out.Servers, servers) {
 		t.Errorf("got %+v, want driver %v and servers %v", out.Placement, driver, servers)
 	}

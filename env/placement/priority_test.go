@@ -3,7 +3,6 @@
 package placement
 
 import (
-	"os"
 	"os/exec"
 	"testing"
 
@@ -20,7 +19,7 @@ func TestPrioritize(t *testing.T) {
 		t.Cleanup(func() { _, _ = c.Process.Kill(), c.Wait() })
 		pids = append(pids, c.Process.Pid)
 	}
-	mode := Prioritize(pids[:1], pids[1:])
+	lowered := Prioritize(pids[:1], pids[1:])
 	first, err := unix.SchedGetAttr(pids[0], 0)
 	if err != nil {
 		t.Fatal(err)
@@ -29,19 +28,13 @@ func TestPrioritize(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if mode == PriorityOthersLowered && first.Nice > 0 && first.Nice == other.Nice {
-		if own, err := unix.SchedGetAttr(0, 0); err == nil && own.Nice == first.Nice {
-			t.Skip("this test runs under nice, and so has the lowered priority already")
-		}
+	if first.Nice >= loweredNice {
+		t.Skip("this test runs under nice, and so has the lowered priority already")
 	}
-	realtime := first.Policy == unix.SCHED_FIFO && other.Policy == unix.SCHED_NORMAL
-	if realtime != (mode == PriorityRealtime) || !realtime && first.Nice >= other.Nice {
-		t.Errorf("mode %q: got %+v, want a higher priority than %+v", mode, first, other)
+	if !lowered || first.Nice >= other.Nice {
+		t.Errorf("got %t and %+v, want a higher priority than %+v", lowered, first, other)
 	}
-	if mode == PriorityOthersLowered && os.Geteuid() != 0 { // CI runs it again as root
-		t.Skip("raising a priority needs privileges")
-	}
-	if mode != PriorityOthersLowered && first.Flags&unix.SCHED_FLAG_RESET_ON_FORK == 0 {
-		t.Error("SCHED_FLAG_RESET_ON_FORK is not set")
+	if first.Policy != unix.SCHED_NORMAL || first.Nice < 0 {
+		t.Errorf("got %+v, want no priority that only root can have", first)
 	}
 }

@@ -13,12 +13,10 @@ import (
 	"time"
 
 	"lockcost/env"
-	"lockcost/env/placement"
 	"lockcost/env/reexec"
 )
 
-// Process is a running proxy. It has real-time priority if permitted, because server load
-// does not slow down a real network.
+// Process is a running proxy. It has a short time slice, because server load does not slow down a real network.
 type Process struct {
 	*reexec.Process
 	addrs      []string
@@ -34,7 +32,7 @@ func Start(ctx context.Context, o Options) (*Process, error) {
 	p := &Process{calibrated: make(map[time.Duration]Calibration)}
 	var err error
 	p.Process, err = reexec.Start(ctx, reexec.Options{
-		Worker: workerName, Config: o, CPUs: o.CPUs, Policy: placement.Realtime,
+		Worker: workerName, Config: o, CPUs: o.CPUs, ShortSlice: true,
 	}, &p.addrs)
 	if err != nil {
 		return nil, err

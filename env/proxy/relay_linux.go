@@ -140,8 +140,7 @@ func (r *relay) do(task func()) error {
 
 func (r *relay) loop() error {
 	runtime.LockOSThread() // never unlocked, so that the thread and its settings end with this goroutine
-	// Without real-time priority, the kernel may wake a thread late by the
-	// timer slack (PR_SET_TIMERSLACK(2const)), so make that 1 ns.
+	// The kernel may wake a thread late by the timer slack (PR_SET_TIMERSLACK(2const)), so make that 1 ns.
 	_ = unix.Prctl(unix.PR_SET_TIMERSLACK, 1, 0, 0, 0)
 	for !r.closing {
 		events, err := r.poller.wait(r.forward())

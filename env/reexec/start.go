@@ -25,10 +25,10 @@ const exitTimeout = 5 * time.Second
 
 // Options configure Start.
 type Options struct {
-	Worker string // the worker's name
-	Config any    // sent as JSON
-	CPUs   []int  // CPU affinity; empty means this process's original affinity
-	Policy placement.Policy
+	Worker     string // the worker's name
+	Config     any    // sent as JSON
+	CPUs       []int  // CPU affinity; empty means this process's original affinity
+	ShortSlice bool   // see child.Options
 }
 
 // Process is a running worker.
@@ -70,7 +70,9 @@ func launch(o Options) (_ *Process, err error) {
 	cmd.Env = append(placement.Environ(), workerEnv+"="+o.Worker)
 	p := &Process{worker: o.Worker, cmd: cmd, stderr: new(bytes.Buffer)}
 	cmd.Stderr = p.stderr
-	p.in, p.pipe, p.done, err = child.StartPiped(cmd, child.Options{CPUs: o.CPUs, Policy: o.Policy, NewGroup: true})
+	p.in, p.pipe, p.done, err = child.StartPiped(cmd, child.Options{
+		CPUs: o.CPUs, ShortSlice: o.ShortSlice, NewGroup: true,
+	})
 	if err != nil {
 		return nil, err
 	}

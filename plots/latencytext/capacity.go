@@ -67,17 +67,27 @@ func (s Sweep) cure(c latency.Capacity, step latency.Step) string {
 		return ""
 	}
 	peak := s.Plan.Sweep.Peak()
-	if useNS := int64(1e9 * c.LockPool.Busy * float64(max(s.Plan.Instances, 1)) / peak); useNS > step.SLO.LimitNS {
+	if useNS := int64(1e9 * c.LockPool.Busy * float64(s.Plan.Pools()) / peak); useNS > step.SLO.LimitNS {
 		return ", and may miss it with any pool, since Redis takes " + units.Duration(useNS) + " to acquire and release"
 	}
-	return fmt.Sprintf(", which should have %d* connections in each instance for %s", c.LockPool.Size, perSecond(peak))
+	return fmt.Sprintf(", which should have %d* connections in each instance%s for %s",
+		c.LockPool.Size, s.toEachShard(), perSecond(peak))
+}
+
+func (s Sweep) toEachShard() string {
+	if s.Plan.Shards > 1 {
+		return " to each shard"
+	}
+	return ""
 }
 
 func (s Sweep) whatDecides(step latency.Step) string {
-	switch step.Bottleneck {
-	case latency.BottleneckBudget:
+	switch {
+	case step.Bottleneck == latency.BottleneckServerStalls:
+		return "Redis's stalls can break the SLO, and chance decides which path meets them."
+	case step.Bottleneck == latency.BottleneckBudget:
 		return "lockcost's own connections were the limit; a higher --max-connections would decide."
-	case latency.BottleneckMachine:
+	case step.Doubt == latency.DoubtHeadroom:
 		return "The test machine was the limit; a sweep of the real servers would decide."
 	}
 	if s.Names != nil { // its readers do not know the flags
@@ -294,8 +304,31 @@ func (s Sweep) Caveats() (notes []string) {
 	if s.CutShort != "" {
 		notes = append(notes, s.CutShort+".")
 	}
-	return text.NonEmpty(slices.Concat(notes, []string{s.Noise()}, serverNotes(s.Environment),
+	return text.NonEmpty(slices.Concat(notes, []string{s.failures(), s.Noise()}, serverNotes(s.Environment),
 		text.Clients(s.Environment)))
+}
+
+// failures says which paths had operations that failed at the user's rates although they have not missed the SLO, or
+// returns "" if none had.
+func (s Sweep) failures() string {
+	var shares []string
+	for _, c := range s.Capacity {
+		var worst latency.Step
+		for _, step := range slices.Concat(c.Lock, c.Job) {
+			given := slices.Contains(s.Plan.Sweep.RatesPerS, step.RatePerS)
+			if given && step.Outcome != latency.SLOMissed && step.FailedRatio > worst.FailedRatio {
+				worst = step
+			}
+		}
+		if worst.FailedRatio > 0 {
+			shares = append(shares,
+				fmt.Sprintf("%s with %s at %s", units.Percent(worst.FailedRatio), s.Name(c.Name), perSecond(worst.RatePerS)))
+		}
+	}
+	if shares == nil {
+		return ""
+	}
+	return "Some operations failed, but too few to miss the SLO: " + text.List(shares, "and") + "."
 }
 
 // background returns what explains the table, but changes no decision.
@@ -304,8 +337,8 @@ func (s Sweep) background() (notes []string) {
 		if c.BusyWithoutReplica == 0 {
 			continue
 		}
-		note := fmt.Sprintf("If every WAIT timed out, %s would keep %s connections of each instance busy.",
-			s.Name(c.Name), units.Rounded(c.BusyWithoutReplica))
+		note := fmt.Sprintf("If every WAIT timed out, %s would keep %s connections of each instance%s busy.",
+			s.Name(c.Name), units.Rounded(c.BusyWithoutReplica), s.toEachShard())
 		if c.PoolsRunOutNS > max(s.Plan.Networks[0].ReplicaRTTNS, 1) {
 			note += " The pools that were tested run out at " + s.lagName() + " of " +
 				units.MillisDown(c.PoolsRunOutNS) + " ms."

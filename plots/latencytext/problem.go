@@ -99,8 +99,10 @@ func explainOverload(p *analysis.Problem) string {
 		return "each WAIT blocks the shared connection, so give the lock a pool (" + explainVerdict(round, p.Metric) + ")"
 	case latency.BottleneckLockCPU:
 		return cpu("the lock server's", lockCPU)
-	case latency.BottleneckLedgerCPU:
-		return cpu("the ledger's", ledgerCPU)
+	case latency.BottleneckLedger:
+		if server, busy := analysis.BusyCPU(round); busy && server == p.Bottleneck {
+			return cpu("the ledger's", ledgerCPU)
+		}
 	case latency.BottleneckReplica:
 		return "the replica did not acknowledge in time, and " + failed + " of the operations failed"
 	case latency.BottleneckErrors:

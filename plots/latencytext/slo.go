@@ -105,9 +105,7 @@ func whatDecides(c latency.SLOCheck) string {
 	case latency.DoubtBacklog:
 		return "A queue had formed, and may grow; a longer --duration would decide."
 	case latency.DoubtStall:
-		return "A server stalled outside the measured rounds; a longer --duration would show how often it does."
-	case latency.DoubtRareStall:
-		return "That depends on how often Redis stalls, which more --rounds would show."
+		return "That depends on how often a server stalls, which more --rounds would show."
 	case latency.DoubtHeadroom:
 		return "Jobs queued because the servers share this machine; a run on your own servers would decide."
 	case latency.DoubtRate:

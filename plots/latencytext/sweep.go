@@ -135,6 +135,9 @@ func (s Sweep) Conditions() []string {
 // pools describes the instances and their pools, or returns "" if the user has named neither.
 func pools(plan latency.Plan) string {
 	switch instances := units.Count(plan.Instances, "instance"); {
+	case plan.Shards > 1 && plan.Pool > 0:
+		return units.Count(max(plan.Instances, 1), "instance") + " with " + units.Count(plan.Pool, "connection") +
+			" to each shard"
 	case plan.Instances > 1 && plan.SharedConnection:
 		return instances + " with one shared connection each"
 	case plan.SharedConnection:
@@ -247,16 +250,20 @@ const Overloaded = "overloaded"
 
 // stepCell gives a step's percentile and verdict. It names the percentile if another SLO than the usual one decides.
 func stepCell(step latency.Step, usual latency.SLO) string {
-	value := units.MillisUp(step.ValueNS) + " ms"
-	if step.Outcome == latency.SLOMet && 11*step.ValueNS > 10*step.SLO.LimitNS { // rounding up could cross the limit
-		value = units.Millis(step.ValueNS, 3) + " ms"
+	ns := step.ValueNS
+	if step.SLO == usual {
+		ns = step.LatencyNS
+	}
+	value := units.MillisUp(ns) + " ms"
+	if step.Outcome == latency.SLOMet && 11*ns > 10*step.SLO.LimitNS { // rounding up could cross the limit
+		value = units.Millis(ns, 3) + " ms"
 	}
 	switch {
 	case step.Bottleneck.Local() || step.ValueNS == 0 && !step.Overloaded: // the latency is not the path's
 		return string(step.Outcome)
 	case step.Overloaded: // the latency grows with the length of a round
 		return Overloaded
-	case step.ValueNS == latency.Never:
+	case step.ValueNS == latency.Never, ns <= step.SLO.LimitNS && step.ValueNS > step.SLO.LimitNS:
 		value = units.Percent(step.FailedRatio) + " fail,"
 	case step.SLO != usual || step.Span != usual.Span:
 		value = fmt.Sprintf("%s %s %s", step.Span, step.SLO.Percentile.Title(), value)
@@ -310,7 +317,7 @@ func cause(b latency.Bottleneck) string {
 		return "the lock server"
 	case latency.BottleneckReplica:
 		return "the replica"
-	case latency.BottleneckLedger, latency.BottleneckLedgerCPU:
+	case latency.BottleneckLedger:
 		return "the database"
 	case latency.BottleneckServerStalls:
 		return "Redis's stalls"
@@ -325,6 +332,9 @@ func cause(b latency.Bottleneck) string {
 // Legend explains the columns that say what to provision.
 func (s Sweep) Legend() string {
 	legend := "* is computed for " + perSecond(s.Plan.Sweep.Peak()) + ", and a pool is for each instance."
+	if s.Plan.Shards > 1 {
+		legend += " That to Redis is also for each shard."
+	}
 	if s.Plan.External() {
 		legend += " Redis's CPU includes its other clients."
 	}
@@ -334,11 +344,11 @@ func (s Sweep) Legend() string {
 // Formulas shows how the computed values follow from the measured ones.
 func (s Sweep) Formulas() text.Section {
 	rate := s.Plan.Sweep.Peak() / float64(max(s.Plan.Instances, 1))
-	product := func(busy float64) string {
+	product := func(busy float64, pools int) string {
 		if busy == 0 {
 			return text.Absent
 		}
-		return fmt.Sprintf("%s ms: %.2f busy", units.Millis(int64(1e9*busy/rate), 3), busy)
+		return fmt.Sprintf("%s ms: %.2f busy", units.Millis(int64(1e9*busy*float64(max(pools, 1))/rate), 3), busy)
 	}
 	section := text.Section{
 		Title: "How the needs are computed",
@@ -354,7 +364,8 @@ func (s Sweep) Formulas() text.Section {
 	}
 	for _, c := range s.Capacity {
 		section.Rows = append(section.Rows, []string{
-			s.Label(c.Name), product(c.LockPool.Busy), product(c.LedgerPool.Busy), product(c.HeldLedgerPool.Busy),
+			s.Label(c.Name), product(c.LockPool.Busy, s.Plan.Shards),
+			product(c.LedgerPool.Busy, 1), product(c.HeldLedgerPool.Busy, 1),
 		})
 	}
 	return section

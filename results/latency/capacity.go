@@ -74,7 +74,7 @@ type Capacity struct {
 	HeldLedgerPool PoolAdvice `json:"held_ledger_pool"`
 }
 
-// PoolAdvice describes a pool that each instance of a service should have.
+// PoolAdvice describes a pool that each instance of a service should have. On a Redis Cluster, it has one to each shard.
 type PoolAdvice struct {
 	Busy float64 `json:"busy_connections"` // the mean number in use, by Little's law
 	// With Size connections, too few callers have to wait for one to affect the percentile of an SLO.
@@ -118,17 +118,21 @@ type Step struct {
 
 // Limit returns the index of the first step that has a bottleneck, or len(l), and that of the last step before it that
 // has met the SLO, or -1. Any steps between them were too close to call. A Passing bottleneck counts only if
-// none of the service lasts.
+// none of the service lasts, and noise only if the ladder has not got past it.
 func (l Ladder) Limit() (met, beyond int) {
 	lasting := slices.ContainsFunc(l, func(s Step) bool {
 		return s.Bottleneck != "" && !s.Bottleneck.Local() && !s.Passing
 	})
-	for met = -1; beyond < len(l) && (l[beyond].Bottleneck == "" || lasting && l[beyond].Passing); beyond++ {
-		if l[beyond].Outcome == SLOMet {
-			met = beyond
+	met = -1
+	for i, s := range l {
+		if passed := s.Passing && (lasting || s.Bottleneck.Local() && i+1 < len(l)); s.Bottleneck != "" && !passed {
+			return met, i
+		}
+		if s.Outcome == SLOMet {
+			met = i
 		}
 	}
-	return met, beyond
+	return met, len(l)
 }
 
 // At returns the step at a rate. If the ladder has ended below that rate, it returns the step that ended it. The result

@@ -21,7 +21,7 @@ import (
 
 // Schema names the layout of run.json. It gets a new number when a change breaks
 // existing readers.
-const Schema = "lockcost/run/v9"
+const Schema = "lockcost/run/v10"
 
 // Record is the content of run.json: the record of one `lockcost run` or `lockcost sweep`. All times
 // are in nanoseconds.
@@ -115,7 +115,8 @@ type Stack struct {
 	Env         string `json:"env"`
 	Replicas    *int   `json:"replicas"` // nil if the server does not report them
 	Sentinels   int    `json:"sentinels"`
-	Durability  string `json:"durability"` // relaxed or strict; "": the servers' own defaults
+	Shards      int    `json:"shards,omitempty"` // of a Redis Cluster; an instance has a pool to each
+	Durability  string `json:"durability"`       // relaxed or strict; "": the servers' own defaults
 }
 
 // Share is the part of one driver in a distributed run, and zero in any other. RatePerS is the rate of all drivers.
@@ -127,6 +128,9 @@ type Share struct {
 
 // External reports whether the servers are the user's, and were not started by lockcost.
 func (p Plan) External() bool { return p.Env == results.ExternalEnv }
+
+// Pools returns the number of pools to Redis that share the load of a path.
+func (p Plan) Pools() int { return max(p.Instances, 1) * max(p.Shards, 1) }
 
 // SyncsLedger reports whether the ledger of a sweep commits as one in production does.
 func (p Plan) SyncsLedger() bool { return p.External() || p.Durability == "strict" }

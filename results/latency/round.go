@@ -33,8 +33,6 @@ type Round struct {
 	Selection
 	// ServerStalls are those since the end of the previous schedule. Only a sweep looks for them.
 	ServerStalls ServerStalls `json:"server_stalls,omitzero"`
-	// CommonStalls are those of all paths in this round, which count in the place of its own. analysis.Summarize sets it.
-	CommonStalls []CommonStall `json:"-"`
 	Proxies
 	Usage
 	Contention *Contention `json:"contention,omitempty"` // only with hot keys
@@ -50,6 +48,7 @@ type Judgment struct {
 	VerdictDrivers []int    `json:"verdict_drivers,omitempty"` // of a merged round: those with that Verdict
 	Warnings       []string `json:"warnings,omitempty"`        // do not affect the verdict
 	Failovers      []string `json:"failovers,omitempty"`       // changes of primary
+	ReplicaChanged bool     `json:"replica_changed,omitempty"` // one of the user's replicas reconnected or was missing
 	AuditFailure   string   `json:"audit_failure,omitempty"`   // why the ledger could not be audited
 }
 
@@ -128,10 +127,6 @@ const (
 	SpanWriteQuiet   SpanName = "write_quiet"  // of the acquires in acquire_quiet
 	SpanEffectQuiet  SpanName = "effect_quiet" // of the jobs in job_quiet
 
-	// Those of the quiet acquires and jobs that one of the ServerStalls or its backlog held up.
-	SpanAcquireStalled SpanName = "acquire_stalled"
-	SpanJobStalled     SpanName = "job_stalled"
-
 	// The samples of acquire and job that belong to operations that failed.
 	SpanAcquireFailed SpanName = "acquire_failed"
 	SpanJobFailed     SpanName = "job_failed"
@@ -149,7 +144,7 @@ const MinWait = 10 * time.Millisecond
 // InAcquire reports whether the span ends with the acquire or earlier.
 func (s SpanName) InAcquire() bool {
 	return !slices.Contains([]SpanName{
-		SpanEffect, SpanEffectQuiet, SpanRelease, SpanJob, SpanJobIntended, SpanJobQuiet, SpanJobStalled, SpanJobFailed,
+		SpanEffect, SpanEffectQuiet, SpanRelease, SpanJob, SpanJobIntended, SpanJobQuiet, SpanJobFailed,
 	}, s)
 }
 
@@ -167,9 +162,6 @@ func (s SpanName) Intended() SpanName {
 
 // Failed returns the span that repeats those samples of SpanAcquire, SpanJob or SpanKeyWait whose operations failed.
 func (s SpanName) Failed() SpanName { return s + "_failed" }
-
-// Stalled returns the span that repeats those samples of SpanAcquire or SpanJob that a stall of Redis held up.
-func (s SpanName) Stalled() SpanName { return s + "_stalled" }
 
 // Quiet returns the span that has the quiet moments of SpanAcquire, SpanJob, SpanWrite or SpanEffect.
 func (s SpanName) Quiet() SpanName { return s + "_quiet" }

@@ -71,7 +71,7 @@ func (s *SLO) UnmarshalText(text []byte) (err error) {
 	return err
 }
 
-// SLOOutcome is the verdict on an SLO. analysis.CheckSLO has the rule.
+// SLOOutcome is the verdict on an SLO. Package analysis has the rule, in slo.go.
 type SLOOutcome string
 
 // The outcomes.
@@ -86,18 +86,17 @@ type Doubt string
 
 // The doubts.
 const (
-	NoDoubt        Doubt = ""
-	DoubtNotRun    Doubt = "not-run"    // a path was skipped, or none has the SLO's span
-	DoubtSamples   Doubt = "samples"    // too few for the percentile
-	DoubtRounds    Doubt = "rounds"     // too few for a confidence interval
-	DoubtInterval  Doubt = "interval"   // the confidence interval includes the limit
-	DoubtNoise     Doubt = "noise"      // disturbances of the machine decide the outcome
-	DoubtDriver    Doubt = "driver"     // the driver's own stalls or limits decide it
-	DoubtBacklog   Doubt = "backlog"    // the path did not keep up, so a longer run may be slower
-	DoubtStall     Doubt = "stall"      // a server stalled before the rounds or between two of them
-	DoubtRareStall Doubt = "rare-stall" // stalls decide it, and there were too few to know how often they come
-	DoubtHeadroom  Doubt = "headroom"   // jobs queued because the servers share this machine
-	DoubtRate      Doubt = "rate"       // the SLO was met, but below the planned rate
+	NoDoubt       Doubt = ""
+	DoubtNotRun   Doubt = "not-run"  // a path was skipped, or none has the SLO's span
+	DoubtSamples  Doubt = "samples"  // too few for the percentile
+	DoubtRounds   Doubt = "rounds"   // too few for a confidence interval
+	DoubtInterval Doubt = "interval" // the confidence interval includes the limit
+	DoubtNoise    Doubt = "noise"    // disturbances of the machine decide the outcome
+	DoubtDriver   Doubt = "driver"   // the driver's own stalls or limits decide it
+	DoubtBacklog  Doubt = "backlog"  // the path did not keep up, so a longer run may be slower
+	DoubtStall    Doubt = "stall"    // it depends on stalls, of which the samples may not have their true share
+	DoubtHeadroom Doubt = "headroom" // jobs queued because the servers share this machine
+	DoubtRate     Doubt = "rate"     // the SLO was met, but below the planned rate
 )
 
 // Never is the latency, in nanoseconds, with which a failed operation counts against an SLO. It is the largest integer

@@ -49,8 +49,7 @@ const (
 	BottleneckLockCPU      Bottleneck = "lock server CPU"
 	BottleneckLock         Bottleneck = "lock server" // acquires queue there, but its CPU is not known to be saturated
 	BottleneckReplica      Bottleneck = "replica"
-	BottleneckLedgerCPU    Bottleneck = "ledger CPU"
-	BottleneckLedger       Bottleneck = "ledger" // jobs queue there, but its CPU is not known to be saturated
+	BottleneckLedger       Bottleneck = "ledger"
 	BottleneckKey          Bottleneck = "hot key"
 	BottleneckFailover     Bottleneck = "failover"
 	BottleneckErrors       Bottleneck = "errors"

@@ -157,3 +157,11 @@ func Sweep() *latency.Record {
 	}
 	return r
 }
+
+// SweepOf returns a sweep of the user's servers that has only one entry, at the user's rate.
+func SweepOf(e latency.Entry, slo latency.SLO) *latency.Record {
+	return &latency.Record{Entries: []latency.Entry{e}, Plan: latency.Plan{
+		Stack: latency.Stack{Env: results.ExternalEnv},
+		Sweep: &latency.Sweep{RatesPerS: []float64{e.RatePerS}, SLOs: []latency.SLO{slo}},
+	}}
+}

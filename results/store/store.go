@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/gofrs/flock"
 
@@ -19,6 +20,7 @@ import (
 // Kind describes one kind of record, and the files in its directory.
 type Kind[R any] struct {
 	File, Schema string
+	Earlier      []string                             // the schemas that can still be loaded, but not resumed
 	Noun         string                               // name of the record in errors
 	Views        map[string]func(io.Writer, *R) error // files derived from the record, by name
 	Subdir       string                               // subdirectory for further files; "" for none
@@ -97,7 +99,7 @@ func (k Kind[R]) Resume(dir string, extend bool) (*Dir[R], *R, error) {
 	if err != nil || info.Size() == 0 {
 		return out, nil, err
 	}
-	saved, err := k.Load(dir)
+	saved, err := k.load(dir, nil)
 	if err != nil {
 		return nil, nil, errors.Join(err, out.Close())
 	}
@@ -169,7 +171,9 @@ func (k Kind[R]) ExistsIn(dir string) bool {
 }
 
 // Load reads the record in dir and recomputes its derived data.
-func (k Kind[R]) Load(dir string) (*R, error) {
+func (k Kind[R]) Load(dir string) (*R, error) { return k.load(dir, k.Earlier) }
+
+func (k Kind[R]) load(dir string, earlier []string) (*R, error) {
 	path := filepath.Join(dir, k.File)
 	content, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -184,7 +188,7 @@ func (k Kind[R]) Load(dir string) (*R, error) {
 	if len(content) == 0 {
 		return nil, fmt.Errorf("%s is empty: lockcost is still starting or was killed before it measured anything", path)
 	}
-	if err := checkSchema(content, k.Schema); err != nil {
+	if err := checkSchema(content, k.Schema, earlier); err != nil {
 		return nil, fmt.Errorf("%s %w", path, err)
 	}
 	r := new(R)
@@ -198,14 +202,14 @@ func (k Kind[R]) Load(dir string) (*R, error) {
 }
 
 // checkSchema returns an error if this version cannot read the record.
-func checkSchema(content []byte, schema string) error {
+func checkSchema(content []byte, schema string, earlier []string) error {
 	var head struct {
 		Schema string `json:"schema"`
 	}
 	if err := json.Unmarshal(content, &head); err != nil {
 		return fmt.Errorf("is incomplete or corrupt: %w", err)
 	}
-	if head.Schema != schema {
+	if head.Schema != schema && !slices.Contains(earlier, head.Schema) {
 		return fmt.Errorf("has the schema %q, and this lockcost reads %q: "+
 			"measure again with this version, or use the lockcost that wrote it", head.Schema, schema)
 	}

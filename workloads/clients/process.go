@@ -147,11 +147,10 @@ func (a *Adapter) launch() (err error) {
 	a.cmd.Env = append(inheritedEnv(), a.options.Env...)
 	a.cmd.Stderr = a.stderr
 	a.cmd.WaitDelay = 100 * time.Millisecond // its child processes may keep its standard error open
-	// The adapter runs on the driver's CPUs, since a production client does not share the
-	// servers' machine either. It needs the driver's priority, or a busy driver starves it.
+	// The adapter runs on the driver's CPUs, since a production client does not share the servers' machine either.
 	opts := child.Options{NewGroup: !a.options.SameGroup}
 	if place := placement.Current(); place.Pinned {
-		opts.CPUs, opts.Policy = place.Driver, placement.HighPriority
+		opts.CPUs = place.Driver
 	}
 	var out io.ReadCloser
 	if a.in, out, a.exited, err = child.StartPiped(a.cmd, opts); err != nil {

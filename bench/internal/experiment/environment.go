@@ -31,8 +31,7 @@ func Describe(ctx context.Context, stack *env.Stack) (results.Environment, error
 	describeMachine(ctx, &e)
 	layout := placement.Current()
 	e.Placement = results.Placement{
-		Pinned: layout.Pinned, HighPriority: layout.HighPriority,
-		DriverCPUs: layout.Driver, ServerCPUs: stack.Pinned, Note: layout.Note,
+		Pinned: layout.Pinned, DriverCPUs: layout.Driver, ServerCPUs: stack.Pinned, Note: layout.Note,
 	}
 	servers, err := env.Inspect(ctx, stack)
 	if err != nil {

@@ -1,5 +1,5 @@
 // Package proxytest provides an in-process proxy that drops a chosen request or reply, for
-// testing commands whose outcome is unknown to the client.
+// testing commands whose outcome is unknown to the client. It can also delay requests.
 package proxytest
 
 import (
@@ -8,11 +8,13 @@ import (
 	"slices"
 	"sync"
 	"testing"
+	"time"
 )
 
 // Proxy forwards connections to one server.
 type Proxy struct {
 	listener net.Listener
+	newDelay func() Delay
 	ctx      context.Context // canceled by Close
 	cancel   context.CancelFunc
 	wg       sync.WaitGroup // the accept loop and the connections
@@ -26,11 +28,22 @@ type Proxy struct {
 // closes the client's connection.
 func New(t testing.TB, target string) *Proxy {
 	t.Helper()
+	return NewDelaying(t, target, func() Delay { return noDelay })
+}
+
+// A Delay returns for how long a chunk of one connection's requests is held back.
+type Delay = func(chunk []byte) time.Duration
+
+func noDelay([]byte) time.Duration { return 0 }
+
+// NewDelaying is like New, but calls newDelay for each connection.
+func NewDelaying(t testing.TB, target string, newDelay func() Delay) *Proxy {
+	t.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := &Proxy{listener: listener}
+	p := &Proxy{listener: listener, newDelay: newDelay}
 	p.ctx, p.cancel = context.WithCancel(context.Background())
 	p.wg.Go(func() {
 		for {
@@ -66,19 +79,20 @@ func (p *Proxy) serve(client net.Conn, target string) {
 		return
 	}
 	defer server.Close()
-	p.wg.Go(func() { defer cancel(); p.forward(request, client, server) })
-	p.wg.Go(func() { defer cancel(); p.forward(reply, server, client) })
+	p.wg.Go(func() { defer cancel(); p.forward(request, client, server, p.newDelay()) })
+	p.wg.Go(func() { defer cancel(); p.forward(reply, server, client, noDelay) })
 	<-ctx.Done()
 }
 
 // forward copies chunks in one direction until a cut.
-func (p *Proxy) forward(d direction, from, to net.Conn) {
+func (p *Proxy) forward(d direction, from, to net.Conn, delay Delay) {
 	buffer := make([]byte, 32<<10)
 	for {
 		n, err := from.Read(buffer)
 		if err != nil || p.fires(d) {
 			return
 		}
+		time.Sleep(delay(buffer[:n]))
 		if _, err := to.Write(buffer[:n]); err != nil {
 			return
 		}

@@ -57,11 +57,6 @@ func CapacityOf(r *latency.Record, path latency.SweptPath) latency.Capacity {
 		SweptPath: path, Lock: ladderOf(r, path.LockOf, latency.SeriesLock),
 		Job: ladderOf(r, path.Name, latency.SeriesJob), Lag: ladderOf(r, path.LockOf, latency.SeriesLag),
 	}
-	for i := range c.Lag {
-		if s := &c.Lag[i]; LagsBeyondSLO(path, s.ReplicaRTTNS, r.Plan.Sweep.SLOs) {
-			s.Outcome, s.Doubt, s.Bottleneck = latency.SLOMissed, latency.NoDoubt, latency.BottleneckReplica
-		}
-	}
 	if len(c.Lag) > 0 {
 		c.Lag = slices.Insert(c.Lag, 0, c.Lock.At(c.Lag[0].RatePerS))
 	}
@@ -168,7 +163,8 @@ func PoolFor(busy float64, slos []latency.SLO) int {
 
 // provisionLock computes what a lock needs at the highest of the user's rates, from a ladder and its entries.
 func provisionLock(c *latency.Capacity, entries []latency.Entry, ladder latency.Ladder, plan latency.Plan) {
-	peak, instances := plan.Sweep.Peak(), float64(max(plan.Instances, 1))
+	peak := plan.Sweep.Peak()
+	poolRate := peak / float64(plan.Pools())
 	for i, e := range entries {
 		// The CPU time of an operation falls as the rate rises, so it must not be taken from another rate.
 		sustained := !ladder[i].Overloaded && ladder[i].FailedRatio <= MaxErrorRatio
@@ -189,11 +185,11 @@ func provisionLock(c *latency.Capacity, entries []latency.Entry, ladder latency.
 	e, step := entries[Sustained(ladder, peak)], ladder[Sustained(ladder, peak)]
 	use, pools := lockUse(e), float64(e.Rounds[0].Driver.PoolSize)
 	slowMachine := step.Bottleneck.Local() ||
-		step.Outcome == latency.SLOInconclusive && step.Doubt != latency.DoubtRareStall && step.ValueNS > step.SLO.LimitNS
+		step.Outcome == latency.SLOInconclusive && step.Doubt != latency.DoubtStall && step.ValueNS > step.SLO.LimitNS
 	if use == 0 || pools == 0 || slowMachine {
 		return
 	}
-	c.LockPool.Busy = peak * use / instances
+	c.LockPool.Busy = poolRate * use
 	c.LockPool.Size = PoolFor(slowdown*c.LockPool.Busy, plan.Sweep.SLOs)
 	if !c.WaitsForReplicas {
 		return
@@ -201,10 +197,10 @@ func provisionLock(c *latency.Capacity, entries []latency.Entry, ladder latency.
 	release := medianOfRounds(e.Selected(), latency.SpanRelease, results.P50)
 	if spare := longestWait(plan.WaitTimeoutNS, plan.Sweep.SLOs) + release - stats.Nearest(1e9*use); spare > 0 {
 		c.LockPool.Size = max(c.LockPool.Size,
-			PoolForWait(peak/instances, time.Duration(plan.WaitTimeoutNS), time.Duration(release), plan.Sweep.SLOs))
+			PoolForWait(poolRate, time.Duration(plan.WaitTimeoutNS), time.Duration(release), plan.Sweep.SLOs))
 		c.PoolLagNS = e.ReplicaRTTNS + spare
 	}
-	c.BusyWithoutReplica = peak * float64(plan.WaitTimeoutNS) / 1e9 / instances
+	c.BusyWithoutReplica = poolRate * float64(plan.WaitTimeoutNS) / 1e9
 	// Each millisecond of lag keeps a connection busy for a millisecond longer.
 	runOut := e.ReplicaRTTNS + stats.Nearest(1e9*(pools/peak-use))
 	if (plan.Pool > 0 || e.Options["pool"] != "") && runOut < plan.WaitTimeoutNS {
@@ -213,17 +209,8 @@ func provisionLock(c *latency.Capacity, entries []latency.Entry, ladder latency.
 }
 
 // lockUse returns for how many seconds a job keeps a connection to its lock busy.
-func lockUse(e latency.Entry) float64 { return medianOf(e, connectionUse) / 1e9 }
-
-// connectionUse returns for how many nanoseconds a job of a round kept a connection to its lock busy. If Redis has
-// stalled, the mean says little about the path, so it takes the medians.
-func connectionUse(round latency.Round) float64 {
-	acquire, ok := round.Spans[latency.SpanAcquireService].At(results.P50)
-	release, _ := round.Spans[latency.SpanRelease].At(results.P50)
-	if ok && len(round.ServerStalls.LengthsNS) > 0 {
-		return float64(min(acquire+release, round.Driver.MeanUseNS))
-	}
-	return float64(round.Driver.MeanUseNS)
+func lockUse(e latency.Entry) float64 {
+	return medianOf(e, func(round latency.Round) float64 { return float64(round.Driver.MeanUseNS) / 1e9 })
 }
 
 // ledgerUse returns for how many seconds a job keeps a connection to the ledger busy. If the ledger shares this machine

@@ -149,12 +149,17 @@ func TestPoolFor(t *testing.T) {
 	}
 }
 
+func onlyStep(e latency.Entry) latency.Step {
+	e.Series = latency.SeriesLock
+	return StepOf(resultstest.SweepOf(e, p99of5ms), e)
+}
+
 func TestStepOf_MetOnlyAfterExclusions(t *testing.T) {
 	e := resultstest.Entry("setnx", repeat(6, 3350)...)
 	e.Rounds[0].Driver.Excluded = 35
 	slow := resultstest.Entry("setnx", 40_000)
 	e.Rounds[0].Spans[latency.SpanAcquireIntended] = slow.Rounds[0].Spans[latency.SpanAcquire]
-	if got := StepOf(e, []latency.SLO{p99of5ms}); got.Doubt != latency.DoubtDriver {
+	if got := onlyStep(e); got.Doubt != latency.DoubtDriver {
 		t.Errorf("got %+v, want a step that the driver has left inconclusive", got)
 	}
 }
@@ -167,7 +172,7 @@ func TestStepOf_BriefPauseIsNoOverload(t *testing.T) {
 			round.Verdict, round.Reasons = latency.Saturated, []latency.Reason{latency.ReasonBacklog}
 			round.Driver.InFlightAtEnd = inFlight
 		}
-		if got := StepOf(e, []latency.SLO{p99of5ms}); got.Overloaded != want || (got.Bottleneck != "") != want {
+		if got := onlyStep(e); got.Overloaded != want || (got.Bottleneck != "") != want {
 			t.Errorf("with %d ms of arrivals left: got %+v, want overloaded = %v", inFlight, got, want)
 		}
 	}
@@ -189,13 +194,20 @@ func TestSummarizeRecord_EverySLO(t *testing.T) {
 	}
 }
 
-func TestCapacity_LibraryHasItsOwnTimeout(t *testing.T) {
-	for timeoutNS, want := range map[int64]latency.SLOOutcome{100e6: latency.SLOMissed, 0: latency.SLOMet} {
-		lag := summarizedSweep(t, func(r *latency.Record) {
-			r.Plan.Sweep.SLOs[0].LimitNS, r.Plan.Sweep.Paths[1].WaitTimeoutNS = 400e6, timeoutNS
-		})[1].Lag
-		if got := lag[len(lag)-1]; got.Outcome != want {
-			t.Errorf("with a lag of 150 ms and a known timeout of %d ns: got %+v, want %q", timeoutNS, got, want)
+func TestLagsBeyondSLO_LibraryHasItsOwnTimeout(t *testing.T) {
+	slos := []latency.SLO{{Span: latency.SpanAcquire, Percentile: results.P99, LimitNS: 400e6}}
+	for timeoutNS, want := range map[int64]bool{100e6: true, 0: false} {
+		if got := LagsBeyondSLO(latency.SweptPath{WaitTimeoutNS: timeoutNS}, 150e6, slos); got != want {
+			t.Errorf("with a lag of 150 ms and a known timeout of %d ns: got %t, want %t", timeoutNS, got, want)
 		}
+	}
+}
+
+func TestCapacity_PoolOfEachShard(t *testing.T) {
+	one := summarizedSweep(t, func(*latency.Record) {})[1]
+	three := summarizedSweep(t, func(r *latency.Record) { r.Plan.Shards = 3 })[1]
+	if math.Abs(3*three.LockPool.Busy-one.LockPool.Busy) > 1e-9 || three.LedgerPool != one.LedgerPool {
+		t.Errorf("got %+v and %+v, want a third of %+v, and %+v",
+			three.LockPool, three.LedgerPool, one.LockPool, one.LedgerPool)
 	}
 }

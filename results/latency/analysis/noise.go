@@ -133,7 +133,7 @@ func explainedDelay(n latency.Noise, metric latency.SpanName) int64 {
 // It does if the hypervisor took at least that much time, or if the stall was short and no quiet acquire shows it.
 func Explains(rounds []latency.Round, stallNS int64) bool {
 	n := unrelated(rounds[0].Noise)
-	shows := func(round latency.Round) bool { return 2*round.Spans[latency.SpanAcquireStalled].MaxNS > stallNS }
+	shows := func(round latency.Round) bool { return 2*round.Spans[latency.SpanAcquireQuiet].MaxNS > stallNS }
 	return float64(stallNS) <= n.StealRatio*float64(n.CPUs)*float64(n.WindowNS) ||
 		stallNS <= explainedDelay(n, latency.SpanAcquire) && !slices.ContainsFunc(rounds, shows)
 }
@@ -203,10 +203,9 @@ func noiseDecides(e latency.Entry, c latency.SLOCheck) bool {
 }
 
 // withExcluded also has the operations that followed a driver stall, and times all from their intended start. Where
-// disturbed moments or the backlog of a stalled Redis explain those stalls, they stay left out.
+// disturbed moments explain those stalls, they stay left out.
 func withExcluded(round latency.Round, span latency.SpanName) []stats.Bucket {
-	if round.Filtered(span) && float64(round.Driver.Excluded) < round.DisturbedRatio*float64(round.Offered) ||
-		round.Spans[span.Stalled()].Count > round.Driver.Excluded {
+	if round.Filtered(span) && float64(round.Driver.Excluded) < round.DisturbedRatio*float64(round.Offered) {
 		return asMeasured(round, span)
 	}
 	observed, _, _ := hlog.Buckets(round, span.Intended())
@@ -216,7 +215,7 @@ func withExcluded(round latency.Round, span latency.SpanName) []stats.Bucket {
 // withoutNoise shortens each operation by all that driver stalls and noise can have added, but makes none faster than
 // the fastest.
 func withoutNoise(round latency.Round, span latency.SpanName) []stats.Bucket {
-	_, adjusted := samplesOf(round, span)
+	_, adjusted, _ := hlog.Buckets(round, span)
 	fastest, delay, failureNS := round.Spans[span].MinNS, noiseDelay(round, span), latency.Never
 	if excused(round, span) {
 		failureNS = fastest

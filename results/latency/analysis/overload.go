@@ -76,7 +76,7 @@ const saturatedCPU = 0.85
 func bottleneck(round latency.Round, metric latency.SpanName) latency.Bottleneck {
 	has := func(reason latency.Reason) bool { return hasReason(round, metric, reason) }
 	mean := func(span latency.SpanName) int64 { return round.Spans[span].MeanNS }
-	cpu, cpuBound := busyCPU(round)
+	cpu, cpuBound := BusyCPU(round)
 	// A full pool is the cause, and not the effect, if the server answers about as fast as it ever did.
 	responsive := round.Driver.MeanUseNS <= 4*round.Driver.MinUseNS
 	switch {
@@ -108,13 +108,13 @@ func bottleneck(round latency.Round, metric latency.SpanName) latency.Bottleneck
 	return latency.BottleneckLock
 }
 
-// busyCPU returns the servers whose CPU was saturated in a round, if that is known of any.
-func busyCPU(round latency.Round) (_ latency.Bottleneck, found bool) {
+// BusyCPU returns the servers whose CPU was saturated in a round, if that is known of any.
+func BusyCPU(round latency.Round) (_ latency.Bottleneck, found bool) {
 	lock, primary, ledger := CPUTimes(round)
 	cpus := func(ns float64) float64 { return ns * round.RatePerS / 1e9 }
 	allBusy := round.ServerCPUs > 0 && cpus(lock+ledger) >= saturatedCPU*float64(round.ServerCPUs)
 	if allBusy && ledger > lock {
-		return latency.BottleneckLedgerCPU, true
+		return latency.BottleneckLedger, true
 	}
 	return latency.BottleneckLockCPU, allBusy || cpus(primary) >= saturatedCPU // Redis runs commands on one thread
 }
@@ -123,7 +123,7 @@ func busyCPU(round latency.Round) (_ latency.Bottleneck, found bool) {
 // than one CPU to itself.
 func sharedCPUsBusy(round latency.Round) bool {
 	_, primary, _ := CPUTimes(round)
-	_, busy := busyCPU(round)
+	_, busy := BusyCPU(round)
 	return busy && round.ServerCPUs > 0 && primary*round.AchievedPerS/1e9 < saturatedCPU
 }
 

@@ -36,7 +36,7 @@ func TestBottleneck(t *testing.T) {
 		"a failover": {[]change{failing, func(r *latency.Round) { r.Failovers = []string{"the primary changed"} }},
 			latency.ReasonErrors, latency.BottleneckFailover},
 		"Redis fills a CPU":   {[]change{cpu(0, 950e3, 0)}, latency.ReasonRedisCPU, latency.BottleneckLockCPU},
-		"the ledger fills it": {[]change{behind, cpu(1, 200e3, 750e3)}, latency.ReasonBacklog, latency.BottleneckLedgerCPU},
+		"the ledger fills it": {[]change{behind, cpu(1, 200e3, 750e3)}, latency.ReasonBacklog, latency.BottleneckLedger},
 		"a pool that is too small, whatever else is": {
 			[]change{fullPool(150e6, 900e6), cpu(0, 950e3, 0)}, latency.ReasonPoolTooSmall, latency.BottleneckPool},
 		"a full pool":   {[]change{fullPool(50e6, 99e6)}, latency.ReasonPoolWait, latency.BottleneckPool},

@@ -86,7 +86,7 @@ func TestSummarize_Noise(t *testing.T) {
 			if e.Disturbed(acquire) != c.disturbed || !near(p99.ValueNS, c.p99) || !near(p99.UnfilteredNS, c.unfiltered) {
 				t.Errorf("disturbed = %v, P99 %+v; want %+v", e.Disturbed(acquire), p99, c)
 			}
-			if got := CheckSLO(e, slo); got.Outcome != c.slo {
+			if got := (subject{e, new(latency.Record)}).check(slo); got.Outcome != c.slo {
 				t.Errorf("SLO %+v, want the outcome %v", got, c.slo)
 			}
 			if got, want := CountOutcomes(&e).Errors, 28*strings.Count(c.rounds, "f"); got != int64(want) {

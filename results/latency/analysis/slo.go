@@ -1,6 +1,8 @@
 package analysis
 
 import (
+	"slices"
+
 	"lockcost/results"
 	"lockcost/results/hlog"
 	"lockcost/results/latency"
@@ -12,14 +14,9 @@ func CheckSLOs(r *latency.Record, slos []latency.SLO) (checks []latency.SLOCheck
 	for _, slo := range slos {
 		before := len(checks)
 		for _, e := range r.Entries {
-			if e.Control || !applies(slo, e) {
-				continue
+			if !e.Control && e.Measures(spanOf(e, slo.Span)) {
+				checks = append(checks, subject{e, r}.check(slo))
 			}
-			check := CheckSLO(e, slo)
-			if e.RatePerS < r.Plan.RatePerS && check.Outcome == latency.SLOMet {
-				check.Outcome, check.Doubt = latency.SLOInconclusive, latency.DoubtRate
-			}
-			checks = append(checks, check)
 		}
 		if len(r.Plan.NotRun) > 0 || len(checks) == before {
 			checks = append(checks, latency.SLOCheck{SLO: slo, Outcome: latency.SLOInconclusive, Doubt: latency.DoubtNotRun})
@@ -28,57 +25,103 @@ func CheckSLOs(r *latency.Record, slos []latency.SLO) (checks []latency.SLOCheck
 	return checks
 }
 
-// applies reports whether an SLO applies to a path. A job SLO does not apply to the lock alone.
-func applies(slo latency.SLO, e latency.Entry) bool { return e.Measures(spanOf(e, slo.Span)) }
+// A subject is an entry that is checked against an SLO, with the record that it belongs to.
+type subject struct {
+	latency.Entry
+	record *latency.Record
+}
 
-// CheckSLO decides whether a path meets an SLO at the rate at which it was measured. Every command uses this rule:
-//
-//   - A failed operation counts as slower than any limit.
-//   - The SLO is missed if the percentile is above the limit even without all delays that noise can explain. It is
-//     also missed if the pool is too small for the fastest operation, because the queue then outgrows any limit.
-//   - It is met if the upper end of the percentile's confidence interval is within the limit, unless that is only
-//     because of the driver's own stalls, or because the round ended before a backlog had grown.
-//   - Otherwise it is inconclusive.
-func CheckSLO(e latency.Entry, slo latency.SLO) latency.SLOCheck {
-	span := spanOf(e, slo.Span)
-	c := latency.SLOCheck{SLO: slo, Path: e.Label(), Span: span, RatePerS: e.RatePerS, FailedRatio: FailedRatio(e, span)}
-	c.Disturbance, _ = MainNoise(MeanNoise(e.Rounds))
-	measured := sloTail(e.Usable(), span, asMeasured)
+// check computes the percentile of an SLO, in which a failed operation is slower than any limit, and gives the verdict.
+func (s subject) check(slo latency.SLO) latency.SLOCheck {
+	span, q := spanOf(s.Entry, slo.Span), slo.Percentile.Quantile()
+	c := latency.SLOCheck{
+		SLO: slo, Path: s.Label(), Span: span, RatePerS: s.RatePerS, FailedRatio: FailedRatio(s.Entry, span),
+	}
+	c.Disturbance, _ = MainNoise(MeanNoise(s.Rounds))
+	measured := sloTail(s.Usable(), span, asMeasured)
 	if measured.Count() >= results.MinSamples(slo.Percentile) {
-		c.ValueNS, c.Interval = measured.Pooled(slo.Percentile.Quantile()), measured.Interval(slo.Percentile.Quantile())
+		c.ValueNS, c.Interval = measured.Pooled(q), measured.Interval(q)
 	}
 	if c.Interval != nil {
-		c.Interval.HighNS = max(c.Interval.HighNS, measured.BurstBound(slo.Percentile.Quantile()))
+		c.Interval.HighNS = max(c.Interval.HighNS, measured.BurstBound(q))
 	}
-	overloaded := overload(e, span)
-	if missed(e, c, overloaded) {
-		c.Outcome = latency.SLOMissed
-	} else if c.Doubt = doubt(e, c, overloaded); c.Doubt == latency.NoDoubt {
-		c.Outcome, c.OnlyWhenQuiet = latency.SLOMet, above(c, unfiltered(e).Usable(), asMeasured)
-	} else {
-		c.Outcome = latency.SLOInconclusive
-	}
+	c.Outcome, c.Doubt = s.verdict(c)
+	c.OnlyWhenQuiet = c.Outcome == latency.SLOMet && above(c, unfiltered(s.Entry).Usable(), asMeasured)
 	return c
 }
 
-// applyBottleneck completes a verdict of a sweep. A step says nothing about its path if lockcost or its machine was the
-// limit. If anything else is overloaded, the queue outgrows any SLO.
-func applyBottleneck(c *latency.SLOCheck, s latency.Step) {
-	switch {
-	case s.Bottleneck == latency.BottleneckMachine:
-		c.Outcome, c.Doubt = latency.SLOInconclusive, latency.DoubtHeadroom
-	case s.Bottleneck == latency.BottleneckNoise:
-		c.Outcome, c.Doubt = latency.SLOInconclusive, latency.DoubtNoise
-	case s.Bottleneck.Local():
-		c.Outcome, c.Doubt = latency.SLOInconclusive, latency.DoubtDriver
-	case s.Bottleneck != "" && s.Overloaded:
-		c.Outcome, c.Doubt = latency.SLOMissed, latency.NoDoubt
+// verdict is the one rule of every command. The operations alone say whether an SLO is met or missed, and all other
+// evidence can only make that inconclusive.
+func (s subject) verdict(c latency.SLOCheck) (latency.SLOOutcome, latency.Doubt) {
+	outcome, doubtOf := latency.SLOMet, s.doubtOfPass
+	if s.exceeds(c) {
+		outcome, doubtOf = latency.SLOMissed, s.doubtOfMiss
 	}
+	if doubt := doubtOf(c); doubt != latency.NoDoubt {
+		return latency.SLOInconclusive, doubt
+	}
+	return outcome, latency.NoDoubt
 }
 
-func missed(e latency.Entry, c latency.SLOCheck, overloaded *Problem) bool {
-	ownLimit := lacksHeadroom(e, c) || overloaded != nil && overloaded.Bottleneck == latency.BottleneckDriver
-	return poolTooSmall(e) || !ownLimit && c.ValueNS > c.SLO.LimitNS && aboveAtBest(e, c)
+// exceeds reports whether the percentile is above the limit, or the operations form a queue that outgrows any limit.
+func (s subject) exceeds(c latency.SLOCheck) bool {
+	return c.ValueNS > c.SLO.LimitNS || poolTooSmall(s.Entry) || s.overloaded()
+}
+
+func (s subject) doubtOfMiss(c latency.SLOCheck) latency.Doubt {
+	behind, short := overload(s.Entry, c.Span), s.shortage(c)
+	switch {
+	case short == latency.BottleneckBudget:
+		return latency.DoubtDriver
+	case s.outgrowsPool(): // no noise explains that
+		return latency.NoDoubt
+	case lacksHeadroom(s.Entry, c):
+		return latency.DoubtHeadroom
+	case behind != nil && behind.Bottleneck == latency.BottleneckDriver,
+		c.ValueNS > c.SLO.LimitNS && !aboveAtBest(s.Entry, c),
+		c.ValueNS <= c.SLO.LimitNS && behind != nil && behind.Bottleneck.Local():
+		return noiseOrDriver(s.Entry, c, behind)
+	case s.Series != "" && !s.atUsersRate() && !s.lasts(c, short): // one event must not end the search for a limit
+		return latency.DoubtStall
+	case short == latency.BottleneckDriver:
+		return latency.DoubtDriver
+	case short == latency.BottleneckMachine:
+		return latency.DoubtHeadroom
+	}
+	return latency.NoDoubt
+}
+
+func (s subject) doubtOfPass(c latency.SLOCheck) latency.Doubt {
+	switch behind := overload(s.Entry, c.Span); {
+	case lacksHeadroom(s.Entry, c):
+		return latency.DoubtHeadroom
+	case behind != nil && behind.Bottleneck.Local(),
+		CountOutcomes(&s.Entry).Excluded > 0 && (c.ValueNS == 0 || above(c, counted(s.Entry), withExcluded)):
+		return noiseOrDriver(s.Entry, c, behind)
+	case c.ValueNS == 0:
+		return latency.DoubtSamples
+	case s.stallsBreak(c.SLO):
+		return latency.DoubtStall
+	case behind != nil && behind.Round.Verdict != latency.Failing:
+		return latency.DoubtBacklog
+	case s.stalledOutsideRounds(c):
+		return latency.DoubtStall
+	case c.Interval == nil:
+		return latency.DoubtRounds
+	case c.Interval.HighNS > c.SLO.LimitNS:
+		return latency.DoubtInterval
+	case s.Series == "" && s.RatePerS < s.record.Plan.RatePerS:
+		return latency.DoubtRate
+	}
+	return latency.NoDoubt
+}
+
+// overloaded reports whether most rounds of a sweep's step fell behind. The acquire can be fast at such a rate.
+func (s subject) overloaded() bool { return s.Series != "" && mostRounds(s.Entry, overloadedAnyway) }
+
+// atUsersRate reports whether the subject is a cell of a sweep's table.
+func (s subject) atUsersRate() bool {
+	return s.Series != latency.SeriesLag && slices.Contains(s.record.Plan.Sweep.RatesPerS, s.RatePerS)
 }
 
 // lacksHeadroom reports whether operations queued only because all servers share the CPUs of this machine.
@@ -86,39 +129,27 @@ func lacksHeadroom(e latency.Entry, c latency.SLOCheck) bool {
 	return c.Span == latency.SpanJob && Queued(e) || c.ValueNS > c.SLO.LimitNS && mostRounds(e, sharedCPUsBusy)
 }
 
-// doubt returns what keeps an SLO that was not missed from being met.
-func doubt(e latency.Entry, c latency.SLOCheck, overloaded *Problem) latency.Doubt {
-	local := latency.DoubtDriver
-	if noiseDecides(e, c) || overloaded != nil && overloaded.Bottleneck == latency.BottleneckNoise {
-		local = latency.DoubtNoise
+func noiseOrDriver(e latency.Entry, c latency.SLOCheck, behind *Problem) latency.Doubt {
+	if noiseDecides(e, c) || behind != nil && behind.Bottleneck == latency.BottleneckNoise {
+		return latency.DoubtNoise
 	}
-	switch {
-	case lacksHeadroom(e, c):
-		return latency.DoubtHeadroom
-	case c.ValueNS > c.SLO.LimitNS, overloaded != nil && overloaded.Bottleneck.Local(),
-		CountOutcomes(&e).Excluded > 0 && (c.ValueNS == 0 || above(c, counted(e), withExcluded)):
-		return local
-	case c.ValueNS == 0:
-		return latency.DoubtSamples
-	case overloaded != nil && overloaded.Round.Verdict != latency.Failing:
-		return latency.DoubtBacklog
-	case stalledOutsideRounds(e, c):
-		return latency.DoubtStall
-	case c.Interval == nil:
-		return latency.DoubtRounds
-	case c.Interval.HighNS > c.SLO.LimitNS:
-		return latency.DoubtInterval
-	}
-	return latency.NoDoubt
+	return latency.DoubtDriver
+}
+
+// stallsBreak reports whether the stalls that the probe has seen would break an SLO even for a lock that takes no time.
+// Chance decides in whose turn they fall, so samples within the limit then prove nothing.
+func (s subject) stallsBreak(slo latency.SLO) bool {
+	seen := s.stalls()
+	return float64(seen.BeyondNS(slo.LimitNS)) > (1-slo.Percentile.Quantile())*float64(seen.WatchedNS)
 }
 
 // stalledOutsideRounds reports whether a server had a stall that is in no percentile, but could decide a check.
-func stalledOutsideRounds(e latency.Entry, c latency.SLOCheck) bool {
-	if e.Series != "" { // a sweep has its probe for Redis, which treats all paths alike
-		return int64(HeldUp(e)) > c.SLO.LimitNS
+func (s subject) stalledOutsideRounds(c latency.SLOCheck) bool {
+	if s.Series != "" { // a sweep has its probe for Redis, which treats all paths alike
+		return int64(HeldUp(s.Entry)) > c.SLO.LimitNS
 	}
-	return max(int64(HeldUp(e)), LongestLeftOut(e)) > c.SLO.LimitNS ||
-		e.Solo != nil && above(c, append(e.Usable(), *e.Solo), withoutNoise)
+	return max(int64(HeldUp(s.Entry)), LongestLeftOut(s.Entry)) > c.SLO.LimitNS ||
+		s.Solo != nil && above(c, append(s.Usable(), *s.Solo), withoutNoise)
 }
 
 // above reports whether the percentile of a check is above its limit in one view of some rounds.
@@ -138,14 +169,28 @@ func sloTail(rounds []latency.Round, span latency.SpanName, samples sampleView) 
 }
 
 func asMeasured(round latency.Round, span latency.SpanName) []stats.Bucket {
-	observed, _ := samplesOf(round, span)
-	return withFailuresAt(latency.Never, observed, round, span)
+	return withFailuresAt(latency.Never, asObserved(round, span), round, span)
+}
+
+// asObserved counts a failed operation with the time that it took. A corrupt histogram has no samples here, and
+// Summarize reports it.
+func asObserved(round latency.Round, span latency.SpanName) []stats.Bucket {
+	observed, _, _ := hlog.Buckets(round, span)
+	return observed
 }
 
 // withFailuresAt gives each failed operation of a round the latency ns, in place of the sample that it may have in the
 // buckets. Those must be in ascending order, and are modified.
 func withFailuresAt(ns int64, buckets []stats.Bucket, round latency.Round, span latency.SpanName) []stats.Bucket {
-	waits, _, _ := hlog.Buckets(round, span.Failed())
+	waits := asObserved(round, span.Failed())
+	var due int64 // counted from the intended start, a sample can be in a later bucket
+	for i := range buckets {
+		for ; len(waits) > 0 && waits[0].NS <= buckets[i].NS; waits = waits[1:] {
+			due += waits[0].Count
+		}
+		removed := min(due, buckets[i].Count)
+		buckets[i].Count, due = buckets[i].Count-removed, due-removed
+	}
 	failed, _ := round.Failures(span)
-	return append(without(buckets, waits), stats.Bucket{NS: ns, Count: failed})
+	return append(buckets, stats.Bucket{NS: ns, Count: failed})
 }

@@ -82,7 +82,7 @@ func HeldUp(e latency.Entry) time.Duration {
 	const shortest = 500 * time.Millisecond
 	var times []time.Duration
 	for _, round := range e.Rounds {
-		if round.UnloadedNS > 0 && 2*round.ServerStalls.LongestNS() < int64(shortest) { // or else it has its samples
+		if round.UnloadedNS > 0 {
 			times = append(times, time.Duration(round.UnloadedNS))
 		}
 	}

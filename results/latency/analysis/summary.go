@@ -3,8 +3,8 @@
 //   - quiet.go leaves out the disturbed moments, and noise.go says what the noise that remains can explain.
 //   - verdict.go decides whether a round has kept up.
 //   - summary.go computes the percentiles, such as the P99 (Summarize), and cost.go their differences.
-//   - slo.go decides an SLO (CheckSLO), and overload.go names the cause of an overload.
-//   - ladder.go and capacity.go find the limits of a sweep, in which common.go gives all paths the same stalls.
+//   - slo.go decides an SLO, cause.go then says why a sweep did not meet it, and overload.go why a round fell behind.
+//   - ladder.go and capacity.go find the limits and the needs of the paths in a sweep.
 package analysis
 
 import (
@@ -31,7 +31,6 @@ func Summarize(entries []latency.Entry) error {
 // SummarizeComparison is Summarize for the paths of one comparison.
 func SummarizeComparison(c latency.Comparison) (err error) {
 	selectSamples(c)
-	shareStalls(c)
 	for _, e := range c.Entries {
 		if e.Summary, err = percentilesOf(*e); err != nil {
 			return fmt.Errorf("%s: %w", e.Label(), err)

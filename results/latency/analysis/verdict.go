@@ -17,7 +17,7 @@ const MaxErrorRatio = 0.01
 const (
 	maxExcludedRatio    = 0.50 // share of the operations that are excluded after driver stalls
 	minAchievedRatio    = 0.99 // achieved rate divided by the target rate
-	maxRedisUtilization = 0.90 // CPU utilization; the kernel stops a real-time process at 95 %
+	maxRedisUtilization = 0.90 // share of a CPU
 	maxUnstartedRatio   = 0.10 // share of the operations that did not start although workers were idle
 	maxPoolWaitRatio    = 0.10 // share of the acquire latency that is spent waiting for a connection
 )

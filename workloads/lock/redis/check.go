@@ -50,7 +50,7 @@ func Check(ctx context.Context, client *Client, needs Requirements) error {
 // reaches a replica. That can happen behind a load balancer.
 func (c *Client) checkExclusion(ctx context.Context, n *node, key string) error {
 	var grants, readOnly atomic.Int64
-	err := c.eachConnection(ctx, n, c.PoolSize(), func(attempt context.Context, conn *redis.Conn) (func(), error) {
+	err := n.eachConnection(ctx, c.PoolSize(), func(attempt context.Context, conn *redis.Conn) (func(), error) {
 		switch err := conn.Do(attempt, "set", key, "1", "nx", "px", probeTTL.Milliseconds()).Err(); {
 		case err == nil:
 			grants.Add(1)

@@ -8,7 +8,6 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"math"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -16,14 +15,11 @@ import (
 
 	"github.com/redis/go-redis/v9"
 	"github.com/redis/go-redis/v9/logging"
-
-	"lockcost/workloads/pool"
 )
 
 // Client is a connection pool, or one shared connection, for any number of lockers. It is safe for concurrent use.
 type Client struct {
 	router   router
-	gate     *pool.Semaphore
 	poolSize int
 	name     string // the server, for error messages
 
@@ -62,7 +58,6 @@ func New(config Config) (*Client, error) {
 	config.roundTrips = new(roundTripCounter)
 	c := &Client{
 		roundTrips:     config.roundTrips,
-		gate:           pool.NewSemaphore(config.PoolSize),
 		poolSize:       config.PoolSize,
 		name:           config.Primary,
 		readTimeout:    config.ReadTimeout,
@@ -70,7 +65,7 @@ func New(config Config) (*Client, error) {
 		ownerPrefix:    rand.Text()[:16] + "-",
 	}
 	if config.Shared {
-		c.gate, c.poolSize = pool.NewSemaphore(math.MaxInt32), 0
+		c.poolSize = 0
 	} else {
 		c.minReplyTime = config.MinReplyTime
 	}
@@ -116,12 +111,12 @@ func ping(ctx context.Context, l link) error {
 // forEachPrimary calls f with each primary and a key suffix that maps to it. It stops at the
 // first error.
 func (c *Client) forEachPrimary(ctx context.Context, f func(n *node, tag string) error) error {
-	if err := c.enter(ctx); err != nil {
-		return err
-	}
-	defer c.leave()
 	for n, tags := range c.router.tags() {
-		if err := f(n, tags[0]); err != nil {
+		if err := n.enter(ctx); err != nil {
+			return err
+		}
+		err := f(n, tags[0])
+		if n.leave(); err != nil {
 			return err
 		}
 	}
@@ -166,25 +161,27 @@ func (c *Client) NodeFor(key string) string { return c.router.route(key).name }
 func (c *Client) Close() error { return c.router.close() }
 
 // PoolWait returns the total time that callers have waited for a connection.
-func (c *Client) PoolWait() time.Duration { return c.gate.Waited() }
+func (c *Client) PoolWait() (total time.Duration) {
+	for _, n := range c.router.nodes() {
+		total += n.gate.Waited()
+	}
+	return total
+}
 
 // RoundTrips returns how many commands and pipelines the client has sent.
 func (c *Client) RoundTrips() int64 { return c.roundTrips.Load() }
 
-// PoolSize returns the number of connections, or 0 if all callers share one.
+// PoolSize returns the number of connections to each primary, or 0 if all callers share one.
 func (c *Client) PoolSize() int { return c.poolSize }
 
-// enter waits until a connection is free, unless ctx is done. Between enter and
-// leave, a caller may use one connection. go-redis's own pool has the same
-// size, so it never makes callers wait.
-func (c *Client) enter(ctx context.Context) error {
-	if err := ctx.Err(); err != nil {
-		return context.Cause(ctx)
+// enter waits for a connection to the primary that owns key, unless ctx is done. The caller must leave that node.
+func (c *Client) enter(ctx context.Context, key string) (*node, error) {
+	if ctx.Err() != nil {
+		return nil, context.Cause(ctx)
 	}
-	return c.gate.Acquire(ctx)
+	n := c.router.route(key)
+	return n, n.enter(ctx)
 }
-
-func (c *Client) leave() { c.gate.Release() }
 
 // newOwner returns a value that is unique among all clients. It is stored as the value of the lock's key, so that
 // a release can check who owns the lock.

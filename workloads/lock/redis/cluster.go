@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"sync"
@@ -35,7 +36,7 @@ type cluster struct {
 	owners [env.SlotCount]atomic.Pointer[node] // nil if unknown
 
 	mu         sync.Mutex
-	nodes      map[string]*node // by announced address
+	byAddr     map[string]*node // by announced address
 	members    []string         // the nodes of the latest slot map
 	reloading  chan struct{}    // closed when the reload in progress ends; nil if there is none
 	lastReload time.Time
@@ -43,23 +44,22 @@ type cluster struct {
 }
 
 func newCluster(config Config) *cluster {
-	config.PoolSize++ // a reload must not take a caller's connection
-	return &cluster{config: config, nodes: map[string]*node{}}
+	return &cluster{config: config, byAddr: map[string]*node{}}
 }
 
 // node returns the pool for addr, creating it on first use.
 func (c *cluster) node(addr string) *node {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.nodes[addr] == nil {
+	if c.byAddr[addr] == nil {
 		config := c.config
 		config.Primary = addr
-		c.nodes[addr] = newNode(config, addr)
+		c.byAddr[addr] = newNode(config, addr)
 		if c.closed {
-			_ = c.nodes[addr].Close()
+			_ = c.byAddr[addr].Close()
 		}
 	}
-	return c.nodes[addr]
+	return c.byAddr[addr]
 }
 
 func (c *cluster) route(key string) *node {
@@ -185,12 +185,18 @@ func (c *cluster) tags() map[*node][]string {
 	return tags
 }
 
+func (c *cluster) nodes() []*node {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return slices.Collect(maps.Values(c.byAddr))
+}
+
 func (c *cluster) close() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.closed = true
 	var errs []error
-	for _, n := range c.nodes {
+	for _, n := range c.byAddr {
 		errs = append(errs, n.Close())
 	}
 	return errors.Join(errs...)

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -54,6 +55,28 @@ func (c *testCluster) migrate(t *testing.T, key string, from, to int, halfway fu
 	t.Helper()
 	noError(t, env.MigrateSlot(t.Context(), c.Redis, env.KeySlot(key), c.shards[from].Primary, c.shards[to].Primary,
 		halfway))
+}
+
+func TestCluster_PoolToEachPrimary(t *testing.T) {
+	t.Parallel()
+	envtest.Long(t)
+	c := startCluster(t, processtest.Versions()[0], time.Minute)
+	client, paused := c.open(t), c.primary(t, 0)
+	locker := redis.NewSetNX(client)
+	noError(t, paused.Do(t.Context(), "client", "pause", 60_000, "write").Err())
+	var callers sync.WaitGroup
+	defer callers.Wait()
+	defer paused.ClientUnpause(t.Context())
+	for range client.PoolSize() {
+		key := c.newKey(0)
+		callers.Go(func() { _, _ = locker.TryLock(t.Context(), key, time.Minute) })
+	}
+	eventually(t, "a full pool", func() bool {
+		return paused.InfoMap(t.Context(), "clients").Item("Clients", "blocked_clients") == strconv.Itoa(client.PoolSize())
+	})
+	if wantExclusive(t, locker, c.newKey(1)); client.PoolWait() > 0 {
+		t.Errorf("a lock on another shard waited %v for a connection", client.PoolWait())
+	}
 }
 
 func TestCluster(t *testing.T) {

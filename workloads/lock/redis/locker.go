@@ -53,10 +53,11 @@ func (l *Locker) TryLock(ctx context.Context, key string, ttl time.Duration) (lo
 		return nil, err
 	}
 	c := l.client
-	if err := c.enter(ctx); err != nil {
+	n, err := c.enter(ctx, key)
+	if err != nil {
 		return nil, err
 	}
-	defer c.leave()
+	defer n.leave()
 	granted := &lease{client: c, release: l.release, key: key, owner: c.newOwner()}
 	written, err := l.write(ctx, key, granted.owner, ttlMS)
 	if errors.Is(err, redis.Nil) {
@@ -115,10 +116,11 @@ func (l *lease) Unlock(ctx context.Context) error {
 		ctx, cancel = c.cleanupContext(ctx)
 		defer cancel()
 	}
-	if err := c.gate.Acquire(ctx); err != nil {
+	n := c.router.route(l.key)
+	if err := n.enter(ctx); err != nil {
 		return classify(fmt.Errorf("unlocking %s: %w", l.key, err))
 	}
-	defer c.leave()
+	defer n.leave()
 	deleted, err := l.release.run(ctx, c, l.key, l.owner)
 	if err == nil && !deleted {
 		return lock.ErrLost

@@ -3,6 +3,7 @@ package redis
 import (
 	"cmp"
 	"context"
+	"math"
 	"sync/atomic"
 	"time"
 
@@ -10,6 +11,7 @@ import (
 	"github.com/redis/go-redis/v9/maintnotifications"
 
 	"lockcost/env"
+	"lockcost/workloads/pool"
 )
 
 // Defaults for Config.
@@ -33,10 +35,11 @@ type Config struct {
 	// discovered. It takes the place of Primary and Sentinels.
 	Cluster []string
 
-	// PoolSize limits concurrent operations, and is the number of connections to each
-	// primary; 0 means defaultPoolSize. Further callers wait, which the pool.Trace in their
-	// context records.
+	// PoolSize is the number of connections to each primary, and so limits the concurrent operations on it; 0 means
+	// defaultPoolSize. Further callers wait, which the pool.Trace in their context records.
 	PoolSize int
+	// FIFO makes the open connections of a pool take turns. Otherwise a light load stays on one or two of them.
+	FIFO bool
 	// Shared makes all callers use one connection to each primary at the same time, instead of a pool. The pool then
 	// serves only Check, Remove, Scan and the slot map of a cluster. Redlock does not support it.
 	Shared bool
@@ -60,31 +63,55 @@ type Config struct {
 // node is a connection pool to one server.
 type node struct {
 	*redis.Client
-	shared                *sharedConn // nil unless Config.Shared is set
-	name, user, keyPrefix string      // for error messages
+	gate                  *pool.Semaphore
+	growth                *pool.Growth // nil unless the pool uses TLS
+	shared                *sharedConn  // nil unless Config.Shared is set
+	name, user, keyPrefix string       // for error messages
 
 	unavailable env.Unavailable
 }
 
 func newNode(config Config, name string) *node {
-	var shared *sharedConn
-	if config.Shared {
-		shared = &sharedConn{rtt: config.RTT, roundTrips: config.roundTrips}
-		config.RTT = 0 // the dialer's would let only one request be under way
-	}
-	client := config.Unavailable.Adapt(redis.NewUniversalClient(clientOptions(config)).(*redis.Client))
-	client.AddHook(config.roundTrips)
-	if shared != nil {
-		shared.options = client.Options()
-	}
-	return &node{
-		shared:      shared,
-		Client:      client,
+	n := &node{
+		gate:        pool.NewSemaphore(config.PoolSize),
 		unavailable: config.Unavailable,
 		name:        name,
 		keyPrefix:   config.KeyPrefix,
 		user:        cmp.Or(config.Username, "default"),
 	}
+	if config.Shared {
+		n.gate, n.shared = pool.NewSemaphore(math.MaxInt32), &sharedConn{rtt: config.RTT, roundTrips: config.roundTrips}
+		config.RTT = 0 // the dialer's would let only one request be under way
+	} else if config.TLS != nil {
+		n.growth = pool.NewGrowth(name, config.PoolSize)
+	}
+	if len(config.Cluster) > 0 {
+		config.PoolSize++ // a reload of the slot map must not take a caller's connection
+	}
+	n.Client = config.Unavailable.Adapt(redis.NewUniversalClient(clientOptions(config)).(*redis.Client))
+	n.AddHook(config.roundTrips)
+	if n.shared != nil {
+		n.shared.options = n.Options()
+	}
+	return n
+}
+
+// enter waits until a connection is free. Between enter and leave, a caller may use one. go-redis's own pool has the
+// same size, so it makes only a redirected caller wait.
+func (n *node) enter(ctx context.Context) error {
+	if err := n.gate.Acquire(ctx); err != nil {
+		return err
+	}
+	if err := n.growth.Take(ctx, func() { _ = ping(ctx, n.link(false)) }); err != nil { // the command reports an outage
+		n.gate.Release()
+		return err
+	}
+	return nil
+}
+
+func (n *node) leave() {
+	n.growth.Put()
+	n.gate.Release()
 }
 
 // Close closes all connections to the server.
@@ -137,6 +164,7 @@ func clientOptions(config Config) *redis.UniversalOptions {
 		MaxRetries:            -1,
 		ContextTimeoutEnabled: true,
 		PoolSize:              config.PoolSize,
+		PoolFIFO:              config.FIFO,
 		PipelinePoolSize:      -1,
 		ReadBufferSize:        bufferBytes,
 		WriteBufferSize:       bufferBytes,

@@ -22,10 +22,11 @@ func NewPing(client *Client) *Ping { return &Ping{client: client} }
 // TryLock makes one round trip and grants. It locks nothing, so releasing takes
 // no round trip.
 func (p *Ping) TryLock(ctx context.Context, key string, _ time.Duration) (lock.Lease, error) {
-	if err := p.client.enter(ctx); err != nil {
+	n, err := p.client.enter(ctx, key)
+	if err != nil {
 		return nil, err
 	}
-	defer p.client.leave()
+	defer n.leave()
 	if _, err := p.client.do(ctx, key, nil, "ping"); err != nil {
 		return nil, classify(fmt.Errorf("ping %s: %w", p.client.name, err))
 	}

@@ -47,7 +47,8 @@ type redlockNode struct {
 // Client.PoolWait records the wait.
 func (n redlockNode) Get(ctx context.Context) (redsyncredis.Conn, error) {
 	var trace pool.Trace
-	if err := n.client.enter(pool.WithTrace(ctx, &trace)); err != nil {
+	server, err := n.client.enter(pool.WithTrace(ctx, &trace), "")
+	if err != nil {
 		return nil, err
 	}
 	cancel := func() {}
@@ -57,21 +58,21 @@ func (n redlockNode) Get(ctx context.Context) (redsyncredis.Conn, error) {
 	conn, err := n.pool.Get(ctx)
 	if err != nil {
 		cancel()
-		n.client.leave()
+		server.leave()
 		return nil, err
 	}
-	return redlockConn{Conn: conn, client: n.client, cancel: cancel}, nil
+	return redlockConn{Conn: conn, server: server, cancel: cancel}, nil
 }
 
 // redlockConn frees its connection when it is closed.
 type redlockConn struct {
 	redsyncredis.Conn
-	client *Client
+	server *node
 	cancel func()
 }
 
 func (c redlockConn) Close() error {
-	defer c.client.leave()
+	defer c.server.leave()
 	defer c.cancel()
 	return c.Conn.Close()
 }

@@ -45,10 +45,11 @@ func (r release) run(ctx context.Context, c *Client, key, owner string) (deleted
 // the error is a lock.ErrUnsupported. Call it before the first TryLock.
 func (l *Locker) ReleaseWithCommand(ctx context.Context, prefix string) (command string, err error) {
 	c, key := l.client, prefix+"absent"
-	if err := c.enter(ctx); err != nil {
+	n, err := c.enter(ctx, key)
+	if err != nil {
 		return "", err
 	}
-	defer c.leave()
+	defer n.leave()
 	for _, r := range []release{byDelex, byDelifeq} {
 		switch _, err := r.run(ctx, c, key, ""); {
 		case err == nil:

@@ -22,10 +22,6 @@ const keysPerCommand = 500
 // existed. It does not scan other keys, so it is fast even on a server with
 // millions of them. After an error, some keys may have been deleted.
 func (c *Client) Remove(ctx context.Context, keys []string) (int64, error) {
-	if err := c.enter(ctx); err != nil {
-		return 0, err
-	}
-	defer c.leave()
 	byNode := map[*node][]string{}
 	for _, key := range keys {
 		n := c.router.route(key)
@@ -48,6 +44,10 @@ func (c *Client) Remove(ctx context.Context, keys []string) (int64, error) {
 
 // unlink deletes keys from n in one round trip, plus one for each key that is redirected.
 func (c *Client) unlink(ctx context.Context, n *node, keys []string) (deleted int64, err error) {
+	if err := n.enter(ctx); err != nil {
+		return 0, err
+	}
+	defer n.leave()
 	bySlot := map[string][]string{}
 	for _, key := range keys {
 		tag := c.router.tag(key)

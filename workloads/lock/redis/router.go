@@ -20,6 +20,8 @@ type router interface {
 	tag(key string) string
 	// tags returns every value of tag, grouped by primary.
 	tags() map[*node][]string
+	// nodes returns every server that the client has used.
+	nodes() []*node
 	// refresh rediscovers the topology.
 	refresh(ctx context.Context) error
 	close() error
@@ -31,6 +33,7 @@ type single struct{ primary *node }
 func (s single) route(string) *node            { return s.primary }
 func (s single) tag(string) string             { return "" }
 func (s single) tags() map[*node][]string      { return map[*node][]string{s.primary: {""}} }
+func (s single) nodes() []*node                { return []*node{s.primary} }
 func (s single) refresh(context.Context) error { return nil }
 func (s single) close() error                  { return s.primary.Close() }
 

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -13,6 +14,7 @@ import (
 	resp "github.com/gomodule/redigo/redis"
 	"github.com/redis/go-redis/v9"
 
+	"lockcost/env/poll"
 	"lockcost/env/timer"
 )
 
@@ -74,7 +76,7 @@ type multiplexer struct {
 	fail  context.CancelCauseFunc
 	// A request passes through both of these, in the order of the connection.
 	unsent, unanswered chan *request
-	silentSince        atomic.Int64 // when the first request after the latest reply was sent; 0 if there is none
+	silentSince        atomic.Int64 // since when a reply has been due; 0 if none is
 }
 
 // A request is one command or pipeline. It stays in its place if its caller gives up, to take its replies.
@@ -117,6 +119,10 @@ func (m *multiplexer) roundTrip(ctx context.Context, cmds ...*redis.Cmd) {
 			case <-ctx.Done():
 				ended = context.Cause(ctx)
 			case <-m.alive.Done():
+				if len(r.replies) > 0 { // it came before the end
+					setReply(cmd, <-r.replies)
+					continue
+				}
 				ended = context.Cause(m.alive)
 			}
 		}
@@ -145,6 +151,7 @@ func (m *multiplexer) run() {
 		return
 	}
 	go func() { m.fail(m.read(conn)) }()
+	go func() { m.fail(m.awaitSilence()) }()
 	m.fail(m.write(conn))
 }
 
@@ -156,15 +163,21 @@ func (m *multiplexer) connect() (resp.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	conn, err := resp.DialContext(ctx, o.Network, o.Addr,
-		resp.DialUsername(user), resp.DialPassword(password), resp.DialDatabase(o.DB),
-		resp.DialContextFunc(func(ctx context.Context, network, addr string) (net.Conn, error) {
-			socket, err := o.Dialer(ctx, network, addr)
-			if err == nil {
-				context.AfterFunc(m.alive, func() { _ = socket.Close() })
-			}
-			return socket, err
-		}))
+	dial := func(user string) (resp.Conn, error) {
+		return resp.DialContext(ctx, o.Network, o.Addr,
+			resp.DialUsername(user), resp.DialPassword(password), resp.DialDatabase(o.DB),
+			resp.DialContextFunc(func(ctx context.Context, network, addr string) (net.Conn, error) {
+				socket, err := o.Dialer(ctx, network, addr)
+				if err == nil {
+					context.AfterFunc(m.alive, func() { _ = socket.Close() })
+				}
+				return socket, err
+			}))
+	}
+	conn, err := dial(user)
+	if err != nil && strings.Contains(err.Error(), "without any password configured") {
+		conn, err = dial("default") // as go-redis logs in, which a Redis without a password accepts
+	}
 	if refusal, ok := errors.AsType[resp.Error](err); ok {
 		return nil, errorReply(refusal)
 	}
@@ -190,11 +203,7 @@ func (m *multiplexer) write(conn resp.Conn) error {
 				return err
 			}
 		}
-		if since := time.Duration(m.silentSince.Load()); since == 0 {
-			m.silentSince.Store(int64(m.clock.Now()))
-		} else if m.clock.Now()-since > m.owner.options.ReadTimeout+maxSilence {
-			return os.ErrDeadlineExceeded
-		}
+		m.silentSince.CompareAndSwap(0, int64(m.clock.Now()))
 		select {
 		case m.unanswered <- r:
 		case <-m.alive.Done():
@@ -207,6 +216,18 @@ func (m *multiplexer) write(conn resp.Conn) error {
 			return err
 		}
 	}
+}
+
+// awaitSilence returns an error when the server has not replied for too long. The writer cannot see to that, because
+// a full backlog or a full socket blocks it.
+func (m *multiplexer) awaitSilence() error {
+	for poll.Sleep(m.alive, maxSilence/10) == nil {
+		since := time.Duration(m.silentSince.Load())
+		if since > 0 && m.clock.Now()-since > m.owner.options.ReadTimeout+maxSilence {
+			return os.ErrDeadlineExceeded
+		}
+	}
+	return nil
 }
 
 // read passes each reply to the oldest request that lacks one. It also reads while there is none, to notice at once
@@ -228,10 +249,13 @@ func (m *multiplexer) read(conn resp.Conn) error {
 				return fmt.Errorf("%w after a reply that nobody asked for: %v", net.ErrClosed, reply)
 			}
 		}
-		m.silentSince.Store(0)
+		if m.silentSince.Store(0); len(m.unanswered) > 0 {
+			m.silentSince.Store(int64(m.clock.Now()))
+		}
 		r.replies <- reply
 		if refusal, ok := reply.(errorReply); ok && replyCode(refusal) == "READONLY" {
-			return refusal // a new connection may lead to the new primary
+			// A new connection may lead to the new primary. The other callers must not take the refusal for their own.
+			return fmt.Errorf("%w, because the server has become a replica", net.ErrClosed)
 		}
 	}
 }

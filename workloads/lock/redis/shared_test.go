@@ -116,6 +116,54 @@ func TestShared_LeavesAServerThatWasReplaced(t *testing.T) {
 	}
 }
 
+// The backlog fills up, and then blocks the writer.
+func TestShared_LeavesASilentServerWithAFullBacklog(t *testing.T) {
+	t.Parallel()
+	envtest.Long(t)
+	s := start(t, env.Spec{})
+	client := s.open(t, redis.Config{Shared: true, ReadTimeout: 2 * time.Second})
+	id := must(client.Do(t.Context(), "", "client", "id").Int())(t)
+	noError(t, s.raw.Do(t.Context(), "client", "pause", 60_000, "write").Err())
+	var callers sync.WaitGroup
+	defer callers.Wait()
+	for range 17 {
+		callers.Go(func() {
+			for range 1000 {
+				callers.Go(func() { client.Do(t.Context(), "", "set", "key", "value") })
+			}
+		})
+	}
+	eventually(t, "a new connection", func() bool {
+		got, err := client.Do(t.Context(), "", "client", "id").Int()
+		return err == nil && got != id
+	})
+}
+
+// The writes behind a rejected one may have reached the new primary, so their callers must not get its refusal.
+func TestShared_RefusalReachesOnlyItsCaller(t *testing.T) {
+	t.Parallel()
+	s := start(t, env.Spec{})
+	client := s.open(t, redis.Config{Shared: true, RTT: time.Second})
+	noError(t, s.raw.Do(t.Context(), "replicaof", "127.0.0.1", 1).Err())
+	sent, first := client.RoundTrips(), make(chan error)
+	go func() { first <- client.Do(t.Context(), "", "set", "key", "value").Err() }()
+	eventually(t, "the first request", func() bool { return client.RoundTrips() > sent })
+	time.Sleep(time.Second / 2)
+	_, err := redis.NewPing(client).TryLock(t.Context(), "", time.Minute)
+	wantKind(t, err, "redis-connection")
+	if err := <-first; !strings.Contains(fmt.Sprint(err), "READONLY") {
+		t.Errorf("the write got %v, want READONLY", err)
+	}
+}
+
+func TestShared_PasswordForARedisThatHasNone(t *testing.T) {
+	t.Parallel()
+	r := env.Redis{Primary: processtest.Redis(t), Password: "secret"}
+	for _, shared := range []bool{false, true} {
+		noError(t, open(t, redis.Config{Redis: r, Shared: shared}).Do(t.Context(), "", "ping").Err())
+	}
+}
+
 func TestShared_Login(t *testing.T) {
 	t.Parallel()
 	addr := processtest.Redis(t, "user app on >secret ~* +@all")

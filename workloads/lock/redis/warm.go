@@ -3,7 +3,6 @@ package redis
 import (
 	"context"
 	"fmt"
-	"sync"
 
 	"github.com/redis/go-redis/v9"
 
@@ -51,7 +50,7 @@ func (c *Client) fill(ctx context.Context, connections int) error {
 	for n := range c.router.tags() {
 		// Those that are open get a PING too, or the idle timeout of a server or a proxy would close them unnoticed.
 		count := min(max(connections, int(n.PoolStats().TotalConns)), c.PoolSize())
-		err := c.eachConnection(ctx, n, count, func(ctx context.Context, conn *redis.Conn) (func(), error) {
+		err := n.eachConnection(ctx, count, func(ctx context.Context, conn *redis.Conn) (func(), error) {
 			return nil, ping(ctx, pooledLink{conn})
 		})
 		if err != nil {
@@ -63,17 +62,11 @@ func (c *Client) fill(ctx context.Context, connections int) error {
 
 // eachConnection calls f once with each of count connections to n. When all calls have returned, it
 // calls the functions that they returned, if any, while their connections are still reserved.
-func (c *Client) eachConnection(ctx context.Context, n *node, count int,
+func (n *node) eachConnection(ctx context.Context, count int,
 	f func(context.Context, *redis.Conn) (undo func(), err error)) error {
-	var handshake sync.Mutex
-	handshakes := n.Options().TLSConfig != nil && count > int(n.PoolStats().TotalConns)
 	return pool.Fill(ctx, "Redis at "+n.name, count, func(ctx context.Context) (func(), error) {
-		if err := c.enter(ctx); err != nil {
+		if err := n.enter(ctx); err != nil {
 			return nil, err
-		}
-		if handshakes { // each takes a millisecond of Redis's only thread, so a burst would stall it
-			handshake.Lock()
-			defer handshake.Unlock()
 		}
 		conn := n.Conn()
 		undo, err := f(ctx, conn)
@@ -82,7 +75,7 @@ func (c *Client) eachConnection(ctx context.Context, n *node, count int,
 				undo()
 			}
 			_ = conn.Close() // returns it to go-redis's pool
-			c.leave()
+			n.leave()
 		}
 		if err != nil {
 			put()

@@ -149,10 +149,11 @@ func (l *watchedLease) renew() {
 // extend renews the lease in one round trip and reports whether it was still held.
 func (l *watchedLease) extend(ctx context.Context) (found bool, err error) {
 	c := l.client
-	if err := c.enter(ctx); err != nil {
+	n, err := c.enter(ctx, l.key)
+	if err != nil {
 		return false, err
 	}
-	defer c.leave()
+	defer n.leave()
 	ttlMS, _ := milliseconds(l.ttl) // TryLock has checked it
 	cmd, err := c.eval(ctx, l.key, nil, extendScript, 1, l.key, l.owner, ttlMS)
 	return cmd.Val() == int64(1), err

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"lockcost/env"
-	"lockcost/env/placement"
 	"lockcost/env/reexec"
 	"lockcost/workloads/lock"
 	"lockcost/workloads/lock/redis"
@@ -44,10 +43,7 @@ func Start(ctx context.Context, cpus []int, delay time.Duration) (*Server, error
 		return nil, nil
 	}
 	var addr string
-	// Raise its priority so that other servers do not delay its replies.
-	process, err := reexec.Start(ctx, reexec.Options{
-		Worker: name, Config: delay, CPUs: cpus, Policy: placement.HighPriority,
-	}, &addr)
+	process, err := reexec.Start(ctx, reexec.Options{Worker: name, Config: delay, CPUs: cpus}, &addr)
 	if err != nil {
 		return nil, err
 	}

@@ -53,6 +53,8 @@ type Task struct {
 	*dataset.Dataset
 	Session *workloads.Session
 	Use     ConnectionUse
+	// OnGrant, unless it is nil, is called for each lock that was granted, with the time that the acquire took.
+	OnGrant func(key string, took time.Duration)
 }
 
 // jobTimer times the stages of one worker's jobs. It wraps the path's locker, lease and ledger guard, so that
@@ -138,6 +140,9 @@ func (c *jobTimer) TryLock(ctx context.Context, key string, ttl time.Duration) (
 	}
 	c.acquireUse = c.op.Elapsed() - c.pool.Wait
 	c.op.End(stageAcquire)
+	if c.OnGrant != nil {
+		c.OnGrant(key, c.op.Elapsed())
+	}
 	if !c.Session.WaitsInLedger() {
 		c.grant()
 	}

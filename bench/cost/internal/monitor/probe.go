@@ -5,11 +5,11 @@ import (
 	"errors"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/redis/go-redis/v9"
 
-	"lockcost/bench/load"
 	"lockcost/env"
 	"lockcost/env/poll"
 	"lockcost/results/latency"
@@ -29,23 +29,22 @@ const (
 type Probe struct {
 	stop   context.CancelFunc
 	done   sync.WaitGroup
-	shards int
+	start  time.Time
+	shards []env.Shard
+	// answered has, for each shard, when the acquire that was granted last had begun, in nanoseconds since start.
+	answered []atomic.Int64
 
 	mu     sync.Mutex
 	since  time.Time // the last call of Take
-	stalls []*stall
-}
-
-type stall struct {
-	load.Moment
-	over bool
+	stalls []int64   // their lengths in nanoseconds
 }
 
 // StartProbe starts probing with keys that begin with prefix. The caller must call Close.
 func StartProbe(ctx context.Context, stack *env.Stack, prefix string) *Probe {
-	p := &Probe{since: time.Now(), shards: len(stack.Redis.AllShards())}
+	shards := stack.Redis.AllShards()
+	p := &Probe{start: time.Now(), since: time.Now(), shards: shards, answered: make([]atomic.Int64, len(shards))}
 	ctx, p.stop = context.WithCancel(ctx)
-	for _, shard := range stack.Redis.AllShards() {
+	for i, shard := range shards {
 		c := stack.Redis.Client(shard.Primary)
 		context.AfterFunc(ctx, func() { _ = c.Close() }) // ends a command that hangs
 		key := prefix + "probe"
@@ -56,7 +55,7 @@ func StartProbe(ctx context.Context, stack *env.Stack, prefix string) *Probe {
 		p.done.Go(func() {
 			rtt := env.MinRTT(send)
 			for poll.Sleep(ctx, probeInterval) == nil {
-				if p.time(send, rtt) != nil {
+				if p.time(send, rtt, &p.answered[i]) != nil {
 					_ = poll.Sleep(ctx, time.Second) // the next command dials again
 				}
 			}
@@ -73,50 +72,46 @@ func unlessReply(err error) error {
 	return err
 }
 
+// Answered tells the probe that the primary of a key has just granted a lock, in an acquire that took so long.
+func (p *Probe) Answered(key string, took time.Duration) {
+	slot := env.KeySlot(key)
+	for i, shard := range p.shards {
+		if slices.ContainsFunc(shard.Slots, func(r env.SlotRange) bool { return r.Start <= slot && slot <= r.End }) {
+			p.answered[i].Store(int64(time.Since(p.start) - took))
+		}
+	}
+}
+
 // time sends one command, and records a stall if the reply is late. Only the time in which this process was running
-// counts, so that a pause of its own is not taken for one of the server.
-func (p *Probe) time(send func() error, rtt time.Duration) error {
+// counts, so that a pause of its own is not taken for one of the server. An acquire that begins and ends meanwhile
+// shows that the primary answers, so the count starts anew.
+func (p *Probe) time(send func() error, rtt time.Duration, answered *atomic.Int64) error {
 	reply, last := make(chan error), time.Now()
 	go func() { reply <- send() }()
 	ticker := time.NewTicker(probeTick)
 	defer ticker.Stop()
-	s := &stall{Moment: load.Moment{From: last.Add(-probeInterval)}}
-	for late := -rtt; ; {
-		var err error
-		replied := false
+	for late, silentSince := -rtt, last; ; {
 		select {
-		case err = <-reply:
-			replied = true
+		case err := <-reply:
+			p.record(late)
+			return err
 		case <-ticker.C:
 			late, last = late+min(time.Since(last), 2*probeTick), time.Now()
 		}
-		if late > minLate {
-			p.extend(s, late, replied)
-		}
-		if replied {
-			return err
+		if time.Duration(answered.Load()) > silentSince.Sub(p.start) {
+			p.record(late)
+			late, silentSince = -rtt, last
 		}
 	}
 }
 
-func (p *Probe) extend(s *stall, late time.Duration, over bool) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if s.To.IsZero() {
-		p.stalls = append(p.stalls, s)
+func (p *Probe) record(late time.Duration) {
+	if late > minLate {
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		// On average, the stall began half an interval before the command, and ended half a tick after the last one.
+		p.stalls = append(p.stalls, int64(late+(probeInterval+probeTick)/2))
 	}
-	// On average, the stall began half an interval before the command, and ended half a tick after the last one.
-	s.To, s.Lost, s.over = time.Now(), late+(probeInterval+probeTick)/2, over
-}
-
-// Moments implements load.Plan.Stalls. It returns the stalls since the last call of Take, including those that go on.
-func (p *Probe) Moments() (all []load.Moment) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	for _, s := range p.stalls {
-		all = append(all, s.Moment)
-	}
-	return all
 }
 
 // Take returns the stalls that have ended since the last call.
@@ -126,13 +121,8 @@ func (p *Probe) Take() (seen latency.ServerStalls) {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	seen.WatchedNS, seen.Primaries, p.since = int64(time.Since(p.since)), p.shards, time.Now()
-	p.stalls = slices.DeleteFunc(p.stalls, func(s *stall) bool {
-		if s.over {
-			seen.LengthsNS = append(seen.LengthsNS, int64(s.Lost))
-		}
-		return s.over
-	})
+	seen = latency.ServerStalls{WatchedNS: int64(time.Since(p.since)), Primaries: len(p.shards), LengthsNS: p.stalls}
+	p.since, p.stalls = time.Now(), nil
 	return seen
 }
 

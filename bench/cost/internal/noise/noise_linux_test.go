@@ -59,7 +59,7 @@ func TestWatcher_BusyCPUIsNoPause(t *testing.T) {
 	envtest.Idle(t)
 	envtest.Retry(t, func(t *testing.T, times *envtest.Times) {
 		w, cpus := start(t)
-		// At the lowest priority the thread is late nearly all the time, as it is beside a real-time server.
+		// At the lowest priority the thread is late nearly all the time.
 		threads, _ := os.ReadDir(fmt.Sprintf("/proc/%d/task", w.process.PID))
 		for _, thread := range threads {
 			id, _ := strconv.Atoi(thread.Name())

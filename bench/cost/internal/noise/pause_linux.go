@@ -49,7 +49,7 @@ func prepareThread(cpus []int) (*os.File, error) {
 	preemption.Val[0] = 1 << (unix.SIGURG - 1) // see sleep
 	stats, err := os.Open("/proc/thread-self/schedstat")
 	return stats, errors.Join(err,
-		placement.ConfigureThread(cpus, placement.Normal),
+		placement.PinThread(cpus),
 		unix.PthreadSigmask(unix.SIG_BLOCK, &preemption, nil))
 }
 

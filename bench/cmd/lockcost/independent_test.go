@@ -1,0 +1,262 @@
+package main
+
+import (
+	"context"
+	"crypto/tls"
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"net"
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"lockcost/bench/cost"
+	"lockcost/env"
+	"lockcost/env/envtest"
+	"lockcost/env/placement"
+	"lockcost/env/poll"
+	"lockcost/env/process/processtest"
+	"lockcost/results/latency"
+	"lockcost/results/latency/runstore"
+)
+
+// A situation is a Redis and the way in which a service uses it.
+type situation struct {
+	addr      string
+	rate      float64
+	pool      int           // connections to each primary
+	cluster   bool          // it is then measured without WAIT
+	clientRTT time.Duration // added to each request
+	tls       bool
+}
+
+// TestIndependentClient measures the same servers with run, with sweep, and with a client that shares no code with
+// either. For an SLO that is well clear of that client's P99s, all three must give the same verdicts.
+func TestIndependentClient(t *testing.T) {
+	envtest.Long(t)
+	envtest.Idle(t)
+	envtest.Weekly(t)
+	program := build(t)
+	// These choose an SLO, given the lowest and the highest P99 of the paths.
+	aboveAll := func(_, highest float64) float64 { return 12 * highest }
+	belowAll := func(lowest, _ float64) float64 { return lowest / 2 }
+	between := func(lowest, highest float64) float64 { return math.Sqrt(lowest * highest) }
+	for _, c := range []struct {
+		name  string
+		start func(*testing.T) situation
+		slo   func(lowest, highest float64) float64
+	}{
+		{"healthy", func(t *testing.T) situation { return replicated(t, time.Millisecond) }, aboveAll},
+		{"a stall that replicates", withSlowWrites, between},
+		{"a stall that does not", func(t *testing.T) situation {
+			s := replicated(t, 0)
+			s.repeat(t, 700*time.Millisecond, "eval", busyScript, 0, 60_000)
+			return s
+		}, belowAll},
+		{"a slow replica", func(t *testing.T) situation { return replicated(t, 40*time.Millisecond) }, between},
+		{"a small pool", func(t *testing.T) situation {
+			s := replicated(t, 5*time.Millisecond)
+			s.pool = 4
+			return s
+		}, between},
+		{"TLS with a pause", withTLSAndPauses, aboveAll},
+		{"a Cluster", func(t *testing.T) situation {
+			stack := processtest.Start(t, env.Spec{Topology: env.TopologyCluster, Pin: serverCPUs()})
+			return situation{addr: stack.Redis.Primary, rate: 2000, pool: 8, cluster: true, clientRTT: 2 * time.Millisecond}
+		}, aboveAll},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			s := c.start(t)
+			var p99s []float64
+			for _, path := range s.paths() {
+				p99s = append(p99s, float64(s.measure(t, path == "setnx-wait")))
+			}
+			limit := time.Duration(c.slo(slices.Min(p99s), slices.Max(p99s))).Round(10 * time.Microsecond)
+			checks := map[string][]latency.SLOCheck{
+				"run": s.lockcost(t, program, "run", limit), "sweep": s.lockcost(t, program, "sweep", limit),
+			}
+			for i, path := range s.paths() {
+				want, p99 := latency.SLOMet, time.Duration(p99s[i])
+				if p99 > limit {
+					want = latency.SLOMissed
+				}
+				for command, all := range checks {
+					got := all[slices.IndexFunc(all, func(c latency.SLOCheck) bool { return strings.Split(c.Path, "@")[0] == path })]
+					t.Logf("%s, SLO %v: the client has %v, and %s has %v", path, limit, p99, command, time.Duration(got.ValueNS))
+					if got.Outcome != want {
+						t.Errorf("%s of %s: got %s %s, want %s", command, path, got.Outcome, got.Doubt, want)
+					}
+				}
+			}
+		})
+	}
+}
+
+// serverCPUs returns the CPUs that lockcost's driver leaves free, so that a busy Redis does not pause it.
+func serverCPUs() []int {
+	cpus, _ := placement.Allowed()
+	if len(cpus) < 2 {
+		return nil
+	}
+	return cpus[len(cpus)/2:]
+}
+
+func replicated(t *testing.T, replicaRTT time.Duration) situation {
+	stack := processtest.Start(t, env.Spec{Replicas: 1, NoSnapshots: true, Delays: replicaRTT > 0, Pin: serverCPUs()})
+	if replicaRTT > 0 {
+		must(0, stack.Delayer.Set(t.Context(), replicaRTT, 0))(t)
+	}
+	return situation{addr: stack.Redis.Primary, rate: 1000, pool: 128}
+}
+
+// withSlowWrites returns a Redis that stalls for a write, and whose replica then stalls for as long again.
+func withSlowWrites(t *testing.T) situation {
+	s := replicated(t, 0)
+	const fill = `for i = 1, 60000 do redis.call('ZADD', KEYS[1], i, i) end return 0`
+	must(0, s.client(t).Eval(t.Context(), fill, []string{"large"}).Err())(t)
+	s.repeat(t, 500*time.Millisecond, "zunionstore", "copy", 1, "large")
+	return s
+}
+
+func withTLSAndPauses(t *testing.T) situation {
+	settings := processtest.NewAuthority(t, time.Now().Add(time.Hour)).Redis(t, "no", "127.0.0.1")
+	settings = append(settings, `save ""`, "repl-diskless-sync-delay 0")
+	s := situation{addr: processtest.Redis(t, settings...), rate: 1000, pool: 64, tls: true}
+	processtest.Redis(t, append(settings, "replicaof "+strings.Replace(s.addr, ":", " ", 1))...)
+	client := s.client(t)
+	envtest.Eventually(t, "the replica", func() error { return lockOnce(t.Context(), client, "ready", true, new(time.Time)) })
+	s.repeat(t, 3*time.Second, "eval", busyScript, 0, 8000)
+	return s
+}
+
+// busyScript keeps Redis from answering anybody for ARGV[1] microseconds. It writes nothing, so no replica runs it.
+const busyScript = `local function now() local t = redis.call('TIME') return t[1] * 1e6 + t[2] end
+	local last = now() + ARGV[1]
+	while now() < last do end`
+
+// repeat sends a command at an interval until the test ends, as another client of Redis.
+func (s situation) repeat(t *testing.T, interval time.Duration, command ...any) {
+	client := s.client(t)
+	go func() {
+		for poll.Sleep(t.Context(), interval) == nil {
+			client.Do(t.Context(), command...)
+		}
+	}()
+}
+
+func (s situation) paths() []string {
+	if s.cluster {
+		return []string{"setnx"}
+	}
+	return []string{"setnx", "setnx-wait"}
+}
+
+// lockcost runs a command, and returns its verdicts.
+func (s situation) lockcost(t *testing.T, program, command string, limit time.Duration) []latency.SLOCheck {
+	dir := t.TempDir()
+	args := []string{
+		command, "--out", dir, "--quiet", "--paths", strings.Join(s.paths(), ","), "--slo", "p99=" + limit.String(),
+		"--rate", fmt.Sprint(s.rate), "--pool", fmt.Sprint(s.pool), "--client-rtt", s.clientRTT.String(),
+	}
+	if s.tls {
+		args = append(args, "--redis", "rediss://"+s.addr, "--tls-skip-verify")
+	} else {
+		args = append(args, "--redis", s.addr)
+	}
+	if command == "sweep" {
+		args = append(args, "--max-rate", fmt.Sprint(s.rate))
+	} else {
+		args = append(args, "--rounds", "10", "--duration", "400ms")
+	}
+	c := exec.CommandContext(t.Context(), program, args...)
+	c.Env = append(os.Environ(), cost.NoiseFilterEnv+"=")
+	output, _ := c.CombinedOutput() // the exit status repeats the verdicts
+	record, err := runstore.Runs.Load(dir)
+	if err != nil || record.Interrupted {
+		t.Fatalf("%s has not finished (%v):\n%s", command, err, output)
+	}
+	return record.SLOChecks
+}
+
+// The rest of this file is the independent client. It must use only go-redis and the standard library.
+
+func (s situation) client(t *testing.T) redis.UniversalClient {
+	options := &redis.UniversalOptions{
+		Addrs: []string{s.addr}, IsClusterMode: s.cluster, PoolSize: s.pool, PoolTimeout: time.Minute, PipelinePoolSize: -1,
+		Dialer: func(ctx context.Context, network, addr string) (net.Conn, error) {
+			conn, err := new(net.Dialer).DialContext(ctx, network, addr)
+			switch {
+			case err != nil:
+				return nil, err
+			case s.tls:
+				return tls.Client(conn, &tls.Config{InsecureSkipVerify: true}), nil
+			}
+			return distantConn{conn, s.clientRTT}, nil
+		},
+	}
+	client := redis.NewUniversalClient(options)
+	t.Cleanup(func() { _ = client.Close() })
+	return client
+}
+
+type distantConn struct {
+	net.Conn
+	rtt time.Duration
+}
+
+func (c distantConn) Write(b []byte) (int, error) {
+	time.Sleep(c.rtt)
+	return c.Conn.Write(b)
+}
+
+// measure starts acquires at random times, whether or not the earlier ones have ended, and returns their P99.
+func (s situation) measure(t *testing.T, wait bool) time.Duration {
+	const warmUp, length = time.Second, 4 * time.Second
+	client := s.client(t)
+	var (
+		mu      sync.Mutex
+		samples []time.Duration
+		callers sync.WaitGroup
+	)
+	start := time.Now()
+	for due := time.Duration(0); due < length; due += time.Duration(rand.ExpFloat64() / s.rate * 1e9) {
+		time.Sleep(time.Until(start.Add(due)))
+		began, counts := time.Now(), due > warmUp
+		callers.Go(func() {
+			var granted time.Time
+			if lockOnce(t.Context(), client, fmt.Sprint("lock:", rand.Uint64()), wait, &granted) != nil {
+				granted = began.Add(time.Hour)
+			}
+			mu.Lock()
+			defer mu.Unlock()
+			if counts {
+				samples = append(samples, granted.Sub(began))
+			}
+		})
+	}
+	callers.Wait()
+	slices.Sort(samples)
+	return samples[len(samples)*99/100]
+}
+
+// lockOnce acquires a lock, notes when it was granted, and releases it.
+func lockOnce(ctx context.Context, client redis.UniversalClient, key string, wait bool, granted *time.Time) error {
+	defer client.Del(ctx, key)
+	pipe, replicas := client.Pipeline(), redis.NewCmdResult(int64(1), nil)
+	pipe.Do(ctx, "set", key, "owner", "nx", "px", 10_000)
+	if wait {
+		replicas = pipe.Do(ctx, "wait", 1, 100)
+	}
+	_, err := pipe.Exec(ctx)
+	if *granted = time.Now(); err == nil && replicas.Val() == int64(0) {
+		return fmt.Errorf("no replica has %s", key)
+	}
+	return err
+}

@@ -1,0 +1,67 @@
+package cost
+
+import (
+	"bytes"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"lockcost/env"
+	"lockcost/env/envtest"
+	"lockcost/env/process/processtest"
+	"lockcost/env/proxy/proxytest"
+	"lockcost/results"
+	"lockcost/results/latency"
+	"lockcost/results/stats"
+)
+
+// A load balancer gives the connections that have carried the first WAIT a longer route, and those of the plain lock a
+// short one. The replica is on loopback, so WAIT itself costs a fraction of that route.
+func TestRun_RouteIsNoCostOfWait(t *testing.T) {
+	t.Parallel()
+	envtest.Long(t)
+	const route = 40 * time.Millisecond
+	servers := processtest.Start(t, env.Spec{Replicas: 1})
+	balancer := proxytest.NewDelaying(t, servers.Redis.Primary, func() proxytest.Delay {
+		var delay time.Duration
+		chosen := false
+		return func(request []byte) time.Duration {
+			if !chosen && bytes.Contains(request, []byte("\r\nnx\r\n")) {
+				if chosen = true; bytes.Contains(request, []byte("\r\nwait\r\n")) {
+					delay = route
+				}
+			}
+			return delay
+		}
+	})
+	plan := runPlan(t, "setnx", "setnx-wait")
+	plan.Rate, plan.Rounds, plan.Duration, plan.Pool = 100, stats.MinRounds, 400*time.Millisecond, 12
+	plan.WaitTimeout, plan.OpTimeout = 2*time.Second, 5*time.Second
+	entries := runSweep(t, plan, connect(t, balancer.Addr())).Entries
+	cost := entries[len(entries)-1].Cost[latency.SpanAcquire][results.P50]
+	if cost.Interval != nil && cost.Interval.LowNS > int64(route/2) {
+		t.Errorf("WAIT costs %+v, want an interval that does not count the route of %v", *cost.Interval, route)
+	}
+}
+
+// One command of the probe is held up, as by a retransmission, while Redis grants every lock.
+func TestSweep_LateProbeIsNoStall(t *testing.T) {
+	envtest.Long(t)
+	envtest.Idle(t)
+	const held = 500 * time.Millisecond
+	var probes atomic.Int64
+	proxy := proxytest.NewDelaying(t, processtest.Start(t, env.Spec{}).Redis.Primary, func() proxytest.Delay {
+		return func(request []byte) time.Duration {
+			if bytes.HasSuffix(request, []byte("probe\r\n")) && probes.Add(1)%200 == 0 {
+				return held
+			}
+			return 0
+		}
+	})
+	plan := oneRateSweep(t, 500, held/4, "setnx")
+	plan.SLOs[0].Percentile = results.P99
+	step := runSweep(t, plan, connect(t, proxy.Addr())).Capacity[0].Lock.At(500)
+	if probes.Load() < 400 || step.Outcome != latency.SLOMet || step.Stalls.LongestNS() > int64(held/2) {
+		t.Errorf("after %d probes: got %+v, want the SLO met without a stall", probes.Load(), step)
+	}
+}

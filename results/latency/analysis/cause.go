@@ -1,0 +1,161 @@
+package analysis
+
+import (
+	"slices"
+
+	"lockcost/results"
+	"lockcost/results/latency"
+)
+
+// cause says why a step of a sweep has not met an SLO, and whether that came and went, so that it is no limit of the
+// rate. It names none for a step that was too close to call. The first case that applies wins.
+func (s subject) cause(c latency.SLOCheck) (_ latency.Bottleneck, passing bool) {
+	if c.Outcome == "" || c.Outcome == latency.SLOMet {
+		return "", false
+	}
+	short := s.shortage(c)
+	lasts := s.lasts(c, short)
+	switch {
+	case c.Outcome != latency.SLOMissed && !lasts && (!s.atUsersRate() || !s.stallsBreak(c.SLO)):
+		return "", false
+	case slices.ContainsFunc(s.Rounds, func(r latency.Round) bool { return r.ReplicaChanged }):
+		return latency.BottleneckReplica, true
+	case s.stallsExplain(c) && !s.stallsNeedLoad(c.SLO) && !poolTooSmall(s.Entry) && (!lasts || !short.Local()):
+		return latency.BottleneckServerStalls, true
+	case c.Doubt == latency.DoubtNoise:
+		return latency.BottleneckNoise, true
+	case c.Doubt == latency.DoubtHeadroom:
+		return latency.BottleneckMachine, false
+	case c.Doubt == latency.DoubtDriver && short != latency.BottleneckBudget:
+		return latency.BottleneckDriver, false
+	case s.stallsNeedLoad(c.SLO) && short != latency.BottleneckLockCPU && !poolTooSmall(s.Entry):
+		return latency.BottleneckLock, false
+	}
+	// Nothing shows that a lower rate would be spared the spikes.
+	return short, !lasts || short == latency.BottleneckStalls && s.atUsersRate()
+}
+
+// shortage returns what the rounds of a sweep's step show to have run out, and "" for a run. The first case that
+// applies wins. The probe has no part in it, because a verdict depends on whether it was lockcost's own.
+func (s subject) shortage(c latency.SLOCheck) latency.Bottleneck {
+	if s.Series == "" || len(s.Selected()) == 0 {
+		return ""
+	}
+	farWithin := func(at results.Percentile) bool {
+		return 2*medianOfRounds(s.Selected(), c.Span, at) < c.SLO.LimitNS && c.FailedRatio == 0
+	}
+	plan, lowest := s.record.Plan, s.lowest()
+	seen := commonBottleneck(filter(s.Selected(), func(round latency.Round) bool { return slow(round, c) }))
+	fastest := medianOf(s.Entry, func(round latency.Round) float64 { return float64(round.Spans[c.Span].MinNS) })
+	spikes := farWithin(results.P50) && (!TooSlow(s.Entry, c) || seen == latency.BottleneckLatency)
+	// These show only that callers have waited, which any slow server makes them do.
+	unproven := spikes || seen == latency.BottleneckLatency || seen == latency.BottleneckLock ||
+		seen == latency.BottleneckPool
+	pool := s.outgrowsPool() || unproven && s.waitedForPool(c)
+	const crowded = 0.7 // the utilization from which a large pool begins to have a queue
+	switch {
+	case s.Series == latency.SeriesLag && (pool || unproven): // only the lag differs from the first step
+		return latency.BottleneckReplica
+	case pool && (plan.Pool > 0 || s.Options["pool"] != ""):
+		return latency.BottleneckPool
+	case pool, seen == latency.BottleneckLedger &&
+		s.RatePerS*ledgerUse(lowest, plan) > crowded*float64(s.Rounds[0].Driver.LedgerPoolSize):
+		return latency.BottleneckBudget
+	// Unlike a stall, the queue behind the WAITs delays a large share of the acquires.
+	case blocksConnection(s.Entry) && (seen == latency.BottleneckLatency || seen == latency.BottleneckBlocked) &&
+		fastest < float64(c.SLO.LimitNS) && !farWithin(results.P90):
+		return latency.BottleneckBlocked
+	case !unproven:
+		return seen
+	case !plan.External() && (s.RatePerS > lowest.RatePerS || spikes):
+		return latency.BottleneckMachine // nothing of the service has run out, and its servers share their CPUs here
+	case s.slowOnlyWithWait(c):
+		return latency.BottleneckReplica
+	case spikes:
+		return latency.BottleneckStalls
+	case seen == latency.BottleneckLatency:
+		return seen
+	}
+	return latency.BottleneckLock
+}
+
+// lasts reports whether a step has a problem that cannot be the work of a single event.
+func (s subject) lasts(c latency.SLOCheck, short latency.Bottleneck) bool {
+	queues := []latency.Bottleneck{latency.BottleneckPool, latency.BottleneckBudget, latency.BottleneckBlocked}
+	return TooSlow(s.Entry, c) || s.exceeds(c) && slices.Contains(queues, short)
+}
+
+// lowest returns the first step of the subject's ladder, which shows how fast the servers are without much load.
+func (s subject) lowest() latency.Entry { return entriesOf(s.record, s.Name(), s.Series)[0] }
+
+// commonBottleneck returns the bottleneck that most of the rounds have.
+func commonBottleneck(rounds []latency.Round) latency.Bottleneck {
+	common, count := latency.BottleneckLatency, map[latency.Bottleneck]int{}
+	for _, round := range rounds {
+		b := bottleneck(round, latency.SpanJob)
+		if b != latency.BottleneckPool && sharedCPUsBusy(round) {
+			b = latency.BottleneckMachine
+		}
+		if count[b]++; count[b] > count[common] {
+			common = b
+		}
+	}
+	return common
+}
+
+// outgrowsPool reports whether Little's law shows that the pools cannot carry the rate: at the speed of the fastest
+// operation, or for an overloaded step, at that of the lowest one.
+func (s subject) outgrowsPool() bool {
+	if !s.overloaded() {
+		return poolTooSmall(s.Entry)
+	}
+	lowest, size := s.lowest(), float64(s.Rounds[0].Driver.PoolSize)
+	return poolTooSmall(s.Entry) ||
+		s.RatePerS > lowest.RatePerS && !lowest.Disturbed(latency.SpanAcquire) && size > 0 && s.RatePerS*lockUse(lowest) > size
+}
+
+// waitedForPool reports whether a pool would have a queue even at the speed of the lowest step, and the wait in it
+// accounts for at least half of the time by which the SLO is exceeded. It is in the tail long before it shows in a mean.
+func (s subject) waitedForPool(c latency.SLOCheck) bool {
+	tail := func(span latency.SpanName) float64 {
+		return medianOf(s.Entry, func(round latency.Round) float64 {
+			if ns, ok := round.Spans[span].At(c.SLO.Percentile); ok {
+				return float64(ns)
+			}
+			return float64(round.Spans[span].MaxNS)
+		})
+	}
+	plan := s.record.Plan
+	needed := PoolFor(s.RatePerS*lockUse(s.lowest())/float64(plan.Pools()), plan.Sweep.SLOs)
+	return s.Rounds[0].Driver.PoolSize/plan.Pools() < needed &&
+		2*tail(latency.SpanPoolWait) > max(tail(c.Span)-float64(c.SLO.LimitNS), 0)
+}
+
+// slowOnlyWithWait reports whether the subject sends WAIT, and a lock on the same Redis that does not was within the
+// limit at the same rate.
+func (s subject) slowOnlyWithWait(c latency.SLOCheck) bool {
+	paths := map[string]latency.SweptPath{}
+	for _, path := range s.record.Plan.Sweep.Paths {
+		paths[path.Name] = path
+	}
+	return c.Span == latency.SpanAcquire && paths[s.Name()].WaitTimeoutNS > 0 &&
+		slices.ContainsFunc(s.record.Entries, func(other latency.Entry) bool {
+			path := paths[other.Name()]
+			return other.Conditions == s.Conditions && path.Redis == results.RolePrimary && !path.WaitsForReplicas &&
+				len(other.Usable()) > 0 && !above(c, other.Usable(), asMeasured)
+		})
+}
+
+// stallsExplain reports whether the stalls of Redis break an SLO, or could have held up all the operations by which the
+// subject exceeds it. The backlog of a stall may last as long again.
+func (s subject) stallsExplain(c latency.SLOCheck) bool {
+	measured := sloTail(s.Usable(), c.Span, asMeasured)
+	heldUp := 2 * s.RatePerS * float64(s.stalls().BeyondNS(c.SLO.LimitNS)) / 1e9
+	rest := c.SLO.Percentile.Quantile() - heldUp/float64(max(measured.Count(), 1))
+	return s.stallsBreak(c.SLO) || heldUp > 0 && measured.Pooled(rest) <= c.SLO.LimitNS
+}
+
+// stallsNeedLoad reports whether the stalls have stopped without the load, as when that uses up a CPU quota.
+func (s subject) stallsNeedLoad(slo latency.SLO) bool {
+	return s.IdleStalls.WatchedNS > 0 && s.IdleStalls.LongestNS() <= slo.LimitNS
+}

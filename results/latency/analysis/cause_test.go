@@ -1,0 +1,168 @@
+package analysis
+
+import (
+	"slices"
+	"testing"
+
+	"lockcost/results"
+	"lockcost/results/latency"
+	"lockcost/results/resultstest"
+)
+
+// These are indexes into the entries of resultstest.Sweep.
+const plainAt1000, plainAt8000, waitAt1000, waitAt4000 = 0, 2, 4, 6
+
+// holdUp delays the acquires of a round for some milliseconds, at one a millisecond.
+func holdUp(round *latency.Round, ms int64) {
+	var slow []int64
+	for i := range ms {
+		slow = append(slow, 1e6*(ms-i))
+	}
+	all := append(repeat(500-len(slow), 200e3), slow...)
+	round.Spans[latency.SpanAcquire] = resultstest.Round(0, all...).Spans[latency.SpanAcquire]
+}
+
+// stallRedis adds a stall that the probe has seen to a round of the entries, which has held up only the first of them.
+func stallRedis(e []latency.Entry, round int, ms int64, entries ...int) {
+	holdUp(&e[entries[0]].Rounds[round], ms)
+	for _, i := range entries {
+		e[i].Rounds[round].ServerStalls.LengthsNS = []int64{1e6 * ms}
+	}
+}
+
+// probedSweep returns a sweep of the user's servers, in which the probe has watched each round for two seconds.
+func probedSweep(t *testing.T, change func([]latency.Entry)) (r *latency.Record) {
+	summarizedSweep(t, func(record *latency.Record) {
+		r = record
+		r.Plan.Env = results.ExternalEnv
+		for i := range r.Entries {
+			e := &r.Entries[i]
+			e.TakesTurns = e.RatePerS == 1000
+			for j := range e.Rounds {
+				e.Rounds[j].ServerStalls = latency.ServerStalls{WatchedNS: 2e9, Primaries: 1}
+				e.Rounds[j].Driver.PoolSize = 600
+			}
+		}
+		change(r.Entries)
+	})
+	return r
+}
+
+func TestStepOf_WhoseStall(t *testing.T) {
+	type result struct {
+		outcome latency.SLOOutcome
+		cause   latency.Bottleneck
+	}
+	const missed, stalls = latency.SLOMissed, latency.BottleneckServerStalls
+	met, withheld := result{latency.SLOMet, ""}, result{latency.SLOInconclusive, stalls}
+	for name, c := range map[string]struct {
+		change      func([]latency.Entry)
+		plain, wait result
+	}{
+		"Redis, in one path's turn": {
+			func(e []latency.Entry) { stallRedis(e, 0, 300, waitAt1000, plainAt1000) }, withheld, result{missed, stalls},
+		},
+		"Redis, between the turns": {func(e []latency.Entry) {
+			e[plainAt1000].Rounds[0].ServerStalls.LengthsNS = []int64{300e6}
+			e[waitAt1000].Rounds[0].ServerStalls.LengthsNS = []int64{300e6}
+		}, withheld, withheld},
+		"Redis, too rarely to break the SLO": {
+			func(e []latency.Entry) { stallRedis(e, 0, 60, waitAt1000, plainAt1000) }, met, result{missed, stalls},
+		},
+		"Redis, at a higher rate": {func(e []latency.Entry) { stallRedis(e, 0, 300, plainAt8000) }, met, met},
+		"the replica": {
+			func(e []latency.Entry) { holdUp(&e[waitAt1000].Rounds[0], 90) }, met, result{missed, latency.BottleneckReplica},
+		},
+		"the replica, beside stalls of Redis within the limit": {func(e []latency.Entry) {
+			for round := range e[waitAt1000].Rounds {
+				stallRedis(e, round, 4, plainAt1000, waitAt1000)
+				holdUp(&e[waitAt1000].Rounds[round], 20)
+			}
+		}, met, result{missed, latency.BottleneckReplica}},
+		"both paths, for no known reason": {func(e []latency.Entry) {
+			holdUp(&e[plainAt1000].Rounds[0], 90)
+			holdUp(&e[waitAt1000].Rounds[0], 90)
+		}, result{missed, latency.BottleneckStalls}, result{missed, latency.BottleneckStalls}},
+	} {
+		r := probedSweep(t, c.change)
+		for i, want := range []result{c.plain, c.wait} {
+			ladder := r.Capacity[i].Lock
+			if got := (result{ladder[0].Outcome, ladder[0].Bottleneck}); got != want {
+				t.Errorf("%s: %s got %q, want %q", name, r.Capacity[i].Name, got, want)
+			}
+		}
+		if step := r.Capacity[0].Lock.At(8000); step.Bottleneck != "" {
+			t.Errorf("%s: got %+v, want no limit of the rate", name, step)
+		}
+		for _, e := range r.Entries[:waitAt4000] {
+			step, want := StepOf(r, e), e.Summary[latency.SpanAcquire][results.P99].ValueNS
+			if step.ValueNS != want || step.LatencyNS != want {
+				t.Errorf("%s: got %+v, want the P99 of its samples, which is %d ns", name, step, want)
+			}
+		}
+	}
+}
+
+func TestStepOf_WhatLimitsTheRate(t *testing.T) {
+	everyRound := func(change func(e []latency.Entry, round int)) func([]latency.Entry) {
+		return func(e []latency.Entry) {
+			for round := range e[0].Rounds {
+				change(e, round)
+			}
+		}
+	}
+	stalls := func(idleNS ...int64) func([]latency.Entry) {
+		return everyRound(func(e []latency.Entry, round int) {
+			stallRedis(e, round, 80, waitAt4000)
+			e[waitAt4000].IdleStalls = latency.ServerStalls{WatchedNS: 5e9, Primaries: 1, LengthsNS: idleNS}
+		})
+	}
+	unreplicated := func(changed bool) func([]latency.Entry) {
+		return everyRound(func(e []latency.Entry, round int) {
+			e[waitAt4000].Rounds[round] = resultstest.WithWaitTimeouts(400, round, repeat(100, 2e6)...)
+			e[waitAt4000].Rounds[round].ReplicaChanged = changed && round == 1
+		})
+	}
+	for name, c := range map[string]struct {
+		change func([]latency.Entry)
+		cause  latency.Bottleneck
+		limit  bool
+	}{
+		"stalls that stop without the load": {stalls(), latency.BottleneckLock, true},
+		"stalls that go on":                 {stalls(80e6), latency.BottleneckServerStalls, false},
+		"a replica that falls behind":       {unreplicated(false), latency.BottleneckReplica, true},
+		"a replica that restarts":           {unreplicated(true), latency.BottleneckReplica, false},
+	} {
+		ladder := probedSweep(t, c.change).Capacity[1].Lock
+		if step := ladder.At(4000); step.Bottleneck != c.cause || step.Passing == c.limit {
+			t.Errorf("%s: got %+v, want %q, and as a limit: %t", name, step, c.cause, c.limit)
+		}
+	}
+}
+
+// Whatever the probe has seen, it changes no number, and no verdict except by withholding a pass.
+func TestStepOf_ProbeOnlyWithholds(t *testing.T) {
+	for _, backend := range []string{results.ExternalEnv, "process"} {
+		quiet := probedSweep(t, func([]latency.Entry) {})
+		stalled := probedSweep(t, func(entries []latency.Entry) {
+			for _, e := range entries {
+				for i := range e.Rounds {
+					e.Rounds[i].ServerStalls.LengthsNS = []int64{500e6}
+				}
+			}
+		})
+		quiet.Plan.Env, stalled.Plan.Env = backend, backend
+		for _, path := range quiet.Plan.Sweep.Paths {
+			a, b := CapacityOf(quiet, path), CapacityOf(stalled, path)
+			agree := func(before, after latency.Step) bool {
+				if before.Outcome == latency.SLOMet {
+					before.Outcome = latency.SLOInconclusive
+				}
+				return before.Outcome == after.Outcome && before.ValueNS == after.ValueNS
+			}
+			if !slices.EqualFunc(a.Lock, b.Lock, agree) || !slices.EqualFunc(a.Lag, b.Lag, agree) {
+				t.Errorf("%s on %s servers: got %+v with stalls, and %+v without", path.Name, backend, b, a)
+			}
+		}
+	}
+}

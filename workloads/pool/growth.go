@@ -1,0 +1,61 @@
+package pool
+
+import (
+	"context"
+	"fmt"
+	"sync"
+)
+
+// handshakeTurns maps the name of a server to a channel that is full during a handshake with it. All pools share it,
+// because they all take the same server's time.
+var handshakeTurns sync.Map
+
+// A Growth lets a pool open one connection at a time, while its other callers wait for whichever becomes idle first.
+//
+// A TLS handshake takes a millisecond of Redis's only thread. If every caller dialed during a short pause, their
+// handshakes would prolong it, and make yet more callers dial.
+//
+// A nil Growth lets every caller through.
+type Growth struct {
+	idle chan struct{} // has an element for each connection that was opened and is not in use
+	turn chan struct{}
+}
+
+// NewGrowth returns the Growth of an empty pool of at most size connections to the named server.
+func NewGrowth(server string, size int) *Growth {
+	turn, _ := handshakeTurns.LoadOrStore(server, make(chan struct{}, 1))
+	return &Growth{idle: make(chan struct{}, size), turn: turn.(chan struct{})}
+}
+
+// Take waits for an idle connection, or for the turn to call dial, which adds one to the pool. The caller must hold a
+// slot of the pool's Semaphore, and must call Put unless there is an error. That wraps ErrTimeout.
+func (g *Growth) Take(ctx context.Context, dial func()) error {
+	if g == nil {
+		return nil
+	}
+	select {
+	case <-g.idle:
+		return nil
+	default:
+	}
+	select {
+	case <-g.idle:
+	case g.turn <- struct{}{}:
+		dial()
+		<-g.turn
+	case <-ctx.Done():
+		return fmt.Errorf("%w (a handshake has not ended): %w", ErrTimeout, context.Cause(ctx))
+	}
+	return nil
+}
+
+// Put marks a connection as idle.
+func (g *Growth) Put() {
+	if g == nil {
+		return
+	}
+	select {
+	case g.idle <- struct{}{}:
+	default: // a caller has dialed just when another connection became idle
+	}
+}
