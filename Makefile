@@ -12,8 +12,8 @@ GOLANGCI_LINT ?= go tool -modfile=.ci/lint/go.mod golangci-lint
 GORELEASER    ?= go run github.com/goreleaser/goreleaser/v2@v2.15.1
 ACTIONLINT    ?= go run github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
 
+# macOS has GNU make 3.81, bash 3.2 and the BSD tools, so this file needs nothing newer.
 SHELL := /bin/bash
-.SHELLFLAGS := -o pipefail -c
 
 .DEFAULT_GOAL := help
 .NOTPARALLEL: # tests and measurements need the machine to themselves
@@ -77,7 +77,7 @@ capacity: build ## limits and needs of each path, with figures (4 min; CAPACITY_
 
 bench: servers ## go test -bench, summarized by benchstat
 	@mkdir -p $(RUN)
-	go test -bench . -count 6 ./bench | tee $(RUN)/bench.txt
+	set -o pipefail; go test -bench . -count 6 ./bench | tee $(RUN)/bench.txt
 	$(TOOL) benchstat -col /path $(RUN)/bench.txt
 
 reference: ## measure a published reference again (NAME=charge; without NAME, list them)
@@ -154,6 +154,8 @@ driver-image: ## an image with the command, for bench/kubernetes (DRIVER_IMAGE=n
 
 test: servers ## the everyday tests, on real servers (3 min)
 	go test ./...
+	@go list -f '{{.GoFiles}}' ./env | grep -q system_linux || \
+		echo "This is not Linux, so the tests of network faults, failover trials, CPU pinning and noise were left out."
 
 # Java reads our interval logs, Chromium renders the review, and the race detector needs gcc.
 test-deps: servers versions
@@ -169,7 +171,7 @@ test-image:
 FUZZTIME ?= 20s
 
 fuzz: ## run each fuzz test for FUZZTIME
-	@grep -ro --include='*_test.go' '^func Fuzz\w*' . | while IFS=': ' read -r file _ name; do \
+	@grep -ro --include='*_test.go' '^func Fuzz[[:alnum:]_]*' . | while IFS=': ' read -r file _ name; do \
 		go test -run '^$$' -fuzz "^$$name$$" -fuzztime $(FUZZTIME) "$${file%/*}" || exit; done
 
 lint: ## golangci-lint, actionlint, the Kubernetes manifests, and a build for macOS

@@ -51,6 +51,7 @@ func TestMain(m *testing.M) {
 		if d, err := time.ParseDuration(flag.Lookup("test.benchtime").Value.String()); err == nil {
 			_ = flag.Set("test.benchtime", fmt.Sprintf("%.0fx", max(1, d.Seconds()*cost.DefaultPlan().Rate)))
 		}
+		_ = flag.Set("test.benchmem", "false") // it would count the allocations of the empty loop
 		if err := placement.Enter(); err != nil {
 			fmt.Fprintln(os.Stderr, err)
 		}
@@ -61,6 +62,7 @@ func TestMain(m *testing.M) {
 	// Printed any earlier, a note would split a line of results. b.Log prints nothing if there are sub-benchmarks.
 	for i, record := range records {
 		notes := text.JoinNonEmpty(" ", latencytext.Problems(record), latencytext.Noise(record))
+		notes = strings.ReplaceAll(notes, "--duration", "-benchtime")
 		if notes != "" && len(records) > 1 {
 			notes = fmt.Sprintf("Repetition %d: %s", i+1, notes)
 		}
@@ -226,5 +228,13 @@ func TestBenchmarks_EachRepetitionIsMeasured(t *testing.T) {
 	}
 	if !slices.Equal(got, want) || slices.Equal(p50s[0], p50s[1]) {
 		t.Errorf("got\n%s\nwant %q, each with 100 arrivals, and with new values in the second repetition", out, want)
+	}
+}
+
+func TestBenchmarks_OneArrival(t *testing.T) {
+	envtest.Long(t)
+	out, err := exec.Command(os.Args[0], "-test.bench=Acquire", "-test.benchtime=1x", "-test.benchmem").CombinedOutput()
+	if text := string(out); err != nil || !strings.Contains(text, "raise -benchtime") || strings.Contains(text, "allocs") {
+		t.Errorf("got %v and\n%s\nwant the advice to raise -benchtime, and no allocations", err, out)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"syscall"
 	"time"
@@ -78,16 +79,25 @@ func (b Budget) Size(pools, need, want int) (int, error) {
 	return min(want, (b.Connections-unpooled)/pools), nil
 }
 
-// CheckOpenFiles returns an error that wraps ErrBudget unless this process may open n files for a load, in addition
-// to those that every run needs.
-func CheckOpenFiles(n int) error {
-	const reserve = 128 // for logs, pipes, timers, and connections outside the pools
+// reservedFiles are those that every run needs: logs, pipes, timers, and connections outside the pools.
+const reservedFiles = 128
+
+// FreeFiles returns how many files this process may open for a load, in addition to those that every run needs.
+func FreeFiles() int {
 	var limit syscall.Rlimit
-	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil || uint64(n+reserve) <= limit.Cur {
-		return err
+	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil {
+		return math.MaxInt32
 	}
-	return fmt.Errorf("%w: this machine limits lockcost to %d open files, and it needs at least %d; raise ulimit -n",
-		ErrBudget, limit.Cur, n+reserve)
+	return int(min(limit.Cur, math.MaxInt32)) - reservedFiles
+}
+
+// CheckOpenFiles returns an error that wraps ErrBudget if n is more than FreeFiles.
+func CheckOpenFiles(n int) error {
+	if free := FreeFiles(); n > free {
+		return fmt.Errorf("%w: this machine limits lockcost to %d open files, and it needs at least %d; raise ulimit -n",
+			ErrBudget, free+reservedFiles, n+reservedFiles)
+	}
+	return nil
 }
 
 // MinRTT returns the shortest of a few pings, or 0 if one fails.

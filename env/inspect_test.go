@@ -1,6 +1,7 @@
 package env_test
 
 import (
+	"cmp"
 	"strings"
 	"testing"
 
@@ -34,7 +35,7 @@ func TestInspect(t *testing.T) {
 	ledger := servers[len(servers)-1]
 	logBin, known := map[string]string{"MariaDB": "OFF", "MySQL": "ON"}[ledger.Kind]
 	if !known || ledger.Settings["log_bin"] != logBin ||
-		ledger.Settings["tx_isolation"]+ledger.Settings["transaction_isolation"] != "REPEATABLE-READ" {
+		cmp.Or(ledger.Settings["transaction_isolation"], ledger.Settings["tx_isolation"]) != "REPEATABLE-READ" {
 		t.Errorf("got ledger %+v, want MariaDB or MySQL with its own default for log_bin, and REPEATABLE-READ", ledger)
 	}
 	envtest.Kill(t, s, "primary")

@@ -53,6 +53,9 @@ func (r *LedgerReplica) primaryPosition(ctx context.Context) (p binlogPosition, 
 	if !strings.Contains(version, "MariaDB") {
 		p.replicationSQL, columns = mySQLReplication, append(columns, new(string)) // the executed GTIDs
 	}
+	if strings.HasPrefix(version, "8.0.") || strings.HasPrefix(version, "8.1.") { // MySQL 8.2 has renamed it
+		p.position = mariaDBReplication.position
+	}
 	if err := db.QueryRowContext(ctx, p.position).Scan(columns...); err != nil {
 		return p, fmt.Errorf("%s: %w", p.position, err)
 	}

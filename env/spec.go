@@ -103,5 +103,8 @@ func (s Spec) Check() error {
 	if s.Delays && s.Network {
 		return errors.New("added RTTs and network faults are mutually exclusive")
 	}
+	if s.Network {
+		return RequireLinux("injecting network faults")
+	}
 	return nil
 }

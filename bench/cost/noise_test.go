@@ -22,9 +22,7 @@ import (
 // noisePlan returns a short plan whose disturbed moments are left out, and its servers.
 func noisePlan(t *testing.T) (Plan, *env.Stack) {
 	t.Helper()
-	if runtime.GOOS != "linux" {
-		envtest.Missing(t, "only Linux reports the CPU time of other processes")
-	}
+	envtest.Linux(t)
 	t.Setenv(NoiseFilterEnv, "")
 	plan := runPlan(t, "setnx")
 	plan.Rate, plan.Rounds, plan.Warmup, plan.Duration = 500, 3, 0, 400*time.Millisecond

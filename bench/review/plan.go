@@ -267,11 +267,11 @@ func (p Plan) matrix(paths []workloads.Path) failover.Plan {
 	if p.Replicas > 1 {
 		f.DownAfter = failover.StableDownAfter
 	}
-	perCPU := 8
+	perCPU := 8.0
 	if p.library() {
 		perCPU = 12 // a trial of a lock library counts as four, and waits for its JVMs much of the time
 	}
-	f.Parallel = min(perCPU*placement.Current().CPUs(), 64)
+	f.Parallel = min(failover.PerCPU(perCPU), 64)
 	f.Scenarios = slices.DeleteFunc(failover.Core(f.Topology, paths), func(s failover.Scenario) bool {
 		return s.Needs.Replicas > p.Replicas
 	})
@@ -294,10 +294,10 @@ func (p Plan) screening() failover.Plan {
 // many trials, because the period in which it can lose locks depends on when each client next asks the
 // Sentinels. With Redisson, that period ranges from 0.1 s to over 1 s.
 func (p Plan) timing() failover.Plan {
-	f, cpus := failover.DefaultPlan(), placement.Current().CPUs()
-	f.Rate, f.Parallel = 100, min(3*cpus, 16)
+	f := failover.DefaultPlan()
+	f.Rate, f.Parallel = 100, min(failover.PerCPU(3), 16)
 	if p.library() { // a JVM needs much more CPU time for each request
-		f.Rate, f.Parallel = 20, min(5*cpus/2, 16)
+		f.Rate, f.Parallel = 20, min(failover.PerCPU(2.5), 16)
 	}
 	p.Traffic = failover.ProbeTraffic(p.Traffic, f.Rate)
 	f.Scenarios, f.Paths, f.Service = failover.ServiceScenarios(), p.Paths[:1], &p.Application

@@ -60,6 +60,9 @@ func Run(
 	ctx context.Context, plan Plan, servers env.Backend, dir *store.Dir[assessment.Review],
 	previous *assessment.Review, watch func(experiment.Progress),
 ) (*assessment.Review, error) {
+	if err := env.RequireLinux("a review, which injects faults,"); err != nil {
+		return nil, err
+	}
 	if previous != nil && previous.Service.ClientConfigSHA256 != plan.ClientConfigSHA256 {
 		return nil, fmt.Errorf("cannot resume %s: %s has changed", dir.Name(), plan.ClientConfig)
 	}

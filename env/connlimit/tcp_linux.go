@@ -1,3 +1,5 @@
+//go:build !portable
+
 package connlimit
 
 import "golang.org/x/sys/unix"

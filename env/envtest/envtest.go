@@ -67,6 +67,14 @@ func Missing(t testing.TB, what any) {
 	t.Skip(what)
 }
 
+// Linux skips the test on other systems.
+func Linux(t testing.TB) {
+	t.Helper()
+	if err := env.RequireLinux("this test"); err != nil {
+		t.Skip(err)
+	}
+}
+
 // Eventually polls ok until it returns nil, and fails the test after Timeout.
 func Eventually(t testing.TB, what string, ok func() error) {
 	t.Helper()

@@ -8,6 +8,16 @@ import (
 	"lockcost/env"
 )
 
+func TestParse_DefaultPorts(t *testing.T) {
+	for _, input := range []string{"host", "host:", "redis://host", "redis://:secret@host"} {
+		for want, format := range map[string]addressFormat{"host:6379": redisFormat, "host:26379": sentinelFormat} {
+			if e, err := format.parse(input); err != nil || e.addr != want {
+				t.Errorf("parse(%q) = %q, %v; want %q", input, e.addr, err, want)
+			}
+		}
+	}
+}
+
 // An accepted address can be dialed, and its host:port parses to itself.
 func FuzzParseAddress(f *testing.F) {
 	for _, seed := range []string{

@@ -2,7 +2,6 @@ package external_test
 
 import (
 	"errors"
-	"net"
 	"slices"
 	"strings"
 	"testing"
@@ -131,15 +130,6 @@ func TestNATMap_Malformed(t *testing.T) {
 		wantError(t, p, env.Spec{}, "--nat-map", "host:port=host:port")
 	}
 	wantError(t, external.Backend{Redis: processtest.Redis(t), NATMap: []string{"h:1=h:2"}}, env.Spec{}, "Sentinels")
-}
-
-// Without a port in its address, a Sentinel is expected at the default port.
-func TestStart_DefaultPorts(t *testing.T) {
-	for _, backend := range []string{"127.0.0.9", "127.0.0.9:", "redis://127.0.0.9", "redis://:sss@127.0.0.9"} {
-		wantError(t, external.Backend{Sentinels: []string{backend}}, env.Spec{}, net.JoinHostPort("127.0.0.9", "26379"),
-			"is unreachable")
-		wantError(t, external.Backend{Redis: backend}, env.Spec{}, net.JoinHostPort("127.0.0.9", "6379"), "is unreachable")
-	}
 }
 
 // After a failover the Sentinels supply the address, and --redis only the credentials.

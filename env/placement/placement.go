@@ -8,6 +8,7 @@
 package placement
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"runtime"
@@ -50,11 +51,33 @@ func Environ() []string {
 	return slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, placementEnv+"=") })
 }
 
-// split divides at least two cpus: the driver gets a quarter, but at least one, and the
-// servers get the rest.
-func split(cpus []int) (driver, servers []int) {
-	n := max(1, len(cpus)/4)
-	return cpus[:n], cpus[n:]
+// split divides at least two cpus, of which those with the same coreOf are SMT siblings. The driver gets a quarter of
+// the cores, but at least one, and the servers get the rest. They share a core only if there is no other, because a
+// driver that polls would slow its sibling down.
+func split(cpus []int, coreOf func(cpu int) string) (driver, servers []int) {
+	var cores []string
+	for _, cpu := range cpus {
+		if core := coreOf(cpu); !slices.Contains(cores, core) {
+			cores = append(cores, core)
+		}
+	}
+	if len(cores) < 2 {
+		return cpus[:1], cpus[1:]
+	}
+	for _, cpu := range cpus {
+		if slices.Index(cores, coreOf(cpu)) < max(1, len(cores)/4) {
+			driver = append(driver, cpu)
+		} else {
+			servers = append(servers, cpu)
+		}
+	}
+	return driver, servers
+}
+
+// coreOf names the core of a CPU. If Linux does not tell, each CPU is a core of its own.
+func coreOf(cpu int) string {
+	siblings, _ := os.ReadFile(fmt.Sprintf("/sys/devices/system/cpu/cpu%d/topology/thread_siblings_list", cpu))
+	return cmp.Or(string(siblings), strconv.Itoa(cpu))
 }
 
 // Enter pins this process to the driver's CPUs. It
@@ -71,7 +94,7 @@ func Enter() error {
 	if err != nil || len(cpus) < 2 {
 		return nil // Current gives the reason
 	}
-	driver, servers := split(cpus)
+	driver, servers := split(cpus, coreOf)
 	if err := execPinned(driver, placementEnv+"="+Format(driver)+"/"+Format(servers)); err != nil {
 		return fmt.Errorf("pinning the driver to CPU %s: %w", Format(driver), err)
 	}

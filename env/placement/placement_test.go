@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"runtime"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 )
@@ -32,17 +33,58 @@ func TestMain(m *testing.M) {
 	}
 }
 
+func firstCPUs(n int) (cpus []int) {
+	for cpu := range n {
+		cpus = append(cpus, cpu)
+	}
+	return cpus
+}
+
+// Linux numbers SMT siblings n and n+N/2 on most servers, and next to each other in many VMs and laptops.
+func apart(cores int) func(int) string {
+	return func(cpu int) string { return fmt.Sprint(cpu % cores) }
+}
+func adjacent(cpu int) string { return fmt.Sprint(cpu / 2) }
+
 func TestSplit(t *testing.T) {
-	for _, c := range []struct{ cpus, driver, servers []int }{
-		{[]int{0, 1}, []int{0}, []int{1}},
-		{[]int{2, 5, 7}, []int{2}, []int{5, 7}},
-		{[]int{0, 1, 2, 3}, []int{0}, []int{1, 2, 3}},
-		{[]int{0, 1, 2, 3, 4, 5, 6, 7}, []int{0, 1}, []int{2, 3, 4, 5, 6, 7}},
-		{[]int{0, 1, 2, 3, 4, 5, 6, 7, 8}, []int{0, 1}, []int{2, 3, 4, 5, 6, 7, 8}},
+	hybrid := func(cpu int) string { // two cores with SMT, and eight without
+		if cpu < 4 {
+			return adjacent(cpu)
+		}
+		return fmt.Sprint(cpu)
+	}
+	for name, c := range map[string]struct {
+		cpus   []int
+		coreOf func(int) string
+		driver []int
+	}{
+		"one core":           {firstCPUs(2), adjacent, []int{0}},
+		"two cores":          {firstCPUs(2), strconv.Itoa, []int{0}},
+		"Apple M1":           {firstCPUs(8), strconv.Itoa, []int{0, 1}},
+		"EC2 m5.xlarge":      {firstCPUs(4), apart(2), []int{0, 2}},
+		"Azure D4s v5":       {firstCPUs(4), adjacent, []int{0, 1}},
+		"Ryzen 7 5800X":      {firstCPUs(16), apart(8), []int{0, 1, 8, 9}},
+		"Core i7-1255U":      {firstCPUs(12), hybrid, []int{0, 1, 2, 3}},
+		"a cpuset":           {[]int{2, 5, 10}, apart(8), []int{2, 10}},
+		"a cpuset of a core": {[]int{3, 11}, apart(8), []int{3}},
 	} {
-		driver, servers := split(c.cpus)
-		if !slices.Equal(driver, c.driver) || !slices.Equal(servers, c.servers) {
-			t.Errorf("split(%v) = %v, %v; want %v, %v", c.cpus, driver, servers, c.driver, c.servers)
+		if driver, _ := split(c.cpus, c.coreOf); !slices.Equal(driver, c.driver) {
+			t.Errorf("%s: the driver gets %v, want %v", name, driver, c.driver)
+		}
+	}
+}
+
+func TestSplit_WholeCores(t *testing.T) {
+	for cores := 2; cores <= 128; cores++ {
+		for _, coreOf := range []func(int) string{apart(cores), adjacent} {
+			driver, servers := split(firstCPUs(2*cores), coreOf)
+			shared := func(cpu int) bool {
+				return slices.ContainsFunc(servers, func(other int) bool { return coreOf(other) == coreOf(cpu) })
+			}
+			if len(driver) < 2 || len(servers) < len(driver) || len(driver)+len(servers) != 2*cores ||
+				slices.ContainsFunc(driver, shared) {
+				t.Fatalf("%d cores: got %v and %v, want all CPUs, and no core in both", cores, driver, servers)
+			}
 		}
 	}
 }
@@ -73,7 +115,7 @@ func TestEnter_PinsAllThreads(t *testing.T) {
 		}
 		return
 	}
-	driver, servers := split(cpus)
+	driver, servers := split(cpus, coreOf)
 	if !out.Pinned || out.Note != "" || !slices.Equal(out.Driver, driver) ||
 		!slices.Equal(out.Servers, servers) {
 		t.Errorf("got %+v, want driver %v and servers %v", out.Placement, driver, servers)

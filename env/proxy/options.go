@@ -1,6 +1,7 @@
 package proxy
 
 import (
+	"fmt"
 	"net/netip"
 
 	"lockcost/env"
@@ -31,3 +32,11 @@ type Probe struct {
 
 // State is the set of faults for one target. Its delay adds to that of SetDelay.
 type State env.RouteState
+
+func parseTarget(addr string) (netip.AddrPort, error) {
+	target, err := netip.ParseAddrPort(addr)
+	if err != nil || !target.Addr().Is4() {
+		return target, fmt.Errorf("proxy to %q: want an IPv4 address and a port", addr)
+	}
+	return target, nil
+}

@@ -2,14 +2,11 @@
 //
 // It runs in a separate process, off the driver's CPUs, with one listener per target. It
 // can calibrate its delay to a requested RTT and monitor the RTT that it actually adds.
-// Faults are set per target: see State.
+// Faults are set per target, and need Linux: see State.
 package proxy
 
 import (
 	"context"
-	"errors"
-	"fmt"
-	"runtime"
 	"time"
 
 	"lockcost/env"
@@ -23,12 +20,8 @@ type Process struct {
 	calibrated map[time.Duration]Calibration
 }
 
-// Start starts a proxy with no delay. The program must pass Worker to reexec.Main. Except
-// on Linux, Start returns errors.ErrUnsupported.
+// Start starts a proxy with no delay. The program must pass Worker to reexec.Main.
 func Start(ctx context.Context, o Options) (*Process, error) {
-	if runtime.GOOS != "linux" {
-		return nil, fmt.Errorf("network delay and fault injection require Linux: %w", errors.ErrUnsupported)
-	}
 	p := &Process{calibrated: make(map[time.Duration]Calibration)}
 	var err error
 	p.Process, err = reexec.Start(ctx, reexec.Options{

@@ -17,7 +17,6 @@ import (
 func startProcess(t *testing.T, targets ...string) *proxy.Process {
 	t.Helper()
 	p, err := proxy.Start(t.Context(), proxy.Options{Targets: targets, Probe: proxy.Probe{Request: []byte("x\n")}})
-	skipIfUnsupported(t, err)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -134,13 +133,14 @@ func TestWatch_ServerDown(t *testing.T) {
 func TestStart_InvalidTargets(t *testing.T) {
 	for want, targets := range map[string][]string{"no target": nil, "want an IPv4 address": {"nowhere"}} {
 		_, err := proxy.Start(t.Context(), proxy.Options{Targets: targets})
-		if skipIfUnsupported(t, err); err == nil || !strings.Contains(err.Error(), want) {
+		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("Start(%q) = %v, want %q", targets, err, want)
 		}
 	}
 }
 
 func TestSetState_PerTarget(t *testing.T) {
+	envtest.Linux(t)
 	p := startProcess(t, startEcho(t).addr, startEcho(t).addr)
 	a, b := dial(t, p.Addr(0)), dial(t, p.Addr(1))
 	echo(t, a, "one")

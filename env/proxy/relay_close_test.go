@@ -69,7 +69,7 @@ func TestRelay_SlowReceiver(t *testing.T) {
 // openFiles returns how many files and sockets this process has open.
 func openFiles(t *testing.T) int {
 	t.Helper()
-	open, err := os.ReadDir("/proc/self/fd")
+	open, err := os.ReadDir("/dev/fd")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -88,7 +88,6 @@ func awaitOpenFiles(t *testing.T, before int) {
 }
 
 func TestRelay_ReleasesDescriptors(t *testing.T) {
-	startRelay(t) // skips the test if this system has no relays
 	server := startEcho(t)
 	withoutRelay := openFiles(t)
 	r := startRelay(t, server.addr) // closes it again

@@ -1,10 +1,11 @@
+//go:build !portable
+
 package proxy
 
 import (
 	"container/heap"
 	"errors"
 	"fmt"
-	"net/netip"
 	"runtime"
 	"slices"
 	"sync"
@@ -94,14 +95,6 @@ func (r *relay) open(o Options) (err error) {
 		}
 	}
 	return nil
-}
-
-func parseTarget(addr string) (netip.AddrPort, error) {
-	target, err := netip.ParseAddrPort(addr)
-	if err != nil || !target.Addr().Is4() {
-		return target, fmt.Errorf("proxy to %q: want an IPv4 address and a port", addr)
-	}
-	return target, nil
 }
 
 // SetDelay implements Process.SetDelay in the proxy process.

@@ -2,7 +2,6 @@ package proxy_test
 
 import (
 	"bytes"
-	"errors"
 	"io"
 	"math/rand/v2"
 	"net"
@@ -17,7 +16,6 @@ import (
 func startRelay(t *testing.T, targets ...string) *proxy.Relay {
 	t.Helper()
 	r, err := proxy.NewRelay(targets...)
-	skipIfUnsupported(t, err)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -27,14 +25,6 @@ func startRelay(t *testing.T, targets ...string) *proxy.Relay {
 		}
 	})
 	return r
-}
-
-// skipIfUnsupported skips the test on systems without relays.
-func skipIfUnsupported(t *testing.T, err error) {
-	t.Helper()
-	if errors.Is(err, errors.ErrUnsupported) {
-		t.Skip(err)
-	}
 }
 
 func medianRTT(t *testing.T, c net.Conn) time.Duration {

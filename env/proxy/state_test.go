@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"lockcost/env/envtest"
 	"lockcost/env/proxy"
 )
 
@@ -32,6 +33,7 @@ func newFixture(t *testing.T) *fixture {
 
 func (f *fixture) set(t *testing.T, s proxy.State) {
 	t.Helper()
+	envtest.Linux(t)
 	if err := f.relay.SetState(0, s); err != nil {
 		t.Fatal(err)
 	}
@@ -162,6 +164,7 @@ func (f *fixture) expectNoConnection(t *testing.T) {
 }
 
 func TestSetState_Invalid(t *testing.T) {
+	envtest.Linux(t)
 	f := newFixture(t)
 	for target, s := range map[int]proxy.State{-1: {}, 2: {}, 0: {Delay: -1}} {
 		if err := f.relay.SetState(target, s); err == nil {
@@ -177,6 +180,7 @@ func TestSetState_Invalid(t *testing.T) {
 func isReset(err error) bool { return errors.Is(err, syscall.ECONNRESET) }
 
 func TestRedirect(t *testing.T) {
+	envtest.Linux(t)
 	f := newFixture(t)
 	client, server := f.connect(t)
 	if err := f.relay.Redirect(0, startEcho(t).addr); err != nil {

@@ -1,6 +1,7 @@
 package usage
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -9,6 +10,8 @@ import (
 	"time"
 
 	"github.com/prometheus/procfs"
+
+	"lockcost/env/placement"
 )
 
 // Quota is a cgroup's limit on CPU time, such as the CPU limit of a Kubernetes pod. Once its processes have used it up,
@@ -90,4 +93,10 @@ func counter(file []byte, name string) (n int64) {
 	_, value, _ := strings.Cut("\n"+string(file), "\n"+name+" ")
 	_, _ = fmt.Sscan(value, &n)
 	return n
+}
+
+// AvailableCPUs returns how many CPUs this process and its servers can keep busy, within their affinity and quota.
+func AvailableCPUs() float64 {
+	cpus := placement.Current().CPUs()
+	return cmp.Or(ReadQuota(cpus).CPUs, float64(cpus))
 }

@@ -62,7 +62,18 @@ func (s Sweep) findings() []string {
 			text.JoinNonEmpty(" ", s.Legend(), s.PoolTerms()),
 		},
 		s.Caveats(),
-		[]string{abortedNote(r), failoverNote(r), heldUpNote(r), notRunNote(r.Plan), unavailableNote(r.Environment)}))
+		[]string{s.rttNote(), abortedNote(r), failoverNote(r), heldUpNote(r), notRunNote(r.Plan), unavailableNote(r.Environment)}))
+}
+
+// rttNote warns of a proxy that missed its RTT at one of the user's rates.
+func (s Sweep) rttNote() string {
+	var entries []*latency.Entry
+	for i, e := range s.Entries {
+		if e.Series == latency.SeriesLock && slices.Contains(s.Plan.Sweep.RatesPerS, e.RatePerS) {
+			entries = append(entries, &s.Entries[i])
+		}
+	}
+	return rttNote(entries)
 }
 
 // Sections returns the tables for a terminal. One that is too wide is split in two.

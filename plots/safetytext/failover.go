@@ -28,8 +28,14 @@ func WriteFailover(w io.Writer, f *safety.Failover, details bool) error {
 		header.Lead = append(header.Lead, "INTERRUPTED: only the finished trials are shown.")
 	}
 	for _, s := range f.Scenarios {
-		if len(s.Runs) > 0 && len(s.Conclusive()) == 0 {
-			header.Notes = append(header.Notes, fmt.Sprintf("%s: no conclusive trial of %s.", s.PathLabel(), s.ID()))
+		switch open := slices.IndexFunc(s.Runs, func(t safety.Trial) bool { return t.Inconclusive != "" }); {
+		case open < 0:
+		case len(s.Conclusive()) == 0:
+			header.Notes = append(header.Notes,
+				fmt.Sprintf("%s: no conclusive trial of %s: %s.", s.PathLabel(), s.ID(), s.Runs[open].Inconclusive))
+		default:
+			header.Notes = append(header.Notes, fmt.Sprintf("%s: %d of %d trials of %s inconclusive: %s.",
+				s.PathLabel(), s.Inconclusive, s.Trials, s.ID(), s.Runs[open].Inconclusive))
 		}
 	}
 	sections := slices.Concat([]text.Section{header}, Compact(safety.Matrix(f)),

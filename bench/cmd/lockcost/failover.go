@@ -69,7 +69,8 @@ func (f *failoverFlags) flags(c *cobra.Command) {
 		rateFlag(set, &p.Rate)
 		qualify(set, "rate", " of each path in timed scenarios, at most")
 		attemptTimeoutFlag(set, &p.OpTimeout)
-		set.IntVar(&p.Parallel, "parallel", p.Parallel, "maximum number of concurrent untimed trials (default 7 per CPU)")
+		set.IntVar(&p.Parallel, "parallel", p.Parallel,
+			"maximum number of concurrent untimed trials (default 7 per CPU); fewer run if connections are short")
 	})
 	group(c, groupLock, func(set *pflag.FlagSet) {
 		leaseFlags(set, &p.Hold, &p.TTL)

@@ -67,7 +67,7 @@ func Describe(ctx context.Context, stack *env.Stack) (results.Environment, error
 // describeMachine fills in the CPU, kernel, memory and hypervisor. It leaves a field empty if the OS does not
 // report it.
 func describeMachine(ctx context.Context, e *results.Environment) {
-	e.CPUs, _ = cpu.CountsWithContext(ctx, true) // regardless of CPU affinity
+	e.CPUs = placement.Current().CPUs()
 	e.Kernel, _ = host.KernelVersionWithContext(ctx)
 	if memory, err := mem.VirtualMemoryWithContext(ctx); err == nil {
 		e.MemoryBytes = int64(memory.Total)

@@ -8,7 +8,7 @@ import (
 
 	"lockcost/bench/internal/experiment"
 	"lockcost/env"
-	"lockcost/env/placement"
+	"lockcost/env/usage"
 	"lockcost/results/safety"
 	"lockcost/workloads"
 	"lockcost/workloads/lock"
@@ -192,8 +192,11 @@ func (p Plan) clusterMargin(nodeTimeout time.Duration) time.Duration {
 // trialsPerCPU is the default parallelism per CPU. Trials are idle most of the time.
 const trialsPerCPU = 7
 
-// parallelism returns how many trials run at once.
-func (p Plan) parallelism() int { return cmp.Or(p.Parallel, trialsPerCPU*placement.Current().CPUs()) }
+// parallelism returns how many trials run at once, if the ledger and the limit on open files have room for them.
+func (p Plan) parallelism() int { return cmp.Or(p.Parallel, PerCPU(trialsPerCPU)) }
+
+// PerCPU returns the value of Plan.Parallel that runs so many trials on each available CPU. It is at least 1.
+func PerCPU(trials float64) int { return max(1, int(trials*usage.AvailableCPUs())) }
 
 // tablesPrefix is the prefix of the ledger's tables. They need no cleanup, since the
 // ledger is temporary.

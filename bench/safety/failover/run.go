@@ -10,8 +10,6 @@ import (
 	"sync"
 	"time"
 
-	"golang.org/x/sync/semaphore"
-
 	"lockcost/bench/internal/experiment"
 	"lockcost/bench/safety/history"
 	"lockcost/bench/safety/internal/client"
@@ -26,8 +24,8 @@ import (
 // Subprocesses returns the subprocesses of fault injection.
 func Subprocesses() []reexec.Worker { return append(client.Subprocesses(), provider.Worker()) }
 
-// maxFailures decides when Run gives up. It does so once maxFailures × parallelism consecutive trials have
-// failed to run.
+// maxFailures decides when Run gives up. It does so once that many consecutive trials have failed to run for each that
+// runs at once on two CPUs.
 const maxFailures = 3
 
 // Run runs the plan's trials on servers that it starts, and saves each to dir when it
@@ -37,6 +35,9 @@ func Run(
 	ctx context.Context, plan Plan, servers env.Backend, dir *store.Dir[safety.Failover],
 	previous *safety.Failover, progress func(experiment.Progress),
 ) (record *safety.Failover, err error) {
+	if err := env.RequireLinux("injecting faults"); err != nil {
+		return previous, err
+	}
 	progress(experiment.Progress{Step: "starting the ledger and checking the servers"})
 	common, err := plan.start(ctx, servers)
 	if err != nil {
@@ -189,15 +190,15 @@ func (r *runner) trials(ctx context.Context) {
 
 // parallel runs up to n tasks at once. A task counts as many times as its cell's weight.
 func (r *runner) parallel(ctx context.Context, tasks []task, n int) {
-	slots := semaphore.NewWeighted(int64(n))
+	room := newAdmission(resources{cpuWeight: n, ledgerConnections: r.shared.connections, openFiles: env.FreeFiles()})
 	var running sync.WaitGroup
 	for _, k := range tasks {
-		weight := int64(min(n, r.cells[k.cell].weight()))
-		if slots.Acquire(ctx, weight) != nil {
+		release, err := room.admit(ctx, r.cells[k.cell].needs())
+		if err != nil {
 			break
 		}
 		running.Go(func() {
-			defer slots.Release(weight)
+			defer release()
 			r.run(ctx, k, n == 1)
 		})
 	}
@@ -228,7 +229,7 @@ func (r *runner) run(ctx context.Context, k task, exclusive bool) {
 	} else {
 		r.failures++
 	}
-	if r.failures >= maxFailures*r.plan.parallelism() {
+	if r.failures >= maxFailures*min(r.plan.parallelism(), 2*trialsPerCPU) {
 		r.failure = cmp.Or(r.failure,
 			fmt.Errorf("%d trials in a row could not be run, the last %s: %w", r.failures, c.label(), err))
 	}

@@ -131,10 +131,11 @@ func checkPath(ctx context.Context, stack *env.Stack, path workloads.Path, setti
 // sharedServers holds the ledger and the payment provider of all trials, and the backend that starts their lock
 // servers. Each trial has its own orders.
 type sharedServers struct {
-	servers  env.Backend
-	stack    *env.Stack
-	tables   *ledger.Tables
-	payments *provider.Process
+	servers     env.Backend
+	stack       *env.Stack
+	tables      *ledger.Tables
+	payments    *provider.Process
+	connections int // how many more the ledger accepts
 
 	orders atomic.Int64 // number of orders that the trials have reserved
 }
@@ -148,6 +149,9 @@ func startShared(ctx context.Context, servers env.Backend, spec env.Spec) (*shar
 	s := &sharedServers{servers: servers, stack: stack}
 	if s.tables, err = ledger.CreateTables(ctx, stack.Ledger, tablesPrefix); err == nil {
 		s.payments, err = provider.Start(ctx, provider.Options{CPUs: stack.Pinned})
+	}
+	if err == nil {
+		s.connections, err = freeConnections(ctx, stack.Ledger)
 	}
 	if err != nil {
 		return nil, errors.Join(err, s.close())

@@ -30,11 +30,14 @@ func StartWith(t testing.TB, p process.Backend, spec env.Spec) *env.Stack {
 }
 
 // SkipIfMissing skips the test if err means that a program is neither installed nor could be fetched. If CI is
-// set, the test fails instead. It ignores all other errors.
+// set, the test fails instead. It also skips a test that needs Linux elsewhere, and ignores all other errors.
 func SkipIfMissing(t testing.TB, err error) {
 	t.Helper()
 	if errors.As(err, new(*programs.MissingError)) {
 		envtest.Missing(t, err)
+	}
+	if errors.Is(err, errors.ErrUnsupported) {
+		envtest.Linux(t)
 	}
 }
 

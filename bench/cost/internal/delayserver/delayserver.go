@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"runtime"
 	"time"
 
 	"lockcost/env"
@@ -39,7 +38,7 @@ type Server struct {
 
 // Start starts a Server on cpus. It returns nil, nil on systems other than Linux.
 func Start(ctx context.Context, cpus []int, delay time.Duration) (*Server, error) {
-	if runtime.GOOS != "linux" {
+	if env.RequireLinux("the delay server") != nil {
 		return nil, nil
 	}
 	var addr string

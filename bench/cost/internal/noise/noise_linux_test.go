@@ -1,3 +1,5 @@
+//go:build !portable
+
 package noise
 
 import (
@@ -73,4 +75,25 @@ func TestWatcher_BusyCPUIsNoPause(t *testing.T) {
 			times.Errorf("pauses = %v in %v, want hardly any", got, length)
 		}
 	})
+}
+
+func TestLateness(t *testing.T) {
+	for ordinary, pause := range map[time.Duration]time.Duration{
+		80 * time.Microsecond: minPause, 330 * time.Microsecond: time.Millisecond,
+	} {
+		var usual lateness
+		for range 100 { // the warm-up of a round
+			usual.isPause(ordinary)
+		}
+		for range 1000 { // one wake-up in eight is a pause
+			for range 7 {
+				if usual.isPause(ordinary) {
+					t.Fatalf("the usual lateness of %v counts as a pause", ordinary)
+				}
+			}
+			if !usual.isPause(pause) {
+				t.Fatalf("beside a usual lateness of %v, %v does not count as a pause", ordinary, pause)
+			}
+		}
+	}
 }

@@ -1,3 +1,5 @@
+//go:build !portable
+
 package noise
 
 import (
@@ -31,16 +33,32 @@ const (
 func tick(cpus []int, f func(now time.Time, paused time.Duration)) {
 	runtime.LockOSThread()
 	stats, unprepared := prepareThread(cpus)
+	var usual lateness
 	for before, _ := runQueueDelay(stats); ; {
 		late := sleep() - period
 		after, err := runQueueDelay(stats)
 		paused := late - (after - before)
-		if paused < minPause || err != nil || unprepared != nil {
+		if !usual.isPause(paused) || err != nil || unprepared != nil {
 			paused = 0
 		}
 		f(time.Now(), paused)
 		before = after
 	}
+}
+
+// lateness follows the upper quartile of how late a timer wakes. On some hardware, leaving an idle state takes as long
+// as minPause.
+type lateness time.Duration
+
+// isPause notes how late the timer was, and reports whether that is more than ordinary lateness.
+func (l *lateness) isPause(late time.Duration) bool {
+	const step = lateness(2 * time.Microsecond)
+	if late > time.Duration(*l) {
+		*l += 3 * step
+	} else {
+		*l -= step
+	}
+	return late >= max(minPause, 2*time.Duration(*l))
 }
 
 // prepareThread pins the calling thread to some CPUs, and returns its schedstat file.
