@@ -81,8 +81,9 @@ func (a Address) Explain(err error) error {
 		message = "timed out"
 	case Classify(err) == ConnectionLost:
 		message = "connection failed (" + err.Error() + "): check that a " + string(a.Engine) + " server is running there"
-	// pgx has no type for these. MariaDB causes the first, and MySQL the second.
-	case strings.Contains(err.Error(), "received unexpected message"), strings.Contains(err.Error(), "body must have"):
+	// pgx has no type for these. Which one a MySQL server causes depends on the length of its greeting.
+	case strings.Contains(err.Error(), "received unexpected message"),
+		strings.Contains(err.Error(), "failed to receive message"):
 		message = "unexpected reply: check that a " + string(a.Engine) + " server is running there"
 	default:
 		message = err.Error()

@@ -46,7 +46,7 @@ func TestLedger_TLS(t *testing.T) {
 	p.TLS = env.TLSOptions{CA: ca.File, Cert: clientCert, Key: clientKey}
 	start(t, p, env.Spec{Ledger: true})
 
-	plain := startLedger(t)
+	plain := startLedger(t, "--skip-ssl") // from 11.4 on, MariaDB generates a certificate
 	wantError(t, external.Backend{Redis: primary, Ledger: "u@tcp(" + plain + ")/lockcost?tls=true"}, env.Spec{}, plain,
 		"does not support TLS")
 }
