@@ -18,23 +18,24 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"lockcost/bench/cost"
+	"lockcost/bench/internal/experiment"
 	"lockcost/env"
 	"lockcost/env/envtest"
 	"lockcost/env/placement"
 	"lockcost/env/poll"
 	"lockcost/env/process/processtest"
+	"lockcost/env/proxy/proxytest"
 	"lockcost/results/latency"
 	"lockcost/results/latency/runstore"
 )
 
 // A situation is a Redis and the way in which a service uses it.
 type situation struct {
-	addr      string
-	rate      float64
-	pool      int           // connections to each primary
-	cluster   bool          // it is then measured without WAIT
-	clientRTT time.Duration // added to each request
-	tls       bool
+	addr    string
+	rate    float64
+	pool    int  // connections to each primary
+	cluster bool // it is then measured without WAIT
+	tls     bool
 }
 
 // TestIndependentClient measures the same servers with run, with sweep, and with a client that shares no code with
@@ -67,10 +68,7 @@ func TestIndependentClient(t *testing.T) {
 			return s
 		}, between},
 		{"TLS with a pause", withTLSAndPauses, aboveAll},
-		{"a Cluster", func(t *testing.T) situation {
-			stack := processtest.Start(t, env.Spec{Topology: env.TopologyCluster, Pin: serverCPUs()})
-			return situation{addr: stack.Redis.Primary, rate: 2000, pool: 8, cluster: true, clientRTT: 2 * time.Millisecond}
-		}, aboveAll},
+		{"a Cluster", distantCluster, aboveAll},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			s := c.start(t)
@@ -119,8 +117,12 @@ func replicated(t *testing.T, replicaRTT time.Duration) situation {
 // withSlowWrites returns a Redis that stalls for a write, and whose replica then stalls for as long again.
 func withSlowWrites(t *testing.T) situation {
 	s := replicated(t, 0)
-	const fill = `for i = 1, 60000 do redis.call('ZADD', KEYS[1], i, i) end return 0`
-	must(0, s.client(t).Eval(t.Context(), fill, []string{"large"}).Err())(t)
+	const grow = `for i = 1, 1000 do redis.call('ZADD', KEYS[1], i, ARGV[1] .. ':' .. i) end return 0`
+	client := s.client(t)
+	copySet := func() error { return client.Do(t.Context(), "zunionstore", "copy", 1, "large").Err() }
+	for n := 0; envtest.Median(t, copySet) < 20*time.Millisecond; n++ { // twice that is well within WAIT's timeout
+		must(0, client.Eval(t.Context(), grow, []string{"large"}, n).Err())(t)
+	}
 	s.repeat(t, 500*time.Millisecond, "zunionstore", "copy", 1, "large")
 	return s
 }
@@ -133,6 +135,27 @@ func withTLSAndPauses(t *testing.T) situation {
 	client := s.client(t)
 	envtest.Eventually(t, "the replica", func() error { return lockOnce(t.Context(), client, "ready", true, new(time.Time)) })
 	s.repeat(t, 3*time.Second, "eval", busyScript, 0, 8000)
+	return s
+}
+
+// distantCluster returns a Cluster whose shards announce proxies that are 2 ms away. The load keeps about as many
+// connections busy in all as the pool to one shard has.
+func distantCluster(t *testing.T) situation {
+	stack := processtest.Start(t, env.Spec{Topology: env.TopologyCluster, NoSnapshots: true, Pin: serverCPUs()})
+	delay := func([]byte) time.Duration { return 2 * time.Millisecond }
+	s := situation{rate: 2000, pool: 8, cluster: true}
+	for _, shard := range stack.Redis.Shards {
+		s.addr = proxytest.NewDelaying(t, shard.Primary, func() proxytest.Delay { return delay }).Addr()
+		_, port, _ := net.SplitHostPort(s.addr)
+		redisDo(t, shard.Primary, "config set cluster-announce-port "+port)
+		for _, other := range stack.Redis.Shards {
+			client := envtest.Client(t, stack, other.Primary)
+			envtest.Eventually(t, "the announcement", func() error {
+				nodes := client.ClusterNodes(t.Context()).Val()
+				return experiment.ErrorIf(!strings.Contains(nodes, s.addr), "%s is not in %s", s.addr, nodes)
+			})
+		}
+	}
 	return s
 }
 
@@ -163,7 +186,7 @@ func (s situation) lockcost(t *testing.T, program, command string, limit time.Du
 	dir := t.TempDir()
 	args := []string{
 		command, "--out", dir, "--quiet", "--paths", strings.Join(s.paths(), ","), "--slo", "p99=" + limit.String(),
-		"--rate", fmt.Sprint(s.rate), "--pool", fmt.Sprint(s.pool), "--client-rtt", s.clientRTT.String(),
+		"--rate", fmt.Sprint(s.rate), "--pool", fmt.Sprint(s.pool),
 	}
 	if s.tls {
 		args = append(args, "--redis", "rediss://"+s.addr, "--tls-skip-verify")
@@ -173,7 +196,7 @@ func (s situation) lockcost(t *testing.T, program, command string, limit time.Du
 	if command == "sweep" {
 		args = append(args, "--max-rate", fmt.Sprint(s.rate))
 	} else {
-		args = append(args, "--rounds", "10", "--duration", "400ms")
+		args = append(args, "--rounds", "8", "--duration", "400ms", "--warmup", "100ms")
 	}
 	c := exec.CommandContext(t.Context(), program, args...)
 	c.Env = append(os.Environ(), cost.NoiseFilterEnv+"=")
@@ -190,35 +213,18 @@ func (s situation) lockcost(t *testing.T, program, command string, limit time.Du
 func (s situation) client(t *testing.T) redis.UniversalClient {
 	options := &redis.UniversalOptions{
 		Addrs: []string{s.addr}, IsClusterMode: s.cluster, PoolSize: s.pool, PoolTimeout: time.Minute, PipelinePoolSize: -1,
-		Dialer: func(ctx context.Context, network, addr string) (net.Conn, error) {
-			conn, err := new(net.Dialer).DialContext(ctx, network, addr)
-			switch {
-			case err != nil:
-				return nil, err
-			case s.tls:
-				return tls.Client(conn, &tls.Config{InsecureSkipVerify: true}), nil
-			}
-			return distantConn{conn, s.clientRTT}, nil
-		},
+	}
+	if s.tls {
+		options.TLSConfig = &tls.Config{InsecureSkipVerify: true}
 	}
 	client := redis.NewUniversalClient(options)
 	t.Cleanup(func() { _ = client.Close() })
 	return client
 }
 
-type distantConn struct {
-	net.Conn
-	rtt time.Duration
-}
-
-func (c distantConn) Write(b []byte) (int, error) {
-	time.Sleep(c.rtt)
-	return c.Conn.Write(b)
-}
-
 // measure starts acquires at random times, whether or not the earlier ones have ended, and returns their P99.
 func (s situation) measure(t *testing.T, wait bool) time.Duration {
-	const warmUp, length = time.Second, 4 * time.Second
+	const warmUp, length = time.Second / 2, 3 * time.Second
 	client := s.client(t)
 	var (
 		mu      sync.Mutex
