@@ -80,6 +80,7 @@ func TestRun_OneWorkerDoesNotStart(t *testing.T) {
 
 // Cancellation keeps the finished schedules, and ends processes that have left their group.
 func TestRun_Cancel(t *testing.T) {
+	envtest.Linux(t) // for setsid and /proc
 	t.Parallel()
 	p, pids := shop(t, "", "repeat", "slow-step"), filepath.Join(t.TempDir(), "pids")
 	p.Start = fmt.Sprintf("setsid sleep 300 & echo $! >>%[1]s; ./shop & echo $! >>%[1]s; wait", pids)

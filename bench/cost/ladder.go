@@ -207,8 +207,8 @@ func (p Plan) stepRounds(entry latency.Entry) (planned, extended int) {
 	switch {
 	case entry.Series == latency.SeriesWork: // it has no verdict
 		return clearRounds, clearRounds
-	case p.lagsBeyondSLO(entry): // the verdict is certain, and one round shows how many locks are still granted
-		return 1, 1
+	case p.lagsBeyondSLO(entry): // one round shows the miss, and how many locks are still granted
+		return 1, clearRounds
 	case p.atUsersRate(entry):
 		return p.Rounds, 3 * p.Rounds
 	}

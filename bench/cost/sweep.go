@@ -124,7 +124,7 @@ func (t *Testbed) lagWarmup(entry latency.Entry) time.Duration {
 	if path.SharesConnection(p.settings()) && !p.lagsBeyondSLO(entry) {
 		return 2 * wait // WAITs share acknowledgments there, so it carries more than a pool of one
 	}
-	pools := float64(path.FixedPool(p.settings()) * max(p.Instances, 1))
+	pools := float64(path.FixedPool(p.settings()) * max(p.Instances, 1) * len(t.stack.Redis.AllShards()))
 	if pools == 0 || entry.RatePerS*wait.Seconds() < pools {
 		return 2 * wait
 	}

@@ -67,7 +67,7 @@ func (s Sweep) cure(c latency.Capacity, step latency.Step) string {
 		return ""
 	}
 	peak := s.Plan.Sweep.Peak()
-	if useNS := int64(1e9 * c.LockPool.Busy * float64(s.Plan.Pools()) / peak); useNS > step.SLO.LimitNS {
+	if useNS := int64(1e9 * c.LockPool.Busy * float64(s.Plan.Pools(c.SweptPath)) / peak); useNS > step.SLO.LimitNS {
 		return ", and may miss it with any pool, since Redis takes " + units.Duration(useNS) + " to acquire and release"
 	}
 	return fmt.Sprintf(", which should have %d* connections in each instance%s for %s",
@@ -134,7 +134,8 @@ func (s Sweep) Stalls() string {
 	for _, c := range s.Capacity {
 		for _, step := range slices.Concat(c.Lock, c.Job) {
 			switch given := slices.Contains(s.Plan.Sweep.RatesPerS, step.RatePerS); {
-			case step.Stalls.LongestNS() <= step.SLO.LimitNS || step.Bottleneck != "" && !step.Passing:
+			case step.Stalls.LongestNS() <= step.SLO.LimitNS || step.Bottleneck != "" && !step.Passing,
+				step.Bottleneck == latency.BottleneckReplica:
 			case step.Outcome == latency.SLOMet && step.Stalls.LongestNS() < int64(notablePause):
 			case given && step.Stalls.Ratio() > worst.Stalls.Ratio():
 				worst = step
@@ -145,8 +146,8 @@ func (s Sweep) Stalls() string {
 	}
 	if seen := worst.Stalls; seen.LengthsNS != nil {
 		long := slices.DeleteFunc(slices.Clone(seen.LengthsNS), func(ns int64) bool { return ns <= worst.SLO.LimitNS })
-		return fmt.Sprintf("Redis stalled at least %s in %.0f s, for up to %s ms, for all its clients. That counts "+
-			"against every lock; look for the cause with SLOWLOG GET and LATENCY DOCTOR.",
+		return fmt.Sprintf("Redis stalled at least %s in %.0f s, for up to %s ms, for all its clients. No lock avoids "+
+			"that; look for the cause with SLOWLOG GET and LATENCY DOCTOR.",
 			howOften(len(long)), float64(seen.WatchedNS)/1e9, units.MillisUp(seen.LongestNS()))
 	}
 	if ns := longest.Stalls.LongestNS(); ns > int64(notablePause) && s.Plan.External() {
@@ -199,7 +200,7 @@ func (s Sweep) rateLimit() string {
 	}
 	switch peak := s.Plan.Sweep.Peak(); {
 	case names != nil && first.Passing:
-		return fmt.Sprintf("The SLO fails first because of %s%s, which came and went.",
+		return fmt.Sprintf("The SLO fails first because of %s%s, which sets no limit on the rate.",
 			cause(first.Bottleneck), whose)
 	case names != nil && first.RatePerS <= peak:
 		rates := s.Plan.Sweep.RatesPerS
@@ -304,7 +305,7 @@ func (s Sweep) Caveats() (notes []string) {
 	if s.CutShort != "" {
 		notes = append(notes, s.CutShort+".")
 	}
-	return text.NonEmpty(slices.Concat(notes, []string{s.failures(), s.Noise()}, serverNotes(s.Environment),
+	return text.NonEmpty(slices.Concat(notes, []string{s.failures(), s.Noise(), s.onlyWhenQuiet()}, serverNotes(s.Environment),
 		text.Clients(s.Environment)))
 }
 
@@ -328,7 +329,24 @@ func (s Sweep) failures() string {
 	if shares == nil {
 		return ""
 	}
-	return "Some operations failed, but too few to miss the SLO: " + text.List(shares, "and") + "."
+	return "Some operations failed: " + text.List(shares, "and") + "."
+}
+
+// onlyWhenQuiet names the paths whose pass at one of the user's rates depends on the moments that were left out, or
+// returns "" if there are none.
+func (s Sweep) onlyWhenQuiet() string {
+	var names []string
+	for _, c := range s.Capacity {
+		if slices.ContainsFunc(s.Plan.Sweep.RatesPerS, func(rate float64) bool {
+			return c.Lock.At(rate).OnlyWhenQuiet || c.Job.At(rate).OnlyWhenQuiet
+		}) {
+			names = append(names, s.Name(c.Name))
+		}
+	}
+	if names == nil {
+		return ""
+	}
+	return s.subject(names, "meets", "meet") + " the SLO only without the disturbed moments."
 }
 
 // background returns what explains the table, but changes no decision.

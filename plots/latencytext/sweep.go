@@ -344,7 +344,7 @@ func cause(b latency.Bottleneck) string {
 func (s Sweep) Legend() string {
 	legend := "* is computed for " + perSecond(s.Plan.Sweep.Peak()) + ", and a pool is for each instance."
 	if s.Plan.Shards > 1 {
-		legend += " That to Redis is also for each shard."
+		legend += " It needs that Redis pool to each shard."
 	}
 	if s.Plan.External() {
 		legend += " Redis's CPU includes its other clients."
@@ -355,11 +355,11 @@ func (s Sweep) Legend() string {
 // Formulas shows how the computed values follow from the measured ones.
 func (s Sweep) Formulas() text.Section {
 	rate := s.Plan.Sweep.Peak() / float64(max(s.Plan.Instances, 1))
-	product := func(busy float64, pools int) string {
+	product := func(busy float64, poolsOfInstance int) string {
 		if busy == 0 {
 			return text.Absent
 		}
-		return fmt.Sprintf("%s ms: %.2f busy", units.Millis(int64(1e9*busy*float64(max(pools, 1))/rate), 3), busy)
+		return fmt.Sprintf("%s ms: %.2f busy", units.Millis(int64(1e9*busy*float64(poolsOfInstance)/rate), 3), busy)
 	}
 	section := text.Section{
 		Title: "How the needs are computed",
@@ -373,9 +373,12 @@ func (s Sweep) Formulas() text.Section {
 			"Redis's CPU is the primary's share of one core. It grows more slowly than the rate, so do not scale it.",
 		}, s.background()...),
 	}
+	if s.Plan.Shards > 1 {
+		section.Lead[0] += fmt.Sprintf(" Those to Redis are divided among %d shards.", s.Plan.Shards)
+	}
 	for _, c := range s.Capacity {
 		section.Rows = append(section.Rows, []string{
-			s.Label(c.Name), product(c.LockPool.Busy, s.Plan.Shards),
+			s.Label(c.Name), product(c.LockPool.Busy, s.Plan.Pools(c.SweptPath)/max(s.Plan.Instances, 1)),
 			product(c.LedgerPool.Busy, 1), product(c.HeldLedgerPool.Busy, 1),
 		})
 	}

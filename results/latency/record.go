@@ -129,8 +129,13 @@ type Share struct {
 // External reports whether the servers are the user's, and were not started by lockcost.
 func (p Plan) External() bool { return p.Env == results.ExternalEnv }
 
-// Pools returns the number of pools to Redis that share the load of a path.
-func (p Plan) Pools() int { return max(p.Instances, 1) * max(p.Shards, 1) }
+// Pools returns the number of pools to its lock service that share the load of a path.
+func (p Plan) Pools(path SweptPath) int {
+	if path.Redis != results.RolePrimary {
+		return max(p.Instances, 1)
+	}
+	return max(p.Instances, 1) * max(p.Shards, 1)
+}
 
 // SyncsLedger reports whether the ledger of a sweep commits as one in production does.
 func (p Plan) SyncsLedger() bool { return p.External() || p.Durability == "strict" }

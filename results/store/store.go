@@ -99,7 +99,7 @@ func (k Kind[R]) Resume(dir string, extend bool) (*Dir[R], *R, error) {
 	if err != nil || info.Size() == 0 {
 		return out, nil, err
 	}
-	saved, err := k.load(dir, nil)
+	saved, err := k.load(dir, nil) // an earlier version may have measured in another way
 	if err != nil {
 		return nil, nil, errors.Join(err, out.Close())
 	}

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"lockcost/bench/check/report"
+	"lockcost/env/envtest"
 )
 
 // The commands run next to --config, and the variables that name the user's own servers have no effect.
@@ -97,6 +98,7 @@ func TestCheckOutcome(t *testing.T) {
 
 // Not even a process that is stopped, and has a session of its own, survives SIGKILL.
 func TestCheck_Killed(t *testing.T) {
+	envtest.Linux(t) // for setsid and /proc
 	program, temp := build(t), t.TempDir()
 	ready := filepath.Join(temp, "ready")
 	c, _ := startUntil(t, temp, func() bool { _, err := os.Stat(ready); return err == nil },

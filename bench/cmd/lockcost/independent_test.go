@@ -119,11 +119,17 @@ func withSlowWrites(t *testing.T) situation {
 	s := replicated(t, 0)
 	const grow = `for i = 1, 1000 do redis.call('ZADD', KEYS[1], i, ARGV[1] .. ':' .. i) end return 0`
 	client := s.client(t)
-	copySet := func() error { return client.Do(t.Context(), "zunionstore", "copy", 1, "large").Err() }
-	for n := 0; envtest.Median(t, copySet) < 20*time.Millisecond; n++ { // twice that is well within WAIT's timeout
-		must(0, client.Eval(t.Context(), grow, []string{"large"}, n).Err())(t)
+	copySet := []any{"zunionstore", "copy", 1, "large"}
+	for n, slowInARow := 0, 0; slowInARow < 10; n++ {
+		start := time.Now()
+		must(0, client.Do(t.Context(), copySet...).Err())(t)
+		if slowInARow++; time.Since(start) < 22*time.Millisecond { // twice that is well within WAIT's timeout
+			slowInARow = 0
+			must(0, client.Eval(t.Context(), grow, []string{"large"}, n).Err())(t)
+		}
+		time.Sleep(2 * time.Since(start)) // the replica may need the same CPU
 	}
-	s.repeat(t, 500*time.Millisecond, "zunionstore", "copy", 1, "large")
+	s.repeat(t, 300*time.Millisecond, copySet...)
 	return s
 }
 

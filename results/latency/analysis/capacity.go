@@ -164,7 +164,7 @@ func PoolFor(busy float64, slos []latency.SLO) int {
 // provisionLock computes what a lock needs at the highest of the user's rates, from a ladder and its entries.
 func provisionLock(c *latency.Capacity, entries []latency.Entry, ladder latency.Ladder, plan latency.Plan) {
 	peak := plan.Sweep.Peak()
-	poolRate := peak / float64(plan.Pools())
+	poolRate := peak / float64(plan.Pools(c.SweptPath))
 	for i, e := range entries {
 		// The CPU time of an operation falls as the rate rises, so it must not be taken from another rate.
 		sustained := !ladder[i].Overloaded && ladder[i].FailedRatio <= MaxErrorRatio

@@ -9,7 +9,7 @@ import (
 
 // cause says why a step of a sweep has not met an SLO, and whether that came and went, so that it is no limit of the
 // rate. It names none for a step that was too close to call. The first case that applies wins.
-func (s subject) cause(c latency.SLOCheck) (_ latency.Bottleneck, passing bool) {
+func (s subject) cause(c latency.SLOCheck) (_ latency.Bottleneck, transient bool) {
 	if c.Outcome == "" || c.Outcome == latency.SLOMet {
 		return "", false
 	}
@@ -18,7 +18,8 @@ func (s subject) cause(c latency.SLOCheck) (_ latency.Bottleneck, passing bool) 
 	switch {
 	case c.Outcome != latency.SLOMissed && !lasts && (!s.atUsersRate() || !s.stallsBreak(c.SLO)):
 		return "", false
-	case slices.ContainsFunc(s.Rounds, func(r latency.Round) bool { return r.ReplicaChanged }):
+	case slices.ContainsFunc(s.Rounds, func(r latency.Round) bool { return r.ReplicaChanged }) &&
+		!poolTooSmall(s.Entry) && (s.path().WaitsForReplicas || !s.atUsersRate()):
 		return latency.BottleneckReplica, true
 	case s.stallsExplain(c) && !s.stallsNeedLoad(c.SLO) && !poolTooSmall(s.Entry) && (!lasts || !short.Local()):
 		return latency.BottleneckServerStalls, true
@@ -41,40 +42,43 @@ func (s subject) shortage(c latency.SLOCheck) latency.Bottleneck {
 	if s.Series == "" || len(s.Selected()) == 0 {
 		return ""
 	}
+	// Most operations of a typical round took less than half of the limit.
 	farWithin := func(at results.Percentile) bool {
 		return 2*medianOfRounds(s.Selected(), c.Span, at) < c.SLO.LimitNS && c.FailedRatio == 0
 	}
 	plan, lowest := s.record.Plan, s.lowest()
-	seen := commonBottleneck(filter(s.Selected(), func(round latency.Round) bool { return slow(round, c) }))
+	ofRounds := commonBottleneck(filter(s.Selected(), func(round latency.Round) bool { return slow(round, c) }))
 	fastest := medianOf(s.Entry, func(round latency.Round) float64 { return float64(round.Spans[c.Span].MinNS) })
-	spikes := farWithin(results.P50) && (!TooSlow(s.Entry, c) || seen == latency.BottleneckLatency)
+	spikes := farWithin(results.P50) && (!TooSlow(s.Entry, c) || ofRounds == latency.BottleneckLatency)
 	// These show only that callers have waited, which any slow server makes them do.
-	unproven := spikes || seen == latency.BottleneckLatency || seen == latency.BottleneckLock ||
-		seen == latency.BottleneckPool
-	pool := s.outgrowsPool() || unproven && s.waitedForPool(c)
+	onlyWaited := spikes || ofRounds == latency.BottleneckLatency || ofRounds == latency.BottleneckLock ||
+		ofRounds == latency.BottleneckPool
+	pool := s.outgrowsPool() || onlyWaited && s.waitedForPool(c)
 	const crowded = 0.7 // the utilization from which a large pool begins to have a queue
 	switch {
-	case s.Series == latency.SeriesLag && (pool || unproven): // only the lag differs from the first step
-		return latency.BottleneckReplica
 	case pool && (plan.Pool > 0 || s.Options["pool"] != ""):
 		return latency.BottleneckPool
-	case pool, seen == latency.BottleneckLedger &&
-		s.RatePerS*ledgerUse(lowest, plan) > crowded*float64(s.Rounds[0].Driver.LedgerPoolSize):
+	case s.Series == latency.SeriesLag && (pool || onlyWaited): // only the lag differs from the first step
+		return latency.BottleneckReplica
+	// A larger pool would decide nothing if the server is too slow for the acquire and the release that it has been sent.
+	case pool && lockUse(s.Entry) < 2*float64(c.SLO.LimitNS)/1e9,
+		ofRounds == latency.BottleneckLedger &&
+			s.RatePerS*ledgerUse(lowest, plan) > crowded*float64(s.Rounds[0].Driver.LedgerPoolSize):
 		return latency.BottleneckBudget
 	// Unlike a stall, the queue behind the WAITs delays a large share of the acquires.
-	case blocksConnection(s.Entry) && (seen == latency.BottleneckLatency || seen == latency.BottleneckBlocked) &&
+	case blocksConnection(s.Entry) && (ofRounds == latency.BottleneckLatency || ofRounds == latency.BottleneckBlocked) &&
 		fastest < float64(c.SLO.LimitNS) && !farWithin(results.P90):
 		return latency.BottleneckBlocked
-	case !unproven:
-		return seen
+	case !onlyWaited:
+		return ofRounds
 	case !plan.External() && (s.RatePerS > lowest.RatePerS || spikes):
 		return latency.BottleneckMachine // nothing of the service has run out, and its servers share their CPUs here
 	case s.slowOnlyWithWait(c):
 		return latency.BottleneckReplica
 	case spikes:
 		return latency.BottleneckStalls
-	case seen == latency.BottleneckLatency:
-		return seen
+	case ofRounds == latency.BottleneckLatency:
+		return ofRounds
 	}
 	return latency.BottleneckLock
 }
@@ -87,6 +91,15 @@ func (s subject) lasts(c latency.SLOCheck, short latency.Bottleneck) bool {
 
 // lowest returns the first step of the subject's ladder, which shows how fast the servers are without much load.
 func (s subject) lowest() latency.Entry { return entriesOf(s.record, s.Name(), s.Series)[0] }
+
+// path returns what the sweep's plan says about the subject.
+func (s subject) path() (path latency.SweptPath) {
+	paths := s.record.Plan.Sweep.Paths
+	if i := slices.IndexFunc(paths, func(p latency.SweptPath) bool { return p.Name == s.Name() }); i >= 0 {
+		path = paths[i]
+	}
+	return path
+}
 
 // commonBottleneck returns the bottleneck that most of the rounds have.
 func commonBottleneck(rounds []latency.Round) latency.Bottleneck {
@@ -125,22 +138,18 @@ func (s subject) waitedForPool(c latency.SLOCheck) bool {
 			return float64(round.Spans[span].MaxNS)
 		})
 	}
-	plan := s.record.Plan
-	needed := PoolFor(s.RatePerS*lockUse(s.lowest())/float64(plan.Pools()), plan.Sweep.SLOs)
-	return s.Rounds[0].Driver.PoolSize/plan.Pools() < needed &&
+	pools := s.record.Plan.Pools(s.path())
+	needed := PoolFor(s.RatePerS*lockUse(s.lowest())/float64(pools), s.record.Plan.Sweep.SLOs)
+	return s.Rounds[0].Driver.PoolSize/pools < needed &&
 		2*tail(latency.SpanPoolWait) > max(tail(c.Span)-float64(c.SLO.LimitNS), 0)
 }
 
 // slowOnlyWithWait reports whether the subject sends WAIT, and a lock on the same Redis that does not was within the
 // limit at the same rate.
 func (s subject) slowOnlyWithWait(c latency.SLOCheck) bool {
-	paths := map[string]latency.SweptPath{}
-	for _, path := range s.record.Plan.Sweep.Paths {
-		paths[path.Name] = path
-	}
-	return c.Span == latency.SpanAcquire && paths[s.Name()].WaitTimeoutNS > 0 &&
+	return c.Span == latency.SpanAcquire && s.path().WaitTimeoutNS > 0 &&
 		slices.ContainsFunc(s.record.Entries, func(other latency.Entry) bool {
-			path := paths[other.Name()]
+			path := subject{other, s.record}.path()
 			return other.Conditions == s.Conditions && path.Redis == results.RolePrimary && !path.WaitsForReplicas &&
 				len(other.Usable()) > 0 && !above(c, other.Usable(), asMeasured)
 		})

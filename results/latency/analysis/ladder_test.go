@@ -57,6 +57,10 @@ func TestCapacity_Limits(t *testing.T) {
 		}, plain, 3000, latency.BottleneckMachine},
 		"the user's pool": {func(*latency.Record) {}, wait, 4000, latency.BottleneckPool},
 		"lockcost's pool": {func(r *latency.Record) { r.Plan.Pool = 0 }, wait, 4000, latency.BottleneckBudget},
+		"lockcost's pool before a slow server": {func(r *latency.Record) {
+			r.Plan.Pool, r.Plan.Env = 0, results.ExternalEnv
+			eachRound(7, func(r *latency.Round) { r.Driver.MeanUseNS = 11e6 })(r)
+		}, wait, 4000, latency.BottleneckLatency},
 		"a pool for which only the tail waits": {eachRound(7, func(r *latency.Round) {
 			r.Spans[latency.SpanPoolWait] = results.Span{MeanNS: 1e5, P99NS: new(int64(9e6))}
 		}), wait, 4000, latency.BottleneckPool},
