@@ -43,8 +43,9 @@ func TestMeter_Counters(t *testing.T) {
 		commits < n || commits > n+10 {
 		t.Errorf("got %v WAITs and %v commits, want %d of each", waits, commits, n)
 	}
-	if used[Counter{"primary", CPU}] <= 0 || used[Counter{"ledger", CPU}] <= 0 {
-		t.Errorf("got %v, want CPU time for the primary and the ledger", used)
+	onLinux := env.RequireLinux("the ledger's CPU time") == nil
+	if used[Counter{"primary", CPU}] <= 0 || onLinux && used[Counter{"ledger", CPU}] <= 0 {
+		t.Errorf("got %v, want CPU time for the primary, and on Linux for the ledger", used)
 	}
 	if waits, known := used[Counter{"replica-1", Waits}]; known {
 		t.Errorf("a dead replica has %v WAITs, want an unknown number", waits)

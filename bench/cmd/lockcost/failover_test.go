@@ -14,6 +14,7 @@ import (
 )
 
 func TestFailover_SavedResults(t *testing.T) {
+	envtest.Linux(t)
 	t.Parallel()
 	needServers(t)
 	dir := filepath.Join(t.TempDir(), "experiments")
@@ -47,6 +48,7 @@ func TestFailover_SavedResults(t *testing.T) {
 }
 
 func TestFailover_AddTrials(t *testing.T) {
+	envtest.Linux(t)
 	t.Parallel()
 	needServers(t)
 	dir := filepath.Join(t.TempDir(), "trials")

@@ -114,6 +114,7 @@ var (
 )
 
 func TestScenarios_Anomalies(t *testing.T) {
+	envtest.Linux(t)
 	for _, service := range slices.Sorted(maps.Keys(expectations)) {
 		t.Run(service, func(t *testing.T) {
 			envtest.Weekly(t, "zookeeper")
