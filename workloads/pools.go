@@ -93,7 +93,7 @@ func (p *Pools) clients(ctx context.Context, stack *env.Stack, path Path, servic
 	id := poolID{path.poolKind(s), service, s.instance}
 	other := id
 	other.waits = !id.waits
-	if config, found := p.configs[other.poolKind]; p.Swapped && found && config.PoolSize == p.configs[id.poolKind].PoolSize {
+	if p.Swapped && p.configs[other.poolKind].PoolSize == p.configs[id.poolKind].PoolSize {
 		id = other
 	}
 	if p.redis == nil {

@@ -75,7 +75,8 @@ func TestNeedsRound_AfterNoise(t *testing.T) {
 		entry.Rounds = append(entry.Rounds, round)
 		noError(t, analysis.SummarizeComparison(c))
 	}
-	if step := analysis.StepOf(resultstest.SweepOf(entry, DefaultSLO), entry); step.Outcome != latency.SLOMet || step.Disturbed {
+	step := analysis.StepOf(resultstest.SweepOf(entry, DefaultSLO), entry)
+	if step.Outcome != latency.SLOMet || step.Disturbed {
 		t.Errorf("once the machine was calm: got %+v, want the SLO met", step)
 	}
 }

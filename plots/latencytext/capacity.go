@@ -305,8 +305,8 @@ func (s Sweep) Caveats() (notes []string) {
 	if s.CutShort != "" {
 		notes = append(notes, s.CutShort+".")
 	}
-	return text.NonEmpty(slices.Concat(notes, []string{s.failures(), s.Noise(), s.onlyWhenQuiet()}, serverNotes(s.Environment),
-		text.Clients(s.Environment)))
+	return text.NonEmpty(slices.Concat(notes, []string{s.failures(), s.Noise(), s.onlyWhenQuiet()},
+		serverNotes(s.Environment), text.Clients(s.Environment)))
 }
 
 // failures says which paths had operations that failed at the user's rates although they have not missed the SLO, or

@@ -62,7 +62,9 @@ func (s Sweep) findings() []string {
 			text.JoinNonEmpty(" ", s.Legend(), s.PoolTerms()),
 		},
 		s.Caveats(),
-		[]string{s.rttNote(), abortedNote(r), failoverNote(r), heldUpNote(r), notRunNote(r.Plan), unavailableNote(r.Environment)}))
+		[]string{
+			s.rttNote(), abortedNote(r), failoverNote(r), heldUpNote(r), notRunNote(r.Plan), unavailableNote(r.Environment),
+		}))
 }
 
 // rttNote warns of a proxy that missed its RTT at one of the user's rates.

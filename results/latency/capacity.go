@@ -74,7 +74,7 @@ type Capacity struct {
 	HeldLedgerPool PoolAdvice `json:"held_ledger_pool"`
 }
 
-// PoolAdvice describes a pool that each instance of a service should have. On a Redis Cluster, it has one to each shard.
+// PoolAdvice describes a pool that each instance of a service should have. On a Cluster, it has one to each shard.
 type PoolAdvice struct {
 	Busy float64 `json:"busy_connections"` // the mean number in use, by Little's law
 	// With Size connections, too few callers have to wait for one to affect the percentile of an SLO.

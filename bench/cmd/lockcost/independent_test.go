@@ -139,7 +139,9 @@ func withTLSAndPauses(t *testing.T) situation {
 	s := situation{addr: processtest.Redis(t, settings...), rate: 1000, pool: 64, tls: true}
 	processtest.Redis(t, append(settings, "replicaof "+strings.Replace(s.addr, ":", " ", 1))...)
 	client := s.client(t)
-	envtest.Eventually(t, "the replica", func() error { return lockOnce(t.Context(), client, "ready", true, new(time.Time)) })
+	envtest.Eventually(t, "the replica", func() error {
+		return lockOnce(t.Context(), client, "ready", true, new(time.Time))
+	})
 	s.repeat(t, 3*time.Second, "eval", busyScript, 0, 8000)
 	return s
 }

@@ -42,36 +42,25 @@ func (s subject) shortage(c latency.SLOCheck) latency.Bottleneck {
 	if s.Series == "" || len(s.Selected()) == 0 {
 		return ""
 	}
-	// Most operations of a typical round took less than half of the limit.
-	farWithin := func(at results.Percentile) bool {
-		return 2*medianOfRounds(s.Selected(), c.Span, at) < c.SLO.LimitNS && c.FailedRatio == 0
-	}
-	plan, lowest := s.record.Plan, s.lowest()
+	plan := s.record.Plan
 	ofRounds := commonBottleneck(filter(s.Selected(), func(round latency.Round) bool { return slow(round, c) }))
-	fastest := medianOf(s.Entry, func(round latency.Round) float64 { return float64(round.Spans[c.Span].MinNS) })
-	spikes := farWithin(results.P50) && (!TooSlow(s.Entry, c) || ofRounds == latency.BottleneckLatency)
+	spikes := s.farWithin(c, results.P50) && (!TooSlow(s.Entry, c) || ofRounds == latency.BottleneckLatency)
 	// These show only that callers have waited, which any slow server makes them do.
-	onlyWaited := spikes || ofRounds == latency.BottleneckLatency || ofRounds == latency.BottleneckLock ||
-		ofRounds == latency.BottleneckPool
+	onlyWaited := spikes || slices.Contains(
+		[]latency.Bottleneck{latency.BottleneckLatency, latency.BottleneckLock, latency.BottleneckPool}, ofRounds)
 	pool := s.outgrowsPool() || onlyWaited && s.waitedForPool(c)
-	const crowded = 0.7 // the utilization from which a large pool begins to have a queue
 	switch {
 	case pool && (plan.Pool > 0 || s.Options["pool"] != ""):
 		return latency.BottleneckPool
 	case s.Series == latency.SeriesLag && (pool || onlyWaited): // only the lag differs from the first step
 		return latency.BottleneckReplica
-	// A larger pool would decide nothing if the server is too slow for the acquire and the release that it has been sent.
-	case pool && lockUse(s.Entry) < 2*float64(c.SLO.LimitNS)/1e9,
-		ofRounds == latency.BottleneckLedger &&
-			s.RatePerS*ledgerUse(lowest, plan) > crowded*float64(s.Rounds[0].Driver.LedgerPoolSize):
+	case pool && s.largerPoolMayHelp(c), ofRounds == latency.BottleneckLedger && s.crowdsLedgerPool():
 		return latency.BottleneckBudget
-	// Unlike a stall, the queue behind the WAITs delays a large share of the acquires.
-	case blocksConnection(s.Entry) && (ofRounds == latency.BottleneckLatency || ofRounds == latency.BottleneckBlocked) &&
-		fastest < float64(c.SLO.LimitNS) && !farWithin(results.P90):
+	case s.queuesBehindWait(c, ofRounds):
 		return latency.BottleneckBlocked
 	case !onlyWaited:
 		return ofRounds
-	case !plan.External() && (s.RatePerS > lowest.RatePerS || spikes):
+	case !plan.External() && (s.RatePerS > s.lowest().RatePerS || spikes):
 		return latency.BottleneckMachine // nothing of the service has run out, and its servers share their CPUs here
 	case s.slowOnlyWithWait(c):
 		return latency.BottleneckReplica
@@ -81,6 +70,30 @@ func (s subject) shortage(c latency.SLOCheck) latency.Bottleneck {
 		return ofRounds
 	}
 	return latency.BottleneckLock
+}
+
+// farWithin reports whether nothing failed, and a percentile of a typical round is less than half of the limit.
+func (s subject) farWithin(c latency.SLOCheck, at results.Percentile) bool {
+	return 2*medianOfRounds(s.Selected(), c.Span, at) < c.SLO.LimitNS && c.FailedRatio == 0
+}
+
+// largerPoolMayHelp reports whether the server takes less than the limit for an acquire, and again for its release.
+func (s subject) largerPoolMayHelp(c latency.SLOCheck) bool {
+	return lockUse(s.Entry) < 2*float64(c.SLO.LimitNS)/1e9
+}
+
+// crowdsLedgerPool reports whether the pool to the ledger would have a queue even at the speed of the lowest step.
+func (s subject) crowdsLedgerPool() bool {
+	const crowded = 0.7 // the utilization from which a large pool begins to have one
+	return s.RatePerS*ledgerUse(s.lowest(), s.record.Plan) > crowded*float64(s.Rounds[0].Driver.LedgerPoolSize)
+}
+
+// queuesBehindWait reports whether WAIT blocks a shared connection, on which an acquire can be within the limit, but a
+// large share of them is not far within it. A stall would delay fewer.
+func (s subject) queuesBehindWait(c latency.SLOCheck, ofRounds latency.Bottleneck) bool {
+	fastest := medianOf(s.Entry, func(round latency.Round) float64 { return float64(round.Spans[c.Span].MinNS) })
+	return blocksConnection(s.Entry) && (ofRounds == latency.BottleneckLatency || ofRounds == latency.BottleneckBlocked) &&
+		fastest < float64(c.SLO.LimitNS) && !s.farWithin(c, results.P90)
 }
 
 // lasts reports whether a step has a problem that cannot be the work of a single event.
@@ -123,12 +136,12 @@ func (s subject) outgrowsPool() bool {
 		return poolTooSmall(s.Entry)
 	}
 	lowest, size := s.lowest(), float64(s.Rounds[0].Driver.PoolSize)
-	return poolTooSmall(s.Entry) ||
-		s.RatePerS > lowest.RatePerS && !lowest.Disturbed(latency.SpanAcquire) && size > 0 && s.RatePerS*lockUse(lowest) > size
+	hasBaseline := s.RatePerS > lowest.RatePerS && !lowest.Disturbed(latency.SpanAcquire)
+	return poolTooSmall(s.Entry) || hasBaseline && size > 0 && s.RatePerS*lockUse(lowest) > size
 }
 
 // waitedForPool reports whether a pool would have a queue even at the speed of the lowest step, and the wait in it
-// accounts for at least half of the time by which the SLO is exceeded. It is in the tail long before it shows in a mean.
+// accounts for at least half of the time by which the SLO is exceeded. It shows in the tail long before the mean.
 func (s subject) waitedForPool(c latency.SLOCheck) bool {
 	tail := func(span latency.SpanName) float64 {
 		return medianOf(s.Entry, func(round latency.Round) float64 {
