@@ -128,7 +128,7 @@ func (n *node) checkUnsharded(ctx context.Context, needs Requirements, key strin
 	for range samples {
 		cmds = append(cmds, redis.NewCmd(ctx, "eval", "return redis.call('GET', KEYS[2])", 2, key+rand.Text(), key))
 	}
-	n.send(ctx, append(cmds, redis.NewCmd(ctx, "del", key)))
+	send(ctx, n.Pipeline(), append(cmds, redis.NewCmd(ctx, "del", key)))
 	for _, cmd := range cmds {
 		if errors.Is(cmd.Err(), redis.Nil) || replyCode(cmd.Err()) == "CROSSSLOT" {
 			return lock.Unsupportedf("%s needs one token counter, but %s shards its keys; try token=ledger", needs.Path, n.name)
@@ -168,12 +168,14 @@ func (n *node) checkCommands(ctx context.Context, needs Requirements, key string
 	}
 	set := probeSet(ctx, key)
 	first = append(first, redis.NewCmd(ctx, "ping"), set)
-	n.send(ctx, first)
+	conn := n.Conn() // behind a load balancer, another one could leave the key on another server
+	defer conn.Close()
+	send(ctx, conn.Pipeline(), first)
 	if set.Err() != nil && replyCode(set.Err()) == "" {
 		return n.probeError(first, needs)
 	}
 	rest := n.probes(ctx, needs, key, set.Err() == nil)
-	n.send(ctx, rest)
+	send(ctx, conn.Pipeline(), rest)
 	return n.probeError(append(first, rest...), needs)
 }
 
@@ -218,8 +220,7 @@ func (n *node) probes(ctx context.Context, needs Requirements, key string, setta
 }
 
 // send pipelines cmds, each of which records its own error.
-func (n *node) send(ctx context.Context, cmds []redis.Cmder) {
-	pipe := n.Pipeline()
+func send(ctx context.Context, pipe redis.Pipeliner, cmds []redis.Cmder) {
 	_ = pipe.BatchProcess(ctx, cmds...)
 	_, _ = pipe.Exec(ctx)
 }
