@@ -192,11 +192,16 @@ const clearRounds = 3
 //
 // So a step has only two chances to meet the SLO, each with an error of stats.TailProbability.
 func (p Plan) needsRound(r *latency.Record, c latency.Comparison) bool {
-	all := func(is func(latency.Step) bool) bool {
-		return !slices.ContainsFunc(c.Entries, func(entry *latency.Entry) bool { return !is(analysis.StepOf(r, *entry)) })
+	all := func(is func(latency.Entry, latency.Step) bool) bool {
+		return !slices.ContainsFunc(c.Entries, func(e *latency.Entry) bool { return !is(*e, analysis.StepOf(r, *e)) })
 	}
-	overloaded := func(s latency.Step) bool { return s.Overloaded && s.Bottleneck != latency.BottleneckNoise }
-	decided := func(s latency.Step) bool { return s.Outcome == latency.SLOMet || s.Bottleneck != "" && !s.Passing }
+	overloaded := func(_ latency.Entry, s latency.Step) bool {
+		return s.Overloaded && s.Bottleneck != latency.BottleneckNoise
+	}
+	decided := func(e latency.Entry, s latency.Step) bool {
+		return s.Outcome == latency.SLOMet || s.Bottleneck != "" && !s.Passing ||
+			s.Bottleneck == latency.BottleneckStalls && analysis.TooSlow(e, s.SLOCheck)
+	}
 	planned, extended := p.stepRounds(*c.Entries[0])
 	done := c.Rounds()
 	return done < extended && (done != clearRounds || !all(overloaded)) && (done != planned || !all(decided))
