@@ -165,8 +165,8 @@ func notes(stack *env.Stack, layout placement.Placement) []string {
 		notes = append(notes, "Placement: "+layout.Note+".")
 	}
 	if !timer.HighResolution {
-		notes = append(notes, "This system has no sub-millisecond timer, so the driver can lag, and the RTTs that it injects "+
-			"can be 1 ms too long.")
+		notes = append(notes, "This system has no sub-millisecond timer, so the driver can lag, "+
+			"and the RTTs that it injects can be 1 ms too long.")
 	}
 	return notes
 }
