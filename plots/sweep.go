@@ -48,9 +48,7 @@ func sweepFigures(r *latency.Record) []figure {
 	for _, series := range s.Series() {
 		panels = append(panels, s.ratePanel(series))
 	}
-	finding, _, _ := strings.Cut(s.Affordable(), ". ")
-	figures := pages("rate", page(text.JoinNonEmpty(". ", "The latency of the paths against the rate", finding),
-		rateNote, panels))
+	figures := pages("rate", page("The latency of the paths against the rate. "+s.Affordable(), rateNote, panels))
 	delayed := func(c latency.Capacity) bool { return c.WaitsForReplicas && c.Lag != nil }
 	if i := slices.IndexFunc(r.Capacity, delayed); i >= 0 {
 		note := fmt.Sprintf("The lag is the RTT between the primary and its replica. The latency includes the acquires that "+
@@ -59,7 +57,13 @@ func sweepFigures(r *latency.Record) []figure {
 		if r.Capacity[i].Shared {
 			note += " On a blocked connection, the rollback takes further time."
 		}
-		figures = append(figures, pages("lag", page(s.LagLimit(r.Capacity[i]), note, s.lagPanels(r.Capacity[i])))...)
+		c := r.Capacity[i]
+		title := s.Name(c) + " is not known to meet the SLO with any replica lag"
+		if lag := latencytext.LagLimit(c); lag != "" {
+			title = fmt.Sprintf("%s meets the SLO at %s/s up to a replica lag of %s",
+				s.Name(c), units.Rate(c.Lag[0].RatePerS), lag)
+		}
+		figures = append(figures, pages("lag", page(title, note, s.lagPanels(c)))...)
 	}
 	return figures
 }
@@ -76,10 +80,10 @@ func RateSVG(sweep latencytext.Sweep) ([]byte, error) {
 
 // line returns the latencies of a ladder. It leaves out the steps that only show the limit of the test machine.
 func (s sweepPlotter) line(c latency.Capacity, series latency.Series, x func(latency.Step) float64) chart.Line {
-	line := chart.Line{Name: s.Label(c.Name), Stroke: s.styles[c.Name].stroke(1.5), Dots: true}
+	line := chart.Line{Name: s.Label(c), Stroke: s.styles[c.Name].stroke(1.5), Dots: true}
 	for _, other := range s.Capacity {
 		if series != latency.SeriesJob && other.LockOf == c.Name && other.Name != c.Name && s.Names == nil {
-			line.Name += ", " + s.Label(other.Name)
+			line.Name += ", " + s.Label(other)
 		}
 	}
 	for _, step := range c.Ladder(series) {
@@ -119,8 +123,9 @@ func (s sweepPlotter) ratePanel(series latency.Series) chart.Panel {
 	for _, c := range s.Capacity {
 		if series == latency.SeriesJob || c.LockOf == c.Name {
 			line := s.line(c, series, func(step latency.Step) float64 { return step.RatePerS })
-			line.Detail = fmt.Sprintf("limit %s (%s)", latencytext.Limit(c.Ladder(series)),
-				latencytext.LimitedBy(c.Ladder(series)))
+			if line.Detail = s.Limit(c.Ladder(series)); line.Detail != latencytext.NoLimit {
+				line.Detail = "limit: " + line.Detail
+			}
 			lines = append(lines, line)
 		}
 	}

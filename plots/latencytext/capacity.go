@@ -3,381 +3,393 @@ package latencytext
 import (
 	"cmp"
 	"fmt"
-	"math"
 	"slices"
-	"strings"
 
 	"github.com/dustin/go-humanize/english"
 
 	"lockcost/plots/text"
+	"lockcost/results"
 	"lockcost/results/latency"
 	"lockcost/results/latency/analysis"
 	"lockcost/results/units"
 )
 
-// Affordable says which paths meet the SLO at the user's rates, and why the others do not.
+// Answers returns a section with one sentence and one table for each of the three questions of a capacity review. The
+// first table has a row for each of s.Capacity. If the sweep has two Series, a section with the job's table follows it.
+func (s Sweep) Answers() []text.Section {
+	all := []text.Section{{Title: "Which remedies can we afford?", Lead: []string{s.Affordable()}}}
+	for i, series := range s.Series() {
+		if i > 0 {
+			all = append(all, text.Section{})
+		}
+		all[i].Rows = s.verdicts(series)
+	}
+	return append(all, s.provision(), s.breaksFirst())
+}
+
+// Affordable says in one sentence which paths meet the SLO at all of the user's rates.
 func (s Sweep) Affordable() string {
-	return text.JoinNonEmpty(" ",
-		s.Verdicts(latency.SLOMissed), s.Verdicts(latency.SLOInconclusive), s.Verdicts(latency.SLOMet))
-}
-
-// Verdicts describes the paths whose worst outcome at the user's rates is the given one, or returns "" if there are
-// none.
-func (s Sweep) Verdicts(outcome latency.SLOOutcome) string {
-	var sentences []string
-	for _, g := range s.groups(func(c latency.Capacity) string {
-		switch worst, step := analysis.Verdict(c, s.Plan.Sweep.RatesPerS); {
-		case worst == "" && outcome == latency.SLOInconclusive && c.LockOf == "" && !s.Plan.External():
-			return "without a sweep of the real database."
-		case worst != outcome:
-			return ""
-		case worst == latency.SLOMet:
-			return "the SLO at " + perSecond(s.Plan.Sweep.Peak()) + "."
-		case worst == latency.SLOMissed:
-			return fmt.Sprintf("the SLO at %s because of %s%s.",
-				perSecond(step.RatePerS), cause(step.Bottleneck), s.cure(c, step))
-		case step.RatePerS == 0:
-			return "because not every rate was measured."
+	var met, others []latency.Capacity
+	singular, plural := "meets", "meet"
+	for _, c := range s.Capacity {
+		switch s.outcome(c) {
+		case latency.SLOMet:
+			met = append(met, c)
+		case latency.SLOMissed:
+			others = append(others, c)
 		default:
-			return "at " + perSecond(step.RatePerS) + ".\n" + s.whatDecides(step)
-		}
-	}) {
-		verbs := map[latency.SLOOutcome][2]string{
-			latency.SLOMet: {"meets", "meet"}, latency.SLOMissed: {"misses", "miss"},
-			latency.SLOInconclusive: {"is inconclusive", "are inconclusive"},
-		}[outcome]
-		finding, advice, _ := strings.Cut(g.text, "\n")
-		sentences = slices.DeleteFunc(sentences, func(said string) bool { return said == advice })
-		sentences = append(sentences, s.subject(g.names, verbs[0], verbs[1])+" "+finding, advice)
-	}
-	for _, slo := range s.Plan.Sweep.SLOs {
-		if outcome == latency.SLOInconclusive && slo.Span == latency.SpanJob && !s.Plan.External() {
-			sentences = append(sentences, "The SLO "+slo.String()+" is inconclusive without a sweep of the real database.")
+			others, singular, plural = append(others, c), "is known to meet", "are known to meet"
 		}
 	}
-	if outcome == latency.SLOInconclusive && len(s.Plan.NotRun) > 0 {
-		sentences = append(sentences, whatDecides(latency.SLOCheck{Doubt: latency.DoubtNotRun}))
-	}
-	return text.JoinNonEmpty(" ", sentences...)
-}
-
-// cure says what a pool that has missed the SLO needs, or returns "" for another bottleneck.
-func (s Sweep) cure(c latency.Capacity, step latency.Step) string {
-	if step.Bottleneck != latency.BottleneckPool || c.LockPool.Size == 0 {
-		return ""
-	}
-	peak := s.Plan.Sweep.Peak()
-	if useNS := int64(1e9 * c.LockPool.Busy * float64(s.Plan.Pools(c.SweptPath)) / peak); useNS > step.SLO.LimitNS {
-		return ", and may miss it with any pool, since Redis takes " + units.Duration(useNS) + " to acquire and release"
-	}
-	return fmt.Sprintf(", which should have %d* connections in each instance%s for %s",
-		c.LockPool.Size, s.toEachShard(), perSecond(peak))
-}
-
-func (s Sweep) toEachShard() string {
-	if s.Plan.Shards > 1 {
-		return " to each shard"
-	}
-	return ""
-}
-
-func (s Sweep) whatDecides(step latency.Step) string {
+	subject := "Only " + s.list(met)
 	switch {
-	case step.Bottleneck == latency.BottleneckServerStalls:
-		return "Redis's stalls can break the SLO, and chance decides which path meets them."
-	case step.Bottleneck == latency.BottleneckBudget:
-		return "lockcost's own connections were the limit; a higher --max-connections would decide."
-	case step.Doubt == latency.DoubtHeadroom:
-		return "The test machine was the limit; a sweep of the real servers would decide."
+	case met == nil:
+		subject = "None"
+	case len(s.Capacity) == 1:
+		subject = s.list(met)
+	case others == nil:
+		subject = "All of them"
+	case len(others) < len(met):
+		subject = "All but " + s.list(others)
 	}
-	if s.Names != nil { // its readers do not know the flags
-		return "A longer test on an idle machine would decide."
-	}
-	return whatDecides(step.SLOCheck)
+	return fmt.Sprintf("%s %s the SLO up to %s.",
+		subject, english.PluralWord(max(len(met), 1), singular, plural), perSecond(s.Plan.Sweep.Peak()))
 }
 
-// A pathGroup has the names of the paths about which the same is to be said.
-type pathGroup struct {
-	text  string
-	names []string
-}
-
-// groups groups the paths by a text about each. It leaves out those whose text is "".
-func (s Sweep) groups(about func(latency.Capacity) string) (all []pathGroup) {
+// verdicts returns the table of one of s.Series, with the latency of each path at the user's rates and its limit.
+func (s Sweep) verdicts(series latency.Series) [][]string {
+	slo, header := s.SLO(series), []string{s.Title(series)}
+	percentile := slo.Percentile.Title()
+	if series == latency.SeriesJob {
+		percentile = string(slo.Span) + " " + percentile
+	}
+	for _, rate := range s.Plan.Sweep.RatesPerS {
+		header = append(header, percentile+" at "+perSecond(rate))
+	}
+	rows := [][]string{append(header, "meets the SLO up to")}
 	for _, c := range s.Capacity {
-		text := about(c)
-		if i := slices.IndexFunc(all, func(g pathGroup) bool { return g.text == text }); i >= 0 {
-			all[i].names = append(all[i].names, s.Name(c.Name))
-		} else if text != "" {
-			all = append(all, pathGroup{text, []string{s.Name(c.Name)}})
+		row := []string{s.Label(c)}
+		for _, rate := range s.Plan.Sweep.RatesPerS {
+			row = append(row, stepCell(c.Ladder(series), rate, slo))
 		}
+		rows = append(rows, append(row, s.Limit(c.Ladder(series))))
 	}
-	return all
+	return rows
 }
 
-// subject returns the beginning of a sentence about some paths, with the form of the verb that suits their number.
-func (s Sweep) subject(names []string, singular, plural string) string {
-	if len(names) > 2 && len(names) == len(s.Capacity) {
-		return "All of them " + plural
+// Overloaded is the cell for a rate that a path does not sustain.
+const Overloaded = "overloaded"
+
+// stepCell gives the percentile and the verdict at a rate. It names the percentile if another SLO than the usual one
+// decides.
+func stepCell(l latency.Ladder, rate float64, usual latency.SLO) string {
+	step := l.At(rate)
+	ns := step.ValueNS
+	if step.SLO == usual {
+		ns = step.LatencyNS
 	}
-	subject := text.List(names, "and")
-	if s.Names != nil {
-		subject = text.Capitalize(subject)
+	value := units.MillisUp(ns) + " ms"
+	if step.Outcome == latency.SLOMet && 11*ns > 10*step.SLO.LimitNS { // rounding up could cross the limit
+		value = units.Millis(ns, 3) + " ms"
 	}
-	return subject + " " + english.PluralWord(len(names), singular, plural)
+	switch {
+	case step.RatePerS == 0:
+		return text.Absent
+	case step.RatePerS != rate:
+		return "not tried"
+	case step.Bottleneck.Local() || step.ValueNS == 0 && !step.Overloaded: // the latency is not the path's
+		return string(step.Outcome)
+	case step.Overloaded: // the latency grows with the length of a round
+		return Overloaded
+	case step.ValueNS == latency.Never, ns <= step.SLO.LimitNS && step.ValueNS > step.SLO.LimitNS:
+		value = units.Percent(step.FailedRatio) + " fail,"
+	case step.SLO != usual || step.Span != usual.Span:
+		value = fmt.Sprintf("%s %s %s", step.Span, step.SLO.Percentile.Title(), value)
+	}
+	return value + " " + string(step.Outcome)
 }
 
-// Stalls describes the stalls of Redis that were longer than an SLO allows, or returns "" if there were none. Those at
-// the user's rates come first.
-func (s Sweep) Stalls() string {
-	var worst, longest latency.Step
-	for _, c := range s.Capacity {
-		for _, step := range slices.Concat(c.Lock, c.Job) {
-			switch given := slices.Contains(s.Plan.Sweep.RatesPerS, step.RatePerS); {
-			case step.Stalls.LongestNS() <= step.SLO.LimitNS || step.Bottleneck != "" && !step.Passing,
-				step.Bottleneck == latency.BottleneckReplica:
-			case step.Outcome == latency.SLOMet && step.Stalls.LongestNS() < int64(notablePause):
-			case given && step.Stalls.Ratio() > worst.Stalls.Ratio():
-				worst = step
-			case step.Stalls.LongestNS() > longest.Stalls.LongestNS():
-				longest = step
+// NoLimit is the limit of a path that has met the SLO for as long as the test could go on. The rate at which it ended
+// is the test machine's, and would suggest a ranking of the paths.
+const NoLimit = "no limit found"
+
+// Limit formats the highest rate up to which a ladder meets the SLO.
+func (s Sweep) Limit(l latency.Ladder) string {
+	met, beyond := l.Limit()
+	switch found := beyond < len(l) && !l[beyond].Bottleneck.Local(); {
+	case len(l) == 0:
+		return text.Absent
+	case found && l[beyond].Passing, !found && (met < 0 || l[met].RatePerS < s.Plan.Sweep.Peak()):
+		return "unknown"
+	case !found:
+		return NoLimit
+	case met < 0:
+		return "less than " + perSecond(l[beyond].RatePerS)
+	case beyond > met+2: // several inconclusive steps leave it open
+		return "at least " + perSecond(l[met].RatePerS)
+	}
+	return perSecond(l[met].RatePerS)
+}
+
+// provision returns what the paths need at the highest of the user's rates. Paths that use a resource in the same way
+// share a row, which has the largest of their numbers.
+func (s Sweep) provision() text.Section {
+	instances := max(s.Plan.Instances, 1)
+	rows := [][]string{{"for " + perSecond(s.Plan.Sweep.Peak()), "each instance", fmt.Sprint("all ", instances)}}
+	addPools := func(name func(latency.Capacity) string, size func(latency.Capacity) int) {
+		for _, g := range s.groups(name) {
+			if n := largest(g.paths, size); n > 0 {
+				rows = append(rows, []string{g.text, units.Int(int64(n)), units.Int(int64(n * instances))})
 			}
 		}
 	}
-	if seen := worst.Stalls; seen.LengthsNS != nil {
-		long := slices.DeleteFunc(slices.Clone(seen.LengthsNS), func(ns int64) bool { return ns <= worst.SLO.LimitNS })
-		return fmt.Sprintf("Redis stalled at least %s in %.0f s, for up to %s ms, for all its clients. No lock avoids "+
-			"that; look for the cause with SLOWLOG GET and LATENCY DOCTOR.",
-			howOften(len(long)), float64(seen.WatchedNS)/1e9, units.MillisUp(seen.LongestNS()))
-	}
-	if ns := longest.Stalls.LongestNS(); ns > int64(notablePause) && s.Plan.External() {
-		return fmt.Sprintf("At %s, Redis stalled for %s ms; more --rounds would show whether it does at the given rates too.",
-			perSecond(longest.RatePerS), units.MillisUp(ns))
-	}
-	return ""
-}
-
-// BreaksFirst says what gives out first: whatever misses the SLO at the user's rates, then the replica, and then what
-// limits a higher rate.
-func (s Sweep) BreaksFirst() string {
-	rate, lag := s.rateLimit(), ""
-	for _, c := range s.waiting() {
-		if outcome, _ := analysis.Verdict(c, s.Plan.Sweep.RatesPerS[:1]); outcome != latency.SLOMissed {
-			lag = text.JoinNonEmpty(" ", lag, s.LagLimit(c))
+	addTotals := func(name func(latency.Capacity) string, value func(latency.Capacity) float64, unit func(float64) string) {
+		for _, g := range s.groups(name) {
+			if x := largest(g.paths, value); x > 0 {
+				rows = append(rows, []string{g.text, "", unit(x)})
+			}
 		}
 	}
-	if lag == "" || s.Verdicts(latency.SLOMissed) != "" {
-		return text.JoinNonEmpty(" ", rate, lag)
+	addPools(s.lockPoolName, lockPool)
+	addPools(qualified(s, "database connections", func(c latency.Capacity) bool { return c.HoldsTransaction }),
+		func(c latency.Capacity) int { return c.LedgerPool.Size })
+	addPools(func(latency.Capacity) string {
+		return fmt.Sprintf("database connections, if held during a %s of %s", s.work(), units.Lease(s.Plan.HoldNS))
+	}, heldPool)
+	addTotals(qualified(s, "commits a second", func(c latency.Capacity) int { return c.Commits }),
+		func(c latency.Capacity) float64 { return c.CommitsPerS }, units.Rate)
+	addTotals(qualified(s, "Redis CPU, of one core", func(c latency.Capacity) results.Role { return c.Redis }),
+		func(c latency.Capacity) float64 { return c.RedisCPURatio }, cpu)
+	if instances == 1 {
+		rows[0][2] = "needed"
+		for i, row := range rows {
+			rows[i] = slices.Delete(row, 1, 2)
+		}
 	}
-	return "With WAIT, the weak point is the replica. " + lag + " " + rate
+	if len(rows) == 1 {
+		return text.Section{Title: provisionTitle, Lead: []string{"The test could not tell."}}
+	}
+	return text.Section{Title: provisionTitle, Lead: []string{s.poolAdvice()}, Rows: rows}
 }
 
-// rateLimit names the lowest limit that any path has reached, or else the rate up to which all have met the SLO.
-func (s Sweep) rateLimit() string {
-	first, safe := latency.Step{}, math.Inf(1)
-	var names []string
-	for _, c := range s.Capacity {
-		for _, series := range s.Series() {
+const provisionTitle = "What must we provision?"
+
+func lockPool(c latency.Capacity) int { return c.LockPool.Size }
+func heldPool(c latency.Capacity) int { return c.HeldLedgerPool.Size }
+
+// work names what the service does while it holds a lock.
+func (s Sweep) work() string { return cmp.Or(s.Work, "payment") }
+
+// cpu formats a share of one core as a whole percentage of at least 1.
+func cpu(ratio float64) string { return fmt.Sprintf("%.0f %%", max(100*ratio, 1)) }
+
+// qualified returns a function that names the row of a path. The paths that differ from the first in a property are
+// listed after the name.
+func qualified[T comparable](s Sweep, name string, property func(latency.Capacity) T) func(latency.Capacity) string {
+	return func(c latency.Capacity) string {
+		if property(c) == property(s.Capacity[0]) {
+			return name
+		}
+		alike := s.where(func(other latency.Capacity) bool { return property(other) == property(c) })
+		return name + " with " + text.List(s.names(alike), "or")
+	}
+}
+
+func (s Sweep) lockPoolName(c latency.Capacity) string {
+	name := "Redis connections"
+	if s.Plan.Shards > 1 {
+		name += " to each shard"
+	}
+	switch {
+	case c.Redis != results.RolePrimary:
+		return "connections for " + s.Name(c)
+	case c.WaitsForReplicas:
+		return name + " with WAIT"
+	}
+	return name
+}
+
+// poolAdvice says in one sentence what to change about the service's connections to Redis.
+func (s Sweep) poolAdvice() string {
+	given := s.Plan.Pool
+	need := func(waits bool) int {
+		return largest(s.where(func(c latency.Capacity) bool {
+			return c.Redis == results.RolePrimary && c.WaitsForReplicas == waits
+		}), lockPool)
+	}
+	switch plain, wait := need(false), need(true); {
+	case slices.ContainsFunc(s.Capacity, blocksConnection):
+		return "WAIT would need a pool of its own, and must be sent on the same connection as its SET."
+	case given > 0 && plain > given:
+		return fmt.Sprintf("The Redis pool of each instance should grow from %d to %d connections.", given, plain)
+	case given > 0 && wait > given:
+		return fmt.Sprintf("Only for WAIT should the Redis pool of each instance grow from %d to %d connections.",
+			given, wait)
+	}
+	return "The remedies need the following, on top of the service's other work."
+}
+
+// A limit is what ends the ladders of some paths.
+type limit struct {
+	when  string
+	step  latency.Step
+	paths []latency.Capacity
+}
+
+// limits returns the limits that were found, the lowest first. For the other ladders, it returns the lowest rate up to
+// which one has met the SLO and what has ended it, or else a limit without paths.
+func (s Sweep) limits() (found []limit, untested limit) {
+	for _, series := range s.Series() {
+		for _, c := range s.Capacity {
 			l := c.Ladder(series)
 			met, beyond := l.Limit()
-			if met >= 0 {
-				safe = min(safe, l[met].RatePerS)
-			} else if len(l) > 0 {
-				safe = 0
+			next := limit{paths: []latency.Capacity{c}}
+			if beyond < len(l) {
+				next.step = l[beyond]
 			}
 			switch {
-			case beyond == len(l) || l[beyond].Bottleneck.Local():
-			case names == nil || l[beyond].RatePerS < first.RatePerS:
-				first, names = l[beyond], []string{s.Name(c.Name)}
-			case l[beyond].RatePerS == first.RatePerS && l[beyond].Bottleneck == first.Bottleneck:
-				names = slices.Compact(append(names, s.Name(c.Name)))
+			case s.Limit(l) == NoLimit:
+				next.when, next.step.RatePerS = "above "+perSecond(l[met].RatePerS), l[met].RatePerS
+				if untested.paths == nil || next.step.RatePerS < untested.step.RatePerS {
+					untested = next
+				}
+				continue
+			case beyond == len(l) || next.step.Bottleneck.Local():
+				continue
+			case next.step.Passing:
+				next.when = "now and then, at any rate"
+			case met < 0:
+				next.when = "even at " + perSecond(next.step.RatePerS)
+			default:
+				next.when = "above " + perSecond(l[met].RatePerS)
+			}
+			same := func(l limit) bool { return l.when == next.when && cause(l.step) == cause(next.step) }
+			if i := slices.IndexFunc(found, same); i < 0 {
+				found = append(found, next)
+			} else if !slices.ContainsFunc(found[i].paths, func(p latency.Capacity) bool { return p.Name == c.Name }) {
+				found[i].paths = append(found[i].paths, c)
 			}
 		}
 	}
-	whose := " with " + text.List(names, "and")
-	if len(names) == len(s.Capacity) {
-		whose = ""
-	}
-	switch peak := s.Plan.Sweep.Peak(); {
-	case names != nil && first.Passing:
-		return fmt.Sprintf("The SLO fails first because of %s%s, which sets no limit on the rate.",
-			cause(first.Bottleneck), whose)
-	case names != nil && first.RatePerS <= peak:
-		rates := s.Plan.Sweep.RatesPerS
-		given, _ := slices.BinarySearch(rates, first.RatePerS)
-		return fmt.Sprintf("The first limit is %s%s, which misses the SLO at %s.",
-			cause(first.Bottleneck), whose, perSecond(rates[given]))
-	case safe < peak || math.IsInf(safe, 1):
-		return "The test did not find the highest rate of every remedy."
-	case names != nil:
-		return fmt.Sprintf("All remedies meet the SLO up to at least %s. The first limit found is %s%s, at %s.",
-			perSecond(safe), cause(first.Bottleneck), whose, perSecond(first.RatePerS))
-	}
-	return "All remedies meet the SLO up to at least " + perSecond(safe) + ", and the test did not reach their limits."
+	slices.SortStableFunc(found, func(a, b limit) int { return cmp.Compare(a.step.RatePerS, b.step.RatePerS) })
+	return found, untested
 }
 
-// waiting returns the locks that wait for replicas.
-func (s Sweep) waiting() []latency.Capacity {
-	return slices.DeleteFunc(slices.Clone(s.Capacity), func(c latency.Capacity) bool {
-		return !c.WaitsForReplicas || c.LockOf != c.Name
-	})
+// breaksFirst returns the limits of the rate, followed by those of the replica and of the pool to the database.
+func (s Sweep) breaksFirst() text.Section {
+	rows := [][]string{{"when", "what happens"}}
+	found, untested := s.limits()
+	for _, l := range found {
+		rows = append(rows, []string{l.when, s.list(l.paths) + " can miss the SLO because of " + cause(l.step)})
+	}
+	rows = append(rows, s.replicaRows()...)
+	if size := largest(s.Capacity, heldPool); size > 0 {
+		spare := float64(size) - largest(s.Capacity, func(c latency.Capacity) float64 { return c.HeldLedgerPool.Busy })
+		longest := s.Plan.HoldNS + int64(1e9*spare/analysis.InstanceRate(s.Plan))
+		rows = append(rows, []string{
+			fmt.Sprintf("above %s ms for the average %s", units.MillisDown(longest), s.work()),
+			fmt.Sprintf("%s database connections run out, if they are held meanwhile", units.Int(int64(size))),
+		})
+	}
+	if untested.paths != nil {
+		reason := text.JoinNonEmpty(", because of ", "not every remedy was tested", cause(untested.step))
+		rows = append(rows, []string{untested.when, reason})
+	}
+	sentence := "The test found no limit."
+	if len(found) > 0 {
+		sentence = "The first limit found is " + cause(found[0].step) + ", with " + s.list(found[0].paths) + "."
+	} else if len(s.waiting()) > 0 {
+		sentence = "The test found no limit of the rate, but WAIT depends on the replica."
+	}
+	if len(rows) == 1 {
+		rows = nil
+	}
+	return text.Section{Title: "What breaks first?", Lead: []string{sentence}, Rows: rows}
 }
 
-// LagLimit says in one sentence up to which lag of the replica a path meets the SLO.
-func (s Sweep) LagLimit(c latency.Capacity) string {
-	name := []string{s.Name(c.Name)}
-	met, _ := c.Lag.Limit()
-	missed := slices.IndexFunc(c.Lag, func(step latency.Step) bool { return step.Outcome == latency.SLOMissed })
-	lag := func(i int) string { return fmt.Sprintf("%g ms", float64(c.Lag[i].ReplicaRTTNS)/1e6) }
-	switch today := c.Lock.At(s.Plan.Sweep.Peak()); {
-	case missed == 0:
-		return s.subject(name, "misses", "") + " the SLO without any further lag."
-	case met >= 0 && missed > 0:
-		return fmt.Sprintf("%s the SLO at %s up to a replica lag of %s, and misses it at %s.",
-			s.subject(name, "meets", ""), perSecond(c.Lag[0].RatePerS), lag(met), lag(missed))
-	case met >= 0:
-		return fmt.Sprintf("%s the SLO at %s up to a replica lag of at least %s.",
-			s.subject(name, "meets", ""), perSecond(c.Lag[0].RatePerS), lag(met))
-	case missed > 0:
-		return fmt.Sprintf("%s known to meet the SLO at %s with any replica lag, and misses it at %s.",
-			s.subject(name, "is not", ""), perSecond(c.Lag[0].RatePerS), lag(missed))
-	case blocksConnection(c):
-		return s.subject(name, "blocks", "") + " its connection for as long as the replica lags."
-	case today.Outcome == latency.SLOMet && today.Interval != nil && c.WaitTimeoutNS > 0:
-		spare := c.WaitTimeoutNS
-		for _, check := range append([]latency.SLOCheck{today.SLOCheck}, today.Others...) {
-			spare = min(spare, min(check.SLO.LimitNS, c.WaitTimeoutNS)-check.Interval.HighNS)
+// replicaRows returns the rows of breaksFirst about the locks that wait for replicas.
+func (s Sweep) replicaRows() (rows [][]string) {
+	var own latency.Capacity // a path that sends lockcost's own WAIT, on a shared connection if there is one
+	for _, c := range s.waiting() {
+		if c.WaitTimeoutNS > 0 && !own.Shared {
+			own = c
 		}
-		if spare > 0 {
-			return fmt.Sprintf("%s as much longer as the replica lags, and with the advised pool has %s ms* to spare.",
-				s.subject(name, "takes", ""), units.MillisDown(spare))
+		if lag := LagLimit(c); lag != "" && s.outcome(c) != latency.SLOMissed {
+			rows = append(rows, []string{
+				fmt.Sprintf("above %s of replica lag (%s today)", lag, lagOf(c.Lag[0])),
+				fmt.Sprintf("%s can miss the SLO at %s", s.Name(c), perSecond(c.Lag[0].RatePerS)),
+			})
+		} else if ns := s.spareLag(c); ns > 0 {
+			rows = append(rows, []string{
+				"above " + units.MillisDown(ns) + " ms of further replica lag (computed)",
+				s.Name(c) + " can miss the SLO, even with the advised pool",
+			})
 		}
 	}
-	return s.subject(name, "takes", "") + " as much longer as the replica lags."
-}
-
-// WithoutReplica says what becomes of lockcost's own WAIT if no replica answers, or returns "" if no path sends it.
-func (s Sweep) WithoutReplica() string {
-	subject := "Without a replica"
+	if own.Name == "" || s.Library {
+		return rows
+	}
+	when, then := "without a replica", "WAIT grants no lock"
 	if n := s.Plan.WaitReplicas; n > 1 {
-		subject = fmt.Sprintf("With fewer than %d replicas", n)
+		when = fmt.Sprintf("with fewer than %d replicas", n)
 	}
-	own := slices.DeleteFunc(s.waiting(), func(c latency.Capacity) bool { return c.WaitTimeoutNS == 0 })
-	switch i := slices.IndexFunc(own, blocksConnection); {
-	case i >= 0:
-		return fmt.Sprintf("%s %s, no lock is granted, and each attempt blocks them all for %s.",
-			s.otherCommands(own[i]), subject, units.Lease(own[i].WaitTimeoutNS))
-	case len(own) > 0:
-		return subject + ", " + s.Name(own[0].Name) + " grants no lock."
+	if !own.Shared {
+		return append(rows, []string{when, then},
+			[]string{"on the shared connection of Lettuce or ioredis", "WAIT is slower than on the pool that was measured"})
+	}
+	others := "all other commands wait behind it"
+	if step := own.Lock.At(s.Plan.Sweep.Peak()); step.PlainP99NS > 0 && !step.Bottleneck.Local() && !step.Overloaded {
+		others += fmt.Sprintf(", and take %s ms at P99 at %s", units.MillisUp(step.PlainP99NS), perSecond(step.RatePerS))
+	}
+	return append(rows, []string{"with WAIT on the shared connection", others},
+		[]string{when, then + ", and blocks a shared connection for " + units.Lease(own.WaitTimeoutNS) + " each time"})
+}
+
+// LagLimit formats the longest lag of the replica at which a path was seen to meet the SLO, or returns "" if there is
+// none.
+func LagLimit(c latency.Capacity) string {
+	if met, _ := c.Lag.Limit(); met >= 0 {
+		return lagOf(c.Lag[met])
 	}
 	return ""
 }
 
-// PoolTerms says under which conditions the advised pools are enough, or returns "" if there are none.
-func (s Sweep) PoolTerms() string {
-	if !slices.ContainsFunc(s.Capacity, func(c latency.Capacity) bool { return c.LockPool.Size+c.LedgerPool.Size > 0 }) {
-		return ""
+func lagOf(step latency.Step) string { return fmt.Sprintf("%g ms", float64(step.ReplicaRTTNS)/1e6) }
+
+// spareLag returns how many nanoseconds WAIT on a pool is from missing an SLO, if the sweep could not delay the replica.
+// Otherwise, the result is not positive.
+func (s Sweep) spareLag(c latency.Capacity) int64 {
+	today, spare := c.Lock.At(s.Plan.Sweep.Peak()), c.WaitTimeoutNS
+	if c.Lag != nil || c.Shared || today.Outcome != latency.SLOMet || today.Interval == nil {
+		return 0
 	}
-	terms := "Callers must wait for a free connection, and idle ones must stay open."
-	var shortest int64
-	for _, c := range s.waiting() {
-		if c.PoolLagNS > 0 {
-			shortest = min(c.PoolLagNS, cmp.Or(shortest, c.PoolLagNS))
-		}
+	for _, check := range append([]latency.SLOCheck{today.SLOCheck}, today.Others...) {
+		spare = min(spare, min(check.SLO.LimitNS, c.WaitTimeoutNS)-check.Interval.HighNS)
 	}
-	if shortest > 0 {
-		terms += fmt.Sprintf(" The advised pool for WAIT has room for %s of %s ms.",
-			s.lagName(), units.MillisDown(shortest))
-	}
-	return terms
+	return spare
 }
 
-// lagName names a computed lag. That of the user's own replica is unknown, and comes on top.
-func (s Sweep) lagName() string {
-	if s.Plan.External() {
-		return "a further replica lag"
-	}
-	return "a replica lag"
+// causes has the names of the bottlenecks in a sentence, unless those are their values.
+var causes = map[latency.Bottleneck]string{
+	latency.BottleneckDriver:       "the test machine",
+	latency.BottleneckNoise:        "the test machine",
+	latency.BottleneckMachine:      "the test machine",
+	latency.BottleneckBudget:       "lockcost's pool",
+	latency.BottleneckPool:         "the pool",
+	latency.BottleneckBlocked:      "the blocked connection",
+	latency.BottleneckLockCPU:      "Redis's CPU",
+	latency.BottleneckLock:         "the lock server",
+	latency.BottleneckReplica:      "the replica",
+	latency.BottleneckLedger:       "the database",
+	latency.BottleneckServerStalls: "Redis's stalls",
+	latency.BottleneckStalls:       "latency spikes",
+	latency.BottleneckLatency:      "the round-trip time",
 }
 
-// Caveats returns a sentence for each thing that has disturbed or limited this sweep.
-func (s Sweep) Caveats() (notes []string) {
-	if s.CutShort != "" {
-		notes = append(notes, s.CutShort+".")
+// cause names the bottleneck of a step, or returns "" if it has none.
+func cause(step latency.Step) string {
+	if step.Bottleneck.Local() && step.Disturbance == latency.Throttling {
+		return "the test's CPU quota"
 	}
-	return text.NonEmpty(slices.Concat(notes, []string{s.failures(), s.Noise(), s.onlyWhenQuiet()},
-		serverNotes(s.Environment), text.Clients(s.Environment)))
-}
-
-// failures says which paths had operations that failed at the user's rates although they have not missed the SLO, or
-// returns "" if none had.
-func (s Sweep) failures() string {
-	var shares []string
-	for _, c := range s.Capacity {
-		var worst latency.Step
-		for _, step := range slices.Concat(c.Lock, c.Job) {
-			given := slices.Contains(s.Plan.Sweep.RatesPerS, step.RatePerS)
-			if given && step.Outcome != latency.SLOMissed && step.FailedRatio > worst.FailedRatio {
-				worst = step
-			}
-		}
-		if worst.FailedRatio > 0 {
-			shares = append(shares,
-				fmt.Sprintf("%s with %s at %s", units.Percent(worst.FailedRatio), s.Name(c.Name), perSecond(worst.RatePerS)))
-		}
-	}
-	if shares == nil {
-		return ""
-	}
-	return "Some operations failed: " + text.List(shares, "and") + "."
-}
-
-// onlyWhenQuiet names the paths whose pass at one of the user's rates depends on the moments that were left out, or
-// returns "" if there are none.
-func (s Sweep) onlyWhenQuiet() string {
-	var names []string
-	for _, c := range s.Capacity {
-		if slices.ContainsFunc(s.Plan.Sweep.RatesPerS, func(rate float64) bool {
-			return c.Lock.At(rate).OnlyWhenQuiet || c.Job.At(rate).OnlyWhenQuiet
-		}) {
-			names = append(names, s.Name(c.Name))
-		}
-	}
-	if names == nil {
-		return ""
-	}
-	return s.subject(names, "meets", "meet") + " the SLO only without the disturbed moments."
-}
-
-// background returns what explains the table, but changes no decision.
-func (s Sweep) background() (notes []string) {
-	for _, c := range s.waiting() {
-		if c.BusyWithoutReplica == 0 {
-			continue
-		}
-		note := fmt.Sprintf("If every WAIT timed out, %s would keep %s connections of each instance%s busy.",
-			s.Name(c.Name), units.Rounded(c.BusyWithoutReplica), s.toEachShard())
-		if c.PoolsRunOutNS > max(s.Plan.Networks[0].ReplicaRTTNS, 1) {
-			note += " The pools that were tested run out at " + s.lagName() + " of " +
-				units.MillisDown(c.PoolsRunOutNS) + " ms."
-		}
-		notes = append(notes, note)
-	}
-	for _, g := range s.groups(func(c latency.Capacity) string {
-		if c.LockOf == c.Name || len(c.Lock) == 0 {
-			return ""
-		}
-		return s.Name(c.LockOf)
-	}) {
-		notes = append(notes, s.subject(g.names, "takes", "take")+" the same lock as "+g.text+".")
-	}
-	if !s.Plan.External() && s.Plan.Effect == latency.EffectCharge {
-		note := "The database's limit needs a sweep of the real servers. The table has the fastest job's time there."
-		if !s.Plan.SyncsLedger() {
-			note += " It did not fsync, so its pool allows another " + units.Lease(int64(analysis.AssumedSync)) +
-				" for each commit."
-		}
-		notes = append(notes, note)
-	}
-	return notes
+	return cmp.Or(causes[step.Bottleneck], string(step.Bottleneck))
 }

@@ -3,7 +3,6 @@ package latencytext
 import (
 	"cmp"
 	"fmt"
-	"math"
 	"strings"
 	"testing"
 
@@ -11,16 +10,16 @@ import (
 	"lockcost/results"
 	"lockcost/results/latency"
 	"lockcost/results/resultstest"
+	"lockcost/results/units"
 )
 
-// roughCost rounds the confidence interval of a cost outward, because a P99 varies more from one machine or day to the
-// next than within a run.
+// roughCost quotes a cost with two significant digits, because a P99 varies too much from run to run for a third.
 func roughCost(c latency.Cost) string {
-	low, high := float64(c.Interval.LowNS)/1e6, float64(c.BoundNS())/1e6
-	if low < 1 {
-		return fmt.Sprintf("less than %g ms", math.Ceil(2*high)/2)
+	q := QuoteCost(c)
+	if c.Resolved() {
+		q.Value = units.Millis(c.DiffNS, 2)
 	}
-	return fmt.Sprintf("%g to %g ms", math.Floor(low), math.Ceil(high))
+	return q.String()
 }
 
 func TestREADME_CostTable(t *testing.T) {
@@ -41,8 +40,8 @@ func TestREADME_CostTable(t *testing.T) {
 			work = cmp.Or(strings.TrimPrefix(extra, "adds "), "no round trip or commit")
 		}
 		acquire := e.Summary[latency.SpanAcquire]
-		table += fmt.Sprintf("| %s (%s) | %s | about %g ms | %s | %s | %s | %s |\n", titles[e.Path], text.Code(e.Name()),
-			QuoteLatency(acquire[results.P50]), math.Round(float64(acquire[results.P99].ValueNS)/5e5)/2,
+		table += fmt.Sprintf("| %s (%s) | %s | %s ms | %s | %s | %s | %s |\n", titles[e.Path], text.Code(e.Name()),
+			QuoteLatency(acquire[results.P50]), units.Millis(acquire[results.P99].ValueNS, 2),
 			median, added, job, work)
 	}
 	resultstest.Table(t, "../../README.md", table)

@@ -16,7 +16,7 @@ func TestWriteSweep_SharedConnection(t *testing.T) {
 	sweep := r.Plan.Sweep
 	shared := sweep.Paths[1]
 	shared.Name, shared.LockOf = "setnx-wait:pool=shared", "setnx-wait:pool=shared"
-	shared.Shared, shared.OnOwnPool, sweep.Paths[1].Pool = true, "setnx-wait", r.Plan.Pool
+	shared.Shared, shared.OnOwnPool, shared.Pool = true, "setnx-wait", 0
 	sweep.Paths = slices.Insert(sweep.Paths, 1, shared)
 	for rate, slowNS := range map[float64]int64{1000: 4e6, 3000: 14e6} {
 		e := latency.Entry{Path: "setnx-wait", Options: map[string]string{"pool": "shared"}, Series: latency.SeriesLock}

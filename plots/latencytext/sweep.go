@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -13,84 +14,113 @@ import (
 	"lockcost/results/units"
 )
 
-// Sweep puts the Capacity of a summarized sweep into tables and sentences. It does not need the record's Entries.
+// Sweep puts the Capacity of a summarized sweep into tables. It does not need the record's Entries.
 type Sweep struct {
 	*latency.Record
-	Names map[string]string // what a review calls the paths; nil in the summary of a sweep
+
+	// The remaining fields adapt the words to a review.
+
+	Names   map[string]string // what the paths are called, by their names without the option pool
+	Work    string            // what the service does under the lock, unless that is a payment
+	Library bool              // the service uses a lock library, for which nothing about a missing replica was measured
 }
 
-// Label returns what a path is called in a table or a figure, which is its Name without an article.
-func (s Sweep) Label(path string) string { return strings.TrimPrefix(s.Name(path), "the ") }
+var poolOption = regexp.MustCompile(`:pool=\w+`)
 
-// Name returns what a path is called in a sentence.
-func (s Sweep) Name(path string) string { return cmp.Or(s.Names[path], path) }
+// BaseName returns the name of a path without the option that chooses its connections.
+func BaseName(c latency.Capacity) string { return poolOption.ReplaceAllString(c.Name, "") }
 
-// WriteSweep writes the table and the findings of a summarized sweep. The details are its formulas and every step.
+// Name returns what a path is called in a sentence. With WAIT, that includes its connections, which decide its cost.
+func (s Sweep) Name(c latency.Capacity) string {
+	name := cmp.Or(s.Names[BaseName(c)], BaseName(c))
+	switch {
+	case c.WaitTimeoutNS == 0 && BaseName(c) == c.Name:
+		return name
+	case c.Shared:
+		return name + " (shared connection)"
+	case c.Pool > 0:
+		return fmt.Sprintf("%s (pool of %d)", name, c.Pool)
+	}
+	return name + " (on a pool)"
+}
+
+// Label returns what a path is called in the first column of a table or in a figure: its Name without an article.
+func (s Sweep) Label(c latency.Capacity) string { return strings.TrimPrefix(s.Name(c), "the ") }
+
+// list names some paths in a sentence.
+func (s Sweep) list(paths []latency.Capacity) string {
+	if len(paths) > 2 && len(paths) == len(s.Capacity) {
+		return "every remedy"
+	}
+	return text.List(s.names(paths), "and")
+}
+
+func (s Sweep) names(paths []latency.Capacity) (names []string) {
+	for _, c := range paths {
+		names = append(names, s.Name(c))
+	}
+	return names
+}
+
+// where returns the paths that match.
+func (s Sweep) where(match func(latency.Capacity) bool) []latency.Capacity {
+	return slices.DeleteFunc(slices.Clone(s.Capacity), func(c latency.Capacity) bool { return !match(c) })
+}
+
+// waiting returns the locks that wait for replicas.
+func (s Sweep) waiting() []latency.Capacity {
+	return s.where(func(c latency.Capacity) bool { return c.WaitsForReplicas && c.LockOf == c.Name })
+}
+
+func blocksConnection(c latency.Capacity) bool { return c.Shared && c.WaitsForReplicas }
+
+// outcome returns the worst outcome of a path at the user's rates.
+func (s Sweep) outcome(c latency.Capacity) latency.SLOOutcome {
+	outcome, _ := analysis.Verdict(c, s.Plan.Sweep.RatesPerS)
+	return outcome
+}
+
+// A pathGroup has the paths about which the same is to be said.
+type pathGroup struct {
+	text  string
+	paths []latency.Capacity
+}
+
+// groups groups the paths by a text about each. It leaves out those whose text is "".
+func (s Sweep) groups(about func(latency.Capacity) string) (all []pathGroup) {
+	for _, c := range s.Capacity {
+		text := about(c)
+		if i := slices.IndexFunc(all, func(g pathGroup) bool { return g.text == text }); i >= 0 {
+			all[i].paths = append(all[i].paths, c)
+		} else if text != "" {
+			all = append(all, pathGroup{text, []latency.Capacity{c}})
+		}
+	}
+	return all
+}
+
+// largest returns the largest value of some paths, or 0 if there are none.
+func largest[T int | float64](paths []latency.Capacity, value func(latency.Capacity) T) (most T) {
+	for _, c := range paths {
+		most = max(most, value(c))
+	}
+	return most
+}
+
+// WriteSweep writes the answers and the caveats of a summarized sweep. The details are its formulas and every step.
 func WriteSweep(w io.Writer, r *latency.Record, details bool) error {
 	s := Sweep{Record: r}
 	header := text.Section{Lead: s.Conditions()}
 	if r.Interrupted {
 		header.Lead = append(header.Lead, "INTERRUPTED: partial results; the same command with --out resumes the sweep.")
 	}
-	sections := []text.Section{anomalySection(r.Anomalies, r.Environment), header}
-	sections = append(sections, s.Sections()...)
-	sections = append(sections, text.Section{Lead: s.findings()})
+	sections := slices.Concat([]text.Section{anomalySection(r.Anomalies, r.Environment), header},
+		text.Fold(s.Answers()), []text.Section{{Lead: s.Caveats()}})
 	if details {
-		sections = append(sections, s.Formulas(), s.steps(),
-			text.Section{
-				Title: "Notes", Notes: text.NonEmpty(slices.Concat(r.Plan.NotRun, r.Environment.Notes)),
-			})
+		notes := text.Section{Title: "Notes", Notes: text.NonEmpty(slices.Concat(r.Plan.NotRun, r.Environment.Notes))}
+		sections = append(sections, text.Fold([]text.Section{s.Formulas(), s.steps(), notes})...)
 	}
 	return text.Write(w, sections)
-}
-
-// findings returns the paragraphs below the tables.
-func (s Sweep) findings() []string {
-	connections := s.Connections()
-	if connections != "" && !slices.ContainsFunc(s.Capacity, blocksConnection) {
-		connections += " Measure that with --pool shared."
-	}
-	var lag []string
-	for _, c := range s.waiting() {
-		lag = append(lag, s.LagLimit(c))
-	}
-	r := s.Record
-	return text.NonEmpty(slices.Concat(
-		[]string{
-			text.JoinNonEmpty(" ", s.Affordable(), s.Stalls(), connections),
-			text.JoinNonEmpty(" ", append(lag, s.WithoutReplica())...),
-			text.JoinNonEmpty(" ", s.Legend(), s.PoolTerms()),
-		},
-		s.Caveats(),
-		[]string{
-			s.rttNote(), abortedNote(r), failoverNote(r), heldUpNote(r), notRunNote(r.Plan), unavailableNote(r.Environment),
-		}))
-}
-
-// rttNote warns of a proxy that missed its RTT at one of the user's rates.
-func (s Sweep) rttNote() string {
-	var entries []*latency.Entry
-	for i, e := range s.Entries {
-		if e.Series == latency.SeriesLock && slices.Contains(s.Plan.Sweep.RatesPerS, e.RatePerS) {
-			entries = append(entries, &s.Entries[i])
-		}
-	}
-	return rttNote(entries)
-}
-
-// Sections returns the tables for a terminal. One that is too wide is split in two.
-func (s Sweep) Sections() (sections []text.Section) {
-	for _, series := range s.Series() {
-		title := s.Title(series)
-		tables := []Table{s.Table(series)}
-		if !text.FitsTerminal(tables[0].lines()) {
-			tables = []Table{s.limits(series), s.needs(series)}
-		}
-		for _, table := range tables {
-			sections, title = append(sections, text.Section{Title: title, Rows: table.lines()}), ""
-		}
-	}
-	return sections
 }
 
 // Title tells a series from the other one. It is "" if the sweep has only one.
@@ -165,198 +195,11 @@ func pools(plan latency.Plan) string {
 	return ""
 }
 
-// A Table has a row for each path of a sweep. Each heading has two lines.
-type Table struct {
-	Headings [][2]string
-	Rows     [][]string
-}
-
-func (t Table) lines() [][]string {
-	if len(t.Headings) < 2 {
-		return nil
-	}
-	var first, second []string
-	for _, heading := range t.Headings {
-		first, second = append(first, heading[0]), append(second, heading[1])
-	}
-	return append([][]string{first, second}, t.Rows...)
-}
-
-// addColumn adds a column to a table, unless all of its cells are absent.
-func (s Sweep) addColumn(t *Table, above, below string, cell func(latency.Capacity) string) {
-	if t.Rows == nil {
-		t.Headings = [][2]string{{}}
-		for _, c := range s.Capacity {
-			t.Rows = append(t.Rows, []string{s.Label(c.Name)})
-		}
-	}
-	if slices.ContainsFunc(s.Capacity, func(c latency.Capacity) bool { return cell(c) != text.Absent }) {
-		t.Headings = append(t.Headings, [2]string{above, below})
-		for i, c := range s.Capacity {
-			t.Rows[i] = append(t.Rows[i], cell(c))
-		}
-	}
-}
-
-// Table returns the verdicts, the limits and the needs of the paths, for one of s.Series.
-func (s Sweep) Table(series latency.Series) Table {
-	t, needs := s.limits(series), s.needs(series)
-	t.Headings = append(t.Headings, needs.Headings[1:]...)
-	for i, row := range needs.Rows {
-		t.Rows[i] = append(t.Rows[i], row[1:]...)
-	}
-	return t
-}
-
-func (s Sweep) limits(series latency.Series) (t Table) {
-	slo := s.SLO(series)
-	heading := slo.Percentile.Title() + " at"
-	if series == latency.SeriesJob {
-		heading = string(slo.Span) + " " + heading
-	}
-	for _, rate := range s.Plan.Sweep.RatesPerS {
-		s.addColumn(&t, heading, perSecond(rate), func(c latency.Capacity) string {
-			if step := c.Ladder(series).At(rate); step.RatePerS == rate {
-				return stepCell(step, slo)
-			} else if step.RatePerS > 0 {
-				return "not tried"
-			}
-			return text.Absent
-		})
-	}
-	s.addColumn(&t, "meets the", "SLO up to", func(c latency.Capacity) string { return Limit(c.Ladder(series)) })
-	s.addColumn(&t, "", "limited by", func(c latency.Capacity) string { return LimitedBy(c.Ladder(series)) })
-	return t
-}
-
-// needs returns what to provision. With two series, the lock's table has Redis and the job's the database.
-func (s Sweep) needs(series latency.Series) (t Table) {
-	add := func(above, below string, value func(latency.Capacity) float64, format func(float64) string) {
-		s.addColumn(&t, above, below, func(c latency.Capacity) string {
-			if value(c) == 0 {
-				return text.Absent
-			}
-			return format(value(c))
-		})
-	}
-	all := s.Series()
-	if series == all[0] {
-		add("Redis", "CPU", func(c latency.Capacity) float64 { return c.RedisCPURatio }, CPU)
-		add("Redis", "pool*", func(c latency.Capacity) float64 { return float64(c.LockPool.Size) }, units.Rate)
-	}
-	if series == all[len(all)-1] {
-		add("commits", "per s*", func(c latency.Capacity) float64 { return c.CommitsPerS }, units.Rate)
-		add("DB", "pool*", func(c latency.Capacity) float64 { return float64(c.LedgerPool.Size) }, units.Rate)
-		add("DB pool if held", "while paying*", func(c latency.Capacity) float64 { return float64(c.HeldLedgerPool.Size) },
-			units.Rate)
-	}
-	return t
-}
-
-// CPU formats a share of one core as a whole percentage of at least 1.
-func CPU(ratio float64) string { return fmt.Sprintf("%.0f %%", max(100*ratio, 1)) }
-
 func perSecond(rate float64) string { return units.Rate(rate) + "/s" }
 
-// Overloaded is the cell for a rate that a path does not sustain.
-const Overloaded = "overloaded"
-
-// stepCell gives a step's percentile and verdict. It names the percentile if another SLO than the usual one decides.
-func stepCell(step latency.Step, usual latency.SLO) string {
-	ns := step.ValueNS
-	if step.SLO == usual {
-		ns = step.LatencyNS
-	}
-	value := units.MillisUp(ns) + " ms"
-	if step.Outcome == latency.SLOMet && 11*ns > 10*step.SLO.LimitNS { // rounding up could cross the limit
-		value = units.Millis(ns, 3) + " ms"
-	}
-	switch {
-	case step.Bottleneck.Local() || step.ValueNS == 0 && !step.Overloaded: // the latency is not the path's
-		return string(step.Outcome)
-	case step.Overloaded: // the latency grows with the length of a round
-		return Overloaded
-	case step.ValueNS == latency.Never, ns <= step.SLO.LimitNS && step.ValueNS > step.SLO.LimitNS:
-		value = units.Percent(step.FailedRatio) + " fail,"
-	case step.SLO != usual || step.Span != usual.Span:
-		value = fmt.Sprintf("%s %s %s", step.Span, step.SLO.Percentile.Title(), value)
-	}
-	return value + " " + string(step.Outcome)
-}
-
-// Limit formats the highest rate of a ladder that has met the SLO. That has ≥ in front unless the path's own limit was
-// found just above it.
-func Limit(l latency.Ladder) string {
-	met, beyond := l.Limit()
-	switch found := beyond < len(l) && !l[beyond].Bottleneck.Local() && !l[beyond].Passing; {
-	case len(l) == 0:
-		return text.Absent
-	case met < 0 && found:
-		return "<" + perSecond(l[beyond].RatePerS)
-	case met < 0, beyond < len(l) && l[beyond].Passing && !l[beyond].Bottleneck.Local(): // it can come at any rate
-		return "unknown"
-	case found && beyond <= met+2: // several inconclusive steps leave it open
-		return perSecond(l[met].RatePerS)
-	}
-	return "≥" + perSecond(l[met].RatePerS)
-}
-
-// LimitedBy names what has ended a ladder.
-func LimitedBy(l latency.Ladder) string {
-	switch _, beyond := l.Limit(); {
-	case len(l) == 0:
-		return text.Absent
-	case beyond < len(l) && l[beyond].Bottleneck.Local() && l[beyond].Disturbance == latency.Throttling:
-		return "test CPU quota"
-	case beyond < len(l):
-		return cause(l[beyond].Bottleneck)
-	}
-	return "not reached"
-}
-
-func cause(b latency.Bottleneck) string {
-	switch b {
-	case latency.BottleneckDriver, latency.BottleneckNoise, latency.BottleneckMachine:
-		return "test machine"
-	case latency.BottleneckBudget:
-		return "lockcost's pool"
-	case latency.BottleneckPool:
-		return "the pool"
-	case latency.BottleneckBlocked:
-		return "the blocked connection"
-	case latency.BottleneckLockCPU:
-		return "Redis's CPU"
-	case latency.BottleneckLock:
-		return "the lock server"
-	case latency.BottleneckReplica:
-		return "the replica"
-	case latency.BottleneckLedger:
-		return "the database"
-	case latency.BottleneckServerStalls:
-		return "Redis's stalls"
-	case latency.BottleneckStalls:
-		return "latency spikes"
-	case latency.BottleneckLatency:
-		return "round-trip time"
-	}
-	return string(b)
-}
-
-// Legend explains the columns that say what to provision.
-func (s Sweep) Legend() string {
-	legend := "* is computed for " + perSecond(s.Plan.Sweep.Peak()) + ", and a pool is for each instance."
-	if s.Plan.Shards > 1 {
-		legend += " It needs that Redis pool to each shard."
-	}
-	if s.Plan.External() {
-		legend += " Redis's CPU includes its other clients."
-	}
-	return legend
-}
-
-// Formulas shows how the computed values follow from the measured ones.
+// Formulas shows how the needs of the paths follow from what was measured.
 func (s Sweep) Formulas() text.Section {
-	rate := s.Plan.Sweep.Peak() / float64(max(s.Plan.Instances, 1))
+	rate := analysis.InstanceRate(s.Plan)
 	product := func(busy float64, poolsOfInstance int) string {
 		if busy == 0 {
 			return text.Absent
@@ -367,12 +210,14 @@ func (s Sweep) Formulas() text.Section {
 		Title: "How the needs are computed",
 		Lead: []string{fmt.Sprintf("Each instance starts %s jobs a second. That rate times the time for which a job uses a "+
 			"connection is the mean number of busy connections (Little's law).", units.Rate(rate))},
-		Rows: [][]string{{"", "Redis", "DB", "DB if held while paying"}},
+		Rows: [][]string{{"", "Redis", "database", "database, if held"}},
 		Notes: append([]string{
 			"An advised pool is the smallest in which at most 1 % of randomly arriving jobs wait for a connection, or fewer " +
-				"for an SLO above P99 (Erlang C). It assumes that the server takes twice as long as it did, or that a lock " +
-				"with WAIT takes as long as the SLO allows. It has no room for the service's other commands.",
-			"Redis's CPU is the primary's share of one core. It grows more slowly than the rate, so do not scale it.",
+				"for an SLO above P99 (Erlang C), if the server takes twice as long as it did. With WAIT, it has room for as " +
+				"much lag as the SLO allows, and a tested pool that had this room takes precedence. Callers must wait for a " +
+				"free connection, idle ones must stay open, and other commands need their own.",
+			"Redis's CPU is measured at the primary, and includes its other clients. It grows more slowly than the rate, so " +
+				"do not scale it.",
 		}, s.background()...),
 	}
 	if s.Plan.Shards > 1 {
@@ -380,11 +225,36 @@ func (s Sweep) Formulas() text.Section {
 	}
 	for _, c := range s.Capacity {
 		section.Rows = append(section.Rows, []string{
-			s.Label(c.Name), product(c.LockPool.Busy, s.Plan.Pools(c.SweptPath)/max(s.Plan.Instances, 1)),
+			s.Label(c), product(c.LockPool.Busy, s.Plan.Pools(c.SweptPath)/max(s.Plan.Instances, 1)),
 			product(c.LedgerPool.Busy, 1), product(c.HeldLedgerPool.Busy, 1),
 		})
 	}
 	return section
+}
+
+// background returns what explains the tables, but changes no decision.
+func (s Sweep) background() (notes []string) {
+	for _, c := range s.waiting() {
+		if c.BusyWithoutReplica > 0 {
+			notes = append(notes, fmt.Sprintf("If every WAIT timed out, %s would need %s connections on average in each pool.",
+				s.Name(c), units.Rounded(c.BusyWithoutReplica)))
+		}
+	}
+	for _, lock := range s.Capacity {
+		others := s.where(func(c latency.Capacity) bool { return c.LockOf == lock.Name && c.Name != lock.Name })
+		if len(others) > 0 && len(lock.Lock) > 0 {
+			notes = append(notes, "The measurement of "+s.Name(lock)+" also stands for the lock of "+s.list(others)+".")
+		}
+	}
+	if !s.Plan.External() && s.Plan.Effect == latency.EffectCharge {
+		note := "The database's limit needs a sweep of the real servers. The table has the fastest job's time there."
+		if !s.Plan.SyncsLedger() {
+			note += " It did not fsync, so its pool allows another " + units.Lease(int64(analysis.AssumedSync)) +
+				" for each commit."
+		}
+		notes = append(notes, note)
+	}
+	return notes
 }
 
 // steps lists every step that was measured.

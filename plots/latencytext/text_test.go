@@ -84,33 +84,72 @@ func TestWriteSweep_HealthyIsShort(t *testing.T) {
 	if err := WriteSweep(&out, resultstest.Reference[latency.Record](t, "capacity/run.json"), false); err != nil {
 		t.Fatal(err)
 	}
-	if parts := strings.Split(out.String(), "\n\n"); len(parts) != 3 || strings.Count(parts[2], "\n") > 8 {
-		t.Errorf("got\n%swant the conditions, one table, and at most eight lines", &out)
+	if strings.Count(out.String(), "\n") > 36 {
+		t.Errorf("got\n%swant at most 36 lines", &out)
 	}
 }
 
-func TestSweep_LagLimitIsTheSafeEnd(t *testing.T) {
-	s, c := Sweep{Record: resultstest.Sweep()}, latency.Capacity{}
+func step(rate float64, outcome latency.SLOOutcome, bottleneck latency.Bottleneck) latency.Step {
+	return latency.Step{SLOCheck: latency.SLOCheck{RatePerS: rate, Outcome: outcome}, Bottleneck: bottleneck}
+}
+
+func TestLagLimit_IsTheSafeEnd(t *testing.T) {
+	var c latency.Capacity
 	for i, outcome := range []latency.SLOOutcome{"met", "met", "inconclusive", "inconclusive", "missed"} {
-		c.Lag = append(c.Lag, latency.Step{
-			SLOCheck: latency.SLOCheck{Outcome: outcome}, ReplicaRTTNS: []int64{1e6, 4e6, 5e6, 6.3e6, 13e6}[i],
-		})
+		c.Lag = append(c.Lag, step(3000, outcome, ""))
+		c.Lag[i].ReplicaRTTNS = []int64{1e6, 4e6, 5e6, 6.3e6, 13e6}[i]
 	}
-	if got, want := s.LagLimit(c), "up to a replica lag of 4 ms, and misses it at 13 ms."; !strings.HasSuffix(got, want) {
-		t.Errorf("got %q, want it to end with %q", got, want)
+	if got := LagLimit(c); got != "4 ms" {
+		t.Errorf("got %q, want 4 ms", got)
 	}
 }
 
-func TestLimit(t *testing.T) {
-	met := latency.Step{SLOCheck: latency.SLOCheck{RatePerS: 500, Outcome: latency.SLOMet}}
-	var open latency.Step
-	full := latency.Step{Bottleneck: latency.BottleneckLockCPU}
+func TestSweep_Limit(t *testing.T) {
+	met, open := step(5000, latency.SLOMet, ""), step(6300, latency.SLOInconclusive, "")
+	full := step(8000, latency.SLOMissed, latency.BottleneckLockCPU)
+	machine := step(8000, latency.SLOInconclusive, latency.BottleneckMachine)
 	stalled := latency.Step{Bottleneck: latency.BottleneckServerStalls, Passing: true}
-	for want, l := range map[string]latency.Ladder{
-		"500/s": {met, full}, "≥500/s": {met, open, open, full}, "unknown": {met, stalled},
+	for _, c := range []struct {
+		ladder latency.Ladder
+		want   string
+	}{
+		{latency.Ladder{met, full}, "5,000/s"},
+		{latency.Ladder{met, open, open, full}, "at least 5,000/s"},
+		{latency.Ladder{full}, "less than 8,000/s"},
+		{latency.Ladder{met, machine}, NoLimit},
+		{latency.Ladder{met, stalled}, "unknown"},
+		{latency.Ladder{step(1000, latency.SLOMet, ""), machine}, "unknown"}, // the user's 3,000/s were not reached
 	} {
-		if got := Limit(l); got != want {
-			t.Errorf("got %q, want %q", got, want)
+		if got := (Sweep{Record: resultstest.Sweep()}).Limit(c.ladder); got != c.want {
+			t.Errorf("%+v: got %q, want %q", c.ladder, got, c.want)
+		}
+	}
+}
+
+func TestSweep_Affordable(t *testing.T) {
+	for outcomes, want := range map[string]string{
+		"met":                  "a meets",
+		"met met":              "All of them meet",
+		"met missed met":       "All but b meet",
+		"met inconclusive met": "All but b are known to meet",
+		"met missed missed":    "Only a meets",
+		"missed missed":        "None meets",
+		"missed inconclusive":  "None is known to meet",
+	} {
+		s := Sweep{Record: resultstest.Sweep()}
+		for i, outcome := range strings.Fields(outcomes) {
+			s.Capacity = append(s.Capacity, latency.Capacity{
+				SweptPath: latency.SweptPath{Name: string(rune('a' + i))},
+				Lock:      latency.Ladder{step(1000, latency.SLOMet, ""), step(3000, latency.SLOOutcome(outcome), "")},
+			})
+		}
+		if got, want := s.Affordable(), want+" the SLO up to 3,000/s."; got != want {
+			t.Errorf("%s: got %q, want %q", outcomes, got, want)
+		}
+		// These two decide the exit status.
+		if missed, open := s.Misses() != nil, s.Doubts() != nil; missed != strings.Contains(outcomes, "missed") ||
+			open != strings.Contains(outcomes, "inconclusive") {
+			t.Errorf("%s: got the misses %q and the doubts %q", outcomes, s.Misses(), s.Doubts())
 		}
 	}
 }

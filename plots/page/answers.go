@@ -16,24 +16,26 @@ import (
 	"lockcost/results/units"
 )
 
-// alarms returns the findings for the top of the page: harm that occurs without a fault, and
-// inconclusive results.
+// alarms returns the findings for the top of the page: harm that follows from the user's own numbers, and inconclusive
+// results.
 func (r review) alarms() (all []string) {
 	if found := latencytext.Anomalies(r.AllAnomalies()); found != "" {
 		all = append(all, "Without any fault: "+found+".")
 	}
-	if n := assessment.Outlasting(r.Service, r.Today); n > 0 {
-		all = append(all, r.shortLease(n))
+	own, today := r.confirmed(), r.Today
+	today.Risks = assessment.RisksOf(own, today, r.Times)
+	if risk(&today, assessment.CauseShortLease).Orders() > 0 && (r.given("ttl") || today.LeaseNS != own.TTLNS) {
+		all = append(all, fmt.Sprintf("Even without a fault, orders are %s, because the lock expires after %s.",
+			r.twice(), setting(today.LeaseNS)))
 	}
-	if h := r.HotKey; h != nil && h.GaveUpRatio > analysis.MaxErrorRatio {
+	if h := r.HotKey; h != nil && h.GaveUpRatio > analysis.MaxErrorRatio && r.given("hold", "acquire-timeout") {
 		all = append(all, fmt.Sprintf("Even without a fault, %s of the orders on a busy account fail to get its lock.",
 			units.Percent(h.GaveUpRatio)))
 	}
 	if r.Service.Keys > 0 {
-		all = append(all, "This review counts only the harm to orders. A lost lock on an account also lets two different "+
-			"orders change its balance at once, which only a lock on its row or a single UPDATE prevents.")
+		all = append(all, "This review protects orders, but not the balance of an account, which needs a lock on its row.")
 	}
-	if r.Today.Safety.Cells[safety.ClassCrash].NoReplica {
+	if r.Today.Safety.Cells[safety.ClassCrash].NoReplica && r.given("replicas") {
 		all = append(all, "After a crash of Redis, no order gets a lock until an operator restores a replica.")
 	}
 	if problems := r.Problems(); problems != nil {
@@ -45,25 +47,35 @@ func (r review) alarms() (all []string) {
 	return all
 }
 
-func (r review) shortLease(payments float64) string {
-	finding := fmt.Sprintf("Without any fault, an estimated %s payments a day outlast the lock's TTL of %s, if %s.",
-		amount(payments), setting(r.Today.LeaseNS), r.outlastingPayments())
-	window := fmt.Sprintf("between %s and %s after the first", setting(r.Today.LeaseNS),
-		setting(int64(r.Service.LongestHold())))
-	switch n := risk(&r.Today, assessment.CauseShortLease).Orders(); {
-	case n > 0:
-		return fmt.Sprintf("%s A request that arrives or is still waiting %s gets the lock, so an estimated %s %s "+
-			"a day are %s.", finding, window, amount(n), r.victims(), r.twice())
-	case r.Today.Safety.Cells[safety.ClassSlowHolder].Has(r.Service.Harms()[0]):
-		return fmt.Sprintf("%s Any request %s would pay again, but none of our retries or duplicates arrives then.",
-			finding, window)
+// given reports whether the user has set all of the flags.
+func (r review) given(flags ...string) bool {
+	return !slices.ContainsFunc(flags, func(flag string) bool { return slices.Contains(r.Service.Defaults, flag) })
+}
+
+// confirmed returns the service without the payments and the requests that only a default has put there.
+func (r review) confirmed() safety.Application {
+	s := r.Service
+	if !r.given("hold") {
+		s.HoldNS = 0
 	}
-	return finding + " Only our other safeguards protect them."
+	if !r.given("slow-hold") {
+		s.SlowRatio = 0
+	}
+	if !r.given("retries", "retry-delay") {
+		s.Retries = 0
+	}
+	if !r.given("duplicate-gap") && !r.given("acquire-timeout") {
+		s.DuplicateRatio = 0
+	}
+	if !r.given("acquire-timeout") {
+		s.AcquireTimeoutNS = 0
+	}
+	return s
 }
 
 // assumed returns value, marked with a † if the user has left the flag at its default.
 func (r review) assumed(value, flag string) string {
-	if slices.Contains(r.Service.Defaults, flag) {
+	if !r.given(flag) {
 		return value + "†"
 	}
 	return value
@@ -294,8 +306,8 @@ func (r review) whatItCosts() string {
 	if !r.storesIntent() {
 		return r.costOfSafeguards("It")
 	}
-	return "We send the key when we create a payment intent. That is a second call to the provider, and storing its " +
-		"ID is a commit unless we do it with the order. " + r.costOfSafeguards("The rest")
+	return "We send the key when we create a payment intent. That is a second call to the provider, and storing the " +
+		"intent is a second commit for each order. " + r.costOfSafeguards("The rest")
 }
 
 // costOfSafeguards returns what was measured, as a sentence that begins with the subject.
@@ -316,8 +328,8 @@ func (r review) costOfSafeguards(subject string) string {
 	})]
 	work := subject + " takes no extra Redis command or commit"
 	if commands, commits := r.extraWork(remedy); commands != 0 || commits != 0 {
-		work = fmt.Sprintf("%s takes %s extra Redis commands and %s extra commits a second",
-			subject, amount(commands), amount(commits))
+		work = fmt.Sprintf("%s takes %s and %s for each order", subject,
+			units.Count(int(commands), "extra Redis command"), units.Count(int(commits), "extra commit"))
 	}
 	if !r.conclusive(remedy) {
 		return work + "; its latency is inconclusive."

@@ -51,7 +51,7 @@ func TestPage_Browser(t *testing.T) {
 		what, condition string
 	}{
 		{1280, "the three answers fit the first screen",
-			`document.querySelector("header dl").getBoundingClientRect().bottom <= innerHeight`},
+			`document.querySelector(".capacity").getBoundingClientRect().bottom <= innerHeight`},
 		{1280, "nothing is loaded", `performance.getEntriesByType("resource").length == 0`},
 		{1280, "the figure is drawn", `document.querySelector(".rate").naturalWidth > 0`},
 		{1280, "a bar is drawn", `document.querySelector(".bar.unrecorded").offsetWidth > 100`},
@@ -67,8 +67,8 @@ func TestPage_Browser(t *testing.T) {
 		}
 	}
 	pdf, err := chromedp.Run(ctx, chromedp.PrintToPDF(chromedp.PDFPreferCSSPageSize()))
-	if pages := bytes.Count(pdf, []byte("/MediaBox [0 0 594.95996 841.91998]")); err != nil || pages < 1 || pages > 6 {
-		t.Errorf("got %d A4 pages (%v), want 1 to 6", pages, err)
+	if pages := bytes.Count(pdf, []byte("/MediaBox [0 0 594.95996 841.91998]")); err != nil || pages < 1 || pages > 5 {
+		t.Errorf("got %d A4 pages (%v), want 1 to 5", pages, err)
 	}
 }
 
@@ -76,6 +76,7 @@ func TestPage_Browser(t *testing.T) {
 func TestPage_FirstPageIsOneSheet(t *testing.T) {
 	ctx := openPage(t, changed(t, func(r *assessment.Review) {
 		shortLease(r, 4)
+		r.Service.Defaults = nil
 		r.Service.Keys, r.Service.LostRepliesPerMillion, r.HotKey = 5, 1, &latency.HotKey{GaveUpRatio: 0.5}
 		r.Anomalies = []latency.Anomaly{{Kind: latency.DuplicateCharge, Count: 1, Paths: []string{"setnx"}}}
 		r.Today.Safety.Cells[safety.ClassCrash] = safety.Cell{NoReplica: true}

@@ -1,6 +1,7 @@
 package page
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"strings"
@@ -26,8 +27,10 @@ func (r review) causeName(cause assessment.Cause) string {
 	s := r.Service
 	switch {
 	case cause == assessment.CauseCrash:
-		return fmt.Sprintf("%s with its replica %s behind", causes[cause].row,
+		return fmt.Sprintf("%s with %s %s behind", causes[cause].row, r.replicas(),
 			r.assumed(setting(s.ReplicationLagNS), "replication-lag"))
+	case cause == assessment.CausePlannedFailover && r.otherClientsMayStay():
+		return causes[cause].row + ", with a client like go-redis"
 	case cause == assessment.CauseShortLease:
 		return "Payments of up to " + r.longestHold() + " outlast the TTL"
 	case cause == assessment.CauseReplyLost && s.LostRepliesPerMillion == 0:
@@ -37,6 +40,10 @@ func (r review) causeName(cause assessment.Cause) string {
 	}
 	return causes[cause].row
 }
+
+// otherClientsMayStay reports whether the service's own client, which the trials have not run, may stay with an old
+// primary for longer than lockcost's. Behind one address, its connections are reset.
+func (r review) otherClientsMayStay() bool { return r.library() == "" && !r.Service.Endpoint }
 
 // harm formats the numbers of orders that a cause harms.
 func (r review) harm(risk assessment.Risk) string {
@@ -119,21 +126,12 @@ func (r review) reason(risk assessment.Risk) string {
 	switch risk.Cause {
 	case assessment.CauseKill:
 		return "Every payment in progress goes through, but is not recorded. Its lock remains until the TTL ends, and " +
-			"only a retry after that can finish the order or pay again. Killing one instance of ten does a tenth of this harm."
+			"only a retry after that can finish the order or pay again. Killing fewer instances does their share of this harm."
 	case assessment.CauseReset:
 		return "Every payment in progress goes through, but seems to have failed, and the next retry repeats it. " +
 			"A database that is unreachable when the payments end has the same effect."
 	case assessment.CausePlannedFailover:
-		if t.OldPrimaryNS == 0 {
-			return "In the trials, the old primary granted no lock after the promotion."
-		}
-		least := ""
-		if t.SplitNS > 0 {
-			least = fmt.Sprintf(", and is at least the %s that we measured for immediate duplicates", rounded(t.SplitNS))
-		}
-		return fmt.Sprintf("The old primary kept granting locks after the promotion, to %s worth of our traffic, so no "+
-			"window is longer than that. An order's window runs until the last request that arrives during its payment%s.",
-			rounded(t.OldPrimaryNS), least)
+		return r.plannedFailover()
 	case assessment.CauseCrash:
 		if t.CrashOutageOpen {
 			return "Locks that have not reached the replica are lost, unless the client waits for replication. In the " +
@@ -148,6 +146,26 @@ func (r review) reason(risk assessment.Risk) string {
 	}
 	return "The payment goes through, but seems to have failed, and the next retry repeats it. This is rarer if the " +
 		"provider's library repeats the call with the same idempotency key."
+}
+
+// plannedFailover says for how long a client locks on the old primary. The time for ioredis was measured with its
+// defaults, and is the time that Sentinel takes to demote that primary.
+func (r review) plannedFailover() string {
+	t, client, others := r.Times, cmp.Or(r.library(), "go-redis"), ""
+	if r.otherClientsMayStay() {
+		others = " A client that stays with the old primary until that is demoted, as ioredis does by default, takes such " +
+			"locks for about 11 s."
+	}
+	if t.OldPrimaryNS == 0 {
+		return "In the trials, the old primary granted " + client + " no lock after the promotion." + others
+	}
+	least := ""
+	if t.SplitNS > 0 {
+		least = fmt.Sprintf(", and is at least the %s that we measured for immediate duplicates", rounded(t.SplitNS))
+	}
+	return fmt.Sprintf("After the promotion, %s took locks on the old primary for %s worth of our traffic. Within that, "+
+		"an order's window runs until the last request that arrives during its payment%s.%s",
+		client, rounded(t.OldPrimaryNS), least, others)
 }
 
 // outages describes what failovers do to orders that never get a lock. No safeguard changes that.

@@ -34,16 +34,14 @@ func (r review) cost() text.Section {
 	section := text.Section{
 		Title: "What each remedy costs",
 		Lead: []string{fmt.Sprintf("The table shows what each remedy adds to a plain SET NX lock, %s. "+
-			"Commands and commits are for our %s orders a second.", injected(network, r.assumed),
-			units.Rate(s.RatePerS))},
+			"Commands and commits are for each order.", r.injected(network, r.assumed))},
 		Rows: [][]string{{
-			"remedy", "still " + r.twice() + "?", "at P50", "at P99",
-			"Redis commands a second", "commits a second",
+			"remedy", "still " + r.twice() + "?", "at P50", "at P99", "Redis commands", "commits",
 		}},
 		Notes: []string{
-			fmt.Sprintf("The latencies were measured at %s orders a second, without the call to the provider. A range is "+
-				"the 95 %% confidence interval, and \"less than\" marks a difference that could not be told from zero. The "+
-				"database did not fsync its commits, so add our disk's fsync time for each extra commit.",
+			fmt.Sprintf("The latencies were measured at %s orders a second, without the provider and its payment "+
+				"intents. A range is the 95 %% confidence interval, and \"less than\" marks a difference that could not "+
+				"be told from zero. The database did not fsync, so add our disk's fsync time for each extra commit.",
 				units.Rate(r.CostRatePerS)),
 		},
 	}
@@ -66,6 +64,9 @@ func (r review) cost() text.Section {
 			name += ", pipelined on a pool of its own"
 		}
 		commands, commits := r.extraWork(remedy)
+		if keyed && r.storesIntent() {
+			commits++
+		}
 		section.Rows = append(section.Rows, []string{
 			name, r.verdict(remedy), r.difference(remedy, results.P50), r.difference(remedy, results.P99),
 			signed(commands), signed(commits),
@@ -89,7 +90,7 @@ func (r review) verdict(remedy assessment.Remedy) string {
 	return "no"
 }
 
-// extraWork returns the Redis commands and the commits that a remedy adds each second.
+// extraWork returns the Redis commands and the commits that a remedy adds to each order.
 func (r review) extraWork(remedy assessment.Remedy) (commands, commits float64) {
 	extra := func(count func(latency.Work) *float64) (perOrder float64) {
 		if n := count(remedy.Work); n != nil {
@@ -98,7 +99,7 @@ func (r review) extraWork(remedy assessment.Remedy) (commands, commits float64) 
 		if n := count(r.Remedies[0].Work); n != nil {
 			perOrder -= math.Round(*n)
 		}
-		return perOrder * r.Service.RatePerS
+		return perOrder
 	}
 	// WAIT is sent together with SET, so RedisRoundTrips does not count it. ReplicaRoundTrips does.
 	commands = extra(func(w latency.Work) *float64 { return w.RedisRoundTrips }) +

@@ -46,7 +46,7 @@ func (r review) change() text.Section {
 	}
 	s.Notes = append(s.Notes,
 		"The idempotency key is the order's ID, which must never be issued twice. After a failover, a database can "+
-			"repeat an AUTO_INCREMENT value, so use a UUID.",
+			"repeat a number that it has generated, so use a UUID.",
 		"If our provider has no payment intents, put an attempt number into the key, and increment it only when that "+
 			"attempt was declined. A key that contains only the order's ID would block the customer's second card.",
 		"Providers forget a key, typically after 24 hours. The stored intent protects a later retry, unless a "+
@@ -141,6 +141,9 @@ func (r review) method() text.Section {
 		"To measure the costs, orders start on a schedule, whether or not earlier ones have finished, so the latencies " +
 			"include the servers' stalls. The remedies take turns in random order, so noise affects them alike.",
 	}}
+	if n := r.Times.Inconclusive; n > 0 {
+		section.Notes[2] += " The means leave out " + units.Count(n, "inconclusive trial") + "."
+	}
 	if s.Endpoint {
 		section.Notes = append(section.Notes, "The clients knew only one address. When Sentinel announced a new primary, "+
 			"the open connections to that address were reset, and new ones went to the new primary. A managed service may "+

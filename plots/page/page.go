@@ -52,7 +52,7 @@ type section struct {
 // appendix returns the sections that follow the estimates of harm.
 func (r review) appendix() []section {
 	all := []section{
-		{Section: r.sweep().Formulas()}, {Section: r.formulas(), Style: "formulas"},
+		{Section: r.needs()}, {Section: r.formulas(), Style: "formulas"},
 		{Section: r.change()}, {Section: r.remainder()}, {Section: r.cost(), Style: "remedies"},
 		{Section: r.matrix(), Style: "matrix"},
 		{Section: r.incident(), Style: "timeline"}, {Section: r.hotKeys()},
@@ -72,11 +72,11 @@ func sectionsOf(answers []answer) (all []text.Section) {
 	return all
 }
 
-// firstPage returns the answers about the capacity, followed by its tables. They can be handed over alone, so they must
+// firstPage returns the recommendation and the answers about the capacity. They can be handed over alone, so they must
 // not refer to what follows.
-func (r review) firstPage(capacity []text.Section) []text.Section {
-	head := text.Section{Title: title, Lead: append(r.alarms(), r.capacityConditions())}
-	return slices.Concat([]text.Section{head}, sectionsOf(r.capacityAnswers()), capacity)
+func (r review) firstPage() []text.Section {
+	head := text.Section{Title: title, Lead: append(r.alarms(), text.Bold(r.recommendation()), r.capacityConditions())}
+	return slices.Concat([]text.Section{head}, r.capacity(), []text.Section{{Lead: []string{r.footnote()}}})
 }
 
 // secondPage returns the answers that come from the faults, and the estimates of harm.
@@ -92,8 +92,7 @@ func WriteText(w io.Writer, record *assessment.Review) error {
 		return err
 	}
 	r := review{record}
-	capacity := append(r.sweep().Sections(), text.Section{Lead: []string{r.sweep().Legend() + " " + defaultsNote}})
-	return text.Write(w, append(r.firstPage(capacity), r.secondPage()...))
+	return text.Write(w, append(text.Fold(r.firstPage()), r.secondPage()...))
 }
 
 // Save writes the page of a finished review into dir, as HTMLFile, MarkdownFile and FigureFile.
@@ -119,10 +118,9 @@ func Save(record *assessment.Review, dir string) error {
 }
 
 func (r review) writeMarkdown(w io.Writer) error {
-	capacity := append(r.capacity(), text.Section{
-		Lead: []string{r.capacityNote()}, Image: text.Image{File: FigureFile, Description: figureTitle},
-	})
-	for _, sheet := range [][]text.Section{r.firstPage(capacity), append(r.secondPage(), r.chartTable())} {
+	first := r.firstPage()
+	first[len(first)-1].Image = text.Image{File: FigureFile, Description: figureTitle}
+	for _, sheet := range [][]text.Section{first, append(r.secondPage(), r.chartTable())} {
 		if err := text.Markdown(w, sheet); err != nil {
 			return err
 		}
@@ -153,7 +151,7 @@ func (r review) writeHTML(w io.Writer, figure []byte) error {
 	return page.Execute(w, map[string]any{
 		"Title": title, "Style": template.CSS(pageStyle), "Alarms": r.alarms(), "Service": r.service(),
 		"Conditions": r.capacityConditions(), "SafetyTitle": safetyTitle,
-		"CapacityAnswers": r.capacityAnswers(), "Capacity": r.capacity(), "CapacityNote": r.capacityNote(),
+		"Recommendation": r.recommendation(), "Capacity": r.capacity(), "Footnote": r.footnote(),
 		"Figure":      template.URL("data:image/svg+xml;base64," + base64.StdEncoding.EncodeToString(figure)),
 		"FigureTitle": figureTitle, "HarmTitle": harmTitle, "Estimates": r.estimates(),
 		"Answers": r.answers(), "Charts": r.charts(), "AppendixTitle": appendixTitle, "Appendix": r.appendix(),

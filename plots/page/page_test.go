@@ -49,10 +49,9 @@ func TestSave_Reference(t *testing.T) {
 		t.Errorf("the page uses the term %q, which it does not explain", term)
 	}
 	guide := read(t, "../../bench/review", "README.md")
-	quoted := strings.Join(strings.Fields(strings.NewReplacer("\n>", "", `\*`, "*").Replace(guide)), " ")
-	for _, a := range (review{reference(t)}).capacityAnswers() {
-		if !strings.Contains(quoted, a.Text) {
-			t.Errorf("bench/review/README.md lacks the reference's answer: %s", a.Text)
+	for line := range strings.Lines(got[strings.Index(got, "## "):strings.Index(got, "† marks")]) {
+		if !strings.Contains(guide, strings.TrimSpace(strings.TrimPrefix(line, "## "))) {
+			t.Errorf("bench/review/README.md lacks this line of the reference's answers: %s", line)
 		}
 	}
 }
@@ -94,32 +93,31 @@ func TestSave_Answers(t *testing.T) {
 			"This assumes that 2 % of the orders are requested twice.",
 		}},
 		"slow payments outlast the lock": {func(r *assessment.Review) { shortLease(r, 3) }, []string{
-			"an estimated 86,000 payments a day outlast the lock's TTL of 10 s, if 0.1 %† of the payments take 13 s†.",
 			"Yes, even without a fault: it expires after 10 s, before a payment that takes 13 s† is recorded. We can also",
 		}},
 		"all payments outlast the lock": {func(r *assessment.Review) {
 			shortLease(r, 4)
 			r.Service.HoldNS = int64(11 * time.Second)
-		}, []string{"TTL of 10 s, if a payment takes 11 s."}},
+		}, []string{"charged twice, if a payment takes 11 s."}},
 		"no payment outlasts the lock": {func(r *assessment.Review) { r.Today.Renews = false }, []string{
 			"expires during any payment that takes longer than 30 s; we expect at most 10 s†.",
 		}},
 		"what the remedies prevent": {func(*assessment.Review) {}, []string{
-			"| SETNX + WAIT 1 100 | a second charge in a crash with replication lag, but not in the other faults |",
-			"| fencing token | a duplicate row, but not a second charge |",
+			"| SETNX + WAIT 1 100 (pool of 10) | in 1 of 3 faults |", "| fencing token | no |",
+			"| conditional UPDATE + idempotency key | in 3 of 3 faults |",
 		}},
 		"a connection that is held while paying": {func(r *assessment.Review) {
 			r.Sweep.Plan.Instances, r.Sweep.Plan.Sweep.RatesPerS, r.Service.HoldNS = 8, []float64{2200}, 120e6
 			for i := range r.Sweep.Capacity {
 				r.Sweep.Capacity[i].LedgerPool.Busy = 14.0 / 8
 			}
-		}, []string{"For 2,200/s, each instance needs", "keep 35 connections of each instance busy"}},
+		}, []string{"if held during a payment of 120 ms | 54 | 432 |", "| above 190 ms for the average payment |"}},
 		"two replicas": {func(r *assessment.Review) { r.Sweep.Plan.WaitReplicas, r.Environment.Clients = 2, nil }, []string{
-			"With fewer than 2 replicas, SETNX + WAIT 2 100 grants no lock.",
+			"SETNX + WAIT 2 100", "| with fewer than 2 replicas | WAIT grants no lock |",
 		}},
 		"inconclusive remedy": {func(r *assessment.Review) {
 			r.Remedies[1].Safety.Cells[safety.ClassCrash] = safety.Cell{Inconclusive: true}
-		}, []string{"WAIT 1 100 | inconclusive for a crash", "Part of this review is inconclusive"}},
+		}, []string{"(pool of 10) | inconclusive |", "Part of this review is inconclusive"}},
 		"inconclusive today": {func(r *assessment.Review) {
 			r.Today.Safety.Cells[safety.ClassEviction], r.Times.PlannedFailovers = safety.Cell{Inconclusive: true}, 0
 		}, []string{"The trials of an eviction were inconclusive.", "inconclusive for planned failovers"}},
@@ -151,7 +149,6 @@ func TestSave_Answers(t *testing.T) {
 
 func TestSave_OtherOutcomes(t *testing.T) {
 	for want, change := range map[string]func(*assessment.Review){
-		"Any request between 10 s and 13 s":                   func(r *assessment.Review) { shortLease(r, 3) },
 		"they leave an estimated 86,000 orders charged twice": func(r *assessment.Review) { shortLease(r, 4) },
 
 		"| no harm | no harm |\n| The reply":     func(r *assessment.Review) { r.Service.Retries = 20 },
@@ -160,7 +157,7 @@ func TestSave_OtherOutcomes(t *testing.T) {
 		"mostly from lost replies, not counting": func(r *assessment.Review) { r.Service.LostRepliesPerMillion = 0.5 },
 		"in place of a fencing token":            func(r *assessment.Review) { r.Today.Guard = "token" },
 		"but not the balance of an account":      func(r *assessment.Review) { r.Service.Keys = 5 },
-		"counts only the harm to orders":         func(r *assessment.Review) { r.Service.Keys = 5 },
+		"This review protects orders, but":       func(r *assessment.Review) { r.Service.Keys = 5 },
 		"Our retries die with their instance":    func(r *assessment.Review) { r.Service.InProcessRetries = true },
 		"With planned failovers 4 times a year,": func(r *assessment.Review) { r.Service.KillsPerYear = 0 },
 		"Lost replies of the provider do the most harm": func(r *assessment.Review) {
@@ -185,6 +182,8 @@ func TestSave_OtherOutcomes(t *testing.T) {
 		"Without any fault: WRONG DATA": func(r *assessment.Review) {
 			r.Anomalies = []latency.Anomaly{{Kind: latency.DuplicateCharge, Count: 1, Paths: []string{"setnx"}}}
 		},
+		"leave out 4 inconclusive trials":                 func(r *assessment.Review) { r.Times.Inconclusive = 4 },
+		"as ioredis does by default":                      func(r *assessment.Review) { r.Environment.Clients = nil },
 		"## A failover drill on our own Redis":            func(r *assessment.Review) { r.Drill = &safety.Drill{} },
 		"| Redis has a planned failover | inconclusive |": func(r *assessment.Review) { r.Times.PlannedFailovers = 0 },
 		"inconclusive: the measuring machine was too busy": func(r *assessment.Review) {
@@ -218,11 +217,48 @@ func TestAmount(t *testing.T) {
 
 func TestSave_FirstSheet(t *testing.T) {
 	first, _, _ := strings.Cut(markdownOf(t, reference(t)), safetyTitle)
-	if n := len(regexp.MustCompile(`\S*\w\S*`).FindAllString(first, -1)); n > 630 {
-		t.Errorf("got %d words, want at most 630", n)
+	words := func(s string) int { return len(regexp.MustCompile(`\S*\w\S*`).FindAllString(s, -1)) }
+	all, prose := words(first), words(regexp.MustCompile(`(?m)^\|.*`).ReplaceAllString(first, ""))
+	if all > 560 || prose > 200 {
+		t.Errorf("got %d words and %d outside the tables, want at most 560 and 200", all, prose)
 	}
 	if strings.Contains(first, "grants no lock") {
 		t.Errorf("got\n%s\nwant nothing that is false for Redisson, which grants locks without a replica", first)
+	}
+}
+
+func TestAlarms_RestOnNoDefault(t *testing.T) {
+	for _, c := range []struct {
+		defaults []string
+		retries  int // the fourth comes between the end of the lease and that of a slow payment
+		want     int
+	}{
+		{nil, 4, 1},
+		{nil, 3, 0},
+		{[]string{"slow-hold"}, 4, 0},
+		{[]string{"retry-delay"}, 4, 0},
+		{[]string{"ttl"}, 4, 0},
+	} {
+		r := changed(t, func(r *assessment.Review) {
+			shortLease(r, c.retries)
+			r.Service.Defaults, r.Service.TTLNS = c.defaults, r.Today.LeaseNS
+		})
+		if got := (review{r}).alarms(); len(got) != c.want {
+			t.Errorf("with %d retries and the defaults %q: got %q, want %d alarms", c.retries, c.defaults, got, c.want)
+		}
+	}
+}
+
+// The advised change stores a payment intent, which takes a commit that the measured job does not have.
+func TestSave_CommitsOfTheChange(t *testing.T) {
+	got := markdownOf(t, reference(t))
+	for _, want := range []string{
+		`commits a second with .*conditional UPDATE.* \| 6,000 \|`, "a second commit for each order",
+		`A conditional UPDATE and an idempotency key .* \+1 \|\n`,
+	} {
+		if !regexp.MustCompile(want).MatchString(got) {
+			t.Errorf("got\n%s\nwant it to match %q", got, want)
+		}
 	}
 }
 

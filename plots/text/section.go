@@ -162,14 +162,66 @@ func FitsTerminal(rows [][]string) bool {
 	return !slices.ContainsFunc(Columns(rows), func(line string) bool { return utf8.RuneCountInString(line) > Width })
 }
 
+// Fold returns sections whose tables fit a terminal, as far as their longest words allow. It breaks the headings into
+// several lines first, and then the cells of the widest columns. Each table must have rows of the same length.
+func Fold(sections []Section) []Section {
+	sections = slices.Clone(sections)
+	for i, s := range sections {
+		if len(s.Rows) < 2 || FitsTerminal(s.Rows) {
+			continue
+		}
+		widths := columnWidths(s.Rows)
+		sections[i].Rows = nil
+		for _, row := range s.Rows {
+			sections[i].Rows = append(sections[i].Rows, foldRow(row, widths)...)
+		}
+	}
+	return sections
+}
+
+// columnWidths returns the widths with which Fold breaks the cells of a table.
+func columnWidths(rows [][]string) []int {
+	widths, total := make([]int, len(rows[0])), 0
+	for i, heading := range rows[0] {
+		widths[i] = (utf8.RuneCountInString(heading) + 3) / 2 // about two lines
+		for _, row := range rows[1:] {
+			widths[i] = max(widths[i], utf8.RuneCountInString(row[i]))
+		}
+		total += 2 + widths[i]
+	}
+	for ; total > Width; total-- {
+		widths[slices.Index(widths, slices.Max(widths))]--
+	}
+	return widths
+}
+
+// foldRow returns the lines of a row. The first cell's further lines are indented, to show where a row begins.
+func foldRow(row []string, widths []int) (lines [][]string) {
+	for i, cell := range row {
+		indent := ""
+		if i == 0 {
+			indent = "  "
+		}
+		for n, line := range wrap(widths[i], "", indent, cell) {
+			if n == len(lines) {
+				lines = append(lines, make([]string, len(row)))
+			}
+			lines[n][i] = line
+		}
+	}
+	return lines
+}
+
 // Wrap breaks text at spaces, but not between a number and its unit. The first line
 // starts with first, all others start with rest.
-func Wrap(first, rest, text string) []string {
+func Wrap(first, rest, text string) []string { return wrap(Width, first, rest, text) }
+
+func wrap(width int, first, rest, text string) []string {
 	var lines []string
 	line := first
 	for i, word := range words(text) {
 		switch {
-		case i > 0 && utf8.RuneCountInString(line+" "+word) > Width:
+		case i > 0 && utf8.RuneCountInString(line+" "+word) > width:
 			lines = append(lines, line)
 			line = rest + word
 		case i > 0:

@@ -86,12 +86,15 @@ type FailoverTimes struct {
 	PlannedOutageNS  int64 `json:"planned_outage_ns"`
 	OldPrimaryNS     int64 `json:"old_primary_ns"` // see safety.OldPrimary
 	SplitNS          int64 `json:"split_ns"`       // see safety.Split
+
+	Inconclusive int `json:"inconclusive,omitempty"` // trials of either kind that are in no mean
 }
 
 // FailoverTimesOf averages the trials of a crash and of a planned failover.
 func FailoverTimesOf(scenarios []safety.Scenario) (t FailoverTimes) {
 	for _, s := range scenarios {
 		trials := s.Conclusive()
+		t.Inconclusive += len(s.Runs) - len(trials)
 		mean := func(timing safety.Timing) (ns int64) {
 			for _, trial := range trials {
 				ns += trial.Times[timing] / int64(len(trials))

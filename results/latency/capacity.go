@@ -59,9 +59,8 @@ type Capacity struct {
 	// work for other clients.
 	RedisCPURatio float64 `json:"redis_cpu_ratio"`
 	// LockPool has room for a lock server that takes twice as long. If the path waits for replicas, it also has room for
-	// as much lag as the SLO allows, which is PoolLagNS. On the user's servers, that is in addition to today's lag.
-	LockPool  PoolAdvice `json:"lock_pool"`
-	PoolLagNS int64      `json:"pool_lag_ns"`
+	// as much lag as the SLO allows, and is the pool that was tested if that had this room.
+	LockPool PoolAdvice `json:"lock_pool"`
 	// PoolsRunOutNS is the lag of the replica, computed as an RTT, from which every connection of the pools is busy. It
 	// is 0 if WAIT times out before that.
 	PoolsRunOutNS int64 `json:"pools_run_out_ns"`

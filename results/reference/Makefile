@@ -16,6 +16,10 @@ charge: ## the cost of the four default paths, as with make plots LONG=1 (20 min
 capacity: ## the limits and needs of the four default paths, as with make capacity (3 min)
 	$(MEASURE) capacity sweep --env process --rate 1000,3000 --instances 6 --pool 10 --replica-rtt 1.5ms --slo p99=10ms
 
+shared: ## WAIT on a pool and on a shared connection (2 min)
+	$(MEASURE) shared run --env process --ledger-engine none --instances 2 --client-rtt 1ms --replica-rtt 1ms,5ms \
+		--rounds 8 --paths setnx-wait:round-trips=2,setnx-wait:pool=shared
+
 remedies: ## the cost of claims and idempotency keys (3 min)
 	$(MEASURE) remedies run --env process --client-rtt 1ms --replica-rtt 1ms --ledger-rtt 1ms --ledger-sync \
 		--rate 500 --rounds 8 \

@@ -121,7 +121,7 @@ func Sweep() *latency.Record {
 				{Name: "setnx", LockOf: "setnx", Redis: results.RolePrimary, Commits: 1},
 				{
 					Name: "setnx-wait", LockOf: "setnx-wait", Redis: results.RolePrimary, Commits: 1,
-					WaitsForReplicas: true, WaitTimeoutNS: 100e6,
+					WaitsForReplicas: true, WaitTimeoutNS: 100e6, Pool: 2,
 				},
 				{Name: "idempotent", LockOf: "setnx", Redis: results.RolePrimary, Commits: 1},
 			},

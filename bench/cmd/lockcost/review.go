@@ -13,10 +13,12 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"lockcost/bench/internal/experiment"
 	"lockcost/bench/review"
 	"lockcost/env"
 	"lockcost/plots/latencytext"
 	"lockcost/plots/page"
+	"lockcost/plots/text"
 	"lockcost/results"
 	"lockcost/results/assessment"
 	"lockcost/results/latency"
@@ -230,10 +232,36 @@ func (f *reviewFlags) paths() ([]workloads.Path, error) {
 	return parse("--guard", review.Designs(f.lock, f.guard, f.providerKey == "yes", f.plan.Application)...)
 }
 
+// assumptions lists the defaults on which the answers of a review depend, so that the user can correct them before it
+// has taken minutes. It returns "" if there are none.
+func assumptions(c *cobra.Command) string {
+	var defaults []string
+	for _, name := range []string{
+		"lock", "guard", "provider-key", "ttl", "acquire-timeout", "rate", "slo", "instances", "hold", "slow-payments",
+		"slow-hold", "duplicates", "duplicate-gap", "retries", "retry-delay", "replicas", "client-rtt", "replica-rtt",
+		"ledger-rtt", "replication-lag", "down-after",
+	} {
+		if flag := c.Flag(name); !flag.Changed {
+			defaults = append(defaults, "--"+name+"="+strings.Trim(flag.Value.String(), "[]"))
+		}
+	}
+	if !c.Flag("pool").Changed {
+		defaults = append(defaults, "a --pool that is large enough")
+	}
+	if defaults == nil {
+		return ""
+	}
+	return strings.Join(text.Wrap("", "  ", "This review assumes "+text.List(defaults, "and")+
+		". If your service differs, press Ctrl-C and set them."), "\n")
+}
+
 func (f *reviewFlags) run(c *cobra.Command, _ []string) error {
 	m, err := begin(c, &f.output, assessment.Reviews, f.check)
 	if err != nil {
 		return err
+	}
+	if assumed := assumptions(c); assumed != "" {
+		m.show(experiment.Progress{Notice: assumed})
 	}
 	record, err := review.Run(c.Context(), f.plan, f.backend(m.show), m.dir, m.previous, m.show)
 	m.next = "Resume with: " + resumeCommand(c, f.out)

@@ -73,12 +73,15 @@ func TestReview_InterruptedAndResumed(t *testing.T) {
 		t.Errorf("got the change %+v and the incident %v, want one that passes, and an incident", r.Changed, r.Incident)
 	}
 	for _, want := range []string{
-		"estimated 35,000 payments a day outlast the lock's TTL of 10 s", "400 orders a second, and each spends 40 ms†",
+		"it expires after 10 s, before a payment that takes 12 s", "400 orders a second, and each spends 40 ms†",
 		"Add a conditional UPDATE", "could not be tested", "with 1 connection to Redis", "meets the",
 	} {
 		if !strings.Contains(strings.Join(strings.Fields(stdout), " "), want) {
 			t.Errorf("the summary lacks %q:\n%s", want, stdout)
 		}
+	}
+	if !strings.Contains(stderr, "--hold=40ms") || strings.Contains(stderr, "--slow-hold") {
+		t.Errorf("got\n%swant it to name the defaults, and none of the given settings", stderr)
 	}
 	if _, err := os.Stat(filepath.Join(dir, page.HTMLFile)); err != nil {
 		t.Error(err)

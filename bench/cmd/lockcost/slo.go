@@ -53,11 +53,10 @@ func checkSLOs(p *cost.Plan) error {
 // enforceSLOs returns an error with status 4 if a path missed an SLO, or else with status 3 if that is inconclusive for
 // any path.
 func enforceSLOs(record *latency.Record) error {
-	verdicts := func(outcome latency.SLOOutcome) string {
-		return strings.Join(latencytext.SLOVerdicts(record, outcome), " ")
+	misses := latencytext.SLOVerdicts(record, latency.SLOMissed)
+	doubts := latencytext.SLOVerdicts(record, latency.SLOInconclusive)
+	if sweep := (latencytext.Sweep{Record: record}); record.Plan.Sweep != nil {
+		misses, doubts = sweep.Misses(), sweep.Doubts()
 	}
-	if record.Plan.Sweep != nil {
-		verdicts = func(outcome latency.SLOOutcome) string { return latencytext.Sweep{Record: record}.Verdicts(outcome) }
-	}
-	return cmp.Or(violation(verdicts(latency.SLOMissed), nil), inconclusive(verdicts(latency.SLOInconclusive)))
+	return cmp.Or(violation(strings.Join(misses, " "), nil), inconclusive(strings.Join(doubts, " ")))
 }

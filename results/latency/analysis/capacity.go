@@ -69,7 +69,7 @@ func CapacityOf(r *latency.Record, path latency.SweptPath) latency.Capacity {
 	}
 	if jobs = append(jobs, entriesOf(r, path.Name, latency.SeriesWork)...); len(jobs) > 0 {
 		c.CommitsPerS = peak * float64(path.Commits)
-		c.LedgerPool.Busy = instanceRate(r.Plan) * ledgerUse(jobs[Sustained(c.Job, peak)], r.Plan)
+		c.LedgerPool.Busy = InstanceRate(r.Plan) * ledgerUse(jobs[Sustained(c.Job, peak)], r.Plan)
 		ProvisionLedger(&c, r.Plan, time.Duration(r.Plan.HoldNS))
 	}
 	return c
@@ -95,8 +95,8 @@ func PoolForWait(ratePerS float64, timeout, release time.Duration, slos []latenc
 	return PoolFor(ratePerS*(time.Duration(longestWait(int64(timeout), slos))+release).Seconds(), slos)
 }
 
-// instanceRate returns the jobs per second of one instance at the highest of the user's rates.
-func instanceRate(plan latency.Plan) float64 {
+// InstanceRate returns the jobs per second of one instance at the highest of the user's rates.
+func InstanceRate(plan latency.Plan) float64 {
 	return plan.Sweep.Peak() / float64(max(plan.Instances, 1))
 }
 
@@ -111,13 +111,13 @@ func ProvisionLedger(c *latency.Capacity, plan latency.Plan, payment time.Durati
 	if c.LedgerPool.Busy == 0 {
 		return
 	}
-	inSQL, paying := c.LedgerPool.Busy, instanceRate(plan)*payment.Seconds()
+	inSQL, paying := c.LedgerPool.Busy, InstanceRate(plan)*payment.Seconds()
 	if c.HoldsTransaction {
-		inSQL -= instanceRate(plan) * float64(plan.HoldNS) / 1e9
+		inSQL -= InstanceRate(plan) * float64(plan.HoldNS) / 1e9
 	}
 	slow := slowdown * inSQL
 	if !plan.SyncsLedger() {
-		slow += instanceRate(plan) * float64(c.Commits) * AssumedSync.Seconds()
+		slow += InstanceRate(plan) * float64(c.Commits) * AssumedSync.Seconds()
 	}
 	c.LedgerPool.Size, c.HeldLedgerPool = PoolFor(slow, plan.Sweep.SLOs), latency.PoolAdvice{}
 	if payment > 0 {
@@ -195,10 +195,12 @@ func provisionLock(c *latency.Capacity, entries []latency.Entry, ladder latency.
 		return
 	}
 	release := medianOfRounds(e.Selected(), latency.SpanRelease, results.P50)
-	if spare := longestWait(plan.WaitTimeoutNS, plan.Sweep.SLOs) + release - stats.Nearest(1e9*use); spare > 0 {
+	if longestWait(plan.WaitTimeoutNS, plan.Sweep.SLOs)+release > stats.Nearest(1e9*use) {
 		c.LockPool.Size = max(c.LockPool.Size,
 			PoolForWait(poolRate, time.Duration(plan.WaitTimeoutNS), time.Duration(release), plan.Sweep.SLOs))
-		c.PoolLagNS = e.ReplicaRTTNS + spare
+	}
+	if testedPoolSuffices(*c, ladder, plan) {
+		c.LockPool.Size = min(c.LockPool.Size, c.Pool)
 	}
 	c.BusyWithoutReplica = poolRate * float64(plan.WaitTimeoutNS) / 1e9
 	// Each millisecond of lag keeps a connection busy for a millisecond longer.
@@ -206,6 +208,22 @@ func provisionLock(c *latency.Capacity, entries []latency.Entry, ladder latency.
 	if (plan.Pool > 0 || e.Options["pool"] != "") && runOut < plan.WaitTimeoutNS {
 		c.PoolsRunOutNS = max(runOut, 1)
 	}
+}
+
+// testedPoolSuffices reports whether the pool with which a path with WAIT was measured has room for as much lag as the
+// SLOs allow. Either the lag has broken an SLO before the pool ran short, or the pool is at least the one that a sweep
+// chooses in place of a shared connection.
+func testedPoolSuffices(c latency.Capacity, ladder latency.Ladder, plan latency.Plan) bool {
+	peak := plan.Sweep.Peak()
+	if c.Pool == 0 || ladder.At(peak).Bottleneck == latency.BottleneckPool {
+		return false
+	}
+	if _, i := c.Lag.Limit(); i < len(c.Lag) && c.Lag[i].RatePerS == peak && !c.Lag[i].Passing &&
+		c.Lag[i].Bottleneck == latency.BottleneckReplica {
+		return true
+	}
+	release := plan.Networks[0].RTT(results.ClientRTT)
+	return c.Pool >= PoolForWait(InstanceRate(plan), time.Duration(plan.WaitTimeoutNS), release, plan.Sweep.SLOs)
 }
 
 // lockUse returns for how many seconds a job keeps a connection to its lock busy.

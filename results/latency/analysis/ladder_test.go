@@ -114,7 +114,7 @@ func TestCapacity_Needs(t *testing.T) {
 	got := summarizedSweep(t, func(r *latency.Record) { r.Plan.HoldNS = 40e6 })[1]
 	got.SweptPath, got.Lock, got.Lag = latency.SweptPath{}, nil, nil
 	want := latency.Capacity{
-		RedisCPURatio: 0.18, LockPool: latency.PoolAdvice{Busy: 1, Size: 8}, PoolLagNS: 4.5e6,
+		RedisCPURatio: 0.18, LockPool: latency.PoolAdvice{Busy: 1, Size: 8},
 		PoolsRunOutNS: 3.5e6, BusyWithoutReplica: 50, CommitsPerS: 3000,
 		LedgerPool: latency.PoolAdvice{Busy: 2, Size: 12}, HeldLedgerPool: latency.PoolAdvice{Busy: 22, Size: 39},
 	}
@@ -127,6 +127,25 @@ func TestCapacity_Needs(t *testing.T) {
 	if math.Round(6*got.LedgerPool.Busy) != 220 || got.LedgerPool != got.HeldLedgerPool {
 		t.Errorf("at 5000/s with an open transaction: got %+v and %+v, want a sixth of 220 busy connections in both",
 			got.LedgerPool, got.HeldLedgerPool)
+	}
+}
+
+func TestCapacity_TestedPool(t *testing.T) {
+	for name, c := range map[string]struct {
+		pool     int
+		endOfLag latency.Bottleneck
+		want     bool
+	}{
+		"it ran short first":                   {2, latency.BottleneckPool, false},
+		"the lag broke the SLO first":          {2, latency.BottleneckReplica, true},
+		"it stands in for a shared connection": {8, latency.BottleneckPool, true},
+	} {
+		capacity := summarizedSweep(t, func(*latency.Record) {})[1]
+		_, beyond := capacity.Lag.Limit()
+		capacity.Pool, capacity.Lag[beyond].Bottleneck = c.pool, c.endOfLag
+		if got := testedPoolSuffices(capacity, capacity.Lock, resultstest.Sweep().Plan); got != c.want {
+			t.Errorf("%s: got %t, want %t", name, got, c.want)
+		}
 	}
 }
 

@@ -1,0 +1,171 @@
+package latencytext
+
+import (
+	"fmt"
+	"slices"
+
+	"lockcost/plots/text"
+	"lockcost/results/latency"
+	"lockcost/results/latency/analysis"
+	"lockcost/results/units"
+)
+
+// Caveats returns a note for each thing that has disturbed or limited a sweep.
+func (s Sweep) Caveats() []string {
+	notes, r := s.Doubts(), s.Record
+	if s.CutShort != "" {
+		notes = append(notes, s.CutShort+".")
+	}
+	return text.NonEmpty(slices.Concat(notes, []string{s.stalls(), s.slowServer(), s.failures(), s.Noise(), s.onlyWhenQuiet()},
+		serverNotes(s.Environment), text.Clients(s.Environment),
+		[]string{
+			s.rttNote(), abortedNote(r), failoverNote(r), heldUpNote(r), notRunNote(r.Plan), unavailableNote(r.Environment),
+		}))
+}
+
+// Misses returns a sentence for each rate and cause with which paths have missed the SLO at one of the user's rates.
+func (s Sweep) Misses() (sentences []string) {
+	for _, g := range s.groups(func(c latency.Capacity) string {
+		if outcome, step := analysis.Verdict(c, s.Plan.Sweep.RatesPerS); outcome == latency.SLOMissed {
+			return fmt.Sprintf("at %s because of %s.", perSecond(step.RatePerS), cause(step))
+		}
+		return ""
+	}) {
+		sentences = append(sentences, "The SLO is missed by "+s.list(g.paths)+" "+g.text)
+	}
+	return sentences
+}
+
+// Doubts returns a note for each reason why an SLO is inconclusive at one of the user's rates.
+func (s Sweep) Doubts() (notes []string) {
+	const needsDatabase = "without a sweep of the real database."
+	for _, g := range s.groups(func(c latency.Capacity) string {
+		switch outcome, step := analysis.Verdict(c, s.Plan.Sweep.RatesPerS); {
+		case outcome == "" && c.LockOf == "" && !s.Plan.External():
+			return needsDatabase
+		case outcome != latency.SLOInconclusive:
+			return ""
+		case step.RatePerS == 0:
+			return "because not every rate was measured."
+		default:
+			return text.JoinNonEmpty(" ", "at "+perSecond(step.RatePerS)+".", s.whatDecides(step))
+		}
+	}) {
+		notes = append(notes, "The SLO is inconclusive for "+s.list(g.paths)+" "+g.text)
+	}
+	for _, slo := range s.Plan.Sweep.SLOs {
+		if slo.Span == latency.SpanJob && !s.Plan.External() {
+			notes = append(notes, "The SLO "+slo.String()+" is inconclusive "+needsDatabase)
+		}
+	}
+	if len(s.Plan.NotRun) > 0 {
+		notes = append(notes, whatDecides(latency.SLOCheck{Doubt: latency.DoubtNotRun}))
+	}
+	return notes
+}
+
+func (s Sweep) whatDecides(step latency.Step) string {
+	switch {
+	case step.Bottleneck == latency.BottleneckServerStalls:
+		return "Redis's stalls can break the SLO, and chance decides which path meets them."
+	case step.Bottleneck == latency.BottleneckBudget:
+		return "lockcost's own connections were the limit; a higher --max-connections would decide."
+	case step.Doubt == latency.DoubtHeadroom:
+		return "The test machine was the limit; a sweep of the real servers would decide."
+	}
+	if s.Names != nil { // its readers do not know the flags
+		return "A longer test on an idle machine would decide."
+	}
+	return whatDecides(step.SLOCheck)
+}
+
+// stalls describes the stalls of Redis that were longer than an SLO allows, or returns "" if there were none. Those at
+// the user's rates come first.
+func (s Sweep) stalls() string {
+	var worst, longest latency.Step
+	for _, c := range s.Capacity {
+		for _, step := range slices.Concat(c.Lock, c.Job) {
+			switch given := slices.Contains(s.Plan.Sweep.RatesPerS, step.RatePerS); {
+			case step.Stalls.LongestNS() <= step.SLO.LimitNS || step.Bottleneck != "" && !step.Passing,
+				step.Bottleneck == latency.BottleneckReplica:
+			case step.Outcome == latency.SLOMet && step.Stalls.LongestNS() < int64(notablePause):
+			case given && step.Stalls.Ratio() > worst.Stalls.Ratio():
+				worst = step
+			case step.Stalls.LongestNS() > longest.Stalls.LongestNS():
+				longest = step
+			}
+		}
+	}
+	if seen := worst.Stalls; seen.LengthsNS != nil {
+		long := slices.DeleteFunc(slices.Clone(seen.LengthsNS), func(ns int64) bool { return ns <= worst.SLO.LimitNS })
+		return fmt.Sprintf("Redis stalled at least %s in %.0f s, for up to %s ms, for all its clients. No lock avoids "+
+			"that; look for the cause with SLOWLOG GET and LATENCY DOCTOR.",
+			howOften(len(long)), float64(seen.WatchedNS)/1e9, units.MillisUp(seen.LongestNS()))
+	}
+	if ns := longest.Stalls.LongestNS(); ns > int64(notablePause) && s.Plan.External() {
+		return fmt.Sprintf("At %s, Redis stalled for %s ms; more --rounds would show whether it does at the given rates too.",
+			perSecond(longest.RatePerS), units.MillisUp(ns))
+	}
+	return ""
+}
+
+// slowServer warns that a larger pool may not help, or returns "" if nothing suggests that.
+func (s Sweep) slowServer() string {
+	for _, c := range s.Capacity {
+		_, step := analysis.Verdict(c, s.Plan.Sweep.RatesPerS)
+		useNS := int64(1e9 * c.LockPool.Busy * float64(s.Plan.Pools(c.SweptPath)) / s.Plan.Sweep.Peak())
+		if step.Bottleneck == latency.BottleneckPool && useNS > step.SLO.LimitNS {
+			return fmt.Sprintf("The SLO may be missed with any pool, since %s takes %s to acquire and release.",
+				s.Name(c), units.Duration(useNS))
+		}
+	}
+	return ""
+}
+
+// failures says which paths had operations that failed at the user's rates although they have not missed the SLO, or
+// returns "" if none had.
+func (s Sweep) failures() string {
+	var shares []string
+	for _, c := range s.Capacity {
+		var worst latency.Step
+		for _, step := range slices.Concat(c.Lock, c.Job) {
+			given := slices.Contains(s.Plan.Sweep.RatesPerS, step.RatePerS)
+			if given && step.Outcome != latency.SLOMissed && step.FailedRatio > worst.FailedRatio {
+				worst = step
+			}
+		}
+		if worst.FailedRatio > 0 {
+			shares = append(shares,
+				fmt.Sprintf("%s with %s at %s", units.Percent(worst.FailedRatio), s.Name(c), perSecond(worst.RatePerS)))
+		}
+	}
+	if shares == nil {
+		return ""
+	}
+	return "Some operations failed: " + text.List(shares, "and") + "."
+}
+
+// onlyWhenQuiet names the paths whose pass at one of the user's rates depends on the moments that were left out, or
+// returns "" if there are none.
+func (s Sweep) onlyWhenQuiet() string {
+	paths := s.where(func(c latency.Capacity) bool {
+		return slices.ContainsFunc(s.Plan.Sweep.RatesPerS, func(rate float64) bool {
+			return c.Lock.At(rate).OnlyWhenQuiet || c.Job.At(rate).OnlyWhenQuiet
+		})
+	})
+	if len(paths) == 0 {
+		return ""
+	}
+	return "The SLO is met by " + s.list(paths) + " only without the disturbed moments."
+}
+
+// rttNote warns of a proxy that missed its RTT at one of the user's rates.
+func (s Sweep) rttNote() string {
+	var entries []*latency.Entry
+	for i, e := range s.Entries {
+		if e.Series == latency.SeriesLock && slices.Contains(s.Plan.Sweep.RatesPerS, e.RatePerS) {
+			entries = append(entries, &s.Entries[i])
+		}
+	}
+	return rttNote(entries)
+}
