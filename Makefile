@@ -41,7 +41,7 @@ plots: build ## latency of the four paths, with figures (2 min; LONG=1 repeats R
 	@$(BIN) plot $(RUN) --out $(PLOTS) --quiet > /dev/null
 	@echo "Figures saved to $(PLOTS). Details: $(BIN) plot $(RUN) --details"
 
-review: build ## one page for your service (5 min; REVIEW_FLAGS='--config service.yaml')
+review: build ## one page for your service (8 min; REVIEW_FLAGS='--config service.yaml')
 	$(BIN) review --out $(RUN) $(REVIEW_FLAGS) $(OR_INCONCLUSIVE)
 
 CHECK = $(BIN) check --config bench/check/examples/go/lockcost.yaml --quiet

@@ -60,7 +60,7 @@ func sweepFigures(r *latency.Record) []figure {
 		c := r.Capacity[i]
 		title := s.Name(c) + " is not known to meet the SLO with any replica lag"
 		if lag := latencytext.LagLimit(c); lag != "" {
-			title = fmt.Sprintf("%s meets the SLO at %s/s up to a replica lag of %s",
+			title = fmt.Sprintf("%s met the SLO at %s/s with a replica lag of up to %s",
 				s.Name(c), units.Rate(c.Lag[0].RatePerS), lag)
 		}
 		figures = append(figures, pages("lag", page(title, note, s.lagPanels(c)))...)

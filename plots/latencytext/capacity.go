@@ -106,6 +106,9 @@ func stepCell(l latency.Ladder, rate float64, usual latency.SLO) string {
 	case step.SLO != usual || step.Span != usual.Span:
 		value = fmt.Sprintf("%s %s %s", step.Span, step.SLO.Percentile.Title(), value)
 	}
+	if step.OnlyWhenQuiet {
+		return value + " met when quiet"
+	}
 	return value + " " + string(step.Outcome)
 }
 
@@ -119,17 +122,20 @@ func (s Sweep) Limit(l latency.Ladder) string {
 	switch found := beyond < len(l) && !l[beyond].Bottleneck.Local(); {
 	case len(l) == 0:
 		return text.Absent
-	case found && l[beyond].Passing, !found && (met < 0 || l[met].RatePerS < s.Plan.Sweep.Peak()):
-		return "unknown"
+	case found && (l[beyond].Passing || met < 0 && l[beyond].Outcome != latency.SLOMissed),
+		!found && (met < 0 || l[met].RatePerS < s.Plan.Sweep.Peak()):
+		return unknown
 	case !found:
 		return NoLimit
 	case met < 0:
 		return "less than " + perSecond(l[beyond].RatePerS)
 	case beyond > met+2: // several inconclusive steps leave it open
-		return "at least " + perSecond(l[met].RatePerS)
+		return units.Rate(l[met].RatePerS) + " to " + perSecond(l[beyond].RatePerS)
 	}
 	return perSecond(l[met].RatePerS)
 }
+
+const unknown = "unknown"
 
 // provision returns what the paths need at the highest of the user's rates. Paths that use a resource in the same way
 // share a row, which has the largest of their numbers.
@@ -143,10 +149,12 @@ func (s Sweep) provision() text.Section {
 			}
 		}
 	}
-	addTotals := func(name func(latency.Capacity) string, value func(latency.Capacity) float64, unit func(float64) string) {
+	addTotals := func(name func(latency.Capacity) string, value func(latency.Capacity) float64,
+		format func(float64) string,
+	) {
 		for _, g := range s.groups(name) {
 			if x := largest(g.paths, value); x > 0 {
-				rows = append(rows, []string{g.text, "", unit(x)})
+				rows = append(rows, []string{g.text, "", format(x)})
 			}
 		}
 	}
@@ -217,14 +225,27 @@ func (s Sweep) poolAdvice() string {
 			return c.Redis == results.RolePrimary && c.WaitsForReplicas == waits
 		}), lockPool)
 	}
+	var ofPool, other latency.Step // misses at the user's rates
+	for _, c := range s.Capacity {
+		switch outcome, step := analysis.Verdict(c, s.Plan.Sweep.RatesPerS); {
+		case step.Bottleneck == latency.BottleneckPool:
+			ofPool = step
+		case outcome == latency.SLOMissed && step.Bottleneck != latency.BottleneckBlocked:
+			other = step
+		}
+	}
 	switch plain, wait := need(false), need(true); {
+	case other.Bottleneck != "" && ofPool.Bottleneck == "":
+		return "A larger pool does not help where the SLO is missed because of " + cause(other) + "."
 	case slices.ContainsFunc(s.Capacity, blocksConnection):
-		return "WAIT would need a pool of its own, and must be sent on the same connection as its SET."
+		return "If we use WAIT, it needs a pool of its own, and must be sent on the same connection as its SET."
 	case given > 0 && plain > given:
 		return fmt.Sprintf("The Redis pool of each instance should grow from %d to %d connections.", given, plain)
 	case given > 0 && wait > given:
-		return fmt.Sprintf("Only for WAIT should the Redis pool of each instance grow from %d to %d connections.",
+		return fmt.Sprintf("If we use WAIT, the Redis pool of each instance should grow from %d to %d connections.",
 			given, wait)
+	case given > 0 && plain > 0 && ofPool.Bottleneck == "":
+		return fmt.Sprintf("A Redis pool of %d is enough for the locks of an instance.", given)
 	}
 	return "The remedies need the following, on top of the service's other work."
 }
@@ -254,12 +275,14 @@ func (s Sweep) limits() (found []limit, untested limit) {
 					untested = next
 				}
 				continue
-			case beyond == len(l) || next.step.Bottleneck.Local():
+			case s.Limit(l) == unknown && !next.step.Passing, beyond == len(l), next.step.Bottleneck.Local():
 				continue
 			case next.step.Passing:
 				next.when = "now and then, at any rate"
 			case met < 0:
 				next.when = "even at " + perSecond(next.step.RatePerS)
+			case beyond > met+2:
+				next.when = "somewhere from " + s.Limit(l)
 			default:
 				next.when = "above " + perSecond(l[met].RatePerS)
 			}
@@ -284,21 +307,26 @@ func (s Sweep) breaksFirst() text.Section {
 	}
 	rows = append(rows, s.replicaRows()...)
 	if size := largest(s.Capacity, heldPool); size > 0 {
-		spare := float64(size) - largest(s.Capacity, func(c latency.Capacity) float64 { return c.HeldLedgerPool.Busy })
-		longest := s.Plan.HoldNS + int64(1e9*spare/analysis.InstanceRate(s.Plan))
 		rows = append(rows, []string{
-			fmt.Sprintf("above %s ms for the average %s", units.MillisDown(longest), s.work()),
-			fmt.Sprintf("%s database connections run out, if they are held meanwhile", units.Int(int64(size))),
+			fmt.Sprintf("above %s for the average %s", units.Lease(s.Plan.HoldNS), s.work()),
+			fmt.Sprintf("%s database connections may be too few, if they are held meanwhile", units.Int(int64(size))),
 		})
 	}
 	if untested.paths != nil {
 		reason := text.JoinNonEmpty(", because of ", "not every remedy was tested", cause(untested.step))
 		rows = append(rows, []string{untested.when, reason})
 	}
+	commits := largest(s.Capacity, func(c latency.Capacity) float64 { return c.CommitsPerS })
+	if commits > 0 && !s.Plan.External() {
+		rows = append(rows, []string{"at a rate that was not tested", "the database reaches its limit"})
+	}
 	sentence := "The test found no limit."
-	if len(found) > 0 {
+	switch {
+	case len(found) > 0:
 		sentence = "The first limit found is " + cause(found[0].step) + ", with " + s.list(found[0].paths) + "."
-	} else if len(s.waiting()) > 0 {
+	case slices.ContainsFunc(s.Capacity, func(c latency.Capacity) bool { return s.outcome(c) != latency.SLOMet }):
+		sentence = "The test could not tell."
+	case len(s.waiting()) > 0:
 		sentence = "The test found no limit of the rate, but WAIT depends on the replica."
 	}
 	if len(rows) == 1 {
@@ -315,9 +343,13 @@ func (s Sweep) replicaRows() (rows [][]string) {
 			own = c
 		}
 		if lag := LagLimit(c); lag != "" && s.outcome(c) != latency.SLOMissed {
+			then := "can miss the SLO"
+			if _, beyond := c.Lag.Limit(); beyond == len(c.Lag) || c.Lag[beyond].Bottleneck.Local() {
+				then = "is not known to meet the SLO"
+			}
 			rows = append(rows, []string{
 				fmt.Sprintf("above %s of replica lag (%s today)", lag, lagOf(c.Lag[0])),
-				fmt.Sprintf("%s can miss the SLO at %s", s.Name(c), perSecond(c.Lag[0].RatePerS)),
+				fmt.Sprintf("%s %s at %s", s.Name(c), then, perSecond(c.Lag[0].RatePerS)),
 			})
 		} else if ns := s.spareLag(c); ns > 0 {
 			rows = append(rows, []string{
@@ -356,8 +388,8 @@ func LagLimit(c latency.Capacity) string {
 
 func lagOf(step latency.Step) string { return fmt.Sprintf("%g ms", float64(step.ReplicaRTTNS)/1e6) }
 
-// spareLag returns how many nanoseconds WAIT on a pool is from missing an SLO, if the sweep could not delay the replica.
-// Otherwise, the result is not positive.
+// spareLag returns how many nanoseconds WAIT on a pool is from missing an SLO, if the sweep could not delay the
+// replica. Otherwise, the result is not positive.
 func (s Sweep) spareLag(c latency.Capacity) int64 {
 	today, spare := c.Lock.At(s.Plan.Sweep.Peak()), c.WaitTimeoutNS
 	if c.Lag != nil || c.Shared || today.Outcome != latency.SLOMet || today.Interval == nil {

@@ -16,7 +16,8 @@ func (s Sweep) Caveats() []string {
 	if s.CutShort != "" {
 		notes = append(notes, s.CutShort+".")
 	}
-	return text.NonEmpty(slices.Concat(notes, []string{s.stalls(), s.slowServer(), s.failures(), s.Noise(), s.onlyWhenQuiet()},
+	return text.NonEmpty(slices.Concat(notes,
+		[]string{s.stalls(), s.slowServer(), s.failures(), s.Noise(), s.onlyWhenQuiet()},
 		serverNotes(s.Environment), text.Clients(s.Environment),
 		[]string{
 			s.rttNote(), abortedNote(r), failoverNote(r), heldUpNote(r), notRunNote(r.Plan), unavailableNote(r.Environment),

@@ -114,8 +114,9 @@ func TestSweep_Limit(t *testing.T) {
 		want   string
 	}{
 		{latency.Ladder{met, full}, "5,000/s"},
-		{latency.Ladder{met, open, open, full}, "at least 5,000/s"},
+		{latency.Ladder{met, open, open, full}, "5,000 to 8,000/s"},
 		{latency.Ladder{full}, "less than 8,000/s"},
+		{latency.Ladder{step(1000, latency.SLOInconclusive, latency.BottleneckLock)}, "unknown"},
 		{latency.Ladder{met, machine}, NoLimit},
 		{latency.Ladder{met, stalled}, "unknown"},
 		{latency.Ladder{step(1000, latency.SLOMet, ""), machine}, "unknown"}, // the user's 3,000/s were not reached

@@ -38,8 +38,8 @@ func (r review) alarms() (all []string) {
 	if r.Today.Safety.Cells[safety.ClassCrash].NoReplica && r.given("replicas") {
 		all = append(all, "After a crash of Redis, no order gets a lock until an operator restores a replica.")
 	}
-	if problems := r.Problems(); problems != nil {
-		all = append(all, "Part of this review is inconclusive: "+strings.Join(problems, "; ")+".")
+	if r.Problems() != nil {
+		all = append(all, "Part of this review is inconclusive.")
 	}
 	for i := range all {
 		all[i] = text.Bold(all[i])
@@ -64,7 +64,7 @@ func (r review) confirmed() safety.Application {
 	if !r.given("retries", "retry-delay") {
 		s.Retries = 0
 	}
-	if !r.given("duplicate-gap") && !r.given("acquire-timeout") {
+	if !r.given("duplicates") && !r.given("duplicate-gap") {
 		s.DuplicateRatio = 0
 	}
 	if !r.given("acquire-timeout") {
@@ -106,10 +106,14 @@ func (r review) service() string {
 	if all := additions(r.Today, assessment.Design{}); all != nil {
 		has = text.List(all, "and")
 	}
+	problems := ""
+	if all := r.Problems(); all != nil {
+		problems = "Part of this review is inconclusive: " + strings.Join(all, "; ") + "."
+	}
 	return text.JoinNonEmpty(" ", fmt.Sprintf("We lock each order with %s %s, and have %s.", lock, lease, has),
 		strings.Join(text.Clients(r.Environment), " "),
 		"lockcost tested a model of our service on "+
-			r.StartedAt.Format(time.DateOnly)+", and not our code.")
+			r.StartedAt.Format(time.DateOnly)+", and not our code.", problems)
 }
 
 // estimates returns two paragraphs: which causes do the most harm, and the traffic from which that is estimated.

@@ -78,15 +78,19 @@ func (r review) capacity() []text.Section {
 
 var harms = map[safety.Event]string{safety.ChargedTwice: "a second charge", safety.RecordedTwice: "a duplicate row"}
 
-// recommendation says in one sentence what the trials support.
+// recommendation says what the trials support.
 func (r review) recommendation() string {
-	switch best := r.safest(); {
+	best := r.safest()
+	change := fmt.Sprintf("So that no order is %s, we should keep our lock and add %s", r.twice(), r.changeTo(best))
+	switch {
 	case r.Service.NoProviderKeys:
 		return "Without idempotency keys at the payment provider, no remedy stops every second charge."
 	case !r.Passes(best):
 		return "This review recommends no change, because none has passed all its trials."
+	case r.storesIntent():
+		return change + ". That takes a second call to it, which no number here includes."
 	case best == r.Changed:
-		return fmt.Sprintf("So that no order is %s, we should keep our lock and add %s.", r.twice(), r.changeTo(best))
+		return change + "."
 	}
 	return "We need no further remedy: no order was " + r.twice() + " in the faults that were tested."
 }
@@ -110,6 +114,10 @@ func (r review) capacityConditions() string {
 	if !plan.External() {
 		where = "a test machine, " + r.injected(plan.Networks[0], mark)
 	}
+	waits := ""
+	if slices.ContainsFunc(r.Environment.Clients, func(c results.Client) bool { return c.Waits != nil && *c.Waits }) {
+		waits = " Our " + r.library() + " already sends WAIT, so expect at least WAIT's cost and needs with any remedy."
+	}
 	future := ""
 	if peak := plan.Sweep.Peak(); peak > r.Service.RatePerS {
 		future = " and plan for " + units.Rate(peak)
@@ -119,7 +127,7 @@ func (r review) capacityConditions() string {
 		r.assumed(units.Rate(r.Service.RatePerS), "rate"), future,
 		mark(units.Count(max(plan.Instances, 1), "instance"), "instances"), mark(pools, "pool"),
 		cmp.Or(r.sweep().Work, "payment"), r.assumed(units.Lease(int64(r.meanPayment())), "hold"),
-		mark(r.sweep().SLOs(), "slo"), cmp.Or(r.library(), "ours"), where)
+		mark(r.sweep().SLOs(), "slo"), cmp.Or(r.library(), "ours"), where) + waits
 }
 
 // replicas names the replicas of the service's Redis.

@@ -40,7 +40,7 @@ func (r review) change() text.Section {
 			"passes every test of lockcost check.",
 		"1. Unless the order has a payment intent, create one, with the order's ID as the idempotency key. If the " +
 			"provider answers with an error, create one without a key.",
-		"2. Store the intent's ID with the order, unless another request has stored one first, and read it back.",
+		"2. Store the intent's ID with the order, unless another request has stored one first. Commit, and read it back.",
 		"3. Confirm the stored intent. It can be confirmed again after a decline, but it succeeds only once.",
 		"4. " + record,
 	}

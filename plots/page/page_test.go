@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -111,7 +112,7 @@ func TestSave_Answers(t *testing.T) {
 			for i := range r.Sweep.Capacity {
 				r.Sweep.Capacity[i].LedgerPool.Busy = 14.0 / 8
 			}
-		}, []string{"if held during a payment of 120 ms | 54 | 432 |", "| above 190 ms for the average payment |"}},
+		}, []string{"if held during a payment of 120 ms | 54 | 432 |"}},
 		"two replicas": {func(r *assessment.Review) { r.Sweep.Plan.WaitReplicas, r.Environment.Clients = 2, nil }, []string{
 			"SETNX + WAIT 2 100", "| with fewer than 2 replicas | WAIT grants no lock |",
 		}},
@@ -238,10 +239,14 @@ func TestAlarms_RestOnNoDefault(t *testing.T) {
 		{[]string{"slow-hold"}, 4, 0},
 		{[]string{"retry-delay"}, 4, 0},
 		{[]string{"ttl"}, 4, 0},
+		{[]string{"retries", "duplicates", "duplicate-gap"}, 4, 0},
 	} {
 		r := changed(t, func(r *assessment.Review) {
 			shortLease(r, c.retries)
 			r.Service.Defaults, r.Service.TTLNS = c.defaults, r.Today.LeaseNS
+			if slices.Contains(c.defaults, "duplicates") {
+				r.Service.AcquireTimeoutNS = int64(11 * time.Second) // a duplicate waits until the lease has ended
+			}
 		})
 		if got := (review{r}).alarms(); len(got) != c.want {
 			t.Errorf("with %d retries and the defaults %q: got %q, want %d alarms", c.retries, c.defaults, got, c.want)

@@ -49,7 +49,7 @@ func newReview(defaults review.Plan) *cobra.Command {
 		Short: "Answer a capacity review for your service, on one page",
 		Long: `Review writes a page about the service that its flags describe: which remedies can it afford, what
 must it provision, what breaks first, and can it lose a lock? It starts its own servers, takes about
-5 minutes (10 with a lock library), and writes review.html, .md and .json. It tests a model of the
+8 minutes (12 with a lock library), and writes review.html, .md and .json. It tests a model of the
 service. To test the service itself, use lockcost check.`,
 		Example: `  lockcost review --rate 1000,3000 --instances 6 --pool 10 --replica-rtt 1.5ms --slo p99=10ms
   lockcost review --lock redisson --client-config redisson.yaml --rate 1000 --hold 40ms
