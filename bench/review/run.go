@@ -44,13 +44,13 @@ type stage struct {
 }
 
 var stages = []stage{
-	{"what each remedy stops", 25, 25, (*review).screen},
-	{"all faults, today and after the change", 30, 200, (*review).testSafety},
-	{"how long a failover takes", 35, 130, (*review).timeFailovers},
-	{"what each remedy costs", 50, 50, (*review).measureCost},
+	{"what each remedy stops", 40, 40, (*review).screen},
+	{"all faults, today and after the change", 50, 200, (*review).testSafety},
+	{"how long a failover takes", 70, 130, (*review).timeFailovers},
+	{"what each remedy costs", 80, 80, (*review).measureCost},
 }
 
-var capacityStage = stage{"how much load each remedy can take", 150, 150, (*review).measureCapacity}
+var capacityStage = stage{"how much load each remedy can take", 200, 200, (*review).measureCapacity}
 
 var hotKeyStage = stage{"waiting for the hot keys", 40, 60, (*review).measureHotKeys}
 

@@ -244,7 +244,9 @@ func (s Sweep) poolAdvice() string {
 	case given > 0 && wait > given:
 		return fmt.Sprintf("If we use WAIT, the Redis pool of each instance should grow from %d to %d connections.",
 			given, wait)
-	case given > 0 && plain > 0 && ofPool.Bottleneck == "":
+	case ofPool.Bottleneck != "":
+		return "The Redis pool is too small, but the test could not tell which size is enough."
+	case given > 0 && plain > 0:
 		return fmt.Sprintf("A Redis pool of %d is enough for the locks of an instance.", given)
 	}
 	return "The remedies need the following, on top of the service's other work."
@@ -280,7 +282,7 @@ func (s Sweep) limits() (found []limit, untested limit) {
 			case next.step.Passing:
 				next.when = "now and then, at any rate"
 			case met < 0:
-				next.when = "even at " + perSecond(next.step.RatePerS)
+				next.when = "already at " + perSecond(next.step.RatePerS)
 			case beyond > met+2:
 				next.when = "somewhere from " + s.Limit(l)
 			default:

@@ -85,8 +85,12 @@ func (r review) recommendation() string {
 	switch {
 	case r.Service.NoProviderKeys:
 		return "Without idempotency keys at the payment provider, no remedy stops every second charge."
+	case r.Fails(best):
+		return "The safeguards that were tested did not prove safe in every fault, so this review recommends none."
+	case !r.Passes(best) && best == r.Changed:
+		return "The likely remedy is to add " + r.changeTo(best) + ", but some of its trials were inconclusive."
 	case !r.Passes(best):
-		return "This review recommends no change, because none has passed all its trials."
+		return "Some trials of our safeguards were inconclusive, so this review recommends nothing yet."
 	case r.storesIntent():
 		return change + ". That takes a second call to it, which no number here includes."
 	case best == r.Changed:

@@ -123,7 +123,7 @@ func TestSave_Answers(t *testing.T) {
 			r.Today.Safety.Cells[safety.ClassEviction], r.Times.PlannedFailovers = safety.Cell{Inconclusive: true}, 0
 		}, []string{"The trials of an eviction were inconclusive.", "inconclusive for planned failovers"}},
 		"no conclusive trial": {inconclusive, []string{
-			"The change would add a conditional UPDATE",
+			"The likely remedy is to add a conditional UPDATE", "The change would add a conditional UPDATE",
 			"not tested: the trials of a network partition were inconclusive.",
 		}},
 		"harm in an inconclusive trial": {func(r *assessment.Review) {
