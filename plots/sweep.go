@@ -86,8 +86,12 @@ func (s sweepPlotter) line(c latency.Capacity, series latency.Series, x func(lat
 			line.Name += ", " + s.Label(other)
 		}
 	}
-	for _, step := range c.Ladder(series) {
+	_, beyond := c.Ladder(series).Limit()
+	for i, step := range c.Ladder(series) {
 		if series != latency.SeriesLag && step.Bottleneck.Local() {
+			if i < beyond { // the ladder has got past this noise
+				continue
+			}
 			break
 		}
 		point := chart.Point{X: x(step), Y: float64(step.LatencyNS), Symbol: symbols[step.Outcome]}

@@ -320,7 +320,7 @@ func (s Sweep) breaksFirst() text.Section {
 	}
 	commits := largest(s.Capacity, func(c latency.Capacity) float64 { return c.CommitsPerS })
 	if commits > 0 && !s.Plan.External() {
-		rows = append(rows, []string{"at a rate that was not tested", "the database reaches its limit"})
+		rows = append(rows, []string{"at an unknown rate", "the database, which was not tested, reaches its limit"})
 	}
 	sentence := "The test found no limit."
 	switch {
@@ -346,7 +346,7 @@ func (s Sweep) replicaRows() (rows [][]string) {
 		}
 		if lag := LagLimit(c); lag != "" && s.outcome(c) != latency.SLOMissed {
 			then := "can miss the SLO"
-			if _, beyond := c.Lag.Limit(); beyond == len(c.Lag) || c.Lag[beyond].Bottleneck.Local() {
+			if met, beyond := c.Lag.Limit(); beyond == len(c.Lag) || beyond > met+2 || c.Lag[beyond].Bottleneck.Local() {
 				then = "is not known to meet the SLO"
 			}
 			rows = append(rows, []string{

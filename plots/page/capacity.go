@@ -92,7 +92,7 @@ func (r review) recommendation() string {
 	case !r.Passes(best):
 		return "Some trials of our safeguards were inconclusive, so this review recommends nothing yet."
 	case r.storesIntent():
-		return change + ". That takes a second call to it, which no number here includes."
+		return change + ". That takes a second call to the provider, which no number includes."
 	case best == r.Changed:
 		return change + "."
 	}

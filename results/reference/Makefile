@@ -13,7 +13,7 @@ charge: ## the cost of the four default paths, as with make plots LONG=1 (20 min
 	$(MEASURE) charge run --env process --client-rtt 1ms,0 --replica-rtt 1ms,0 --ledger-rtt 1ms,0 --ledger-sync \
 		--rounds 24 --duration 1800ms,job=1s
 
-capacity: ## the limits and needs of the four default paths, as with make capacity (3 min)
+capacity: ## the limits and needs of the four default paths, as with make capacity (4 min)
 	$(MEASURE) capacity sweep --env process --rate 1000,3000 --instances 6 --pool 10 --replica-rtt 1.5ms --slo p99=10ms
 
 shared: ## WAIT on a pool and on a shared connection (2 min)
