@@ -295,7 +295,8 @@ func (p Plan) screening() failover.Plan {
 // Sentinels. With Redisson, that period ranges from 0.1 s to over 1 s.
 func (p Plan) timing() failover.Plan {
 	f := failover.DefaultPlan()
-	f.Rate, f.Parallel = 100, min(failover.PerCPU(2), 16) // three for each CPU overload the ledger of a slow machine
+	// Three trials for each CPU overload the ledger of a slow machine.
+	f.Rate, f.Parallel = 100, min(failover.PerCPU(2), 16)
 	if p.library() { // a JVM needs much more CPU time for each request
 		f.Rate, f.Parallel = 20, min(failover.PerCPU(2.5), 16)
 	}
