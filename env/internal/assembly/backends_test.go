@@ -13,6 +13,7 @@ import (
 	"lockcost/env/envtest"
 	"lockcost/env/internal/containertest"
 	"lockcost/env/placement"
+	"lockcost/env/poll"
 )
 
 func TestBackend_FullStack(t *testing.T) { forEachBackend(t, testFullStack) }
@@ -172,10 +173,14 @@ func testFailover(t *testing.T, s *env.Stack) {
 	envtest.Kill(t, s, "primary")
 	awaitFailover(t, s)
 	envtest.Restart(t, s, "primary")
-	// All servers share one CPU, so a stall may cause another failover meanwhile.
-	envtest.Eventually(t, "the old primary follows the current one", func() error {
+	// All servers share one CPU, so a stall may cause another failover, or put a Sentinel into TILT mode. It demotes
+	// nobody for 30 s after such a stall, or for up to 60 s during a failover.
+	err := poll.Until(t.Context(), 90*time.Second+envtest.Timeout, func() error {
 		return envtest.CheckReplicaOf(t, s, s.Redis.Primary, envtest.SentinelPrimary(t, s, s.Redis.Sentinels[0]))
 	})
+	if err != nil {
+		t.Errorf("the old primary does not follow the current one: %v", err)
+	}
 }
 
 // testPinning checks that the servers run on the CPUs that were asked for, and

@@ -279,7 +279,8 @@ func TestCluster_Failover(t *testing.T) {
 			t.Parallel()
 			c := startCluster(t, processtest.Installed, time.Second)
 			shard, key := c.shards[0], c.newKey(0)
-			idle := must(redis.NewSetNXWait(c.open(t), redis.WaitOptions{Replicas: 1, Timeout: waitTimeout}))(t)
+			client := open(t, redis.Config{Cluster: []string{shard.Primary}, ReadTimeout: waitTimeout + time.Second})
+			idle := must(redis.NewSetNXWait(client, redis.WaitOptions{Replicas: 1, Timeout: waitTimeout}))(t)
 			lease := must(idle.TryLock(t.Context(), key, time.Hour))(t)
 			busy := redis.NewSetNX(open(t, redis.Config{
 				Cluster: []string{shard.Primary}, ReadTimeout: time.Second, ResolveTimeout: 100 * time.Millisecond,

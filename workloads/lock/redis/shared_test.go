@@ -1,16 +1,19 @@
 package redis_test
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"lockcost/env"
 	"lockcost/env/envtest"
 	"lockcost/env/process/processtest"
+	"lockcost/env/proxy/proxytest"
 	"lockcost/workloads/lock"
 	"lockcost/workloads/lock/redis"
 )
@@ -143,17 +146,34 @@ func TestShared_LeavesASilentServerWithAFullBacklog(t *testing.T) {
 func TestShared_RefusalReachesOnlyItsCaller(t *testing.T) {
 	t.Parallel()
 	s := start(t, env.Spec{})
-	client := s.open(t, redis.Config{Shared: true, RTT: time.Second})
 	noError(t, s.raw.Do(t.Context(), "replicaof", "127.0.0.1", 1).Err())
-	sent, first := client.RoundTrips(), make(chan error)
+	held, resume := context.WithCancel(t.Context())
+	var writing atomic.Bool
+	holdWrite := func(chunk []byte) time.Duration {
+		if bytes.Contains(chunk, []byte("value")) {
+			writing.Store(true)
+			<-held.Done()
+		}
+		return 0
+	}
+	addr := proxytest.NewDelaying(t, s.Redis.Primary, func() proxytest.Delay { return holdWrite }).Addr()
+	client := open(t, redis.Config{Redis: env.Redis{Primary: addr}, Shared: true})
+
+	first, second := make(chan error, 1), make(chan error, 1)
 	go func() { first <- client.Do(t.Context(), "", "set", "key", "value").Err() }()
-	eventually(t, "the first request", func() bool { return client.RoundTrips() > sent })
-	time.Sleep(time.Second / 2)
-	_, err := redis.NewPing(client).TryLock(t.Context(), "", time.Minute)
-	wantKind(t, err, "redis-connection")
+	eventually(t, "the write", writing.Load)
+	sent := client.RoundTrips()
+	go func() {
+		_, err := redis.NewPing(client).TryLock(t.Context(), "", time.Minute)
+		second <- err
+	}()
+	eventually(t, "the request behind it", func() bool { return client.RoundTrips() > sent })
+	resume()
+
 	if err := <-first; !strings.Contains(fmt.Sprint(err), "READONLY") {
 		t.Errorf("the write got %v, want READONLY", err)
 	}
+	wantKind(t, <-second, "redis-connection")
 }
 
 func TestShared_PasswordForARedisThatHasNone(t *testing.T) {
