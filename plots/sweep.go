@@ -127,7 +127,8 @@ func (s sweepPlotter) ratePanel(series latency.Series) chart.Panel {
 	for _, c := range s.Capacity {
 		if series == latency.SeriesJob || c.LockOf == c.Name {
 			line := s.line(c, series, func(step latency.Step) float64 { return step.RatePerS })
-			if line.Detail = s.Limit(c.Ladder(series)); line.Detail != latencytext.NoLimit {
+			limit := s.Limit(c.Ladder(series))
+			if line.Detail = limit.Text; !limit.NotFound {
 				line.Detail = "limit: " + line.Detail
 			}
 			lines = append(lines, line)

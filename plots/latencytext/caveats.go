@@ -17,7 +17,7 @@ func (s Sweep) Caveats() []string {
 		notes = append(notes, s.CutShort+".")
 	}
 	return text.NonEmpty(slices.Concat(notes,
-		[]string{s.stalls(), s.slowServer(), s.failures(), s.Noise(), s.onlyWhenQuiet()},
+		[]string{s.stalls(), s.slowServer(), s.failures(), s.Noise()},
 		serverNotes(s.Environment), text.Clients(s.Environment),
 		[]string{
 			s.rttNote(), abortedNote(r), failoverNote(r), heldUpNote(r), notRunNote(r.Plan), unavailableNote(r.Environment),
@@ -110,7 +110,8 @@ func (s Sweep) stalls() string {
 	return ""
 }
 
-// slowServer warns that a larger pool may not help, or returns "" if nothing suggests that.
+// slowServer warns if a pool is the bottleneck, but one acquire and release take longer than the SLO allows, so that a
+// larger pool may not help. Otherwise it returns "".
 func (s Sweep) slowServer() string {
 	for _, c := range s.Capacity {
 		_, step := analysis.Verdict(c, s.Plan.Sweep.RatesPerS)
@@ -144,20 +145,6 @@ func (s Sweep) failures() string {
 		return ""
 	}
 	return "Some operations failed: " + text.List(shares, "and") + "."
-}
-
-// onlyWhenQuiet names the paths whose pass at one of the user's rates depends on the moments that were left out, or
-// returns "" if there are none.
-func (s Sweep) onlyWhenQuiet() string {
-	paths := s.where(func(c latency.Capacity) bool {
-		return slices.ContainsFunc(s.Plan.Sweep.RatesPerS, func(rate float64) bool {
-			return c.Lock.At(rate).OnlyWhenQuiet || c.Job.At(rate).OnlyWhenQuiet
-		})
-	})
-	if len(paths) == 0 {
-		return ""
-	}
-	return "The SLO is met by " + s.list(paths) + " only without the disturbed moments."
 }
 
 // rttNote warns of a proxy that missed its RTT at one of the user's rates.

@@ -123,6 +123,19 @@ func WriteSweep(w io.Writer, r *latency.Record, details bool) error {
 	return text.Write(w, sections)
 }
 
+// Answers returns a section with one sentence and one table for each of the three questions of a capacity review. The
+// first table has a row for each of s.Capacity. If the sweep has two Series, a section with the job's table follows it.
+func (s Sweep) Answers() []text.Section {
+	all := []text.Section{{Title: "Which remedies can we afford?", Lead: []string{s.Affordable()}}}
+	for i, series := range s.Series() {
+		if i > 0 {
+			all = append(all, text.Section{})
+		}
+		all[i].Rows = s.verdicts(series)
+	}
+	return append(all, s.provision(), s.breaksFirst())
+}
+
 // Title tells a series from the other one. It is "" if the sweep has only one.
 func (s Sweep) Title(series latency.Series) string {
 	switch {

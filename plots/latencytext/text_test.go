@@ -117,11 +117,11 @@ func TestSweep_Limit(t *testing.T) {
 		{latency.Ladder{met, open, open, full}, "5,000 to 8,000/s"},
 		{latency.Ladder{full}, "less than 8,000/s"},
 		{latency.Ladder{step(1000, latency.SLOInconclusive, latency.BottleneckLock)}, "unknown"},
-		{latency.Ladder{met, machine}, NoLimit},
+		{latency.Ladder{met, machine}, "no limit found"},
 		{latency.Ladder{met, stalled}, "unknown"},
 		{latency.Ladder{step(1000, latency.SLOMet, ""), machine}, "unknown"}, // the user's 3,000/s were not reached
 	} {
-		if got := (Sweep{Record: resultstest.Sweep()}).Limit(c.ladder); got != c.want {
+		if got := (Sweep{Record: resultstest.Sweep()}).Limit(c.ladder).Text; got != c.want {
 			t.Errorf("%+v: got %q, want %q", c.ladder, got, c.want)
 		}
 	}
@@ -152,5 +152,13 @@ func TestSweep_Affordable(t *testing.T) {
 			open != strings.Contains(outcomes, "inconclusive") {
 			t.Errorf("%s: got the misses %q and the doubts %q", outcomes, s.Misses(), s.Doubts())
 		}
+	}
+}
+
+func TestStepCell_PassDependsOnTheNoiseFilter(t *testing.T) {
+	quiet := step(1000, latency.SLOMet, "")
+	quiet.SLO.LimitNS, quiet.ValueNS, quiet.LatencyNS, quiet.OnlyWhenQuiet = 10e6, 2e6, 2e6, true
+	if got, want := stepCell(latency.Ladder{quiet}, 1000, quiet.SLO), "2.0 ms met when quiet"; got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -153,15 +153,12 @@ func (r review) traffic() string {
 		r.assumed(share(s.DuplicateRatio), "duplicates"), r.assumed(setting(s.DuplicateGapNS), "duplicate-gap"), retries)
 }
 
-// answer is one of the questions of a review, with its answer.
-type answer struct{ Question, Text string }
-
 // answers returns the answers that come from the faults.
-func (r review) answers() []answer {
-	return []answer{
-		{"Can we lose a lock?", text.JoinNonEmpty(" ", r.canLose(), r.openFaults())},
-		{"What do we change?", strings.TrimSpace(r.whatToChange() + " " + r.outlastLock())},
-		{"What does the change cost?", r.whatItCosts()},
+func (r review) answers() []text.Section {
+	return []text.Section{
+		{Title: "Can we lose a lock?", Lead: []string{text.JoinNonEmpty(" ", r.canLose(), r.openFaults())}},
+		{Title: "What do we change?", Lead: []string{text.JoinNonEmpty(" ", r.whatToChange(), r.outlastLock())}},
+		{Title: "What does the change cost?", Lead: []string{r.whatItCosts()}},
 	}
 }
 

@@ -18,20 +18,16 @@ import (
 	"lockcost/results/units"
 )
 
-// sweep returns the review's sweep, with the names that README has for the paths, and with the service's payments.
+// sweep returns the review's sweep, with the page's names for the paths, and with the service's payments.
 func (r review) sweep() latencytext.Sweep {
 	record := *r.Sweep
 	record.Capacity = slices.Clone(record.Capacity)
 	plan := record.Plan
-	s := latencytext.Sweep{Record: &record, Library: r.library() != "", Names: map[string]string{
-		"setnx": "plain SETNX", "fencing": "the fencing token", "idempotent": "the idempotent insert",
-		"setnx-wait":  fmt.Sprintf("SETNX + WAIT %d %d", plan.WaitReplicas, time.Duration(plan.WaitTimeoutNS).Milliseconds()),
-		"conditional": "the conditional UPDATE",
-	}}
+	s := latencytext.Sweep{Record: &record, Library: r.library() != "", Names: r.remedyNames()}
+	timeout := time.Duration(plan.WaitTimeoutNS)
+	s.Names["setnx-wait"] = fmt.Sprintf("SETNX + WAIT %d %d", plan.WaitReplicas, timeout.Milliseconds())
 	if r.Service.DatabaseOnly {
 		s.Work = "job"
-	} else if !r.Service.NoProviderKeys {
-		s.Names["conditional"] += " + idempotency key"
 	}
 	for i := range record.Capacity {
 		c := &record.Capacity[i]

@@ -81,8 +81,7 @@ func (r review) formulas() text.Section {
 		Lead: []string{"An order is harmed if it starts within a certain window before the event. Each count is " +
 			"therefore the rate of orders times the length of that window, summed over our normal, slow and duplicated " +
 			"orders. The time of a payment includes five round trips to the database. In lockcost's tests with a plain " +
-			"lock, these " +
-			"formulas agree with real trials within a factor of two."},
+			"lock, these formulas agree with real trials within a factor of two."},
 		Rows: [][]string{{"cause", "why", "orders a second × window"}},
 		Notes: []string{"The other faults under “What each fault can do” can do the same harm. They are not counted " +
 			"here, because the count depends on how long they last."},
@@ -133,14 +132,12 @@ func (r review) reason(risk assessment.Risk) string {
 	case assessment.CausePlannedFailover:
 		return r.plannedFailover()
 	case assessment.CauseCrash:
+		const lost = "Locks that have not reached the replica are lost, unless the client waits for replication. "
 		if t.CrashOutageOpen {
-			return "Locks that have not reached the replica are lost, unless the client waits for replication. In the " +
-				"trials, no lock " +
-				"was granted again after the crash."
+			return lost + "In the trials, no lock was granted again after the crash."
 		}
-		return fmt.Sprintf("Locks that have not reached the replica are lost, unless the client waits for replication. "+
-			"That matters only if an order is requested again after the outage of %s, while its payment is still in progress.",
-			rounded(t.CrashOutageNS))
+		return lost + "That matters only if an order is requested again after the outage of " + rounded(t.CrashOutageNS) +
+			", while its payment is still in progress."
 	case assessment.CauseShortLease:
 		return "If a lock is not renewed, it expires during a slow payment, and a request that arrives then pays again."
 	}

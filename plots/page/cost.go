@@ -18,14 +18,21 @@ import (
 // providerKey ends the name of a path that sends the payment provider an idempotency key.
 const providerKey = ":provider-key=yes"
 
-// remedies maps the paths of assessment.Review.Remedies to their names on the page. The map's keys omit the option
-// provider-key.
-var remedies = map[string]string{
-	"fencing":           "A fencing token",
-	"idempotent":        "An idempotent insert",
-	"setnx:guard=claim": "An expiring claim on the order before the payment",
-	"conditional":       "A conditional UPDATE",
-	"optimistic":        "The same without the lock",
+// remedyNames returns what the page calls the paths, by their names without the option provider-key.
+func (r review) remedyNames() map[string]string {
+	names := map[string]string{
+		"setnx":             "plain SETNX",
+		"setnx-wait":        fmt.Sprint("SETNX + WAIT ", r.Service.WaitReplicas),
+		"fencing":           "the fencing token",
+		"idempotent":        "the idempotent insert",
+		"setnx:guard=claim": "the expiring claim on the order before the payment",
+		"conditional":       "the conditional UPDATE",
+	}
+	if !r.Service.DatabaseOnly && !r.Service.NoProviderKeys {
+		names["conditional"] += " + idempotency key"
+	}
+	names["optimistic"] = names["conditional"] + ", without the lock"
+	return names
 }
 
 func (r review) cost() text.Section {
@@ -35,9 +42,7 @@ func (r review) cost() text.Section {
 		Title: "What each remedy costs",
 		Lead: []string{fmt.Sprintf("The table shows what each remedy adds to a plain SET NX lock, %s. "+
 			"Commands and commits are for each order.", r.injected(network, r.assumed))},
-		Rows: [][]string{{
-			"remedy", "still " + r.twice() + "?", "at P50", "at P99", "Redis commands", "commits",
-		}},
+		Rows: [][]string{{"remedy", "still " + r.twice() + "?", "at P50", "at P99", "Redis commands", "commits"}},
 		Notes: []string{
 			fmt.Sprintf("The latencies were measured at %s orders a second, without the provider and its payment "+
 				"intents. A range is the 95 %% confidence interval, and \"less than\" marks a difference that could not "+
@@ -53,14 +58,8 @@ func (r review) cost() text.Section {
 	}
 	for _, remedy := range r.Remedies[1:] {
 		path, keyed := strings.CutSuffix(remedy.Path, providerKey)
-		name := remedies[path]
-		if path == "setnx-wait" {
-			name = fmt.Sprint("SETNX + WAIT ", s.WaitReplicas)
-		}
-		if keyed && path == "conditional" {
-			name += " and an idempotency key"
-		}
-		if path == "setnx-wait" && r.Sweep != nil && r.Sweep.Plan.SharedConnection {
+		name := strings.TrimPrefix(r.remedyNames()[path], "the ")
+		if path == "setnx-wait" && r.Sweep.Plan.SharedConnection {
 			name += ", pipelined on a pool of its own"
 		}
 		commands, commits := r.extraWork(remedy)

@@ -65,13 +65,6 @@ func (r review) appendix() []section {
 	return slices.DeleteFunc(append(all, section{Section: r.method()}), func(s section) bool { return s.Empty() })
 }
 
-func sectionsOf(answers []answer) (all []text.Section) {
-	for _, a := range answers {
-		all = append(all, text.Section{Title: a.Question, Lead: []string{a.Text}})
-	}
-	return all
-}
-
 // firstPage returns the recommendation and the answers about the capacity. They can be handed over alone, so they must
 // not refer to what follows.
 func (r review) firstPage() []text.Section {
@@ -81,7 +74,7 @@ func (r review) firstPage() []text.Section {
 
 // secondPage returns the answers that come from the faults, and the estimates of harm.
 func (r review) secondPage() []text.Section {
-	return slices.Concat([]text.Section{{Title: safetyTitle, Lead: []string{r.service()}}}, sectionsOf(r.answers()),
+	return slices.Concat([]text.Section{{Title: safetyTitle, Lead: []string{r.service()}}}, r.answers(),
 		[]text.Section{{Title: harmTitle, Lead: r.estimates()}})
 }
 

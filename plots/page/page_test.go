@@ -259,7 +259,7 @@ func TestSave_CommitsOfTheChange(t *testing.T) {
 	got := markdownOf(t, reference(t))
 	for _, want := range []string{
 		`commits a second with .*conditional UPDATE.* \| 6,000 \|`, "a second commit for each order",
-		`A conditional UPDATE and an idempotency key .* \+1 \|\n`,
+		`\| conditional UPDATE \+ idempotency key \| no .* \+1 \|\n`,
 	} {
 		if !regexp.MustCompile(want).MatchString(got) {
 			t.Errorf("got\n%s\nwant it to match %q", got, want)

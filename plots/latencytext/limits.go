@@ -1,0 +1,208 @@
+package latencytext
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"lockcost/plots/text"
+	"lockcost/results/latency"
+	"lockcost/results/units"
+)
+
+// A Limit is what a ladder shows about the highest rate at which its path meets the SLO.
+type Limit struct {
+	Text string // completes the words "meets the SLO up to"
+	// NotFound means that the SLO was met as far as the test could go. Text then leaves out that rate, which is the test
+	// machine's and would suggest a ranking of the paths.
+	NotFound bool
+
+	when    string       // the rates that are beyond the limit, or "" if nothing is known about them
+	metPerS float64      // the highest rate that has met the SLO, or 0
+	end     latency.Step // the step whose bottleneck has ended the ladder, if any
+}
+
+// Limit returns the limit of one of the sweep's ladders of rates.
+func (s Sweep) Limit(ladder latency.Ladder) Limit {
+	l := Limit{Text: "unknown"}
+	met, beyond := ladder.Limit()
+	if met >= 0 {
+		l.metPerS = ladder[met].RatePerS
+	}
+	if beyond < len(ladder) {
+		l.end = ladder[beyond]
+	}
+	low, high := perSecond(l.metPerS), perSecond(l.end.RatePerS)
+	switch found := beyond < len(ladder) && !l.end.Bottleneck.Local(); {
+	case len(ladder) == 0:
+		l.Text = text.Absent
+	case !found && l.metPerS >= s.Plan.Sweep.Peak():
+		l.Text, l.when, l.NotFound = "no limit found", "above "+low, true
+	case found && l.end.Passing:
+		l.when = "now and then, at any rate"
+	case !found, met < 0 && l.end.Outcome != latency.SLOMissed: // it stays unknown
+	case met < 0:
+		l.Text, l.when = "less than "+high, "already at "+high
+	case beyond > met+2: // several inconclusive steps leave it open
+		l.Text = units.Rate(l.metPerS) + " to " + high
+		l.when = "somewhere from " + l.Text
+	default:
+		l.Text, l.when = low, "above "+low
+	}
+	return l
+}
+
+// A sharedLimit is a limit with the paths that have it.
+type sharedLimit struct {
+	Limit
+	paths []latency.Capacity
+}
+
+// limits returns the limits that were found, the lowest first, and the lowest of those that are NotFound, if any.
+func (s Sweep) limits() (found []sharedLimit, untested Limit) {
+	for _, series := range s.Series() {
+		for _, c := range s.Capacity {
+			limit := s.Limit(c.Ladder(series))
+			same := func(l sharedLimit) bool { return l.when == limit.when && cause(l.end) == cause(limit.end) }
+			switch i := slices.IndexFunc(found, same); {
+			case limit.NotFound && (!untested.NotFound || limit.metPerS < untested.metPerS):
+				untested = limit
+			case limit.NotFound, limit.when == "":
+			case i < 0:
+				found = append(found, sharedLimit{limit, []latency.Capacity{c}})
+			case !slices.ContainsFunc(found[i].paths, func(p latency.Capacity) bool { return p.Name == c.Name }):
+				found[i].paths = append(found[i].paths, c)
+			}
+		}
+	}
+	slices.SortStableFunc(found, func(a, b sharedLimit) int { return cmp.Compare(a.end.RatePerS, b.end.RatePerS) })
+	return found, untested
+}
+
+// breaksFirst returns the limits of the rate, followed by those of the replica and of the pool to the database.
+func (s Sweep) breaksFirst() text.Section {
+	rows := [][]string{{"when", "what happens"}}
+	found, untested := s.limits()
+	for _, l := range found {
+		rows = append(rows, []string{l.when, s.list(l.paths) + " can miss the SLO because of " + cause(l.end)})
+	}
+	rows = append(rows, s.replicaRows()...)
+	if size := largest(s.Capacity, heldPool); size > 0 {
+		rows = append(rows, []string{
+			fmt.Sprintf("above %s for the average %s", units.Lease(s.Plan.HoldNS), s.work()),
+			fmt.Sprintf("%s database connections may be too few, if they are held meanwhile", units.Int(int64(size))),
+		})
+	}
+	if untested.NotFound {
+		reason := text.JoinNonEmpty(", because of ", "not every remedy was tested", cause(untested.end))
+		rows = append(rows, []string{untested.when, reason})
+	}
+	commits := largest(s.Capacity, func(c latency.Capacity) float64 { return c.CommitsPerS })
+	if commits > 0 && !s.Plan.External() {
+		rows = append(rows, []string{"at an unknown rate", "the database, which was not tested, reaches its limit"})
+	}
+	sentence := "The test found no limit."
+	switch {
+	case len(found) > 0:
+		sentence = "The first limit found is " + cause(found[0].end) + ", with " + s.list(found[0].paths) + "."
+	case slices.ContainsFunc(s.Capacity, func(c latency.Capacity) bool { return s.outcome(c) != latency.SLOMet }):
+		sentence = "The test could not tell."
+	case len(s.waiting()) > 0:
+		sentence = "The test found no limit of the rate, but WAIT depends on the replica."
+	}
+	if len(rows) == 1 {
+		rows = nil
+	}
+	return text.Section{Title: "What breaks first?", Lead: []string{sentence}, Rows: rows}
+}
+
+// replicaRows returns the rows of breaksFirst about the locks that wait for replicas.
+func (s Sweep) replicaRows() (rows [][]string) {
+	var own latency.Capacity // a path that sends lockcost's own WAIT, on a shared connection if there is one
+	for _, c := range s.waiting() {
+		if c.WaitTimeoutNS > 0 && !own.Shared {
+			own = c
+		}
+		if lag := LagLimit(c); lag != "" && s.outcome(c) != latency.SLOMissed {
+			then := "can miss the SLO"
+			if met, beyond := c.Lag.Limit(); beyond == len(c.Lag) || beyond > met+2 || c.Lag[beyond].Bottleneck.Local() {
+				then = "is not known to meet the SLO"
+			}
+			rows = append(rows, []string{
+				fmt.Sprintf("above %s of replica lag (%s today)", lag, lagOf(c.Lag[0])),
+				fmt.Sprintf("%s %s at %s", s.Name(c), then, perSecond(c.Lag[0].RatePerS)),
+			})
+		} else if ns := s.spareLag(c); ns > 0 {
+			rows = append(rows, []string{
+				"above " + units.MillisDown(ns) + " ms of further replica lag (computed)",
+				s.Name(c) + " can miss the SLO, even with the advised pool",
+			})
+		}
+	}
+	if own.Name == "" || s.Library {
+		return rows
+	}
+	when, then := "without a replica", "WAIT grants no lock"
+	if n := s.Plan.WaitReplicas; n > 1 {
+		when = fmt.Sprintf("with fewer than %d replicas", n)
+	}
+	if !own.Shared {
+		return append(rows, []string{when, then},
+			[]string{"on the shared connection of Lettuce or ioredis", "WAIT is slower than on the pool that was measured"})
+	}
+	others := "all other commands wait behind it"
+	if step := own.Lock.At(s.Plan.Sweep.Peak()); step.PlainP99NS > 0 && !step.Bottleneck.Local() && !step.Overloaded {
+		others += fmt.Sprintf(", and take %s ms at P99 at %s", units.MillisUp(step.PlainP99NS), perSecond(step.RatePerS))
+	}
+	return append(rows, []string{"with WAIT on the shared connection", others},
+		[]string{when, then + ", and blocks a shared connection for " + units.Lease(own.WaitTimeoutNS) + " each time"})
+}
+
+// LagLimit formats the longest lag of the replica at which a path was seen to meet the SLO, or returns "" if there is
+// none.
+func LagLimit(c latency.Capacity) string {
+	if met, _ := c.Lag.Limit(); met >= 0 {
+		return lagOf(c.Lag[met])
+	}
+	return ""
+}
+
+func lagOf(step latency.Step) string { return fmt.Sprintf("%g ms", float64(step.ReplicaRTTNS)/1e6) }
+
+// spareLag returns how many nanoseconds WAIT on a pool is from missing an SLO, if the sweep could not delay the
+// replica. Otherwise, the result is not positive.
+func (s Sweep) spareLag(c latency.Capacity) int64 {
+	today, spare := c.Lock.At(s.Plan.Sweep.Peak()), c.WaitTimeoutNS
+	if c.Lag != nil || c.Shared || today.Outcome != latency.SLOMet || today.Interval == nil {
+		return 0
+	}
+	for _, check := range append([]latency.SLOCheck{today.SLOCheck}, today.Others...) {
+		spare = min(spare, min(check.SLO.LimitNS, c.WaitTimeoutNS)-check.Interval.HighNS)
+	}
+	return spare
+}
+
+// causes has the names of the bottlenecks in a sentence, unless those are their values.
+var causes = map[latency.Bottleneck]string{
+	latency.BottleneckDriver:       "the test machine",
+	latency.BottleneckNoise:        "the test machine",
+	latency.BottleneckMachine:      "the test machine",
+	latency.BottleneckBudget:       "lockcost's pool",
+	latency.BottleneckPool:         "the pool",
+	latency.BottleneckBlocked:      "the blocked connection",
+	latency.BottleneckLockCPU:      "Redis's CPU",
+	latency.BottleneckLock:         "the lock server",
+	latency.BottleneckReplica:      "the replica",
+	latency.BottleneckLedger:       "the database",
+	latency.BottleneckServerStalls: "Redis's stalls",
+	latency.BottleneckStalls:       "latency spikes",
+	latency.BottleneckLatency:      "the round-trip time",
+}
+
+// cause names the bottleneck of a step, or returns "" if it has none.
+func cause(step latency.Step) string {
+	if step.Bottleneck.Local() && step.Disturbance == latency.Throttling {
+		return "the test's CPU quota"
+	}
+	return cmp.Or(causes[step.Bottleneck], string(step.Bottleneck))
+}

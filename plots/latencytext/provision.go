@@ -1,0 +1,128 @@
+package latencytext
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"lockcost/plots/text"
+	"lockcost/results"
+	"lockcost/results/latency"
+	"lockcost/results/latency/analysis"
+	"lockcost/results/units"
+)
+
+// provision returns what the paths need at the highest of the user's rates. Paths that use a resource in the same way
+// share a row, which has the largest of their numbers.
+func (s Sweep) provision() text.Section {
+	instances := max(s.Plan.Instances, 1)
+	rows := [][]string{{"for " + perSecond(s.Plan.Sweep.Peak()), "each instance", fmt.Sprint("all ", instances)}}
+	addPools := func(name func(latency.Capacity) string, size func(latency.Capacity) int) {
+		for _, g := range s.groups(name) {
+			if n := largest(g.paths, size); n > 0 {
+				rows = append(rows, []string{g.text, units.Int(int64(n)), units.Int(int64(n * instances))})
+			}
+		}
+	}
+	addTotals := func(name func(latency.Capacity) string, value func(latency.Capacity) float64,
+		format func(float64) string,
+	) {
+		for _, g := range s.groups(name) {
+			if x := largest(g.paths, value); x > 0 {
+				rows = append(rows, []string{g.text, "", format(x)})
+			}
+		}
+	}
+	addPools(s.lockPoolName, lockPool)
+	addPools(qualified(s, "database connections", func(c latency.Capacity) bool { return c.HoldsTransaction }),
+		func(c latency.Capacity) int { return c.LedgerPool.Size })
+	addPools(func(latency.Capacity) string {
+		return fmt.Sprintf("database connections, if held during a %s of %s", s.work(), units.Lease(s.Plan.HoldNS))
+	}, heldPool)
+	addTotals(qualified(s, "commits a second", func(c latency.Capacity) int { return c.Commits }),
+		func(c latency.Capacity) float64 { return c.CommitsPerS }, units.Rate)
+	addTotals(qualified(s, "Redis CPU, of one core", func(c latency.Capacity) results.Role { return c.Redis }),
+		func(c latency.Capacity) float64 { return c.RedisCPURatio }, cpu)
+	if instances == 1 {
+		rows[0][2] = "needed"
+		for i, row := range rows {
+			rows[i] = slices.Delete(row, 1, 2)
+		}
+	}
+	if len(rows) == 1 {
+		return text.Section{Title: provisionTitle, Lead: []string{"The test could not tell."}}
+	}
+	return text.Section{Title: provisionTitle, Lead: []string{s.poolAdvice()}, Rows: rows}
+}
+
+const provisionTitle = "What must we provision?"
+
+func lockPool(c latency.Capacity) int { return c.LockPool.Size }
+func heldPool(c latency.Capacity) int { return c.HeldLedgerPool.Size }
+
+// work names what the service does while it holds a lock.
+func (s Sweep) work() string { return cmp.Or(s.Work, "payment") }
+
+// cpu formats a share of one core as a whole percentage of at least 1.
+func cpu(ratio float64) string { return fmt.Sprintf("%.0f %%", max(100*ratio, 1)) }
+
+// qualified returns a function that names the row of a path. The paths that differ from the first in a property are
+// listed after the name.
+func qualified[T comparable](s Sweep, name string, property func(latency.Capacity) T) func(latency.Capacity) string {
+	return func(c latency.Capacity) string {
+		if property(c) == property(s.Capacity[0]) {
+			return name
+		}
+		alike := s.where(func(other latency.Capacity) bool { return property(other) == property(c) })
+		return name + " with " + text.List(s.names(alike), "or")
+	}
+}
+
+func (s Sweep) lockPoolName(c latency.Capacity) string {
+	name := "Redis connections"
+	if s.Plan.Shards > 1 {
+		name += " to each shard"
+	}
+	switch {
+	case c.Redis != results.RolePrimary:
+		return "connections for " + s.Name(c)
+	case c.WaitsForReplicas:
+		return name + " with WAIT"
+	}
+	return name
+}
+
+// poolAdvice says in one sentence what to change about the service's connections to Redis.
+func (s Sweep) poolAdvice() string {
+	given := s.Plan.Pool
+	need := func(waits bool) int {
+		return largest(s.where(func(c latency.Capacity) bool {
+			return c.Redis == results.RolePrimary && c.WaitsForReplicas == waits
+		}), lockPool)
+	}
+	var ofPool, other latency.Step // misses at the user's rates
+	for _, c := range s.Capacity {
+		switch outcome, step := analysis.Verdict(c, s.Plan.Sweep.RatesPerS); {
+		case step.Bottleneck == latency.BottleneckPool:
+			ofPool = step
+		case outcome == latency.SLOMissed && step.Bottleneck != latency.BottleneckBlocked:
+			other = step
+		}
+	}
+	switch plain, wait := need(false), need(true); {
+	case other.Bottleneck != "" && ofPool.Bottleneck == "":
+		return "A larger pool does not help where the SLO is missed because of " + cause(other) + "."
+	case slices.ContainsFunc(s.Capacity, blocksConnection):
+		return "If we use WAIT, it needs a pool of its own, and must be sent on the same connection as its SET."
+	case given > 0 && plain > given:
+		return fmt.Sprintf("The Redis pool of each instance should grow from %d to %d connections.", given, plain)
+	case given > 0 && wait > given:
+		return fmt.Sprintf("If we use WAIT, the Redis pool of each instance should grow from %d to %d connections.",
+			given, wait)
+	case ofPool.Bottleneck != "":
+		return "The Redis pool is too small, but the test could not tell which size is enough."
+	case given > 0 && plain > 0:
+		return fmt.Sprintf("A Redis pool of %d is enough for the locks of an instance.", given)
+	}
+	return "The remedies need the following, on top of the service's other work."
+}
