@@ -31,7 +31,7 @@ var symbols = map[latency.SLOOutcome]chart.Symbol{latency.SLOMissed: chart.Cross
 
 const (
 	symbolNote = "A cross missed the SLO, and a ring was inconclusive."
-	rateNote   = symbolNote + " Rates beyond the test setup's limit are left out."
+	rateNote   = symbolNote + " Higher rates are left out if the test setup could not decide them."
 )
 
 func sweepFigures(r *latency.Record) []figure {
@@ -75,7 +75,7 @@ func RateSVG(sweep latencytext.Sweep) ([]byte, error) {
 		body = chart.Panels{newSweepPlotter(sweep).ratePanel(series[0])}
 		body[0].MinHeight = 120
 	}
-	return chart.Page{Body: body, Notes: []string{symbolNote + " Remedies with the same lock share a line."}}.SVG()
+	return chart.Page{Body: body, Notes: []string{rateNote + " Remedies with the same lock share a line."}}.SVG()
 }
 
 // line returns the latencies of a ladder. It leaves out the steps that only show the limit of the test machine.
@@ -128,8 +128,11 @@ func (s sweepPlotter) ratePanel(series latency.Series) chart.Panel {
 		if series == latency.SeriesJob || c.LockOf == c.Name {
 			line := s.line(c, series, func(step latency.Step) float64 { return step.RatePerS })
 			limit := s.Limit(c.Ladder(series))
-			if line.Detail = limit.Text; !limit.NotFound {
-				line.Detail = "limit: " + line.Detail
+			line.Detail = "limit: " + limit.Text
+			if limit.NotFound { // the inconclusive steps near the test machine's limit would look like the path's
+				undecided := func(p chart.Point) bool { return p.X > limit.MetPerS && p.Symbol == chart.Ring }
+				line.Points = slices.DeleteFunc(line.Points, undecided)
+				line.Detail = limit.Text
 			}
 			lines = append(lines, line)
 		}

@@ -12,14 +12,14 @@ import (
 
 // A Limit is what a ladder shows about the highest rate at which its path meets the SLO.
 type Limit struct {
-	Text string // completes the words "meets the SLO up to"
+	Text    string  // completes the words "meets the SLO up to"
+	MetPerS float64 // the highest rate that has met the SLO, or 0
 	// NotFound means that the SLO was met as far as the test could go. Text then leaves out that rate, which is the test
 	// machine's and would suggest a ranking of the paths.
 	NotFound bool
 
-	when    string       // the rates that are beyond the limit, or "" if nothing is known about them
-	metPerS float64      // the highest rate that has met the SLO, or 0
-	end     latency.Step // the step whose bottleneck has ended the ladder, if any
+	when string       // the rates that are beyond the limit, or "" if nothing is known about them
+	end  latency.Step // the step whose bottleneck has ended the ladder, if any
 }
 
 // Limit returns the limit of one of the sweep's ladders of rates.
@@ -27,16 +27,16 @@ func (s Sweep) Limit(ladder latency.Ladder) Limit {
 	l := Limit{Text: "unknown"}
 	met, beyond := ladder.Limit()
 	if met >= 0 {
-		l.metPerS = ladder[met].RatePerS
+		l.MetPerS = ladder[met].RatePerS
 	}
 	if beyond < len(ladder) {
 		l.end = ladder[beyond]
 	}
-	low, high := perSecond(l.metPerS), perSecond(l.end.RatePerS)
+	low, high := perSecond(l.MetPerS), perSecond(l.end.RatePerS)
 	switch found := beyond < len(ladder) && !l.end.Bottleneck.Local(); {
 	case len(ladder) == 0:
 		l.Text = text.Absent
-	case !found && l.metPerS >= s.Plan.Sweep.Peak():
+	case !found && l.MetPerS >= s.Plan.Sweep.Peak():
 		l.Text, l.when, l.NotFound = "no limit found", "above "+low, true
 	case found && l.end.Passing:
 		l.when = "now and then, at any rate"
@@ -44,7 +44,7 @@ func (s Sweep) Limit(ladder latency.Ladder) Limit {
 	case met < 0:
 		l.Text, l.when = "less than "+high, "already at "+high
 	case beyond > met+2: // several inconclusive steps leave it open
-		l.Text = units.Rate(l.metPerS) + " to " + high
+		l.Text = units.Rate(l.MetPerS) + " to " + high
 		l.when = "somewhere from " + l.Text
 	default:
 		l.Text, l.when = low, "above "+low
@@ -65,7 +65,7 @@ func (s Sweep) limits() (found []sharedLimit, untested Limit) {
 			limit := s.Limit(c.Ladder(series))
 			same := func(l sharedLimit) bool { return l.when == limit.when && cause(l.end) == cause(limit.end) }
 			switch i := slices.IndexFunc(found, same); {
-			case limit.NotFound && (!untested.NotFound || limit.metPerS < untested.metPerS):
+			case limit.NotFound && (!untested.NotFound || limit.MetPerS < untested.MetPerS):
 				untested = limit
 			case limit.NotFound, limit.when == "":
 			case i < 0:
