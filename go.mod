@@ -8,7 +8,7 @@ require (
 	github.com/chromedp/chromedp v0.25.0
 	github.com/containerd/errdefs v1.0.0
 	github.com/dustin/go-humanize v1.1.0
-	github.com/go-redsync/redsync/v4 v4.18.1
+	github.com/go-redsync/redsync/v4 v4.18.0 // v4.18.1 requires a newer go-redis
 	github.com/go-sql-driver/mysql v1.11.0
 	github.com/go-zookeeper/zk v1.0.4
 	github.com/gofrs/flock v0.13.2
@@ -17,7 +17,11 @@ require (
 	github.com/jackc/pgx/v5 v5.14.1
 	github.com/moby/moby/api v1.57.1
 	github.com/moby/moby/client v0.6.4
-	github.com/redis/go-redis/v9 v9.24.1
+	// From v9.23.0 on, the compiler generates thousands of wrapper methods in every package that can reach a
+	// redis.Client, which nearly doubles the time of a first build. A newer version is fit if this number stays near 300
+	// (v9.24.1 has over 3,000): go build -gcflags=-S ./env/usage 2>&1 | grep -c STEXT
+	// It then needs PipelinePoolSize: -1 in all options, or pipelines get a second pool.
+	github.com/redis/go-redis/v9 v9.22.0
 	github.com/redis/rueidis v1.0.80
 	github.com/rogpeppe/go-internal v1.16.0
 	github.com/schollz/progressbar/v3 v3.19.1

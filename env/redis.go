@@ -94,7 +94,6 @@ func (r Redis) Options(addr string) *redis.Options {
 		WriteTimeout:             adminTimeout,
 		ContextTimeoutEnabled:    true,
 		PoolSize:                 1,
-		PipelinePoolSize:         -1,
 		DisableIdentity:          true,
 		MaintNotificationsConfig: &maintnotifications.Config{Mode: maintnotifications.ModeDisabled},
 	}
@@ -106,11 +105,9 @@ func (r Redis) Options(addr string) *redis.Options {
 	return o
 }
 
-// Dialer is like redis.NewDialer, but its connections count toward r.Limiter.
+// Dialer is like redis.NewDialer, but its connections count toward r.Limiter, and the context also ends a TLS
+// handshake.
 func (r Redis) Dialer(o *redis.Options) connlimit.DialFunc {
-	if r.Limiter == nil {
-		return redis.NewDialer(o)
-	}
 	return func(ctx context.Context, network, addr string) (net.Conn, error) {
 		ctx, cancel := context.WithTimeout(ctx, o.DialTimeout)
 		defer cancel()

@@ -220,7 +220,7 @@ func (s situation) lockcost(t *testing.T, program, command string, limit time.Du
 
 func (s situation) client(t *testing.T) redis.UniversalClient {
 	options := &redis.UniversalOptions{
-		Addrs: []string{s.addr}, IsClusterMode: s.cluster, PoolSize: s.pool, PoolTimeout: time.Minute, PipelinePoolSize: -1,
+		Addrs: []string{s.addr}, IsClusterMode: s.cluster, PoolSize: s.pool, PoolTimeout: time.Minute,
 	}
 	if s.tls {
 		options.TLSConfig = &tls.Config{InsecureSkipVerify: true}

@@ -147,8 +147,6 @@ func (n *roundTripCounter) ProcessPipelineHook(next redis.ProcessPipelineHook) r
 //     wrote, and report our own lock as held by another.
 //   - ContextTimeoutEnabled: otherwise go-redis ignores a context's
 //     deadline.
-//   - PipelinePoolSize -1: pipelines use the same open connections as single
-//     commands, not a second pool of 10.
 //   - No identity and no maintenance notifications: servers before 7.2 answer
 //     them with errors on each new connection.
 //   - RESP2: with RESP3 go-redis looks for push messages around each
@@ -165,7 +163,6 @@ func clientOptions(config Config) *redis.UniversalOptions {
 		ContextTimeoutEnabled: true,
 		PoolSize:              config.PoolSize,
 		PoolFIFO:              config.FIFO,
-		PipelinePoolSize:      -1,
 		ReadBufferSize:        bufferBytes,
 		WriteBufferSize:       bufferBytes,
 		ReadTimeout:           config.ReadTimeout,

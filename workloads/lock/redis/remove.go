@@ -97,7 +97,9 @@ func (c *Client) Exists(ctx context.Context, key string) (bool, error) {
 func (c *Client) Scan(ctx context.Context, pattern string) (keys []string, err error) {
 	err = c.forEachPrimary(ctx, func(n *node, _ string) error {
 		it := n.Scan(ctx, 0, pattern, 500).Iterator()
-		keys = slices.AppendSeq(keys, it.Vals(ctx))
+		for it.Next(ctx) {
+			keys = append(keys, it.Val())
+		}
 		switch err := it.Err(); {
 		case env.IsDisconnect(err):
 			return fmt.Errorf("%s closes the connection on SCAN: if it is a proxy, use the address of each backend", n.name)

@@ -104,8 +104,8 @@ func (s *Servers) write(ctx context.Context, node string) error {
 func (s *Servers) Locks(ctx context.Context, node string) (Locks, error) {
 	locks := Locks{}
 	keys := s.Redis(node).Scan(ctx, 0, s.path.StoredKey(s.prefix, client.KeyPattern(s.prefix)), 10_000).Iterator()
-	for key := range keys.Vals(ctx) {
-		if order, ok := client.ParseOrder(key); ok {
+	for keys.Next(ctx) {
+		if order, ok := client.ParseOrder(keys.Val()); ok {
 			locks[order] = true
 		}
 	}
