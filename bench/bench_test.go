@@ -4,7 +4,6 @@
 package bench
 
 import (
-	"context"
 	"errors"
 	"flag"
 	"fmt"
@@ -12,6 +11,7 @@ import (
 	"os"
 	"os/exec"
 	"regexp"
+	"runtime"
 	"slices"
 	"strconv"
 	"strings"
@@ -24,6 +24,7 @@ import (
 	"lockcost/bench/load"
 	"lockcost/env"
 	"lockcost/env/envtest"
+	"lockcost/env/external"
 	"lockcost/env/placement"
 	"lockcost/env/process"
 	"lockcost/env/reexec"
@@ -60,45 +61,39 @@ func TestMain(m *testing.M) {
 	}
 	m.Run()
 	// Printed any earlier, a note would split a line of results. b.Log prints nothing if there are sub-benchmarks.
-	for i, record := range records {
-		notes := text.JoinNonEmpty(" ", latencytext.Problems(record), latencytext.Noise(record))
-		notes = strings.ReplaceAll(notes, "--duration", "-benchtime")
-		if notes != "" && len(records) > 1 {
-			notes = fmt.Sprintf("Repetition %d: %s", i+1, notes)
-		}
-		if notes != "" {
-			fmt.Fprintln(os.Stderr, notes)
-		}
+	for _, note := range notes {
+		fmt.Fprintln(os.Stderr, note)
 	}
 }
 
-// BenchmarkAcquire reports how long the job takes to acquire its lock.
-func BenchmarkAcquire(b *testing.B) { benchmark(b, latency.SpanAcquire) }
+// BenchmarkAcquire reports how long it takes to acquire a lock, at 1000 acquisitions a second.
+func BenchmarkAcquire(b *testing.B) { benchmark(b, latency.SpanAcquire, cost.DefaultPlan().Rate) }
 
 // BenchmarkCharge reports how long the whole job takes.
-func BenchmarkCharge(b *testing.B) { benchmark(b, latency.SpanJob) }
+func BenchmarkCharge(b *testing.B) { benchmark(b, latency.SpanJob, jobRate(b)) }
 
-// records holds a run of all paths for each repetition of -count. Sub-benchmarks that ran
-// one after the other would differ by the drift of the machine more than by their paths.
-// So all paths are measured interleaved, and each sub-benchmark reports its share.
-var records []*latency.Record
-
-func benchmark(b *testing.B, metric latency.SpanName) {
-	plan := benchPlan(b)
-	if records == nil { // now, because the names of the sub-benchmarks have the measured rates
-		records = append(records, measure(b, plan))
+// jobRate returns the jobs per second of BenchmarkCharge. It is part of the benchmark's name, by which benchstat pairs
+// two runs, so it must not depend on anything that is measured.
+func jobRate(b *testing.B) float64 {
+	const minCPUs = 4 // with fewer, jobs queue at a ledger on this machine
+	rate := cost.DefaultPlan().Rate
+	if local := usersServers(b) == nil || os.Getenv(serverCPUsVariable) != ""; local && placement.Current().CPUs() < minCPUs {
+		return rate / 2
 	}
-	plan.JobRate = latency.Tables(records[0].Entries)[0].Job.RatePerS // so that the names hold for every repetition
+	return rate
+}
+
+// notes has what is to be said about the results, such as the share of the samples that was left out.
+var notes []string
+
+// benchmark measures all paths interleaved, once for each repetition of -count, and has a sub-benchmark report each
+// path's share. If they ran one after the other, they would differ by the drift of the machine more than by their paths.
+func benchmark(b *testing.B, metric latency.SpanName, rate float64) {
+	plan, name := benchPlan(b, metric, rate), b.Name()
+	var records []*latency.Record
 	for _, path := range plan.Paths {
-		entry := latency.Entry{Path: path.Name, Options: path.Options(), Conditions: plan.Conditions(results.Network{})}
-		if !entry.Measures(metric) {
-			continue
-		}
-		if measured := find(records[0], path.Label(), metric); measured != nil {
-			entry = *measured
-		}
 		repetition := 0
-		b.Run(runstore.BenchName(entry), func(b *testing.B) {
+		b.Run(runstore.BenchName(entryOf(plan, path)), func(b *testing.B) {
 			for b.Loop() { // only sets b.N, and makes testing call this function once per repetition
 			}
 			if repetition == len(records) {
@@ -108,28 +103,43 @@ func benchmark(b *testing.B, metric latency.SpanName) {
 			repetition++
 		})
 	}
+	for i, record := range records {
+		note := text.JoinNonEmpty(" ", latencytext.Problems(record), latencytext.Noise(record))
+		if note = strings.ReplaceAll(note, "--duration", "-benchtime"); note != "" && len(records) > 1 {
+			notes = append(notes, fmt.Sprintf("%s, repetition %d: %s", name, i+1, note))
+		} else if note != "" {
+			notes = append(notes, name+": "+note)
+		}
+	}
 }
 
-// benchPlan plans as many arrivals of each path as -benchtime has iterations.
-func benchPlan(b *testing.B) cost.Plan {
+func entryOf(plan cost.Plan, path workloads.Path) latency.Entry {
+	return latency.Entry{Path: path.Name, Options: path.Options(), Conditions: plan.Conditions(results.Network{})}
+}
+
+// benchPlan returns a plan for the paths that have a metric, with as many jobs of each as -benchtime has iterations.
+func benchPlan(b testing.TB, metric latency.SpanName, rate float64) cost.Plan {
 	plan := cost.DefaultPlan()
+	plan.Rate, plan.JobRate, plan.OneRate = rate, rate, true
 	plan.RelaxedLedger, plan.SkipUnsupported = true, true
-	servers, err := serverflags.FromEnvironment()
-	failOn(b, err)
+	servers := usersServers(b)
 	plan.Ledger = servers == nil || servers.Ledger != ""
 	for name := range strings.SplitSeq(*benchPaths, ",") {
 		path, err := workloads.Find(name)
-		if err != nil {
-			b.Fatal(err)
+		failOn(b, err)
+		if entryOf(plan, path).Measures(metric) {
+			plan.Paths = append(plan.Paths, path)
 		}
-		plan.Paths = append(plan.Paths, path)
+	}
+	if metric == latency.SpanAcquire && !slices.ContainsFunc(plan.Paths, workloads.Path.NeedsLedger) {
+		plan.Ledger = false // on a small machine, its work would show in the acquire
 	}
 	if plan.NeedsRandomArrivals() {
 		plan.Arrivals = load.Poisson
 	}
-	arrivals, _ := strconv.Atoi(strings.TrimSuffix(flag.Lookup("test.benchtime").Value.String(), "x"))
-	total := time.Duration(float64(arrivals) / plan.Rate * float64(time.Second))
-	plan.Rounds = max(1, int(total/plan.Duration))
+	jobs, _ := strconv.Atoi(strings.TrimSuffix(flag.Lookup("test.benchtime").Value.String(), "x"))
+	total := time.Duration(float64(jobs) / rate * float64(time.Second))
+	plan.Rounds = max(1, int(total/plan.DefaultDuration()))
 	plan.Duration = total / time.Duration(plan.Rounds)
 	return plan
 }
@@ -143,7 +153,7 @@ func measure(b *testing.B, plan cost.Plan) *latency.Record {
 		b.Fatal(err)
 	}
 	defer dir.Close()
-	stack, err := startBenchStack(b.Context(), plan)
+	stack, err := startBenchStack(b, plan)
 	failOn(b, err)
 	record, err := cost.Run(b.Context(), plan, stack, dir, nil, func(experiment.Progress) {})
 	failOn(b, errors.Join(err, stack.Close()))
@@ -154,7 +164,7 @@ func measure(b *testing.B, plan cost.Plan) *latency.Record {
 }
 
 // failOn ends the benchmark if there is an error. Its advice names variables in place of the command's flags.
-func failOn(b *testing.B, err error) {
+func failOn(b testing.TB, err error) {
 	b.Helper()
 	if err != nil {
 		b.Fatal(serverflags.InVariables(err.Error()))
@@ -183,17 +193,23 @@ func report(b *testing.B, record *latency.Record, name string, metric latency.Sp
 	}
 }
 
-// startBenchStack connects to the servers in the LOCKCOST_* variables, as lockcost env sets
-// them, or else starts those that the plan needs.
-func startBenchStack(ctx context.Context, plan cost.Plan) (*env.Stack, error) {
-	backend, err := serverflags.FromEnvironment()
-	if err != nil {
-		return nil, err
-	}
-	if backend != nil {
+// serverCPUsVariable is set by lockcost env, whose servers are on this machine.
+const serverCPUsVariable = "LOCKCOST_SERVER_CPUS"
+
+// usersServers returns the servers in the LOCKCOST_* variables, or nil if those name none.
+func usersServers(b testing.TB) *external.Backend {
+	servers, err := serverflags.FromEnvironment()
+	failOn(b, err)
+	return servers
+}
+
+// startBenchStack connects to the user's servers, or else starts those that the plan needs.
+func startBenchStack(b *testing.B, plan cost.Plan) (*env.Stack, error) {
+	ctx := b.Context()
+	if backend := usersServers(b); backend != nil {
 		stack, err := backend.Start(ctx, plan.Spec())
 		if err == nil {
-			stack.Pinned, err = placement.Parse(os.Getenv("LOCKCOST_SERVER_CPUS")) // set by lockcost env
+			stack.Pinned, err = placement.Parse(os.Getenv(serverCPUsVariable))
 		}
 		return stack, err
 	}
@@ -213,21 +229,32 @@ func TestBenchmarks_EachRepetitionIsMeasured(t *testing.T) {
 	}
 	var got, want []string
 	for _, name := range []string{"Acquire", "Charge"} {
+		rate := 1000
+		if name == "Charge" && runtime.NumCPU() < 4 {
+			rate = 500
+		}
 		for _, path := range []string{"setnx", "setnx-wait", "fencing", "idempotent"} {
-			want = append(want, slices.Repeat([]string{"Benchmark" + name + "/path=" + path}, 2)...)
+			want = append(want, slices.Repeat([]string{fmt.Sprintf("Benchmark%s/path=%s/rate=%d", name, path, rate)}, 2)...)
 		}
 	}
 	var p50s [2][]string
-	result := regexp.MustCompile(`(?m)^(Benchmark\S+)/rate=(\d+)\S*\s+100\s(.*)`)
+	result := regexp.MustCompile(`(?m)^(Benchmark\S+/rate=\d+)\S*\s+100\s+(\d+) p50-ns`)
 	for i, line := range result.FindAllStringSubmatch(string(out), -1) {
-		got = append(got, line[1])
-		p50s[i%2] = append(p50s[i%2], line[3])
-		if strings.HasPrefix(line[1], "BenchmarkAcquire") && line[2] != "1000" {
-			t.Errorf("%s has a rate of %s, want 1000", line[1], line[2])
-		}
+		got, p50s[i%2] = append(got, line[1]), append(p50s[i%2], line[2])
 	}
 	if !slices.Equal(got, want) || slices.Equal(p50s[0], p50s[1]) {
-		t.Errorf("got\n%s\nwant %q, each with 100 arrivals, and with new values in the second repetition", out, want)
+		t.Errorf("got\n%s\nwant %q, each with 100 iterations and the P50 first, and with new values in the second repetition",
+			out, want)
+	}
+}
+
+func TestBenchPlan_IterationIsAJob(t *testing.T) {
+	iterations := flag.Lookup("test.benchtime").Value.String()
+	for _, rate := range []float64{500, 1000} {
+		plan := benchPlan(t, latency.SpanJob, rate)
+		if jobs := fmt.Sprintf("%.0fx", float64(plan.Rounds)*plan.Duration.Seconds()*plan.JobRate); jobs != iterations {
+			t.Errorf("at %v a second: got %s jobs, want %s", rate, jobs, iterations)
+		}
 	}
 }
 

@@ -114,6 +114,9 @@ type BenchMetric struct {
 
 // BenchMetrics returns the results of a summarized path's acquire or job. Warnings are metrics with the value 1,
 // because configuration lines would keep benchstat from comparing the result with others.
+//
+// Package testing prints metrics in the order of their units, and some tools chart the first. So all other units must
+// sort after those of the percentiles.
 func BenchMetrics(e latency.Entry, metric latency.SpanName) (all []BenchMetric) {
 	span := benchSpan(e, metric)
 	for _, at := range benchPercentiles {
@@ -121,16 +124,15 @@ func BenchMetrics(e latency.Entry, metric latency.SpanName) (all []BenchMetric) 
 			all = append(all, BenchMetric{float64(measured.ValueNS), benchUnit(at)})
 		}
 	}
-	all = append(all, BenchMetric{analysis.FailedRatio(e, span), "failed/op"},
-		BenchMetric{analysis.LeftOutRatio(e, metric), "left-out/op"})
+	all = append(all, BenchMetric{analysis.FailedRatio(e, span), "unsuccessful/op"})
 	if e.Disturbed(span) {
-		all = append(all, BenchMetric{1, "DISTURBED"})
+		all = append(all, BenchMetric{1, "warning-DISTURBED"})
 	}
 	switch problem := analysis.ProblemOf(e, metric); {
 	case problem.IsResult():
-		all = append(all, BenchMetric{1, "OVERLOADED"})
+		all = append(all, BenchMetric{1, "warning-OVERLOADED"})
 	case problem != nil && problem.Kind != analysis.TooFewSamples: // the percentile that needs more is omitted
-		all = append(all, BenchMetric{1, "INCONCLUSIVE"})
+		all = append(all, BenchMetric{1, "warning-INCONCLUSIVE"})
 	}
 	return all
 }
