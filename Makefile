@@ -15,10 +15,15 @@ ACTIONLINT    ?= go run github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
 # macOS has GNU make 3.81, bash 3.2 and the BSD tools, so this file needs nothing newer.
 SHELL := /bin/bash
 
+# Go fails if Git refuses to read the checkout, as it does when another user owns it. Build without a revision then.
+ifeq ($(shell git rev-parse --git-dir 2>/dev/null),)
+export GOFLAGS := $(shell go env GOFLAGS 2>/dev/null) -buildvcs=false
+endif
+
 .DEFAULT_GOAL := help
 .NOTPARALLEL: # tests and measurements need the machine to themselves
 .PHONY: help plots paths failover capacity review check bench reference build dist clients examples deps \
-	servers versions test-deps check-deps image test-image driver-image test test-all fuzz lint clean
+	servers versions test-deps check-deps image test-image driver-image test test-all fuzz lint clean go-version
 
 help:
 	@awk -F ':.*## ' '/^##@/ { print gap substr($$0, 5); gap = "\n" } /^[a-z-]+:.*## / { printf "  %-15s %s\n", $$1, $$2 }' Makefile
@@ -85,11 +90,20 @@ reference: ## measure a published reference again (NAME=charge; without NAME, li
 
 ##@ Build and install
 
+# A Go before 1.21 would only say that go.mod is invalid. A later one may fetch the right version, and then reports that.
+GO_NEEDED = $(shell sed -n 's/^go 1\.\([0-9]*\).*/\1/p' go.mod)
+GO_FOUND  = $(shell command -v go >/dev/null && go env GOVERSION | sed -n 's/.*go1\.\([0-9]*\).*/\1/p')
+
+build clients deps dist driver-image fuzz lint versions: go-version
+go-version:
+	@$(if $(shell [[ "$(GO_FOUND)" -ge $(GO_NEEDED) ]] && echo ok),:,\
+		$(error lockcost needs Go 1.$(GO_NEEDED) or later on the PATH. Get it from https://go.dev/doc/install))
+
 # The compiler needs a sixth less time if it collects its garbage less often.
 build lint: export GOGC ?= 400
 
 build: ## bin/lockcost
-	go build -buildvcs=auto -o $(BIN) ./bench/cmd/lockcost
+	go build -o $(BIN) ./bench/cmd/lockcost
 
 dist: ## static archives for Linux and macOS, with checksums, in bin/dist
 	VERSION=$$(git describe --tags --always --dirty) $(GORELEASER) release --snapshot --clean

@@ -3,6 +3,7 @@ module lockcost
 go 1.26.0
 
 require (
+	al.essio.dev/pkg/shellescape v1.6.1
 	github.com/DataDog/go-sqllexer v0.2.7
 	github.com/HdrHistogram/hdrhistogram-go v1.4.0
 	github.com/chromedp/chromedp v0.25.0

@@ -12,6 +12,8 @@ import (
 	"sync"
 	"time"
 
+	"al.essio.dev/pkg/shellescape"
+
 	"lockcost/env"
 	"lockcost/workloads/ledger"
 	"lockcost/workloads/lock"
@@ -184,9 +186,10 @@ func (n *Namespace) Close(ctx context.Context, locks iter.Seq[string]) error {
 	if err != nil {
 		arguments := n.ID
 		if prefix := n.stack.Redis.KeyPrefix; prefix != "" {
-			arguments += " --key-prefix " + prefix
+			arguments += " --key-prefix " + shellescape.Quote(prefix)
 		}
-		err = fmt.Errorf("cleanup is incomplete: %s remain; remove them with `lockcost clean %s`: %w", left, arguments, err)
+		err = fmt.Errorf("cleanup is incomplete: %s remain; remove them with `lockcost clean %s` and the same "+
+			"addresses as in this run: %w", left, arguments, err)
 	}
 	return errors.Join(closeErr, err)
 }

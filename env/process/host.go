@@ -62,7 +62,8 @@ exec "$@"`
 // os.Environ. The others may hold secrets, and any local user can connect to a server.
 func Environ(extra ...string) []string {
 	// The library path is for a server that the user has built. A fetched server's launcher sets its own.
-	names := append([]string{"PATH", "LD_LIBRARY_PATH", "TMPDIR", "TZ", "LANG", "LC_ALL", "LC_CTYPE"}, extra...)
+	// The locale is left out, because ssh passes on one that may not be installed, and Redis 8 then refuses to start.
+	names := append([]string{"PATH", "LD_LIBRARY_PATH", "TMPDIR", "TZ"}, extra...)
 	if os.Geteuid() != 0 {
 		names = append(names, "HOME") // for the shims of version managers
 	}
@@ -98,6 +99,9 @@ func (u *runner) Start(_ context.Context, text string) (*assembly.Process, error
 	cmd.Env = append(Environ(u.variables...), env.ConfigVariable+"="+text, assembly.ProgramVariable+"="+u.program)
 	options := child.Options{CPUs: u.pin, NewGroup: true, KillGroup: u.hasHelpers, Credential: u.credential}
 	exited, err := child.Start(cmd, options)
+	if u.credential != nil && errors.Is(err, syscall.EPERM) {
+		err = cannotDropRoot(err)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -141,5 +145,14 @@ func DropRoot(program, sharedDir, dataDir string) (string, *syscall.Credential, 
 	if program, err = programs.Share(program, sharedDir); err != nil {
 		return "", nil, fmt.Errorf("servers do not run as root, but %w; move it, or run lockcost as an ordinary user", err)
 	}
-	return program, &syscall.Credential{Uid: uint32(uid), Gid: uint32(gid)}, os.Chown(dataDir, uid, gid)
+	if err := os.Chown(dataDir, uid, gid); err != nil {
+		return "", nil, cannotDropRoot(err)
+	}
+	return program, &syscall.Credential{Uid: uint32(uid), Gid: uint32(gid)}, nil
+}
+
+// cannotDropRoot explains the error of a root who lacks capabilities, or is the only user of a user namespace.
+func cannotDropRoot(err error) error {
+	return fmt.Errorf("servers do not run as root, and root may not switch to the user nobody here (%w); "+
+		"run lockcost as an ordinary user", err)
 }

@@ -20,6 +20,9 @@ func TestStart_Environment(t *testing.T) {
 	t.Setenv("CLOUD_TOKEN", "secret")
 	t.Setenv("JAVA_TOOL_OPTIONS", "-Dhttp.proxyPassword=secret")
 	t.Setenv("LD_LIBRARY_PATH", "/opt/redis/lib")
+	for _, name := range []string{"LANG", "LC_ALL", "LC_CTYPE"} {
+		t.Setenv(name, "xx_XX.UTF-8") // Redis 8 does not start with a locale that is not installed
+	}
 	dir := processtest.PublicDir(t)
 	redis, err := programs.Share(processtest.Program(t, programs.RedisServer), dir)
 	wrapper, script := filepath.Join(dir, "redis"), fmt.Sprintf("#!/bin/sh\nenv >environ\nexec '%s' \"$@\"\n", redis)
@@ -32,7 +35,10 @@ func TestStart_Environment(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for name, want := range map[string]bool{"CLOUD_TOKEN": false, "JAVA_TOOL_OPTIONS": false, "LD_LIBRARY_PATH": true} {
+	for name, want := range map[string]bool{
+		"CLOUD_TOKEN": false, "JAVA_TOOL_OPTIONS": false, "LD_LIBRARY_PATH": true, "LANG": false, "LC_ALL": false,
+		"LC_CTYPE": false,
+	} {
 		if got := strings.Contains(string(environ), name+"="); got != want {
 			t.Errorf("Redis has %s: %v, want %v", name, got, want)
 		}

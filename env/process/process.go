@@ -14,10 +14,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"syscall"
 	"time"
 
 	"github.com/shirou/gopsutil/v4/disk"
@@ -145,7 +145,7 @@ const minFreeBytes = 256 << 20
 // lockcost runs as root.
 func withDiskHint(startErr error, dir string) error {
 	usage, err := disk.Usage(dir)
-	if err != nil || usage.Free < minFreeBytes || errors.Is(startErr, fs.ErrPermission) {
+	if err != nil || usage.Free < minFreeBytes || errors.Is(startErr, syscall.EACCES) {
 		return fmt.Errorf("%w; servers keep their data in %s: set TMPDIR to a directory that has %d MB free "+
 			"and that every user can enter", startErr, dir, minFreeBytes>>20)
 	}

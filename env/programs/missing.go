@@ -2,6 +2,7 @@ package programs
 
 import (
 	"fmt"
+	"os"
 	"os/exec"
 	"slices"
 	"strings"
@@ -33,6 +34,14 @@ type manager struct {
 	name             func(Package) string
 }
 
+// command returns the command that installs packages. Root often has no sudo, as in a container.
+func (m manager) command() string {
+	if os.Geteuid() == 0 {
+		return strings.TrimPrefix(m.install, "sudo ")
+	}
+	return m.install
+}
+
 // Without --no-remove, apt would remove an installed MySQL in order to install MariaDB.
 var (
 	systemManagers = []manager{
@@ -61,7 +70,7 @@ func (e *MissingError) commandsOf(managers []manager) (commands []string) {
 			names = append(names, m.name(p))
 		}
 		if !slices.Contains(names, "") {
-			commands = append(commands, fmt.Sprintf("`%s %s`", m.install, strings.Join(names, " ")))
+			commands = append(commands, fmt.Sprintf("`%s %s`", m.command(), strings.Join(names, " ")))
 		}
 	}
 	return commands

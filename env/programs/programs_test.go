@@ -53,6 +53,9 @@ func TestMissingError_NamesOfThisSystem(t *testing.T) {
 		t.Setenv("PATH", filepath.Dir(install(t, t.TempDir(), manager)))
 		want := "cannot find redis-server and mariadbd; to install Redis and MariaDB yourself, run " +
 			strings.Join(commands, " or ")
+		if os.Geteuid() == 0 {
+			want = strings.ReplaceAll(want, "sudo ", "")
+		}
 		if got := (&MissingError{Programs: []Program{RedisServer, MySQLServer}}).Error(); got != want {
 			t.Errorf("with %s:\ngot  %s\nwant %s", manager, got, want)
 		}

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"al.essio.dev/pkg/shellescape"
+
 	"lockcost/plots/safetytext"
 	"lockcost/plots/text"
 	"lockcost/results"
@@ -153,7 +155,7 @@ func (r review) method() text.Section {
 		section.Notes = append(section.Notes, s.ClientConfig+": "+note)
 	}
 	if len(r.Arguments) > 0 {
-		section.Code = "lockcost review " + strings.Join(r.Arguments, " ")
+		section.Code = "lockcost review " + shellescape.QuoteCommand(r.Arguments)
 	}
 	return section
 }

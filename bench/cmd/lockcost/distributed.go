@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"al.essio.dev/pkg/shellescape"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
@@ -95,7 +96,7 @@ func (f *runFlags) runDriver(c *cobra.Command) error {
 	switch all := merge.Present(f.out, f.plan.Share.Count); {
 	case !all:
 		fmt.Fprintf(c.ErrOrStderr(), "Copy those of the other drivers next to them, and run: %s merge %s\n",
-			c.Root().CommandPath(), f.out)
+			c.Root().CommandPath(), shellescape.Quote(f.out))
 	case last && !runstore.Runs.ExistsIn(f.out):
 		switch merged := mergeRun(c, &f.output, f.out, f.details); {
 		case err == nil:

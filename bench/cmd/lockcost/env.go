@@ -202,7 +202,7 @@ func runWithServers(stack *env.Stack, command []string, stdout, stderr io.Writer
 	// Catch signals while the command runs, so that the command decides how to react to them. SIGPIPE is caught
 	// instead of ignored, because the command would inherit an ignored signal.
 	signals := make(chan os.Signal, 8)
-	signal.Notify(signals, syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGPIPE)
+	signal.Notify(signals, append(stopSignals(), syscall.SIGPIPE)...)
 	defer signal.Stop(signals)
 
 	program := command[0]

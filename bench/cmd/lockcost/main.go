@@ -12,11 +12,13 @@ import (
 	"io"
 	"os"
 	"os/signal"
+	"regexp"
 	"slices"
 	"strings"
 	"syscall"
 	"time"
 
+	"al.essio.dev/pkg/shellescape"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
@@ -52,11 +54,19 @@ func main() {
 		load.DeferGC()
 	}
 	signal.Ignore(syscall.SIGPIPE) // a closed stdout must not abort a run
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
+	ctx, stop := signal.NotifyContext(context.Background(), stopSignals()...)
 	// A second Ctrl-C ends the program at once. But timeout(1) sends its signal
 	// twice, to its child and to the child's group, so wait a moment first.
 	context.AfterFunc(ctx, func() { time.Sleep(signalDebounce); stop() })
 	os.Exit(run(ctx, os.Args[1:], os.Stdout, os.Stderr))
+}
+
+// stopSignals returns the signals that interrupt a command. Catching SIGHUP would undo nohup, which has it ignored.
+func stopSignals() []os.Signal {
+	if signal.Ignored(syscall.SIGHUP) {
+		return []os.Signal{os.Interrupt, syscall.SIGTERM}
+	}
+	return []os.Signal{os.Interrupt, syscall.SIGTERM, syscall.SIGHUP}
 }
 
 // subprocesses returns the helper processes that this binary can be re-executed as.
@@ -84,13 +94,23 @@ func execute(ctx context.Context, root *cobra.Command, args []string, stdout, st
 		status = &statusError{exitInterrupted, fmt.Errorf("interrupted: %w", err)}
 	}
 	if status.error != nil {
-		fmt.Fprintf(stderr, "lockcost: %s\n", redactArguments(oneLine(status.error), args))
+		fmt.Fprintf(stderr, "lockcost: %s\n", asInvoked(root, redactArguments(oneLine(status.error), args)))
 	}
 	// Without an error, the status is that of the command that `lockcost env` ran, and not a usage error of ours.
 	if status.status == exitUsage && status.error != nil {
 		fmt.Fprintf(stderr, "See %s --help.\n", command.CommandPath())
 	}
 	return status.status
+}
+
+// suggestion matches the beginning of a command that a message tells the user to run.
+var suggestion = regexp.MustCompile("(with:? |`)lockcost (clean|plot|review|run|sweep)\\b")
+
+// asInvoked returns a message whose suggested commands can be pasted even if lockcost is not on the PATH.
+func asInvoked(c *cobra.Command, message string) string {
+	return suggestion.ReplaceAllStringFunc(message, func(match string) string {
+		return strings.Replace(match, "lockcost", c.Root().CommandPath(), 1)
+	})
 }
 
 // oneLine flattens a multi-line or joined error and drops duplicate lines.
@@ -115,7 +135,7 @@ func newRoot() *cobra.Command {
 		Use:   "lockcost COMMAND",
 		Short: "What it costs to make a Redis lock safe",
 		// Use the name by which the program was invoked in the commands that messages suggest.
-		Annotations: map[string]string{cobra.CommandDisplayNameAnnotation: os.Args[0]},
+		Annotations: map[string]string{cobra.CommandDisplayNameAnnotation: shellescape.Quote(os.Args[0])},
 		Long: `lockcost measures what it costs to make a Redis lock safe, and what can still go wrong. On real
 servers, it compares plain SETNX with SETNX + WAIT, fencing tokens and idempotent inserts.
 

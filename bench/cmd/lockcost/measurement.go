@@ -9,9 +9,9 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
+	"al.essio.dev/pkg/shellescape"
 	"github.com/spf13/cobra"
 
 	"lockcost/results/store"
@@ -62,7 +62,7 @@ func begin[R any](c *cobra.Command, o *output, kind store.Kind[R],
 	}
 	m.dir.Arguments = arguments
 	m.progress = newProgress(c.ErrOrStderr(), o.quiet)
-	m.next = "Plot them with: lockcost plot " + o.out
+	m.next = "Plot them with: lockcost plot " + shellescape.Quote(o.out)
 	return m, nil
 }
 
@@ -104,8 +104,7 @@ func (m *measurement[R]) report(record *R, err error, a summarizer[R]) error {
 		return err
 	}
 	printed := m.output.print(m.command, record, func(w io.Writer) error { return a.write(w, record) })
-	next := strings.Replace(m.next, "lockcost ", m.command.Root().CommandPath()+" ", 1)
-	fmt.Fprintf(m.command.ErrOrStderr(), "Results saved to %s. %s\n", m.output.out, next)
+	fmt.Fprintf(m.command.ErrOrStderr(), "Results saved to %s. %s\n", m.output.out, asInvoked(m.command, m.next))
 	err = errors.Join(err, printed, m.dir.Close())
 	if interrupted() {
 		message := "interrupted"

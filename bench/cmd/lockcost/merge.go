@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 
+	"al.essio.dev/pkg/shellescape"
 	"github.com/spf13/cobra"
 
 	"lockcost/plots/latencytext"
@@ -57,7 +58,8 @@ func mergeRun(c *cobra.Command, o *output, dir string, details bool) error {
 		return errors.Join(err, out.Discard())
 	}
 	err = o.print(c, record, func(w io.Writer) error { return writeRun(w, record, details) })
-	fmt.Fprintf(c.ErrOrStderr(), "Results saved to %s. Plot them with: %s plot %s\n", dir, c.Root().CommandPath(), dir)
+	fmt.Fprintf(c.ErrOrStderr(), "Results saved to %s. Plot them with: %s plot %s\n",
+		dir, c.Root().CommandPath(), shellescape.Quote(dir))
 	problem := latencytext.Problems(record)
 	if record.Interrupted {
 		problem = "the run is incomplete"

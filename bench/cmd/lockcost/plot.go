@@ -6,6 +6,7 @@ import (
 	"io"
 	"path/filepath"
 
+	"al.essio.dev/pkg/shellescape"
 	"github.com/spf13/cobra"
 
 	"lockcost/plots"
@@ -73,7 +74,7 @@ func (f *plotFlags) writePage(c *cobra.Command, dir string) error {
 		return usage(err)
 	}
 	if record.Interrupted {
-		return inconclusive("the review is unfinished; resume it with: lockcost review --out " + dir)
+		return inconclusive("the review is unfinished; resume it with: lockcost review --out " + shellescape.Quote(dir))
 	}
 	drill, err := loadDrill(f.drill)
 	if err != nil {

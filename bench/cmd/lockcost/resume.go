@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"al.essio.dev/pkg/shellescape"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 )
@@ -86,10 +87,10 @@ func checkUnchanged(flag *pflag.Flag, stored []string) error {
 // resumeCommand returns the command that resumes the measurement in dir, with "..."
 // for each secret that the user has to repeat.
 func resumeCommand(c *cobra.Command, dir string) string {
-	command := c.CommandPath() + " --out " + dir
+	command := c.CommandPath() + " --out " + shellescape.Quote(dir)
 	configured := c.Flags().Changed("config")
 	if configured {
-		command += " --config " + c.Flag("config").Value.String()
+		command += " --config " + shellescape.Quote(c.Flag("config").Value.String())
 	}
 	for _, flag := range storedFlags(c) {
 		switch value := strings.Join(safeValues(flag), ","); {
@@ -97,7 +98,7 @@ func resumeCommand(c *cobra.Command, dir string) string {
 		case strings.Contains(value, redacted):
 			command += " --" + flag.Name + " ..."
 		case configured, flag.Name == "env", sensitive(flag): // repeat it, since it may override a file or a variable
-			command += " --" + flag.Name + "=" + value
+			command += " --" + flag.Name + "=" + shellescape.Quote(value)
 		}
 	}
 	return command

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"al.essio.dev/pkg/shellescape"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
@@ -142,7 +143,8 @@ func loadSweep(dir string) (*latency.Record, error) {
 	case sweep.Plan.Sweep == nil:
 		return nil, fmt.Errorf("--sweep: %s holds a run at one rate, and not a sweep", dir)
 	case sweep.Interrupted:
-		return nil, fmt.Errorf("--sweep: %s is unfinished; resume it with: lockcost sweep --out %[1]s", dir)
+		return nil, fmt.Errorf("--sweep: %s is unfinished; resume it with: lockcost sweep --out %s",
+			dir, shellescape.Quote(dir))
 	default:
 		return sweep, nil
 	}
