@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"math/rand/v2"
 	"slices"
@@ -14,6 +15,7 @@ import (
 	"lockcost/bench/internal/experiment"
 	"lockcost/results/latency"
 	"lockcost/results/latency/analysis"
+	"lockcost/results/units"
 	"lockcost/workloads"
 	"lockcost/workloads/lock"
 )
@@ -62,6 +64,8 @@ func (r *runner) measure(ctx context.Context) error {
 		var err error
 		switch {
 		case s.solo != nil:
+			step := fmt.Sprintf("trying %s alone at %s/s", s.solo.Label(), units.Rate(s.solo.RatePerS))
+			r.watch(experiment.Progress{Step: step})
 			err = r.solo(ctx, *s.solo)
 		case s.round != nil:
 			if err = r.round(ctx, *s.round, r.progress(s.left)); err != nil && ctx.Err() == nil {
@@ -202,18 +206,18 @@ func (p Plan) roundLength(c latency.Comparison) time.Duration {
 	return p.warmup(c.Conditions) + paths*each
 }
 
-// progress estimates the rest of the run, given how many rounds each comparison has left.
+// progress estimates the rest of the run, given how many rounds each comparison has left. It gives no time before
+// the first round has ended, because with distant servers, connecting and cleaning up take far longer than the load.
 func (r *runner) progress(left []int) experiment.Progress {
 	p := experiment.Progress{Step: "measuring", Unit: "rounds"}
 	planned := 0
 	for i, c := range latency.Comparisons(r.record.Entries) {
-		each := r.testbed.plan.roundLength(c)
-		if r.expected > 0 { // connecting, auditing and saving take time too
-			each = time.Duration(float64(each) * float64(time.Since(r.start)) / float64(r.expected))
-		}
 		p.Done += c.Rounds()
 		p.Total += c.Rounds() + left[i]
-		p.Remaining += each * time.Duration(left[i])
+		if r.expected > 0 {
+			pace := float64(time.Since(r.start)) / float64(r.expected)
+			p.Remaining += time.Duration(pace * float64(left[i]) * float64(r.testbed.plan.roundLength(c)))
+		}
 		if !c.Entries[0].JobQueued { // otherwise the next comparison takes its place
 			planned += r.testbed.plan.Rounds
 		}

@@ -2,16 +2,19 @@ package cost
 
 import (
 	"bytes"
+	"slices"
 	"sync/atomic"
 	"testing"
 	"time"
 
+	"lockcost/bench/internal/experiment"
 	"lockcost/env"
 	"lockcost/env/envtest"
 	"lockcost/env/process/processtest"
 	"lockcost/env/proxy/proxytest"
 	"lockcost/results"
 	"lockcost/results/latency"
+	"lockcost/results/latency/analysis"
 	"lockcost/results/stats"
 )
 
@@ -39,8 +42,8 @@ func TestRun_RouteIsNoCostOfWait(t *testing.T) {
 	plan.WaitTimeout, plan.OpTimeout = 2*time.Second, 5*time.Second
 	entries := runSweep(t, plan, connect(t, balancer.Addr())).Entries
 	cost := entries[len(entries)-1].Cost[latency.SpanAcquire][results.P50]
-	if cost.Interval != nil && cost.Interval.LowNS > int64(route/2) {
-		t.Errorf("WAIT costs %+v, want an interval that does not count the route of %v", *cost.Interval, route)
+	if cost.Interval == nil || cost.Interval.LowNS > int64(route/2) {
+		t.Errorf("WAIT costs %+v, want an interval that does not count the route of %v", cost.Interval, route)
 	}
 }
 
@@ -63,5 +66,33 @@ func TestSweep_LateProbeIsNoStall(t *testing.T) {
 	step := runSweep(t, plan, connect(t, proxy.Addr())).Capacity[0].Lock.At(500)
 	if probes.Load() < 400 || step.Outcome != latency.SLOMet || step.Stalls.LongestNS() > int64(held/2) {
 		t.Errorf("after %d probes: got %+v, want the SLO met without a stall", probes.Load(), step)
+	}
+}
+
+// As from a laptop, a job takes longer than the plan's warm-up, and a round far longer than its load.
+func TestRun_DistantRedis(t *testing.T) {
+	t.Parallel()
+	envtest.Long(t)
+	distant := proxytest.NewDelaying(t, processtest.Start(t, env.Spec{}).Redis.Primary, func() proxytest.Delay {
+		return func([]byte) time.Duration { return 150 * time.Millisecond }
+	})
+	plan := runPlan(t, "setnx")
+	plan.Rate, plan.Rounds, plan.Warmup, plan.OpTimeout = 100, 3, 0, 10*time.Second
+	var steps []string
+	ends := map[int]time.Time{} // the estimated one, by the number of rounds done
+	record, err := Run(t.Context(), plan, connect(t, distant.Addr()), newRunDir(t), nil, func(p experiment.Progress) {
+		if steps = append(steps, p.Step); p.Interval == nil && p.Remaining > 0 {
+			ends[p.Done] = time.Now().Add(p.Remaining)
+		}
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, guessed := ends[0]; guessed || len(ends) != 2 || !slices.Contains(steps, "trying setnx alone at 100/s") {
+		t.Errorf("got the steps %q and the estimates %v, want the solo round, and estimates only from rounds that have ended",
+			slices.Compact(steps), ends)
+	}
+	if e := record.Entries[1]; analysis.Saturated(e) {
+		t.Errorf("got %+v, want no overload", e.Solo.Judgment)
 	}
 }

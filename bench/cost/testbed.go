@@ -46,7 +46,6 @@ func NewTestbed(ctx context.Context, plan Plan, stack *env.Stack, watch func(ste
 		return nil, err
 	}
 	t.reports = t.askServers(ctx).Reports()
-	watch("checking the servers and calibrating the driver")
 	if err := t.prepare(ctx, watch); err != nil {
 		return nil, errors.Join(err, t.Close(ctx))
 	}
@@ -73,6 +72,7 @@ func (t *Testbed) prepare(ctx context.Context, watch func(step string)) (err err
 		}
 	}
 	for _, path := range t.plan.measured() {
+		watch("checking that the servers can run " + path.Label())
 		switch err := t.check(ctx, path); {
 		case err == nil:
 			t.Paths = append(t.Paths, path)
@@ -98,6 +98,7 @@ func (t *Testbed) prepare(ctx context.Context, watch func(step string)) (err err
 	if err := t.describe(ctx); err != nil {
 		return err
 	}
+	watch("calibrating the driver")
 	if t.Driver, err = choosePacing(ctx, t.servers); err != nil {
 		return err
 	}
@@ -248,6 +249,7 @@ func (t *Testbed) Measure(ctx context.Context, s Schedule, watch func(experiment
 		return nil, nil
 	}
 	defer func() { err = t.primary.Explain(ctx, err) }()
+	s.ExtraWarmup += t.distanceWarmup(s.Conditions)
 	plan := t.plan.load(s)
 	plan.Sleep = !t.Driver.Spins || t.stack.SharesDriverCPUs()
 	data := t.namespace.Allocate(plan, s.Effect)
@@ -299,6 +301,17 @@ func (t *Testbed) Measure(ctx context.Context, s Schedule, watch func(experiment
 		analysis.SetVerdicts(&rounds[i], toEntry(s.Paths[i]), judged)
 	}
 	return rounds, err
+}
+
+// distanceWarmup returns how much longer than Plan.warmup the first job takes because of the RTTs of the user's servers.
+func (t *Testbed) distanceWarmup(c latency.Conditions) time.Duration {
+	if t.plan.Share.Count > 0 { // each driver measures other RTTs, and all must follow the same plan
+		return 0
+	}
+	distant := c
+	distant.ClientRTTNS += int64(t.stack.Budgets[env.KindRedis].RTT)
+	distant.LedgerRTTNS += int64(t.stack.Budgets[env.KindLedger].RTT)
+	return t.plan.warmup(distant) - t.plan.warmup(c)
 }
 
 // replicaChanged reports whether a replica of Redis has reconnected during a round, or was missing at its end.
