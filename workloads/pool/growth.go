@@ -3,7 +3,11 @@ package pool
 import (
 	"context"
 	"fmt"
+	"net"
 	"sync"
+	"time"
+
+	"lockcost/env/connlimit"
 )
 
 // handshakeTurns maps the name of a server to a channel that is full during a handshake with it. All pools share it,
@@ -49,13 +53,42 @@ func (g *Growth) Take(ctx context.Context, dial func()) error {
 	return nil
 }
 
-// Put marks a connection as idle.
-func (g *Growth) Put() {
-	if g == nil {
+// Put marks a connection as idle, unless it was closed, as after a timeout. idle returns how many idle connections the
+// pool has.
+func (g *Growth) Put(idle func() int) {
+	if g == nil || idle() <= len(g.idle) {
 		return
 	}
 	select {
 	case g.idle <- struct{}{}:
 	default: // a caller has dialed just when another connection became idle
+	}
+}
+
+// dialTurns is like handshakeTurns, but by address, and for the dials themselves.
+var dialTurns sync.Map
+
+// maxDialTurn is for how long a dial keeps the next one waiting. A dial to a host that has died takes seconds to fail,
+// and must not keep us from finding its successor at the same address.
+const maxDialTurn = 100 * time.Millisecond
+
+// OneAtATime returns a dial function that begins a connection to an address only when the one before has been opened,
+// or has taken 100 ms.
+//
+// A Growth is not enough while a server stalls. Every caller whose command has timed out then dials again for its
+// rollback, and the server would have to do all those handshakes at once when it resumes.
+func OneAtATime(dial connlimit.DialFunc) connlimit.DialFunc {
+	return func(ctx context.Context, network, addr string) (net.Conn, error) {
+		entry, _ := dialTurns.LoadOrStore(addr, make(chan struct{}, 1))
+		turn := entry.(chan struct{})
+		select {
+		case turn <- struct{}{}:
+		case <-ctx.Done():
+			return nil, context.Cause(ctx)
+		}
+		endTurn := sync.OnceFunc(func() { <-turn })
+		defer time.AfterFunc(maxDialTurn, endTurn).Stop()
+		defer endTurn()
+		return dial(ctx, network, addr)
 	}
 }

@@ -25,7 +25,8 @@ func TestGrowth(t *testing.T) {
 		synctest.Wait()
 
 		start := time.Now()
-		time.AfterFunc(time.Millisecond, g.Put)
+		g.Put(func() int { return 0 }) // its connection was closed
+		time.AfterFunc(time.Millisecond, func() { g.Put(func() int { return 1 }) })
 		if err := g.Take(t.Context(), handshake); err != nil || time.Since(start) != time.Millisecond {
 			t.Errorf("got %v after %v, want the first connection as soon as it is idle", err, time.Since(start))
 		}

@@ -1,15 +1,19 @@
 package redis_test
 
 import (
+	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"net"
 	"os"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"lockcost/env"
 	"lockcost/env/process/processtest"
+	"lockcost/env/proxy/proxytest"
 	"lockcost/workloads/lock/redis"
 )
 
@@ -88,4 +92,46 @@ func TestOpen_TLS(t *testing.T) {
 	client := open(t, config)
 	noError(t, client.Fill(t.Context()))
 	wantLock(t, redis.NewSetNX(client), prefix, "")
+}
+
+// Every command that times out closes its connection. Redis would have to do the handshakes of all their successors
+// when it resumes, and its other clients would wait that much longer.
+func TestTryLock_FewHandshakesDuringAStall(t *testing.T) {
+	t.Parallel()
+	const poolSize = 64
+	ca := processtest.NewAuthority(t, time.Now().Add(time.Hour))
+	addr := processtest.Redis(t, ca.Redis(t, "no", "127.0.0.1")...)
+	var dials atomic.Int64
+	var stall sync.RWMutex
+	proxy := proxytest.NewDelaying(t, addr, func() proxytest.Delay {
+		dials.Add(1)
+		return func([]byte) time.Duration {
+			stall.RLock()
+			defer stall.RUnlock()
+			return 0
+		}
+	})
+	client := open(t, redis.Config{
+		Redis:    env.Redis{Primary: proxy.Addr(), TLS: &tls.Config{InsecureSkipVerify: true}},
+		PoolSize: poolSize, ResolveTimeout: 100 * time.Millisecond,
+	})
+	noError(t, client.Fill(t.Context()))
+	locker, before, start := redis.NewSetNX(client), dials.Load(), time.Now()
+
+	stall.Lock()
+	var callers sync.WaitGroup
+	for range poolSize {
+		callers.Go(func() {
+			ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
+			defer cancel()
+			_, _ = locker.TryLock(ctx, prefix+"stalled", time.Second)
+		})
+	}
+	callers.Wait()
+	got, length := dials.Load()-before, time.Since(start)
+	stall.Unlock()
+	if want := 1 + int64(length/(100*time.Millisecond)); got > want {
+		t.Errorf("got %d new connections in a stall of %v, want at most %d", got, length, want)
+	}
+	wantLock(t, locker, prefix, "")
 }

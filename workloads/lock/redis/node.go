@@ -110,7 +110,7 @@ func (n *node) enter(ctx context.Context) error {
 }
 
 func (n *node) leave() {
-	n.growth.Put()
+	n.growth.Put(func() int { return int(n.PoolStats().IdleConns) })
 	n.gate.Release()
 }
 
@@ -180,6 +180,9 @@ func clientOptions(config Config) *redis.UniversalOptions {
 		options.Addrs, options.MasterName = config.Sentinels, config.MasterName
 	}
 	dial := dialDelayed(config.Dialer(options.Simple()), config.RTT, config.Sentinels)
+	if config.TLS != nil {
+		dial = pool.OneAtATime(dial)
+	}
 	options.Dialer = deferDialErrors(dialMapped(dial, config.NATMap))
 	return options
 }

@@ -1,7 +1,6 @@
 package redis_test
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -78,7 +77,6 @@ func (s *server) open(t *testing.T, config redis.Config) *redis.Client {
 
 func open(t *testing.T, config redis.Config) *redis.Client {
 	t.Helper()
-	config.ReadTimeout = cmp.Or(config.ReadTimeout, testTimeout) // a busy machine can stall for longer than the default
 	client := must(redis.Open(t.Context(), config))(t)
 	t.Cleanup(func() { noError(t, client.Close()) })
 	return client
