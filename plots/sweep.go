@@ -29,17 +29,34 @@ func newSweepPlotter(s latencytext.Sweep) sweepPlotter {
 
 var symbols = map[latency.SLOOutcome]chart.Symbol{latency.SLOMissed: chart.Cross, latency.SLOInconclusive: chart.Ring}
 
-const (
-	symbolNote = "A cross missed the SLO, and a ring was inconclusive."
-	rateNote   = symbolNote + " Higher rates are left out if the test setup could not decide them."
-)
+// symbolNote explains the symbols that occur in some panels, or returns "" if there are none.
+func symbolNote(panels chart.Panels) string {
+	drawn := map[chart.Symbol]bool{}
+	for _, panel := range panels {
+		for _, line := range panel.Lines {
+			for _, point := range line.Points {
+				drawn[point.Symbol] = drawn[point.Symbol] || !math.IsNaN(point.Y)
+			}
+		}
+	}
+	var sentences []string
+	if drawn[chart.Cross] {
+		sentences = append(sentences, "A cross missed the SLO.")
+	}
+	if drawn[chart.Ring] {
+		sentences = append(sentences, "A ring was inconclusive.")
+	}
+	return strings.Join(sentences, " ")
+}
+
+const rateNote = "Higher rates are left out if the test setup could not decide them."
 
 func sweepFigures(r *latency.Record) []figure {
 	s := newSweepPlotter(latencytext.Sweep{Record: r})
 	page := func(title, note string, panels chart.Panels) chart.Page {
 		return chart.Page{
 			Title: strings.TrimSuffix(title, "."), Caption: s.Conditions(),
-			Notes:   []string{text.JoinNonEmpty(" ", note, s.Noise())},
+			Notes:   []string{text.JoinNonEmpty(" ", symbolNote(panels), note, s.Noise())},
 			Warning: text.JoinNonEmpty(". ", latencytext.Anomalies(r.Anomalies), interrupted(r.Interrupted)),
 			Body:    panels,
 		}
@@ -52,8 +69,8 @@ func sweepFigures(r *latency.Record) []figure {
 	delayed := func(c latency.Capacity) bool { return c.WaitsForReplicas && c.Lag != nil }
 	if i := slices.IndexFunc(r.Capacity, delayed); i >= 0 {
 		note := fmt.Sprintf("The lag is the RTT between the primary and its replica. The latency includes the acquires that "+
-			"failed. A caller waits up to %s for a connection. %s * marks a computed value.",
-			units.Lease(r.Plan.OpTimeoutNS+r.Plan.AcquireTimeoutNS), symbolNote)
+			"failed. A caller waits up to %s for a connection. * marks a computed value.",
+			units.Lease(r.Plan.OpTimeoutNS+r.Plan.AcquireTimeoutNS))
 		if r.Capacity[i].Shared {
 			note += " On a blocked connection, the rollback takes further time."
 		}
@@ -75,7 +92,8 @@ func RateSVG(sweep latencytext.Sweep) ([]byte, error) {
 		body = chart.Panels{newSweepPlotter(sweep).ratePanel(series[0])}
 		body[0].MinHeight = 120
 	}
-	return chart.Page{Body: body, Notes: []string{rateNote + " Remedies with the same lock share a line."}}.SVG()
+	note := text.JoinNonEmpty(" ", symbolNote(body), rateNote, "Remedies with the same lock share a line.")
+	return chart.Page{Body: body, Notes: []string{note}}.SVG()
 }
 
 // line returns the latencies of a ladder. It leaves out the steps that only show the limit of the test machine.

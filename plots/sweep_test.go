@@ -1,6 +1,7 @@
 package plots
 
 import (
+	"bytes"
 	"testing"
 
 	"lockcost/plots/latencytext"
@@ -28,6 +29,19 @@ func TestRatePanel_InconclusiveSteps(t *testing.T) {
 		line := newSweepPlotter(latencytext.Sweep{Record: r}).ratePanel(latency.SeriesLock).Lines[0]
 		if len(line.Points) != c.points {
 			t.Errorf("with %s as the last bottleneck: got %+v, want %d points", c.last.Bottleneck, line.Points, c.points)
+		}
+	}
+}
+
+func TestRateSVG_ExplainsOnlyItsSymbols(t *testing.T) {
+	for _, outcome := range []latency.SLOOutcome{latency.SLOMet, latency.SLOInconclusive, latency.SLOMissed} {
+		r := resultstest.Sweep()
+		step := latency.Step{SLOCheck: latency.SLOCheck{RatePerS: 1000, Outcome: outcome}, LatencyNS: 2e6}
+		r.Capacity = []latency.Capacity{{SweptPath: r.Plan.Sweep.Paths[0], Lock: latency.Ladder{step}}}
+		svg, err := RateSVG(latencytext.Sweep{Record: r})
+		cross, ring := bytes.Contains(svg, []byte("cross ")), bytes.Contains(svg, []byte(" ring "))
+		if err != nil || cross != (outcome == latency.SLOMissed) || ring != (outcome == latency.SLOInconclusive) {
+			t.Errorf("with a step that is %s: got %v, and a cross explained: %t, a ring: %t", outcome, err, cross, ring)
 		}
 	}
 }

@@ -20,7 +20,7 @@ import (
 func nextRate(l latency.Ladder, sweep latency.Sweep) float64 {
 	met, beyond := l.Limit()
 	for _, rate := range sweep.RatesPerS {
-		if s := l.At(rate); s.RatePerS == 0 || s.RatePerS < rate && s.Passing {
+		if s := l.At(rate); s.RatePerS == 0 || s.RatePerS < rate && s.Transient {
 			return rate
 		}
 	}
@@ -28,7 +28,7 @@ func nextRate(l latency.Ladder, sweep latency.Sweep) float64 {
 	switch bottom, top := l[0], l[len(l)-1]; {
 	case beyond == len(l) && top.RatePerS < sweep.MaxRatePerS:
 		return min(max(onGrid(2*top.RatePerS), lowestGuess), sweep.MaxRatePerS)
-	case beyond < len(l) && l[beyond].Passing:
+	case beyond < len(l) && l[beyond].Transient:
 		return 0
 	case met < 0 && beyond < len(l) && bottom.RatePerS >= LowRate && dependsOnRate(bottom):
 		return onGrid(bottom.RatePerS / 2)
@@ -38,7 +38,7 @@ func nextRate(l latency.Ladder, sweep latency.Sweep) float64 {
 
 // dependsOnRate reports whether a lower rate might meet the SLO that a step has not met.
 func dependsOnRate(s latency.Step) bool {
-	return s.Bottleneck != "" && !s.Passing && !slices.Contains([]latency.Bottleneck{
+	return s.Bottleneck != "" && !s.Transient && !slices.Contains([]latency.Bottleneck{
 		latency.BottleneckLatency, latency.BottleneckReplica, latency.BottleneckErrors, latency.BottleneckFailover,
 	}, s.Bottleneck)
 }
@@ -199,7 +199,7 @@ func (p Plan) needsRound(r *latency.Record, c latency.Comparison) bool {
 		return s.Overloaded && s.Bottleneck != latency.BottleneckNoise
 	}
 	decided := func(e latency.Entry, s latency.Step) bool {
-		return s.Outcome == latency.SLOMet || s.Bottleneck != "" && !s.Passing ||
+		return s.Outcome == latency.SLOMet || s.Bottleneck != "" && !s.Transient ||
 			s.Bottleneck == latency.BottleneckStalls && analysis.TooSlow(e, s.SLOCheck)
 	}
 	planned, extended := p.stepRounds(*c.Entries[0])

@@ -37,6 +37,21 @@ func (s Sweep) Misses() (sentences []string) {
 	return sentences
 }
 
+// Shortfall returns the predicate of a sentence about the worst outcome of some paths at the user's rates, or "" if
+// they have all met the SLO.
+func (s Sweep) Shortfall(paths []latency.Capacity) (predicate string) {
+	for _, c := range paths {
+		switch outcome, step := analysis.Verdict(c, s.Plan.Sweep.RatesPerS); outcome {
+		case latency.SLOMet:
+		case latency.SLOMissed:
+			return fmt.Sprintf("misses the SLO at %s because of %s", perSecond(step.RatePerS), cause(step))
+		default:
+			predicate = "is not known to meet the SLO"
+		}
+	}
+	return predicate
+}
+
 // Doubts returns a note for each reason why an SLO is inconclusive at one of the user's rates.
 func (s Sweep) Doubts() (notes []string) {
 	const needsDatabase = "without a sweep of the real database."
@@ -87,8 +102,7 @@ func (s Sweep) stalls() string {
 	for _, c := range s.Capacity {
 		for _, step := range slices.Concat(c.Lock, c.Job) {
 			switch given := slices.Contains(s.Plan.Sweep.RatesPerS, step.RatePerS); {
-			case step.Stalls.LongestNS() <= step.SLO.LimitNS || step.Bottleneck != "" && !step.Passing,
-				step.Bottleneck == latency.BottleneckReplica:
+			case step.Stalls.LongestNS() <= step.SLO.LimitNS, mayCauseStalls(step):
 			case step.Outcome == latency.SLOMet && step.Stalls.LongestNS() < int64(notablePause):
 			case given && step.Stalls.Ratio() > worst.Stalls.Ratio():
 				worst = step
@@ -108,6 +122,14 @@ func (s Sweep) stalls() string {
 			perSecond(longest.RatePerS), units.MillisUp(ns))
 	}
 	return ""
+}
+
+// mayCauseStalls reports whether the stalls of a step may be the work of its own load, or of a replica's restart.
+func mayCauseStalls(step latency.Step) bool {
+	if step.Transient {
+		return step.Bottleneck == latency.BottleneckReplica
+	}
+	return !slices.Contains([]latency.Bottleneck{"", latency.BottleneckReplica, latency.BottleneckLatency}, step.Bottleneck)
 }
 
 // slowServer warns if a pool is the bottleneck, but one acquire and release take longer than the SLO allows, so that a

@@ -33,14 +33,17 @@ func (s Sweep) Limit(ladder latency.Ladder) Limit {
 		l.end = ladder[beyond]
 	}
 	low, high := perSecond(l.MetPerS), perSecond(l.end.RatePerS)
+	if met >= 0 {
+		l.Text = "at least " + low
+	}
 	switch found := beyond < len(ladder) && !l.end.Bottleneck.Local(); {
 	case len(ladder) == 0:
 		l.Text = text.Absent
 	case !found && l.MetPerS >= s.Plan.Sweep.Peak():
 		l.Text, l.when, l.NotFound = "no limit found", "above "+low, true
-	case found && l.end.Passing:
+	case found && l.end.Transient:
 		l.when = "now and then, at any rate"
-	case !found, met < 0 && l.end.Outcome != latency.SLOMissed: // it stays unknown
+	case !found, met < 0 && l.end.Outcome != latency.SLOMissed: // nothing is known about higher rates
 	case met < 0:
 		l.Text, l.when = "less than "+high, "already at "+high
 	case beyond > met+2: // several inconclusive steps leave it open
@@ -89,7 +92,7 @@ func (s Sweep) breaksFirst() text.Section {
 	rows = append(rows, s.replicaRows()...)
 	if size := largest(s.Capacity, heldPool); size > 0 {
 		rows = append(rows, []string{
-			fmt.Sprintf("above %s for the average %s", units.Lease(s.Plan.HoldNS), s.work()),
+			fmt.Sprintf("above %s for the average %s", units.Lease(s.Plan.HoldNS), s.WorkName()),
 			fmt.Sprintf("%s database connections may be too few, if they are held meanwhile", units.Int(int64(size))),
 		})
 	}

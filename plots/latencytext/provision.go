@@ -37,7 +37,7 @@ func (s Sweep) provision() text.Section {
 	addPools(qualified(s, "database connections", func(c latency.Capacity) bool { return c.HoldsTransaction }),
 		func(c latency.Capacity) int { return c.LedgerPool.Size })
 	addPools(func(latency.Capacity) string {
-		return fmt.Sprintf("database connections, if held during a %s of %s", s.work(), units.Lease(s.Plan.HoldNS))
+		return fmt.Sprintf("database connections, if held during a %s of %s", s.WorkName(), units.Lease(s.Plan.HoldNS))
 	}, heldPool)
 	addTotals(qualified(s, "commits a second", func(c latency.Capacity) int { return c.Commits }),
 		func(c latency.Capacity) float64 { return c.CommitsPerS }, units.Rate)
@@ -60,8 +60,8 @@ const provisionTitle = "What must we provision?"
 func lockPool(c latency.Capacity) int { return c.LockPool.Size }
 func heldPool(c latency.Capacity) int { return c.HeldLedgerPool.Size }
 
-// work names what the service does while it holds a lock.
-func (s Sweep) work() string { return cmp.Or(s.Work, "payment") }
+// WorkName names what the service does while it holds a lock.
+func (s Sweep) WorkName() string { return cmp.Or(s.Work, "payment") }
 
 // cpu formats a share of one core as a whole percentage of at least 1.
 func cpu(ratio float64) string { return fmt.Sprintf("%.0f %%", max(100*ratio, 1)) }
@@ -94,12 +94,6 @@ func (s Sweep) lockPoolName(c latency.Capacity) string {
 
 // poolAdvice says in one sentence what to change about the service's connections to Redis.
 func (s Sweep) poolAdvice() string {
-	given := s.Plan.Pool
-	need := func(waits bool) int {
-		return largest(s.where(func(c latency.Capacity) bool {
-			return c.Redis == results.RolePrimary && c.WaitsForReplicas == waits
-		}), lockPool)
-	}
 	var ofPool, other latency.Step // misses at the user's rates
 	for _, c := range s.Capacity {
 		switch outcome, step := analysis.Verdict(c, s.Plan.Sweep.RatesPerS); {
@@ -109,20 +103,55 @@ func (s Sweep) poolAdvice() string {
 			other = step
 		}
 	}
-	switch plain, wait := need(false), need(true); {
+	pooled := func(c latency.Capacity) bool { return s.Plan.Pool > 0 && c.Redis == results.RolePrimary }
+	enough := s.where(func(c latency.Capacity) bool { return pooled(c) && s.met(c) })
+	switch blocking, larger := s.where(blocksConnection), s.largerPool(); {
 	case other.Bottleneck != "" && ofPool.Bottleneck == "":
 		return "A larger pool does not help where the SLO is missed because of " + cause(other) + "."
-	case slices.ContainsFunc(s.Capacity, blocksConnection):
+	case len(blocking) > 0 && s.Shortfall(blocking) == "":
+		return "WAIT met the SLO on the shared connection, but delays other commands unless it and its SET use a pool."
+	case len(blocking) > 0:
 		return "If we use WAIT, it needs a pool of its own, and must be sent on the same connection as its SET."
-	case given > 0 && plain > given:
-		return fmt.Sprintf("The Redis pool of each instance should grow from %d to %d connections.", given, plain)
-	case given > 0 && wait > given:
-		return fmt.Sprintf("If we use WAIT, the Redis pool of each instance should grow from %d to %d connections.",
-			given, wait)
+	case larger != "":
+		return larger
 	case ofPool.Bottleneck != "":
 		return "The Redis pool is too small, but the test could not tell which size is enough."
-	case given > 0 && plain > 0:
-		return fmt.Sprintf("A Redis pool of %d is enough for the locks of an instance.", given)
+	case !slices.ContainsFunc(s.Capacity, s.met):
+		return "No remedy is known to meet the SLO at this rate, so these numbers may not be enough."
+	case len(enough) > 0 && len(enough) < len(s.where(pooled)):
+		return fmt.Sprintf("A Redis pool of %d is enough for %s.", s.Plan.Pool, s.list(enough))
+	case len(enough) > 0:
+		return fmt.Sprintf("A Redis pool of %d is enough for the locks of an instance.", s.Plan.Pool)
 	}
 	return "The remedies need the following, on top of the service's other work."
+}
+
+// largerPool advises a pool that is larger than the service's, with the reason, or returns "" if no lock needs one. A
+// pool that has run out comes before one that only lacks a margin.
+func (s Sweep) largerPool() (advice string) {
+	for _, waits := range []bool{false, true} {
+		paths := s.where(func(c latency.Capacity) bool { return c.Redis == results.RolePrimary && c.WaitsForReplicas == waits })
+		given, size := s.Plan.Pool, largest(paths, lockPool)
+		if given == 0 || size <= given {
+			continue
+		}
+		subject, room, result := "The Redis pool", "a Redis that is twice as slow", "met the SLO"
+		if waits {
+			subject, room = "With WAIT, the Redis pool", "a slower Redis or more replica lag"
+		}
+		if slices.ContainsFunc(paths, s.ranOut) {
+			return fmt.Sprintf("%s of each instance ran out, and should grow from %d to %d connections.", subject, given, size)
+		}
+		if s.Shortfall(paths) != "" {
+			result = "is not known to meet the SLO"
+		}
+		advice = cmp.Or(advice, fmt.Sprintf("%s of %d %s, and one of %d has room for %s.", subject, given, result, size, room))
+	}
+	return advice
+}
+
+// ranOut reports whether the pool of a path was its bottleneck at one of the user's rates.
+func (s Sweep) ranOut(c latency.Capacity) bool {
+	_, step := analysis.Verdict(c, s.Plan.Sweep.RatesPerS)
+	return step.Bottleneck == latency.BottleneckPool
 }

@@ -80,6 +80,8 @@ func (s Sweep) outcome(c latency.Capacity) latency.SLOOutcome {
 	return outcome
 }
 
+func (s Sweep) met(c latency.Capacity) bool { return s.outcome(c) == latency.SLOMet }
+
 // A pathGroup has the paths about which the same is to be said.
 type pathGroup struct {
 	text  string
@@ -226,9 +228,9 @@ func (s Sweep) Formulas() text.Section {
 		Rows: [][]string{{"", "Redis", "database", "database, if held"}},
 		Notes: append([]string{
 			"An advised pool is the smallest in which at most 1 % of randomly arriving jobs wait for a connection, or fewer " +
-				"for an SLO above P99 (Erlang C), if the server takes twice as long as it did. With WAIT, it has room for as " +
-				"much lag as the SLO allows, and a tested pool that had this room takes precedence. Callers must wait for a " +
-				"free connection, idle ones must stay open, and other commands need their own.",
+				"for an SLO above P99 (Erlang C), if the server takes twice as long as it did. With WAIT, it also has room " +
+				"for as much lag as the SLO allows, by that formula or by the test. Callers must wait for a free connection, " +
+				"idle ones must stay open, and other commands need their own.",
 			"Redis's CPU is measured at the primary, and includes its other clients. It grows more slowly than the rate, so " +
 				"do not scale it.",
 		}, s.background()...),

@@ -108,7 +108,7 @@ func TestSweep_Limit(t *testing.T) {
 	met, open := step(5000, latency.SLOMet, ""), step(6300, latency.SLOInconclusive, "")
 	full := step(8000, latency.SLOMissed, latency.BottleneckLockCPU)
 	machine := step(8000, latency.SLOInconclusive, latency.BottleneckMachine)
-	stalled := latency.Step{Bottleneck: latency.BottleneckServerStalls, Passing: true}
+	stalled := latency.Step{Bottleneck: latency.BottleneckServerStalls, Transient: true}
 	for _, c := range []struct {
 		ladder latency.Ladder
 		want   string
@@ -118,8 +118,10 @@ func TestSweep_Limit(t *testing.T) {
 		{latency.Ladder{full}, "less than 8,000/s"},
 		{latency.Ladder{step(1000, latency.SLOInconclusive, latency.BottleneckLock)}, "unknown"},
 		{latency.Ladder{met, machine}, "no limit found"},
-		{latency.Ladder{met, stalled}, "unknown"},
-		{latency.Ladder{step(1000, latency.SLOMet, ""), machine}, "unknown"}, // the user's 3,000/s were not reached
+		{latency.Ladder{stalled}, "unknown"},
+		{latency.Ladder{met, stalled}, "at least 5,000/s"},
+		{latency.Ladder{step(1000, latency.SLOMet, ""), step(3000, latency.SLOInconclusive, "")}, "at least 1,000/s"},
+		{latency.Ladder{step(1000, latency.SLOMet, ""), machine}, "at least 1,000/s"}, // the user's 3,000/s were not reached
 	} {
 		if got := (Sweep{Record: resultstest.Sweep()}).Limit(c.ladder).Text; got != c.want {
 			t.Errorf("%+v: got %q, want %q", c.ladder, got, c.want)
@@ -152,6 +154,47 @@ func TestSweep_Affordable(t *testing.T) {
 			open != strings.Contains(outcomes, "inconclusive") {
 			t.Errorf("%s: got the misses %q and the doubts %q", outcomes, s.Misses(), s.Doubts())
 		}
+	}
+}
+
+func TestSweep_PoolAdvice(t *testing.T) {
+	met, open := step(3000, latency.SLOMet, ""), step(3000, latency.SLOInconclusive, "")
+	full := step(3000, latency.SLOMissed, latency.BottleneckPool)
+	for _, c := range []struct {
+		plain, wait         latency.Step
+		plainPool, waitPool int
+		shared              bool
+		want                string
+	}{
+		{met, met, 3, 8, false, "A Redis pool of 8 is enough for the locks of an instance."},
+		{met, open, 3, 8, false, "A Redis pool of 8 is enough for setnx."},
+		{open, open, 3, 8, false, "No remedy is known to meet the SLO at this rate"},
+		{met, met, 14, 14, false, "The Redis pool of 8 met the SLO, and one of 14 has room for a Redis that is twice as slow."},
+		{met, met, 3, 14, false, "With WAIT, the Redis pool of 8 met the SLO, and one of 14 has room for a slower Redis or"},
+		{open, open, 14, 14, false, "The Redis pool of 8 is not known to meet the SLO, and one of 14 has room for"},
+		{met, full, 9, 14, false, "With WAIT, the Redis pool of each instance ran out, and should grow from 8 to 14"},
+		{met, met, 0, 0, true, "WAIT met the SLO on the shared connection"},
+		{met, open, 0, 0, true, "If we use WAIT, it needs a pool of its own"},
+	} {
+		s := Sweep{Record: resultstest.Sweep()}
+		s.Plan.Pool = 8
+		s.Capacity = []latency.Capacity{{SweptPath: s.Plan.Sweep.Paths[0]}, {SweptPath: s.Plan.Sweep.Paths[1]}}
+		plain, wait, low := &s.Capacity[0], &s.Capacity[1], step(1000, latency.SLOMet, "")
+		plain.Lock, plain.LockPool.Size = latency.Ladder{low, c.plain}, c.plainPool
+		wait.Lock, wait.LockPool.Size, wait.Shared = latency.Ladder{low, c.wait}, c.waitPool, c.shared
+		if got := s.poolAdvice(); !strings.HasPrefix(got, c.want) {
+			t.Errorf("got %q, want %q", got, c.want)
+		}
+	}
+}
+
+func TestSweep_StallsBesideASlowReplica(t *testing.T) {
+	slow := step(1000, latency.SLOMissed, latency.BottleneckReplica)
+	slow.SLO.LimitNS, slow.Stalls = 10e6, latency.ServerStalls{WatchedNS: 9e9, LengthsNS: []int64{500e6}}
+	s := Sweep{Record: resultstest.Sweep()}
+	s.Capacity = []latency.Capacity{{Lock: latency.Ladder{slow}}}
+	if got := s.stalls(); !strings.HasPrefix(got, "Redis stalled at least once in 9 s") {
+		t.Errorf("got %q, want the stall", got)
 	}
 }
 

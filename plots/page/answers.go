@@ -266,35 +266,66 @@ func (r review) lastRequest() time.Duration {
 	return time.Duration(int64(s.Retries)*s.RetryDelayNS + s.AcquireTimeoutNS)
 }
 
-// outlastLock returns advice if the retries end too early to finish an order whose holder has died.
-func (r review) outlastLock() string {
+// leftByKill returns how many orders are left unfinished if all instances are killed, even with the safest design.
+func (r review) leftByKill() float64 {
 	best := r.safest()
-	last, lease := r.lastRequest(), time.Duration(best.LeaseNS)
-	left, orders := risk(best, assessment.CauseKill).Unrecorded.Sum(), "paid orders unrecorded"
-	if r.Service.DatabaseOnly && (last <= lease || lease == 0 || r.Service.InProcessRetries) {
-		left, orders = assessment.InFlight(r.Service), "orders unfinished"
-	}
-	if left == 0 || !r.Passes(best) {
-		return ""
-	}
-	consequence := fmt.Sprintf("so killing all instances would still leave an estimated %s %s.", amount(left), orders)
-	advice := "Also keep retrying for the duration of the slowest payment plus the TTL"
+	lease := time.Duration(best.LeaseNS)
 	switch {
-	case r.Service.Retries == 0:
-		return "Also retry unfinished orders. Today we do not, " + consequence
-	case r.Service.InProcessRetries:
-		return "Also retry from a durable queue, for longer than the TTL. Our retries die with their instance, " +
-			consequence
-	case lease == 0:
-		return "Also give the lock a TTL. Today the lock of a dead instance stays forever, " + consequence
-	case last <= lease && !best.Renews:
-		advice = "Also retry for longer than the TTL of " + setting(best.LeaseNS)
+	case !r.Passes(best):
+		return 0
+	case r.Service.DatabaseOnly && (r.lastRequest() <= lease || lease == 0 || r.Service.InProcessRetries):
+		return assessment.InFlight(r.Service)
 	}
-	if last <= lease && r.lockIsOptional() && best.Guard != "claim" {
+	return risk(best, assessment.CauseKill).Unrecorded.Sum()
+}
+
+// retryAdvice says in the imperative how to finish an order whose holder has died, or returns "" if the retries do. The
+// detail, if any, explains its number.
+func (r review) retryAdvice() (advice, detail string) {
+	if r.leftByKill() == 0 {
+		return "", ""
+	}
+	s, best, work := r.Service, r.safest(), r.sweep().WorkName()
+	retry, slowest, flag := "retry unfinished orders", s.HoldNS, "hold"
+	if s.Retries == 0 || s.InProcessRetries {
+		retry += " from a durable queue"
+	}
+	if s.SlowRatio > 0 {
+		slowest, flag = s.SlowHoldNS, "slow-hold"
+	}
+	switch {
+	case best.LeaseNS == 0:
+		return "give the lock a TTL that outlasts the slowest " + work + ", and " + retry + " for longer than that", ""
+	case !best.Renews && slowest < best.LeaseNS:
+		return retry + " for longer than the TTL of " + setting(best.LeaseNS), ""
+	}
+	return retry + " for longer than " + r.assumed(setting(slowest+best.LeaseNS), flag),
+		"(the slowest " + work + " plus the TTL)"
+}
+
+// outlastLock returns retryAdvice with its reason.
+func (r review) outlastLock() string {
+	advice, detail := r.retryAdvice()
+	advice, best := text.JoinNonEmpty(" ", advice, detail), r.safest()
+	reason := "Our retries end after " + r.assumed(setting(int64(r.lastRequest())), "retries")
+	switch {
+	case advice == "":
+		return ""
+	case r.Service.Retries == 0:
+		reason = "Today we do not retry"
+	case r.Service.InProcessRetries:
+		reason = "Our retries die with their instance"
+	case best.LeaseNS == 0:
+		reason = "Today the lock of a dead instance stays forever"
+	case int64(r.lastRequest()) <= best.LeaseNS && r.lockIsOptional() && best.Guard != "claim":
 		advice += ", or do without the lock"
 	}
-	return fmt.Sprintf("%s. Our retries end after %s, %s", advice, r.assumed(setting(int64(last)), "retries"),
-		consequence)
+	orders := "paid orders unrecorded"
+	if r.Service.DatabaseOnly {
+		orders = "orders unfinished"
+	}
+	return fmt.Sprintf("Also %s. %s, so killing all instances would still leave an estimated %s %s.",
+		advice, reason, amount(r.leftByKill()), orders)
 }
 
 // storesIntent reports whether the change adds a payment intent, whose ID has to be stored.

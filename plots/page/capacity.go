@@ -13,6 +13,7 @@ import (
 	"lockcost/plots/text"
 	"lockcost/results"
 	"lockcost/results/assessment"
+	"lockcost/results/latency"
 	"lockcost/results/latency/analysis"
 	"lockcost/results/safety"
 	"lockcost/results/units"
@@ -58,7 +59,7 @@ func (r review) library() string {
 	return name
 }
 
-// capacity returns the sweep's answers, whose first table also says what each remedy prevents.
+// capacity returns the service's numbers and the sweep's answers, whose first table also says what each remedy prevents.
 func (r review) capacity() []text.Section {
 	s := r.sweep()
 	answers := s.Answers()
@@ -69,66 +70,126 @@ func (r review) capacity() []text.Section {
 		}
 		answers[0].Rows[i] = slices.Insert(row, 1, cell)
 	}
-	return answers
+	return append([]text.Section{{Rows: r.inputs()}}, answers...)
 }
 
 var harms = map[safety.Event]string{safety.ChargedTwice: "a second charge", safety.RecordedTwice: "a duplicate row"}
 
-// recommendation says what the trials support.
+// recommendation says what the trials support. It names every change that the second sheet asks for.
 func (r review) recommendation() string {
 	best := r.safest()
-	change := fmt.Sprintf("So that no order is %s, we should keep our lock and add %s", r.twice(), r.changeTo(best))
+	var first string
 	switch {
 	case r.Service.NoProviderKeys:
-		return "Without idempotency keys at the payment provider, no remedy stops every second charge."
+		return "Without idempotency keys at the payment provider, no tested remedy stops every second charge. To pay at " +
+			"most once, we must commit a claim on the order before the payment, never let it expire, and ask the provider " +
+			"about every interrupted order."
 	case r.Fails(best):
 		return "The safeguards that were tested did not prove safe in every fault, so this review recommends none."
 	case !r.Passes(best) && best == r.Changed:
-		return "The likely remedy is to add " + r.changeTo(best) + ", but some of its trials were inconclusive."
+		first = "The likely remedy is to add " + r.changeTo(best) + ", but some of its trials were inconclusive."
 	case !r.Passes(best):
 		return "Some trials of our safeguards were inconclusive, so this review recommends nothing yet."
-	case r.storesIntent():
-		return change + ". That takes a second call to the provider, which no number includes."
 	case best == r.Changed:
-		return change + "."
+		first = fmt.Sprintf("So that no order is %s, we should keep our lock and add %s.", r.twice(), r.changeTo(best))
+	default:
+		first = "We should keep our safeguards, with which no order was " + r.twice() + " in the faults that were tested."
 	}
-	return "We need no further remedy: no order was " + r.twice() + " in the faults that were tested."
+	return text.JoinNonEmpty(" ", first, r.furtherChanges(), r.shortfall())
 }
 
-// capacityConditions says for what and where the capacity was measured.
+// furtherChanges says what the safest design needs besides its safeguards, or returns "".
+func (r review) furtherChanges() string {
+	intent := ""
+	if r.storesIntent() {
+		intent = "store a payment intent for each order (a second, unmeasured call to the provider)"
+	}
+	retry, _ := r.retryAdvice()
+	if all := text.JoinNonEmpty(", and ", intent, retry); all != "" {
+		return "We must also " + all + "."
+	}
+	return ""
+}
+
+// shortfall warns if the lock or the guard of the safest design has not met the SLO in the sweep, or returns "".
+func (r review) shortfall() string {
+	lock, _, _ := strings.Cut(r.Service.Path, ":")
+	if r.librarySendsWait() {
+		lock = "setnx-wait"
+	} else if r.library() != "" {
+		lock = "setnx"
+	}
+	guard := "conditional"
+	if r.safest().Guard == "unique" {
+		guard = "idempotent"
+	}
+	s := r.sweep()
+	var paths []latency.Capacity
+	for _, name := range []string{lock, guard} {
+		if i := slices.IndexFunc(s.Capacity, func(c latency.Capacity) bool { return latencytext.BaseName(c) == name }); i >= 0 {
+			paths = append(paths, s.Capacity[i])
+		}
+	}
+	if predicate := s.Shortfall(paths); predicate != "" {
+		return "This design " + predicate + "."
+	}
+	return ""
+}
+
+func (r review) librarySendsWait() bool {
+	return slices.ContainsFunc(r.Environment.Clients, func(c results.Client) bool { return c.Waits != nil && *c.Waits })
+}
+
+// capacityConditions says what was measured for the first sheet, and where.
 func (r review) capacityConditions() string {
-	plan, mark := r.Sweep.Plan, r.assumed
+	where := "a test machine"
+	if r.Sweep.Plan.External() {
+		where = "our own servers, from a machine"
+	}
+	waits := ""
+	if r.librarySendsWait() {
+		waits = "Our " + r.library() + " sends WAIT, so WAIT's cost and needs apply to every remedy."
+	}
+	return text.JoinNonEmpty(" ", fmt.Sprintf("lockcost measured its own client, not %s, on %s with %s.",
+		cmp.Or(r.library(), "ours"), where, units.Count(r.Sweep.Environment.CPUs, "CPU")), r.sweep().Noise(), waits)
+}
+
+// inputs returns a table with the numbers of the service for which the capacity was measured.
+func (r review) inputs() [][]string {
+	s, plan, mark := r.sweep(), r.Sweep.Plan, r.assumed
 	if r.SweepGiven {
 		mark = func(value, _ string) string { return value }
 	}
-	pools, each := "no given pool size", ""
-	if plan.Instances > 1 {
-		each = " each"
+	rate, pool := r.assumed(units.Rate(r.Service.RatePerS), "rate"), "no given size"
+	if peak := plan.Sweep.Peak(); peak > r.Service.RatePerS {
+		rate += ", later " + units.Rate(peak)
 	}
 	if plan.SharedConnection {
-		pools = "one shared connection to Redis" + each
+		pool = "one shared connection"
 	} else if plan.Pool > 0 {
-		pools = units.Count(plan.Pool, "connection") + " to Redis" + each
+		pool = fmt.Sprint(plan.Pool)
 	}
-	where := "our own servers"
+	header := []string{"", "orders a second", "instances", "Redis pool", "average " + s.WorkName(), "SLO"}
+	row := []string{
+		"our service", rate, mark(fmt.Sprint(max(plan.Instances, 1)), "instances"), mark(pool, "pool"),
+		r.assumed(units.Lease(int64(r.meanPayment())), "hold"), mark(s.SLOs(), "slo"),
+	}
 	if !plan.External() {
-		where = "a test machine, " + r.injected(plan.Networks[0], mark)
+		header = append(header, "RTT to Redis", "to "+r.replicas(), "to "+r.database())
+		for _, hop := range hops {
+			distance := "same host"
+			if rtt := plan.Networks[0].RTT(hop); rtt > 0 {
+				distance = setting(int64(rtt))
+			}
+			row = append(row, mark(distance, string(hop)))
+		}
 	}
-	waits := ""
-	if slices.ContainsFunc(r.Environment.Clients, func(c results.Client) bool { return c.Waits != nil && *c.Waits }) {
-		waits = " Our " + r.library() + " already sends WAIT, so expect at least WAIT's cost and needs with any remedy."
-	}
-	future := ""
-	if peak := plan.Sweep.Peak(); peak > r.Service.RatePerS {
-		future = " and plan for " + units.Rate(peak)
-	}
-	return fmt.Sprintf("We take %s orders a second%s, on %s with %s. A %s takes %s on average, and our SLO is %s. "+
-		"lockcost measured its own client, not %s, on %s.",
-		r.assumed(units.Rate(r.Service.RatePerS), "rate"), future,
-		mark(units.Count(max(plan.Instances, 1), "instance"), "instances"), mark(pools, "pool"),
-		cmp.Or(r.sweep().Work, "payment"), r.assumed(units.Lease(int64(r.meanPayment())), "hold"),
-		mark(r.sweep().SLOs(), "slo"), cmp.Or(r.library(), "ours"), where) + waits
+	return [][]string{header, row}
 }
+
+var hops = []results.Hop{results.ClientRTT, results.ReplicaRTT, results.LedgerRTT}
+
+func (r review) database() string { return cmp.Or(r.Environment.Ledger(), "the database") }
 
 // replicas names the replicas of the service's Redis.
 func (r review) replicas() string {
@@ -136,25 +197,30 @@ func (r review) replicas() string {
 }
 
 // injected describes the simulated network, as a phrase that begins with "with".
-func (r review) injected(n results.Network, mark func(value, flag string) string) string {
-	peers := map[results.Hop]string{
-		results.ClientRTT: "Redis", results.ReplicaRTT: r.replicas(),
-		results.LedgerRTT: cmp.Or(r.Environment.Ledger(), "the database"),
-	}
+func (r review) injected(n results.Network) string {
 	var parts []string
-	for _, hop := range []results.Hop{results.ClientRTT, results.ReplicaRTT, results.LedgerRTT} {
+	for i, peer := range []string{"Redis", r.replicas(), r.database()} {
 		distance := "on the same host"
-		if rtt := n.RTT(hop); rtt > 0 {
+		if rtt := n.RTT(hops[i]); rtt > 0 {
 			distance = setting(int64(rtt)) + " away"
 		}
-		parts = append(parts, peers[hop]+" "+mark(distance, string(hop)))
+		parts = append(parts, peer+" "+r.assumed(distance, string(hops[i])))
 	}
 	return "with " + text.List(parts, "and")
 }
 
+// legend explains the † if any of the texts or sections has one, and is otherwise "".
+func legend(parts ...any) string {
+	if !strings.Contains(fmt.Sprint(parts...), "†") {
+		return ""
+	}
+	return "† marks a default that we have not confirmed."
+}
+
 // footnote ends the first sheet.
 func (r review) footnote() string {
-	return "† marks a default that we have not confirmed. The test ran on " + r.Sweep.StartedAt.Format(time.DateOnly) + "."
+	return text.JoinNonEmpty(" ", legend(r.recommendation(), r.capacity()),
+		"The test ran on "+r.Sweep.StartedAt.Format(time.DateOnly)+".")
 }
 
 // needs returns the formulas and the caveats of the first sheet.

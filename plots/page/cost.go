@@ -41,7 +41,7 @@ func (r review) cost() text.Section {
 	section := text.Section{
 		Title: "What each remedy costs",
 		Lead: []string{fmt.Sprintf("The table shows what each remedy adds to a plain SET NX lock, %s. "+
-			"Commands and commits are for each order.", r.injected(network, r.assumed))},
+			"Commands and commits are for each order.", r.injected(network))},
 		Rows: [][]string{{"remedy", "still " + r.twice() + "?", "at P50", "at P99", "Redis commands", "commits"}},
 		Notes: []string{
 			fmt.Sprintf("The latencies were measured at %s orders a second, without the provider and its payment "+

@@ -72,9 +72,14 @@ func (r review) firstPage() []text.Section {
 	return slices.Concat([]text.Section{head}, r.capacity(), []text.Section{{Lead: []string{r.footnote()}}})
 }
 
+// introduction begins the second sheet. It explains the † for all that follows, because the first may have none.
+func (r review) introduction() string {
+	return text.JoinNonEmpty(" ", r.service(), legend(r.service(), r.answers(), r.estimates(), r.appendix()))
+}
+
 // secondPage returns the answers that come from the faults, and the estimates of harm.
 func (r review) secondPage() []text.Section {
-	return slices.Concat([]text.Section{{Title: safetyTitle, Lead: []string{r.service()}}}, r.answers(),
+	return slices.Concat([]text.Section{{Title: safetyTitle, Lead: []string{r.introduction()}}}, r.answers(),
 		[]text.Section{{Title: harmTitle, Lead: r.estimates()}})
 }
 
@@ -142,7 +147,7 @@ func (r review) writeHTML(w io.Writer, figure []byte) error {
 		return err
 	}
 	return page.Execute(w, map[string]any{
-		"Title": title, "Style": template.CSS(pageStyle), "Alarms": r.alarms(), "Service": r.service(),
+		"Title": title, "Style": template.CSS(pageStyle), "Alarms": r.alarms(), "Service": r.introduction(),
 		"Conditions": r.capacityConditions(), "SafetyTitle": safetyTitle,
 		"Recommendation": r.recommendation(), "Capacity": r.capacity(), "Footnote": r.footnote(),
 		"Figure":      template.URL("data:image/svg+xml;base64," + base64.StdEncoding.EncodeToString(figure)),

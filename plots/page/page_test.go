@@ -216,15 +216,71 @@ func TestAmount(t *testing.T) {
 	}
 }
 
-func TestSave_FirstSheet(t *testing.T) {
-	first, _, _ := strings.Cut(markdownOf(t, reference(t)), safetyTitle)
-	words := func(s string) int { return len(regexp.MustCompile(`\S*\w\S*`).FindAllString(s, -1)) }
-	all, prose := words(first), words(regexp.MustCompile(`(?m)^\|.*`).ReplaceAllString(first, ""))
-	if all > 560 || prose > 200 {
-		t.Errorf("got %d words and %d outside the tables, want at most 560 and 200", all, prose)
+func firstSheet(t *testing.T, r *assessment.Review) string {
+	t.Helper()
+	first, _, _ := strings.Cut(markdownOf(t, r), "# "+safetyTitle)
+	return first
+}
+
+// decide gives the steps of a path at 3,000 a second an outcome.
+func decide(r *assessment.Review, path string, outcome latency.SLOOutcome, cause latency.Bottleneck) {
+	for _, c := range r.Sweep.Capacity {
+		for i, step := range c.Lock {
+			if c.Name == path && step.RatePerS == 3000 {
+				c.Lock[i].Outcome, c.Lock[i].Bottleneck = outcome, cause
+			}
+		}
 	}
-	if strings.Contains(first, "grants no lock") {
-		t.Errorf("got\n%s\nwant nothing that is false for Redisson, which grants locks without a replica", first)
+}
+
+func TestSave_FirstSheet(t *testing.T) {
+	for want, change := range map[string]func(*assessment.Review){
+		"store a payment intent for each order":                      func(*assessment.Review) {},
+		"and retry unfinished orders for longer than 40 s":           func(*assessment.Review) {},
+		"with 2 CPUs. The percentiles leave out up to 3.13 % of the": func(*assessment.Review) {},
+		"† marks a default":                                          func(*assessment.Review) {},
+
+		"for longer than the TTL of 15 s": func(r *assessment.Review) { r.Changed.Renews, r.Changed.LeaseNS = false, 15e9 },
+		"from a durable queue for longer": func(r *assessment.Review) { r.Service.InProcessRetries = true },
+		"give the lock a TTL":             func(r *assessment.Review) { r.Changed.LeaseNS = 0 },
+		"tested. We must also retry":      func(r *assessment.Review) { r.Today, r.Changed = *r.Changed, nil },
+		"we must commit a claim":          func(r *assessment.Review) { r.Service.NoProviderKeys, r.Changed = true, nil },
+		"This design misses the SLO at 3,000/s because of the pool": func(r *assessment.Review) {
+			decide(r, "conditional", latency.SLOMissed, latency.BottleneckPool)
+		},
+		"This design misses the SLO at 3,000/s because of the replica": func(r *assessment.Review) {
+			decide(r, "setnx-wait", latency.SLOMissed, latency.BottleneckReplica) // Redisson sends WAIT
+		},
+		"This design is not known to meet the SLO": func(r *assessment.Review) {
+			decide(r, "conditional", latency.SLOInconclusive, "")
+		},
+	} {
+		first := firstSheet(t, changed(t, change))
+		if !strings.Contains(first, want) {
+			t.Errorf("got\n%s\nwant it to contain %q", first, want)
+		}
+		words := func(s string) int { return len(regexp.MustCompile(`\S*\w\S*`).FindAllString(s, -1)) }
+		all, prose := words(first), words(regexp.MustCompile(`(?m)^\|.*`).ReplaceAllString(first, ""))
+		if all > 560 || prose > 200 {
+			t.Errorf("%s: got %d words and %d outside the tables, want at most 560 and 200", want, all, prose)
+		}
+	}
+}
+
+func TestSave_FirstSheetOmits(t *testing.T) {
+	for unwanted, change := range map[string]func(*assessment.Review){
+		"grants no lock": func(*assessment.Review) {}, // Redisson grants locks without a replica
+		"†":              func(r *assessment.Review) { r.Service.Defaults = []string{"retries"} },
+		"retry":          func(r *assessment.Review) { r.Service.Retries = 20 },
+		"This design":    func(r *assessment.Review) { decide(r, "fencing", latency.SLOMissed, latency.BottleneckPool) },
+	} {
+		r := changed(t, change)
+		if first := firstSheet(t, r); strings.Contains(first, unwanted) {
+			t.Errorf("got\n%s\nwant it without %q", first, unwanted)
+		}
+		if page := markdownOf(t, r); !strings.Contains(page, "† marks a default") {
+			t.Errorf("got\n%s\nwant the † of the second sheet explained", page)
+		}
 	}
 }
 

@@ -59,7 +59,7 @@ type Capacity struct {
 	// work for other clients.
 	RedisCPURatio float64 `json:"redis_cpu_ratio"`
 	// LockPool has room for a lock server that takes twice as long. If the path waits for replicas, it also has room for
-	// as much lag as the SLO allows, and is the pool that was tested if that had this room.
+	// as much lag as the SLO allows, which the pool that was tested may have shown to have.
 	LockPool PoolAdvice `json:"lock_pool"`
 	// PoolsRunOutNS is the lag of the replica, computed as an RTT, from which every connection of the pools is busy. It
 	// is 0 if WAIT times out before that.
@@ -109,22 +109,22 @@ type Step struct {
 	Disturbed  bool `json:"disturbed,omitempty"` // see Entry.Disturbed
 	// Bottleneck is set if the step is beyond the path's limit, or beyond what this machine can measure.
 	Bottleneck Bottleneck `json:"bottleneck,omitempty"`
-	// Passing is set if that bottleneck came and went, so that it says nothing about the rate.
-	Passing bool `json:"passing,omitempty"`
+	// Transient is set if that bottleneck came and went, so that it says nothing about the rate.
+	Transient bool `json:"passing,omitempty"`
 	// Stalls are those of Redis while the step and any that took turns with it were measured.
 	Stalls ServerStalls `json:"server_stalls,omitzero"`
 }
 
 // Limit returns the index of the first step that has a bottleneck, or len(l), and that of the last step before it that
-// has met the SLO, or -1. Any steps between them were too close to call. A Passing bottleneck counts only if
+// has met the SLO, or -1. Any steps between them were too close to call. A Transient bottleneck counts only if
 // none of the service lasts, and noise only if the ladder has not got past it.
 func (l Ladder) Limit() (met, beyond int) {
 	lasting := slices.ContainsFunc(l, func(s Step) bool {
-		return s.Bottleneck != "" && !s.Bottleneck.Local() && !s.Passing
+		return s.Bottleneck != "" && !s.Bottleneck.Local() && !s.Transient
 	})
 	met = -1
 	for i, s := range l {
-		if passed := s.Passing && (lasting || s.Bottleneck.Local() && i+1 < len(l)); s.Bottleneck != "" && !passed {
+		if ignored := s.Transient && (lasting || s.Bottleneck.Local() && i+1 < len(l)); s.Bottleneck != "" && !ignored {
 			return met, i
 		}
 		if s.Outcome == SLOMet {

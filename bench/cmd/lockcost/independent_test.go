@@ -36,10 +36,12 @@ type situation struct {
 	pool    int  // connections to each primary
 	cluster bool // it is then measured without WAIT
 	tls     bool
+	delayed []string // the paths whose P99 an injected delay decides
 }
 
 // TestIndependentClient measures the same servers with run, with sweep, and with a client that shares no code with
-// either. For an SLO that is well clear of that client's P99s, all three must give the same verdicts.
+// either. For an SLO that is well clear of that client's P99s, all three must give the same verdicts. Where an
+// injected delay decides a P99, they must also agree on it within a factor of two.
 func TestIndependentClient(t *testing.T) {
 	envtest.Long(t)
 	envtest.Idle(t)
@@ -59,9 +61,14 @@ func TestIndependentClient(t *testing.T) {
 		{"a stall that does not", func(t *testing.T) situation {
 			s := replicated(t, 0)
 			s.repeat(t, 700*time.Millisecond, "eval", busyScript, 0, 60_000)
+			s.delayed = s.paths()
 			return s
 		}, belowAll},
-		{"a slow replica", func(t *testing.T) situation { return replicated(t, 40*time.Millisecond) }, between},
+		{"a slow replica", func(t *testing.T) situation {
+			s := replicated(t, 40*time.Millisecond)
+			s.delayed = []string{"setnx-wait"}
+			return s
+		}, between},
 		{"a small pool", func(t *testing.T) situation {
 			s := replicated(t, 5*time.Millisecond)
 			s.pool = 4
@@ -90,6 +97,9 @@ func TestIndependentClient(t *testing.T) {
 					t.Logf("%s, SLO %v: the client has %v, and %s has %v", path, limit, p99, command, time.Duration(got.ValueNS))
 					if got.Outcome != want {
 						t.Errorf("%s of %s: got %s %s, want %s", command, path, got.Outcome, got.Doubt, want)
+					}
+					if ratio := float64(got.ValueNS) / p99s[i]; slices.Contains(s.delayed, path) && (ratio < 0.5 || ratio > 2) {
+						t.Errorf("%s of %s: got a P99 of %v, want about %v", command, path, time.Duration(got.ValueNS), p99)
 					}
 				}
 			}

@@ -24,8 +24,21 @@ func SummarizeRecord(r *latency.Record) error {
 	for _, path := range sweep.Paths {
 		r.Capacity = append(r.Capacity, CapacityOf(r, path))
 	}
+	raisePoolsOfWait(r.Capacity)
 	r.SLOChecks = sweepChecks(r)
 	return nil
+}
+
+// raisePoolsOfWait gives each lock with WAIT at least the pool of those without. If the replica is near, their times
+// differ by less than their noise.
+func raisePoolsOfWait(all []latency.Capacity) {
+	for _, plain := range all {
+		for i, c := range all {
+			if c.WaitsForReplicas && !plain.WaitsForReplicas && c.Redis == plain.Redis && c.LockPool.Size > 0 {
+				all[i].LockPool.Size = max(c.LockPool.Size, plain.LockPool.Size)
+			}
+		}
+	}
 }
 
 // sweepChecks returns the checks of a sweep at the user's rates. Like CheckSLOs, it adds an inconclusive one for an SLO
@@ -196,11 +209,11 @@ func provisionLock(c *latency.Capacity, entries []latency.Entry, ladder latency.
 	}
 	release := medianOfRounds(e.Selected(), latency.SpanRelease, results.P50)
 	if longestWait(plan.WaitTimeoutNS, plan.Sweep.SLOs)+release > stats.Nearest(1e9*use) {
-		c.LockPool.Size = max(c.LockPool.Size,
-			PoolForWait(poolRate, time.Duration(plan.WaitTimeoutNS), time.Duration(release), plan.Sweep.SLOs))
-	}
-	if testedPoolSuffices(*c, ladder, plan) {
-		c.LockPool.Size = min(c.LockPool.Size, c.Pool)
+		forLag := PoolForWait(poolRate, time.Duration(plan.WaitTimeoutNS), time.Duration(release), plan.Sweep.SLOs)
+		if testedPoolSuffices(*c, ladder, plan) {
+			forLag = min(forLag, c.Pool)
+		}
+		c.LockPool.Size = max(c.LockPool.Size, forLag)
 	}
 	c.BusyWithoutReplica = poolRate * float64(plan.WaitTimeoutNS) / 1e9
 	// Each millisecond of lag keeps a connection busy for a millisecond longer.
@@ -218,7 +231,7 @@ func testedPoolSuffices(c latency.Capacity, ladder latency.Ladder, plan latency.
 	if c.Pool == 0 || ladder.At(peak).Bottleneck == latency.BottleneckPool {
 		return false
 	}
-	if _, i := c.Lag.Limit(); i < len(c.Lag) && c.Lag[i].RatePerS == peak && !c.Lag[i].Passing &&
+	if _, i := c.Lag.Limit(); i < len(c.Lag) && c.Lag[i].RatePerS == peak && !c.Lag[i].Transient &&
 		c.Lag[i].Bottleneck == latency.BottleneckReplica {
 		return true
 	}

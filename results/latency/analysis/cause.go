@@ -37,7 +37,8 @@ func (s subject) cause(c latency.SLOCheck) (_ latency.Bottleneck, transient bool
 }
 
 // shortage returns what the rounds of a sweep's step show to have run out, and "" for a run. The first case that
-// applies wins. The probe has no part in it, because a verdict depends on whether it was lockcost's own.
+// applies wins. A verdict depends on whether it was lockcost's own, so the probe has little part in it: a stall only
+// excuses the queue that it has left (see backlogged), and helps to tell the replica from the lock server.
 func (s subject) shortage(c latency.SLOCheck) latency.Bottleneck {
 	if s.Series == "" || len(s.Selected()) == 0 {
 		return ""
@@ -158,26 +159,42 @@ func (s subject) waitedForPool(c latency.SLOCheck) bool {
 }
 
 // slowOnlyWithWait reports whether the subject sends WAIT, and a lock on the same Redis that does not was within the
-// limit at the same rate.
+// limit at the same rate. If the subject is slow in most rounds, that lock's rounds without a stall are enough.
 func (s subject) slowOnlyWithWait(c latency.SLOCheck) bool {
+	within := func(rounds []latency.Round) bool { return len(rounds) > 0 && !above(c, rounds, asMeasured) }
 	return c.Span == latency.SpanAcquire && s.path().WaitTimeoutNS > 0 &&
 		slices.ContainsFunc(s.record.Entries, func(other latency.Entry) bool {
 			path := subject{other, s.record}.path()
+			calm := filter(other.Usable(), func(round latency.Round) bool { return !redisStalled(round, c.SLO) })
 			return other.Conditions == s.Conditions && path.Redis == results.RolePrimary && !path.WaitsForReplicas &&
-				len(other.Usable()) > 0 && !above(c, other.Usable(), asMeasured)
+				(within(other.Usable()) || TooSlow(s.Entry, c) && within(calm))
 		})
 }
 
+// redisStalled reports whether Redis had a stall in a round that was longer than an SLO allows.
+func redisStalled(round latency.Round, slo latency.SLO) bool {
+	return round.ServerStalls.LongestNS() > slo.LimitNS
+}
+
+func (s subject) stalledInMostRounds(slo latency.SLO) bool {
+	return mostRounds(s.Entry, func(round latency.Round) bool { return redisStalled(round, slo) })
+}
+
 // stallsExplain reports whether the stalls of Redis break an SLO, or could have held up all the operations by which the
-// subject exceeds it. The backlog of a stall may last as long again.
+// subject exceeds it. The backlog of a stall may last as long again. Stalls in a few rounds do not explain why most
+// are slow.
 func (s subject) stallsExplain(c latency.SLOCheck) bool {
+	if TooSlow(s.Entry, c) && !s.stalledInMostRounds(c.SLO) {
+		return false
+	}
 	measured := sloTail(s.Usable(), c.Span, asMeasured)
 	heldUp := 2 * s.RatePerS * float64(s.stalls().BeyondNS(c.SLO.LimitNS)) / 1e9
 	rest := c.SLO.Percentile.Quantile() - heldUp/float64(max(measured.Count(), 1))
 	return s.stallsBreak(c.SLO) || heldUp > 0 && measured.Pooled(rest) <= c.SLO.LimitNS
 }
 
-// stallsNeedLoad reports whether the stalls have stopped without the load, as when that uses up a CPU quota.
+// stallsNeedLoad reports whether the stalls have stopped without the load, as when that uses up a CPU quota. Rare
+// ones can be absent from that time by chance.
 func (s subject) stallsNeedLoad(slo latency.SLO) bool {
-	return s.IdleStalls.WatchedNS > 0 && s.IdleStalls.LongestNS() <= slo.LimitNS
+	return s.stalledInMostRounds(slo) && s.IdleStalls.WatchedNS > 0 && s.IdleStalls.LongestNS() <= slo.LimitNS
 }

@@ -134,13 +134,52 @@ func TestStepOf_WhatLimitsTheRate(t *testing.T) {
 		"a replica that restarts":           {unreplicated(true), latency.BottleneckReplica, false},
 	} {
 		ladder := probedSweep(t, c.change).Capacity[1].Lock
-		if step := ladder.At(4000); step.Bottleneck != c.cause || step.Passing == c.limit {
+		if step := ladder.At(4000); step.Bottleneck != c.cause || step.Transient == c.limit {
 			t.Errorf("%s: got %+v, want %q, and as a limit: %t", name, step, c.cause, c.limit)
 		}
 	}
 }
 
-// Whatever the probe has seen, it changes no number, and no verdict except by withholding a pass.
+// The replica is 40 ms away, and Redis stalls in one round.
+func TestStepOf_RareStallsDoNotExplainEveryRound(t *testing.T) {
+	for name, idle := range map[string]latency.ServerStalls{
+		"never watched without load": {}, "no stall without load, by chance": {WatchedNS: 5e9, Primaries: 1},
+	} {
+		r := probedSweep(t, func(e []latency.Entry) {
+			for i := range e[waitAt1000].Rounds {
+				slow := resultstest.Round(i, repeat(500, 41e6)...)
+				e[waitAt1000].Rounds[i].Spans[latency.SpanAcquire] = slow.Spans[latency.SpanAcquire]
+			}
+			stallRedis(e, 0, 500, plainAt1000, waitAt1000)
+			e[waitAt1000].IdleStalls = idle
+		})
+		plain, wait := r.Capacity[0].Lock[0], r.Capacity[1].Lock[0]
+		if plain.Bottleneck != latency.BottleneckServerStalls || wait.Bottleneck != latency.BottleneckReplica ||
+			wait.Transient || wait.Outcome != latency.SLOMissed {
+			t.Errorf("%s: got %q for the plain lock and %+v for WAIT, want the stalls and the replica",
+				name, plain.Bottleneck, wait)
+		}
+	}
+}
+
+// The jobs that a stall has left waiting at the end of a round do not show that the rate is too high.
+func TestStepOf_ProbeExcusesAQueue(t *testing.T) {
+	for stallNS, want := range map[int64]latency.SLOOutcome{0: latency.SLOMissed, 100e6: latency.SLOInconclusive} {
+		r := probedSweep(t, func(e []latency.Entry) {
+			for i := range e[plainAt1000].Rounds {
+				round := &e[plainAt1000].Rounds[i]
+				round.Verdict, round.Reasons = latency.Saturated, []latency.Reason{latency.ReasonBacklog}
+				round.Driver.InFlightAtEnd, round.ServerStalls.LengthsNS = 50, []int64{stallNS}
+				delete(round.Spans, latency.SpanEffect)
+			}
+		})
+		if got := r.Capacity[0].Lock[0]; got.Outcome != want {
+			t.Errorf("with stalls of %d ns: got %+v, want %s", stallNS, got, want)
+		}
+	}
+}
+
+// Unless a round ends with a queue, the probe changes no number, and no verdict except by withholding a pass.
 func TestStepOf_ProbeOnlyWithholds(t *testing.T) {
 	for _, backend := range []string{results.ExternalEnv, "process"} {
 		quiet := probedSweep(t, func([]latency.Entry) {})

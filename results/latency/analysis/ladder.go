@@ -36,7 +36,7 @@ func StepOf(r *latency.Record, e latency.Entry) latency.Step {
 	if blocksConnection(e) {
 		s.PlainP99NS = e.Summary[latency.SpanWrite][results.P99].ValueNS
 	}
-	s.Bottleneck, s.Passing = of.cause(s.SLOCheck)
+	s.Bottleneck, s.Transient = of.cause(s.SLOCheck)
 	return s
 }
 
@@ -63,13 +63,13 @@ func (s subject) stalls() (total latency.ServerStalls) {
 	return total
 }
 
-// maxPassingStalls is the share of the time from which the stalls of Redis may be the work of a path's own load.
-const maxPassingStalls = 0.1
+// maxTransientStalls is the share of the time from which the stalls of Redis may be the work of a path's own load.
+const maxTransientStalls = 0.1
 
 // Overloads reports whether a solo round shows that its path cannot take turns with others, because it has fallen
 // behind or may have stalled Redis itself.
 func Overloads(e latency.Entry) bool {
-	return Saturated(e) || e.Solo.ServerStalls.Ratio() > maxPassingStalls
+	return Saturated(e) || e.Solo.ServerStalls.Ratio() > maxTransientStalls
 }
 
 // QueuesSlowly reports whether the path of a sweep came so close to the limit of a pool or a CPU in its solo round that

@@ -149,6 +149,27 @@ func TestCapacity_TestedPool(t *testing.T) {
 	}
 }
 
+// Redis is 20 ms away, and the tested pools of 50 are enough until the lag breaks the SLO.
+func TestCapacity_WaitNeedsNoSmallerPool(t *testing.T) {
+	for _, waitUseNS := range []int64{43e6, 39e6} { // the second is below the plain lock's by chance
+		all := summarizedSweep(t, func(r *latency.Record) {
+			r.Plan.Pool, r.Plan.Sweep.Paths[1].Pool, r.Plan.Sweep.SLOs[0].LimitNS = 50, 50, 50e6
+			for _, e := range r.Entries {
+				for i := range e.Rounds {
+					e.Rounds[i].Driver = latency.DriverStats{PoolSize: 300, MeanUseNS: 41e6}
+					if e.Path == "setnx-wait" {
+						e.Rounds[i].Driver.MeanUseNS = waitUseNS
+					}
+				}
+			}
+		})
+		plain, wait := all[0].LockPool, all[1].LockPool
+		if want := max(plain.Size, poolFor(slowdown*wait.Busy, 0.01)); plain.Size <= 50 || wait.Size != want {
+			t.Errorf("got %+v for the plain lock and %+v for WAIT, want over 50 and %d", plain, wait, want)
+		}
+	}
+}
+
 // The advised pool is the smallest in which at most 1 % of the jobs of a simulated queue wait.
 func TestPoolFor(t *testing.T) {
 	waiting := func(busy float64, size int) (ratio float64) {

@@ -51,7 +51,8 @@ func (s subject) check(slo latency.SLO) latency.SLOCheck {
 }
 
 // verdict is the one rule of every command. The operations alone say whether an SLO is met or missed, and all other
-// evidence can only make that inconclusive.
+// evidence can only make that inconclusive. The one exception is a queue that a stall of Redis explains, which is no
+// overload (see backlogged).
 func (s subject) verdict(c latency.SLOCheck) (latency.SLOOutcome, latency.Doubt) {
 	outcome, doubtOf := latency.SLOMet, s.doubtOfPass
 	if s.exceeds(c) {

@@ -1,7 +1,7 @@
 // Package analysis derives the results of a run or a sweep from its record:
 //
 //   - quiet.go leaves out the disturbed moments, and noise.go says what the noise that remains can explain.
-//   - verdict.go decides whether a round has kept up.
+//   - classify.go decides whether a round has kept up.
 //   - summary.go computes the percentiles, such as the P99 (Summarize), and cost.go their differences.
 //   - slo.go decides an SLO, cause.go then says why a sweep did not meet it, and overload.go why a round fell behind.
 //   - ladder.go and capacity.go find the limits and the needs of the paths in a sweep.
