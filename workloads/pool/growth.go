@@ -53,10 +53,10 @@ func (g *Growth) Take(ctx context.Context, dial func()) error {
 	return nil
 }
 
-// Put marks a connection as idle, unless it was closed, as after a timeout. idle returns how many idle connections the
-// pool has.
-func (g *Growth) Put(idle func() int) {
-	if g == nil || idle() <= len(g.idle) {
+// Put marks a connection as idle. It still counts if it was closed after a timeout, so that a distant pool need not
+// grow again one connection at a time. LimitDials keeps the callers that replace such connections apart.
+func (g *Growth) Put() {
+	if g == nil {
 		return
 	}
 	select {
@@ -65,30 +65,36 @@ func (g *Growth) Put(idle func() int) {
 	}
 }
 
-// dialTurns is like handshakeTurns, but by address, and for the dials themselves.
+// dialTurns maps an address to a channel with an element for each dial that has a turn.
 var dialTurns sync.Map
 
-// maxDialTurn is for how long a dial keeps the next one waiting. A dial to a host that has died takes seconds to fail,
-// and must not keep us from finding its successor at the same address.
-const maxDialTurn = 100 * time.Millisecond
+const (
+	maxDials = 8
+	// minDialTurn leaves a near Redis time for its other clients. It accepts connections for as long as they keep coming.
+	minDialTurn = 40 * time.Millisecond
+	// maxDialTurn keeps a dial to a host that has died from hiding its successor at the same address.
+	maxDialTurn = time.Second
+)
 
-// OneAtATime returns a dial function that begins a connection to an address only when the one before has been opened,
-// or has taken 100 ms.
+// LimitDials returns a dial function that waits for one of 8 turns to dial an address. A turn lasts as long as its
+// dial, but from 40 ms to a second.
 //
-// A Growth is not enough while a server stalls. Every caller whose command has timed out then dials again for its
-// rollback, and the server would have to do all those handshakes at once when it resumes.
-func OneAtATime(dial connlimit.DialFunc) connlimit.DialFunc {
+// When a server stalls, every caller whose command has timed out dials again. With TLS, the server would have to do all
+// those handshakes at once when it resumes.
+func LimitDials(dial connlimit.DialFunc) connlimit.DialFunc {
 	return func(ctx context.Context, network, addr string) (net.Conn, error) {
-		entry, _ := dialTurns.LoadOrStore(addr, make(chan struct{}, 1))
-		turn := entry.(chan struct{})
+		entry, _ := dialTurns.LoadOrStore(addr, make(chan struct{}, maxDials))
+		turns := entry.(chan struct{})
 		select {
-		case turn <- struct{}{}:
+		case turns <- struct{}{}:
 		case <-ctx.Done():
 			return nil, context.Cause(ctx)
 		}
-		endTurn := sync.OnceFunc(func() { <-turn })
-		defer time.AfterFunc(maxDialTurn, endTurn).Stop()
-		defer endTurn()
-		return dial(ctx, network, addr)
+		start, end := time.Now(), time.AfterFunc(maxDialTurn, func() { <-turns })
+		conn, err := dial(ctx, network, addr)
+		if end.Stop() {
+			end.Reset(minDialTurn - time.Since(start))
+		}
+		return conn, err
 	}
 }

@@ -25,8 +25,7 @@ func TestGrowth(t *testing.T) {
 		synctest.Wait()
 
 		start := time.Now()
-		g.Put(func() int { return 0 }) // its connection was closed
-		time.AfterFunc(time.Millisecond, func() { g.Put(func() int { return 1 }) })
+		time.AfterFunc(time.Millisecond, g.Put)
 		if err := g.Take(t.Context(), handshake); err != nil || time.Since(start) != time.Millisecond {
 			t.Errorf("got %v after %v, want the first connection as soon as it is idle", err, time.Since(start))
 		}

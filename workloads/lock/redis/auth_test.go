@@ -130,7 +130,7 @@ func TestTryLock_FewHandshakesDuringAStall(t *testing.T) {
 	callers.Wait()
 	got, length := dials.Load()-before, time.Since(start)
 	stall.Unlock()
-	if want := 1 + int64(length/(100*time.Millisecond)); got > want {
+	if want := 8 * (1 + int64(length/time.Second)); got > want {
 		t.Errorf("got %d new connections in a stall of %v, want at most %d", got, length, want)
 	}
 	wantLock(t, locker, prefix, "")

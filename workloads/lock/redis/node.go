@@ -110,7 +110,7 @@ func (n *node) enter(ctx context.Context) error {
 }
 
 func (n *node) leave() {
-	n.growth.Put(func() int { return int(n.PoolStats().IdleConns) })
+	n.growth.Put()
 	n.gate.Release()
 }
 
@@ -181,7 +181,7 @@ func clientOptions(config Config) *redis.UniversalOptions {
 	}
 	dial := dialDelayed(config.Dialer(options.Simple()), config.RTT, config.Sentinels)
 	if config.TLS != nil {
-		dial = pool.OneAtATime(dial)
+		dial = pool.LimitDials(dial)
 	}
 	options.Dialer = deferDialErrors(dialMapped(dial, config.NATMap))
 	return options
