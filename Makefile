@@ -3,8 +3,13 @@
 
 BIN   := bin/lockcost
 STAMP := $(shell date -u +%Y%m%dT%H%M%SZ)
-RUN   ?= results/$(STAMP)
-PLOTS  = plots/$(notdir $(RUN))
+RUN   := results/$(STAMP)
+PLOTS  = plots/$(notdir $(RUN:/=))
+
+# None of these is meant for lockcost if the shell has it. WSL sets NAME, for example. The command line can set them.
+NAME :=
+export GOWORK := off
+unexport CDPATH
 
 # Tools have their own modules, so that building lockcost does not fetch them.
 TOOL           = go tool -modfile=.ci/tools/go.mod
@@ -166,8 +171,9 @@ driver-image: ## an image with the command, for bench/kubernetes (DRIVER_IMAGE=n
 
 ##@ Develop
 
+# If root runs the tests, the servers run as nobody, who must be able to read the scripts that the tests write.
 test: servers ## the everyday tests, on real servers (3 min)
-	go test ./...
+	umask 022; go test ./...
 	@go list -f '{{.GoFiles}}' ./env | grep -q system_linux || \
 		echo "This is not Linux, so the tests of network faults, failover trials, CPU pinning and noise were left out."
 

@@ -18,6 +18,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/spf13/pflag"
+
 	"lockcost/bench/cost"
 	"lockcost/bench/internal/experiment"
 	"lockcost/bench/internal/serverflags"
@@ -58,6 +60,10 @@ func TestMain(m *testing.M) {
 		}
 		awaitGoCommand()
 		load.DeferGC()
+	} else { // the tests must not send load to the developer's own servers
+		serverflags.Define(pflag.NewFlagSet("", pflag.ContinueOnError)).Set.VisitAll(func(f *pflag.Flag) {
+			_ = os.Unsetenv(serverflags.Variable(f))
+		})
 	}
 	m.Run()
 	// Printed any earlier, a note would split a line of results. b.Log prints nothing if there are sub-benchmarks.
@@ -77,7 +83,8 @@ func BenchmarkCharge(b *testing.B) { benchmark(b, latency.SpanJob, jobRate(b)) }
 func jobRate(b *testing.B) float64 {
 	const minCPUs = 4 // with fewer, jobs queue at a ledger on this machine
 	rate := cost.DefaultPlan().Rate
-	if local := usersServers(b) == nil || os.Getenv(serverCPUsVariable) != ""; local && placement.Current().CPUs() < minCPUs {
+	local := usersServers(b) == nil || os.Getenv(serverCPUsVariable) != ""
+	if local && placement.Current().CPUs() < minCPUs {
 		return rate / 2
 	}
 	return rate
@@ -87,9 +94,12 @@ func jobRate(b *testing.B) float64 {
 var notes []string
 
 // benchmark measures all paths interleaved, once for each repetition of -count, and has a sub-benchmark report each
-// path's share. If they ran one after the other, they would differ by the drift of the machine more than by their paths.
+// path's share. If they ran one after the other, they would differ more by the machine's drift than by their paths.
 func benchmark(b *testing.B, metric latency.SpanName, rate float64) {
 	plan, name := benchPlan(b, metric, rate), b.Name()
+	if len(plan.Paths) == 0 { // testing would report the time of this function
+		b.Skip("none of the paths has this metric; with your own servers, the job needs $LOCKCOST_LEDGER")
+	}
 	var records []*latency.Record
 	for _, path := range plan.Paths {
 		repetition := 0
@@ -104,6 +114,9 @@ func benchmark(b *testing.B, metric latency.SpanName, rate float64) {
 		})
 	}
 	for i, record := range records {
+		for j := range record.Entries { // the notes about a job are to leave out its acquire
+			record.Entries[j].JobOnly = metric == latency.SpanJob
+		}
 		note := text.JoinNonEmpty(" ", latencytext.Problems(record), latencytext.Noise(record))
 		if note = strings.ReplaceAll(note, "--duration", "-benchtime"); note != "" && len(records) > 1 {
 			notes = append(notes, fmt.Sprintf("%s, repetition %d: %s", name, i+1, note))
@@ -263,5 +276,13 @@ func TestBenchmarks_OneArrival(t *testing.T) {
 	out, err := exec.Command(os.Args[0], "-test.bench=Acquire", "-test.benchtime=1x", "-test.benchmem").CombinedOutput()
 	if text := string(out); err != nil || !strings.Contains(text, "raise -benchtime") || strings.Contains(text, "allocs") {
 		t.Errorf("got %v and\n%s\nwant the advice to raise -benchtime, and no allocations", err, out)
+	}
+}
+
+func TestBenchmarks_NoResultWithoutAPath(t *testing.T) {
+	envtest.Long(t)
+	out, err := exec.Command(os.Args[0], "-test.bench=Acquire", "-paths=row-lock").CombinedOutput()
+	if err != nil || strings.Contains(string(out), "ns/op") {
+		t.Errorf("got %v and\n%s\nwant no result, because a row lock has no acquire", err, out)
 	}
 }

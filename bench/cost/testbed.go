@@ -303,7 +303,7 @@ func (t *Testbed) Measure(ctx context.Context, s Schedule, watch func(experiment
 	return rounds, err
 }
 
-// distanceWarmup returns how much longer than Plan.warmup the first job takes because of the RTTs of the user's servers.
+// distanceWarmup returns how much longer than Plan.warmup the first job takes with the RTTs of the user's servers.
 func (t *Testbed) distanceWarmup(c latency.Conditions) time.Duration {
 	if t.plan.Share.Count > 0 { // each driver measures other RTTs, and all must follow the same plan
 		return 0

@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"al.essio.dev/pkg/shellescape"
 	"github.com/gofrs/flock"
 
 	"lockcost/results"
@@ -105,7 +106,8 @@ func (k Kind[R]) Resume(dir string, extend bool) (*Dir[R], *R, error) {
 	}
 	arguments, interrupted := k.ResumeState(saved)
 	if !interrupted && !extend {
-		err = fmt.Errorf("%s is already finished: view it with lockcost plot, or choose another directory", dir)
+		err = fmt.Errorf("%s is already finished: choose another directory, or view it with: lockcost plot %s",
+			dir, shellescape.Quote(dir))
 		return nil, nil, errors.Join(err, out.Close())
 	}
 	out.Arguments = *arguments

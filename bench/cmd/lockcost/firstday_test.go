@@ -51,7 +51,8 @@ func TestRun_RootWithoutCapabilities(t *testing.T) {
 func TestRun_SuggestionCanBePasted(t *testing.T) {
 	t.Parallel()
 	envtest.Long(t)
-	out, _ := exec.Command(build(t), append(briefRun, "--out", filepath.Join(t.TempDir(), "Ann's run"))...).CombinedOutput()
+	dir := filepath.Join(t.TempDir(), "Ann's run")
+	out, _ := exec.Command(build(t), append(briefRun, "--out", dir)...).CombinedOutput()
 	_, suggestion, _ := strings.Cut(string(out), "Plot them with: ")
 	suggestion, _, _ = strings.Cut(suggestion, "\n")
 	plotted, err := exec.Command("sh", "-c", suggestion).CombinedOutput()
@@ -98,7 +99,8 @@ func TestMakefile_OldGo(t *testing.T) {
 
 func TestMakefile_CheckoutOfAnotherUser(t *testing.T) {
 	out, err := dryMake(t, "git", "echo fatal: detected dubious ownership >&2; exit 128")
-	if err != nil || !strings.Contains(out, "GOFLAGS := -tags=mine -buildvcs=false") || strings.Contains(out, "-buildvcs=auto") {
+	if err != nil || !strings.Contains(out, "GOFLAGS := -tags=mine -buildvcs=false") ||
+		strings.Contains(out, "-buildvcs=auto") {
 		t.Errorf("got the error %v, want a build with the user's flags and without a revision", err)
 	}
 }

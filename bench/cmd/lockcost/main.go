@@ -104,7 +104,7 @@ func execute(ctx context.Context, root *cobra.Command, args []string, stdout, st
 }
 
 // suggestion matches the beginning of a command that a message tells the user to run.
-var suggestion = regexp.MustCompile("(with:? |`)lockcost (clean|plot|review|run|sweep)\\b")
+var suggestion = regexp.MustCompile("(with: |`)lockcost (clean|plot|review|run|sweep)\\b")
 
 // asInvoked returns a message whose suggested commands can be pasted even if lockcost is not on the PATH.
 func asInvoked(c *cobra.Command, message string) string {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"al.essio.dev/pkg/shellescape"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
@@ -81,7 +82,9 @@ func (f *runFlags) checkResume() error {
 	case previous == nil || !previous.Interrupted || f.sweep == (previous.Plan.Sweep != nil):
 		return nil
 	case f.sweep:
-		return fmt.Errorf("%s holds an unfinished run: resume it with lockcost run", f.out)
+		return fmt.Errorf("%s holds an unfinished run: resume it with: lockcost run --out %s",
+			f.out, shellescape.Quote(f.out))
 	}
-	return fmt.Errorf("%s holds an unfinished sweep: resume it with lockcost sweep", f.out)
+	return fmt.Errorf("%s holds an unfinished sweep: resume it with: lockcost sweep --out %s",
+		f.out, shellescape.Quote(f.out))
 }

@@ -263,7 +263,7 @@ func TestOpen_InconsistentDrivers(t *testing.T) {
 	for want, run := range map[string]string{
 		"cannot read the directory RUN/driver-1: it does not exist":    without(1),
 		"the run has 3 drivers, but RUN lacks the results of driver-2": without(2),
-		"RUN already holds a run: view it with lockcost plot":          merged,
+		"RUN already holds a run: view it with: lockcost plot RUN":     merged,
 
 		"RUN/driver-1 and RUN/driver-3 belong to different runs": third(func(r *latency.Record) { r.Plan.RunID = "b" }),
 		"RUN/driver-3 holds the results of driver 2":             third(func(r *latency.Record) { r.Plan.Driver = 2 }),

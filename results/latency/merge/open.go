@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"al.essio.dev/pkg/shellescape"
+
 	"lockcost/results/latency"
 	"lockcost/results/latency/runstore"
 )
@@ -43,7 +45,7 @@ const maxDrivers = 100_000
 // run, or if there is no round that they have all completed.
 func Open(run string) (Drivers, error) {
 	if runstore.Runs.ExistsIn(run) {
-		return nil, fmt.Errorf("%s already holds a run: view it with lockcost plot", run)
+		return nil, fmt.Errorf("%s already holds a run: view it with: lockcost plot %s", run, shellescape.Quote(run))
 	}
 	first, err := runstore.Runs.Load(DriverDir(run, 1))
 	if err != nil {
