@@ -129,7 +129,8 @@ func mayCauseStalls(step latency.Step) bool {
 	if step.Transient {
 		return step.Bottleneck == latency.BottleneckReplica
 	}
-	return !slices.Contains([]latency.Bottleneck{"", latency.BottleneckReplica, latency.BottleneckLatency}, step.Bottleneck)
+	distance := step.Bottleneck == latency.BottleneckReplica || step.Bottleneck == latency.BottleneckLatency
+	return step.Bottleneck != "" && !distance
 }
 
 // slowServer warns if a pool is the bottleneck, but one acquire and release take longer than the SLO allows, so that a

@@ -78,7 +78,10 @@ func (s Sweep) limits() (found []sharedLimit, untested Limit) {
 			}
 		}
 	}
-	slices.SortStableFunc(found, func(a, b sharedLimit) int { return cmp.Compare(a.end.RatePerS, b.end.RatePerS) })
+	order := map[bool]int{true: 1} // at the same rate, a limit that lasts is the worse news
+	slices.SortStableFunc(found, func(a, b sharedLimit) int {
+		return cmp.Or(cmp.Compare(a.end.RatePerS, b.end.RatePerS), order[a.end.Transient]-order[b.end.Transient])
+	})
 	return found, untested
 }
 

@@ -86,6 +86,8 @@ func (s Sweep) lockPoolName(c latency.Capacity) string {
 	switch {
 	case c.Redis != results.RolePrimary:
 		return "connections for " + s.Name(c)
+	case c.WaitsForReplicas && s.Plan.Pool == 0 && c.Pool > 0 && c.LockPool.Size > c.Pool && s.met(c):
+		return name + " with WAIT, with room to spare" // no sentence explains why it exceeds the pool that was tested
 	case c.WaitsForReplicas:
 		return name + " with WAIT"
 	}
@@ -130,7 +132,9 @@ func (s Sweep) poolAdvice() string {
 // pool that has run out comes before one that only lacks a margin.
 func (s Sweep) largerPool() (advice string) {
 	for _, waits := range []bool{false, true} {
-		paths := s.where(func(c latency.Capacity) bool { return c.Redis == results.RolePrimary && c.WaitsForReplicas == waits })
+		paths := s.where(func(c latency.Capacity) bool {
+			return c.Redis == results.RolePrimary && c.WaitsForReplicas == waits
+		})
 		given, size := s.Plan.Pool, largest(paths, lockPool)
 		if given == 0 || size <= given {
 			continue
@@ -138,6 +142,8 @@ func (s Sweep) largerPool() (advice string) {
 		subject, room, result := "The Redis pool", "a Redis that is twice as slow", "met the SLO"
 		if waits {
 			subject, room = "With WAIT, the Redis pool", "a slower Redis or more replica lag"
+		} else if len(s.waiting()) > 0 {
+			subject = "Without WAIT, the Redis pool"
 		}
 		if slices.ContainsFunc(paths, s.ranOut) {
 			return fmt.Sprintf("%s of each instance ran out, and should grow from %d to %d connections.", subject, given, size)
@@ -145,7 +151,8 @@ func (s Sweep) largerPool() (advice string) {
 		if s.Shortfall(paths) != "" {
 			result = "is not known to meet the SLO"
 		}
-		advice = cmp.Or(advice, fmt.Sprintf("%s of %d %s, and one of %d has room for %s.", subject, given, result, size, room))
+		advice = cmp.Or(advice,
+			fmt.Sprintf("%s of %d %s, and one of %d has room for %s.", subject, given, result, size, room))
 	}
 	return advice
 }

@@ -271,7 +271,7 @@ func (r review) leftByKill() float64 {
 	best := r.safest()
 	lease := time.Duration(best.LeaseNS)
 	switch {
-	case !r.Passes(best):
+	case r.Fails(best), r.Service.NoProviderKeys:
 		return 0
 	case r.Service.DatabaseOnly && (r.lastRequest() <= lease || lease == 0 || r.Service.InProcessRetries):
 		return assessment.InFlight(r.Service)

@@ -59,7 +59,8 @@ func (r review) library() string {
 	return name
 }
 
-// capacity returns the service's numbers and the sweep's answers, whose first table also says what each remedy prevents.
+// capacity returns the service's numbers and the sweep's answers, whose first table also says what each remedy
+// prevents.
 func (r review) capacity() []text.Section {
 	s := r.sweep()
 	answers := s.Answers()
@@ -81,15 +82,15 @@ func (r review) recommendation() string {
 	var first string
 	switch {
 	case r.Service.NoProviderKeys:
-		return "Without idempotency keys at the payment provider, no tested remedy stops every second charge. To pay at " +
+		first = "Without idempotency keys at the payment provider, no tested remedy stops every second charge. To pay at " +
 			"most once, we must commit a claim on the order before the payment, never let it expire, and ask the provider " +
-			"about every interrupted order."
+			"about every interrupted order. A database failover can undo a claim."
 	case r.Fails(best):
 		return "The safeguards that were tested did not prove safe in every fault, so this review recommends none."
 	case !r.Passes(best) && best == r.Changed:
 		first = "The likely remedy is to add " + r.changeTo(best) + ", but some of its trials were inconclusive."
 	case !r.Passes(best):
-		return "Some trials of our safeguards were inconclusive, so this review recommends nothing yet."
+		first = "Some trials of our safeguards were inconclusive, so this review recommends no other safeguard yet."
 	case best == r.Changed:
 		first = fmt.Sprintf("So that no order is %s, we should keep our lock and add %s.", r.twice(), r.changeTo(best))
 	default:
@@ -124,11 +125,16 @@ func (r review) shortfall() string {
 		guard = "idempotent"
 	}
 	s := r.sweep()
-	var paths []latency.Capacity
-	for _, name := range []string{lock, guard} {
-		if i := slices.IndexFunc(s.Capacity, func(c latency.Capacity) bool { return latencytext.BaseName(c) == name }); i >= 0 {
-			paths = append(paths, s.Capacity[i])
+	find := func(name string) (unmeasured latency.Capacity) {
+		named := func(c latency.Capacity) bool { return latencytext.BaseName(c) == name }
+		if i := slices.IndexFunc(s.Capacity, named); i >= 0 {
+			return s.Capacity[i]
 		}
+		return unmeasured
+	}
+	paths := []latency.Capacity{find(lock)}
+	if slices.Contains(s.Series(), latency.SeriesJob) { // a guard has no part in the lock alone
+		paths = append(paths, find(guard))
 	}
 	if predicate := s.Shortfall(paths); predicate != "" {
 		return "This design " + predicate + "."
@@ -169,13 +175,13 @@ func (r review) inputs() [][]string {
 	} else if plan.Pool > 0 {
 		pool = fmt.Sprint(plan.Pool)
 	}
-	header := []string{"", "orders a second", "instances", "Redis pool", "average " + s.WorkName(), "SLO"}
+	header := []string{"", "orders a second", "instances", "Redis pool of each", "average " + s.WorkName(), "SLO"}
 	row := []string{
 		"our service", rate, mark(fmt.Sprint(max(plan.Instances, 1)), "instances"), mark(pool, "pool"),
 		r.assumed(units.Lease(int64(r.meanPayment())), "hold"), mark(s.SLOs(), "slo"),
 	}
 	if !plan.External() {
-		header = append(header, "RTT to Redis", "to "+r.replicas(), "to "+r.database())
+		header = append(header, "simulated RTT to Redis", "to "+r.replicas(), "to "+r.database())
 		for _, hop := range hops {
 			distance := "same host"
 			if rtt := plan.Networks[0].RTT(hop); rtt > 0 {

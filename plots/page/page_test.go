@@ -246,13 +246,19 @@ func TestSave_FirstSheet(t *testing.T) {
 		"tested. We must also retry":      func(r *assessment.Review) { r.Today, r.Changed = *r.Changed, nil },
 		"we must commit a claim":          func(r *assessment.Review) { r.Service.NoProviderKeys, r.Changed = true, nil },
 		"This design misses the SLO at 3,000/s because of the pool": func(r *assessment.Review) {
-			decide(r, "conditional", latency.SLOMissed, latency.BottleneckPool)
+			r.Environment.Clients, r.Service.Path = nil, "setnx"
+			decide(r, "setnx", latency.SLOMissed, latency.BottleneckPool)
 		},
 		"This design misses the SLO at 3,000/s because of the replica": func(r *assessment.Review) {
 			decide(r, "setnx-wait", latency.SLOMissed, latency.BottleneckReplica) // Redisson sends WAIT
 		},
 		"This design is not known to meet the SLO": func(r *assessment.Review) {
-			decide(r, "conditional", latency.SLOInconclusive, "")
+			decide(r, "setnx-wait", latency.SLOInconclusive, "")
+		},
+		"is not known to meet the SLO.**": func(r *assessment.Review) { r.Sweep.Capacity = r.Sweep.Capacity[:1] },
+		"inconclusive. We must also store a payment intent for each order (a second, unmeasured call to the provider), " +
+			"and retry": func(r *assessment.Review) {
+			r.Changed.Safety.Cells[safety.ClassIsolation] = safety.Cell{Inconclusive: true}
 		},
 	} {
 		first := firstSheet(t, changed(t, change))

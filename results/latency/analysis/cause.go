@@ -92,9 +92,14 @@ func (s subject) crowdsLedgerPool() bool {
 // queuesBehindWait reports whether WAIT blocks a shared connection, on which an acquire can be within the limit, but a
 // large share of them is not far within it. A stall would delay fewer.
 func (s subject) queuesBehindWait(c latency.SLOCheck, ofRounds latency.Bottleneck) bool {
-	fastest := medianOf(s.Entry, func(round latency.Round) float64 { return float64(round.Spans[c.Span].MinNS) })
 	return blocksConnection(s.Entry) && (ofRounds == latency.BottleneckLatency || ofRounds == latency.BottleneckBlocked) &&
-		fastest < float64(c.SLO.LimitNS) && !s.farWithin(c, results.P90)
+		s.canBeWithin(c) && !s.farWithin(c, results.P90)
+}
+
+// canBeWithin reports whether the fastest operation of a typical round is within the limit.
+func (s subject) canBeWithin(c latency.SLOCheck) bool {
+	fastest := medianOf(s.Entry, func(round latency.Round) float64 { return float64(round.Spans[c.Span].MinNS) })
+	return fastest < float64(c.SLO.LimitNS)
 }
 
 // lasts reports whether a step has a problem that cannot be the work of a single event.
@@ -159,32 +164,33 @@ func (s subject) waitedForPool(c latency.SLOCheck) bool {
 }
 
 // slowOnlyWithWait reports whether the subject sends WAIT, and a lock on the same Redis that does not was within the
-// limit at the same rate. If the subject is slow in most rounds, that lock's rounds without a stall are enough.
+// limit at the same rate. If the subject is slow apart from any stalls, it is enough that the other lock is not.
 func (s subject) slowOnlyWithWait(c latency.SLOCheck) bool {
-	within := func(rounds []latency.Round) bool { return len(rounds) > 0 && !above(c, rounds, asMeasured) }
 	return c.Span == latency.SpanAcquire && s.path().WaitTimeoutNS > 0 &&
-		slices.ContainsFunc(s.record.Entries, func(other latency.Entry) bool {
-			path := subject{other, s.record}.path()
-			calm := filter(other.Usable(), func(round latency.Round) bool { return !redisStalled(round, c.SLO) })
-			return other.Conditions == s.Conditions && path.Redis == results.RolePrimary && !path.WaitsForReplicas &&
-				(within(other.Usable()) || TooSlow(s.Entry, c) && within(calm))
+		slices.ContainsFunc(s.record.Entries, func(e latency.Entry) bool {
+			other := subject{e, s.record}
+			path := other.path()
+			return e.Conditions == s.Conditions && path.Redis == results.RolePrimary && !path.WaitsForReplicas &&
+				len(e.Usable()) > 0 && (!above(c, e.Usable(), asMeasured) ||
+				s.slowBetweenStalls(c) && other.stallsBreak(c.SLO) && !other.slowBetweenStalls(c))
 		})
 }
 
-// redisStalled reports whether Redis had a stall in a round that was longer than an SLO allows.
-func redisStalled(round latency.Round, slo latency.SLO) bool {
-	return round.ServerStalls.LongestNS() > slo.LimitNS
+// slowBetweenStalls reports whether the subject would exceed the limit even if Redis never stalled. Most of its rounds
+// are then slow although few have a stall, or even its fastest operations are, although it keeps up.
+func (s subject) slowBetweenStalls(c latency.SLOCheck) bool {
+	return TooSlow(s.Entry, c) && (!s.stalledInMostRounds(c.SLO) || !s.canBeWithin(c) && !s.overloaded())
 }
 
+// stalledInMostRounds counts only the stalls of Redis that are longer than an SLO allows.
 func (s subject) stalledInMostRounds(slo latency.SLO) bool {
-	return mostRounds(s.Entry, func(round latency.Round) bool { return redisStalled(round, slo) })
+	return mostRounds(s.Entry, func(round latency.Round) bool { return round.ServerStalls.LongestNS() > slo.LimitNS })
 }
 
 // stallsExplain reports whether the stalls of Redis break an SLO, or could have held up all the operations by which the
-// subject exceeds it. The backlog of a stall may last as long again. Stalls in a few rounds do not explain why most
-// are slow.
+// subject exceeds it. The backlog of a stall may last as long again.
 func (s subject) stallsExplain(c latency.SLOCheck) bool {
-	if TooSlow(s.Entry, c) && !s.stalledInMostRounds(c.SLO) {
+	if s.slowBetweenStalls(c) {
 		return false
 	}
 	measured := sloTail(s.Usable(), c.Span, asMeasured)

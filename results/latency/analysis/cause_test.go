@@ -140,18 +140,25 @@ func TestStepOf_WhatLimitsTheRate(t *testing.T) {
 	}
 }
 
-// The replica is 40 ms away, and Redis stalls in one round.
-func TestStepOf_RareStallsDoNotExplainEveryRound(t *testing.T) {
-	for name, idle := range map[string]latency.ServerStalls{
-		"never watched without load": {}, "no stall without load, by chance": {WatchedNS: 5e9, Primaries: 1},
+// The replica is 40 ms away, and Redis stalls too.
+func TestStepOf_StallsDoNotHideTheReplica(t *testing.T) {
+	for name, c := range map[string]struct {
+		rounds int
+		idle   latency.ServerStalls
+	}{
+		"in one round":                       {rounds: 1},
+		"and by chance not while it is idle": {1, latency.ServerStalls{WatchedNS: 5e9, Primaries: 1}},
+		"in every round":                     {rounds: 6},
 	} {
 		r := probedSweep(t, func(e []latency.Entry) {
 			for i := range e[waitAt1000].Rounds {
 				slow := resultstest.Round(i, repeat(500, 41e6)...)
 				e[waitAt1000].Rounds[i].Spans[latency.SpanAcquire] = slow.Spans[latency.SpanAcquire]
 			}
-			stallRedis(e, 0, 500, plainAt1000, waitAt1000)
-			e[waitAt1000].IdleStalls = idle
+			for round := range c.rounds {
+				stallRedis(e, round, 300, plainAt1000, waitAt1000)
+			}
+			e[waitAt1000].IdleStalls = c.idle
 		})
 		plain, wait := r.Capacity[0].Lock[0], r.Capacity[1].Lock[0]
 		if plain.Bottleneck != latency.BottleneckServerStalls || wait.Bottleneck != latency.BottleneckReplica ||
