@@ -64,7 +64,7 @@ func (r *runner) measure(ctx context.Context) error {
 		var err error
 		switch {
 		case s.solo != nil:
-			step := fmt.Sprintf("trying %s alone at %s/s", s.solo.Label(), units.Rate(s.solo.RatePerS))
+			step := fmt.Sprintf("trying %s alone at %s/s", s.solo.Name(), units.Rate(s.solo.RatePerS))
 			r.watch(experiment.Progress{Step: step})
 			err = r.solo(ctx, *s.solo)
 		case s.round != nil:

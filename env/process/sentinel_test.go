@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"lockcost/env/process"
 	"lockcost/env/process/processtest"
 )
 
@@ -39,7 +40,7 @@ func wantSentinelLog(t *testing.T, program, config, want string) {
 	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, program, file, "--sentinel")
-	cmd.Dir = dir
+	cmd.Dir, cmd.Env = dir, process.Environ()
 	out, err := cmd.StdoutPipe()
 	if err != nil {
 		t.Fatal(err)

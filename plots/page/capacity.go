@@ -166,7 +166,7 @@ func (r review) inputs() [][]string {
 	if r.SweepGiven {
 		mark = func(value, _ string) string { return value }
 	}
-	rate, pool := r.assumed(units.Rate(r.Service.RatePerS), "rate")+" orders a second", "no given size"
+	rate, pool := r.assumed(units.Rate(r.Service.RatePerS)+" orders/s", "rate"), "no given size"
 	if peak := plan.Sweep.Peak(); peak > r.Service.RatePerS {
 		rate += ", later " + units.Rate(peak)
 	}
@@ -175,7 +175,7 @@ func (r review) inputs() [][]string {
 	} else if plan.Pool > 0 {
 		pool = fmt.Sprint(plan.Pool)
 	}
-	header := []string{"our service", "instances", "Redis pool of each", "average " + s.WorkName(), "SLO"}
+	header := []string{"our service", "instances", "Redis pool each", "average " + s.WorkName(), "SLO"}
 	row := []string{
 		rate, mark(fmt.Sprint(max(plan.Instances, 1)), "instances"), mark(pool, "pool"),
 		r.assumed(units.Lease(int64(r.meanPayment())), "hold"), mark(s.SLOs(), "slo"),

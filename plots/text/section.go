@@ -237,7 +237,7 @@ func wrap(width int, first, rest, text string) []string {
 func words(text string) []string {
 	var words []string
 	for _, word := range strings.Fields(text) {
-		switch strings.TrimRight(word, ".,;:)*") {
+		switch strings.TrimRight(word, ".,;:)*†") {
 		case "ns", "µs", "ms", "s", "%":
 			if n := len(words); n > 0 {
 				words[n-1] += " " + word
