@@ -96,7 +96,7 @@ var notes []string
 // benchmark measures all paths interleaved, once for each repetition of -count, and has a sub-benchmark report each
 // path's share. If they ran one after the other, they would differ more by the machine's drift than by their paths.
 func benchmark(b *testing.B, metric latency.SpanName, rate float64) {
-	plan, name := benchPlan(b, metric, rate), b.Name()
+	plan := benchPlan(b, metric, rate)
 	if len(plan.Paths) == 0 { // testing would report the time of this function
 		b.Skip("none of the paths has this metric; with your own servers, the job needs $LOCKCOST_LEDGER")
 	}
@@ -113,6 +113,7 @@ func benchmark(b *testing.B, metric latency.SpanName, rate float64) {
 			repetition++
 		})
 	}
+	name := strings.TrimPrefix(b.Name(), "Benchmark") // benchstat would take the note for a result
 	for i, record := range records {
 		for j := range record.Entries { // the notes about a job are to leave out its acquire
 			record.Entries[j].JobOnly = metric == latency.SpanJob
@@ -249,6 +250,9 @@ func TestBenchmarks_EachRepetitionIsMeasured(t *testing.T) {
 		for _, path := range []string{"setnx", "setnx-wait", "fencing", "idempotent"} {
 			want = append(want, slices.Repeat([]string{fmt.Sprintf("Benchmark%s/path=%s/rate=%d", name, path, rate)}, 2)...)
 		}
+	}
+	if regexp.MustCompile(`(?m)^Benchmark\w+[:,]`).Match(out) {
+		t.Errorf("got\n%s\nwant no note that benchstat takes for a result", out)
 	}
 	var p50s [2][]string
 	result := regexp.MustCompile(`(?m)^(Benchmark\S+/rate=\d+)\S*\s+100\s+(\d+) p50-ns`)
