@@ -74,7 +74,9 @@ func TestIndependentClient(t *testing.T) {
 			s.pool = 4
 			return s
 		}, between},
-		{"TLS with a pause", withTLSAndPauses, aboveAll},
+		{"TLS with a pause", withTLSAndPauses, func(lowest, highest float64) float64 {
+			return max(aboveAll(lowest, highest), float64(2*tlsPause)) // a pause can be the end of the P99's interval
+		}},
 		{"a Cluster", distantCluster, aboveAll},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -143,6 +145,8 @@ func withSlowWrites(t *testing.T) situation {
 	return s
 }
 
+const tlsPause = 8 * time.Millisecond
+
 func withTLSAndPauses(t *testing.T) situation {
 	settings := processtest.NewAuthority(t, time.Now().Add(time.Hour)).Redis(t, "no", "127.0.0.1")
 	settings = append(settings, `save ""`, "repl-diskless-sync-delay 0")
@@ -152,7 +156,7 @@ func withTLSAndPauses(t *testing.T) situation {
 	envtest.Eventually(t, "the replica", func() error {
 		return lockOnce(t.Context(), client, "ready", true, new(time.Time))
 	})
-	s.repeat(t, 3*time.Second, "eval", busyScript, 0, 8000)
+	s.repeat(t, 3*time.Second, "eval", busyScript, 0, tlsPause.Microseconds())
 	return s
 }
 
