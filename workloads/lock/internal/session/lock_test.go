@@ -141,13 +141,14 @@ func testFIFO(t *testing.T, s *fixture) {
 // A canceled waiter leaves the queue, and its successor still waits for the holder.
 func testCanceledWaiter(t *testing.T, s *fixture) {
 	one := s.open(t, longSession)
-	two := s.open(t, longSession)
+	two := s.openAt(t, s.servers[:1], longSession) // so that awaitReplies asks the waiter's server
 	lease := must(one.TryLock(testContext(t), t.Name(), 0))(t)
 	ctx, leave := context.WithCancel(testContext(t))
 	canceled := lockAsync(ctx, two, t.Name())
 	s.awaitQueueLen(t, t.Name(), 2)
 	next := lockAsync(testContext(t), two, t.Name())
 	s.awaitQueueLen(t, t.Name(), 3)
+	awaitReplies(t, two)
 	leave()
 	g := awaitResult(t, canceled)
 	if !errors.Is(g.err, lock.ErrHeld) || !errors.Is(g.err, context.Canceled) || lock.Kind(g.err) != "held" {

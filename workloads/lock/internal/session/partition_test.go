@@ -53,7 +53,7 @@ func testExpiryWhileHolding(t *testing.T, s *fixture) {
 }
 
 // awaitReplies takes another lock through the same connection. An entry is visible on the
-// server before its client has the reply, and a partition in between would fail the enqueue.
+// server before its client has the reply, and a partition or a cancellation in between would fail the enqueue.
 func awaitReplies(t *testing.T, locker lock.Locker) {
 	t.Helper()
 	lease := must(locker.TryLock(testContext(t), t.Name()+"/barrier", 0))(t)
