@@ -37,8 +37,8 @@ func (s Sweep) Misses() (sentences []string) {
 	return sentences
 }
 
-// Shortfall returns the predicate of a sentence about the worst outcome of some paths at the user's rates, or "" if
-// they have all met the SLO.
+// Shortfall describes the worst outcome of some paths at the user's rates, as in "misses the SLO at 3,000/s because
+// of the pool". It returns "" if they have all met the SLO.
 func (s Sweep) Shortfall(paths []latency.Capacity) (predicate string) {
 	for _, c := range paths {
 		switch outcome, step := analysis.Verdict(c, s.Plan.Sweep.RatesPerS); outcome {

@@ -60,6 +60,8 @@ const provisionTitle = "What must we provision?"
 func lockPool(c latency.Capacity) int { return c.LockPool.Size }
 func heldPool(c latency.Capacity) int { return c.HeldLedgerPool.Size }
 
+func onPrimary(c latency.Capacity) bool { return c.Redis == results.RolePrimary }
+
 // WorkName names what the service does while it holds a lock.
 func (s Sweep) WorkName() string { return cmp.Or(s.Work, "payment") }
 
@@ -84,9 +86,9 @@ func (s Sweep) lockPoolName(c latency.Capacity) string {
 		name += " to each shard"
 	}
 	switch {
-	case c.Redis != results.RolePrimary:
+	case !onPrimary(c):
 		return "connections for " + s.Name(c)
-	case c.WaitsForReplicas && s.Plan.Pool == 0 && c.Pool > 0 && c.LockPool.Size > c.Pool && s.met(c):
+	case c.WaitsForReplicas && s.Plan.SharedConnection && c.Pool > 0 && c.LockPool.Size > c.Pool && s.met(c):
 		return name + " with WAIT, with room to spare" // no sentence explains why it exceeds the pool that was tested
 	case c.WaitsForReplicas:
 		return name + " with WAIT"
@@ -105,8 +107,9 @@ func (s Sweep) poolAdvice() string {
 			other = step
 		}
 	}
-	pooled := func(c latency.Capacity) bool { return s.Plan.Pool > 0 && c.Redis == results.RolePrimary }
-	enough := s.where(func(c latency.Capacity) bool { return pooled(c) && s.met(c) })
+	enough := s.where(func(c latency.Capacity) bool { // a path can have a pool of its own size
+		return onPrimary(c) && c.Pool > 0 && c.Pool == s.Plan.Pool && s.met(c)
+	})
 	switch blocking, larger := s.where(blocksConnection), s.largerPool(); {
 	case other.Bottleneck != "" && ofPool.Bottleneck == "":
 		return "A larger pool does not help where the SLO is missed because of " + cause(other) + "."
@@ -120,7 +123,7 @@ func (s Sweep) poolAdvice() string {
 		return "The Redis pool is too small, but the test could not tell which size is enough."
 	case !slices.ContainsFunc(s.Capacity, s.met):
 		return "No remedy is known to meet the SLO at this rate, so these numbers may not be enough."
-	case len(enough) > 0 && len(enough) < len(s.where(pooled)):
+	case len(enough) > 0 && len(enough) < len(s.where(onPrimary)):
 		return fmt.Sprintf("A Redis pool of %d is enough for %s.", s.Plan.Pool, s.list(enough))
 	case len(enough) > 0:
 		return fmt.Sprintf("A Redis pool of %d is enough for the locks of an instance.", s.Plan.Pool)
@@ -128,17 +131,17 @@ func (s Sweep) poolAdvice() string {
 	return "The remedies need the following, on top of the service's other work."
 }
 
-// largerPool advises a pool that is larger than the service's, with the reason, or returns "" if no lock needs one. A
+// largerPool advises a pool that is larger than a tested one, with the reason, or returns "" if no lock needs one. A
 // pool that has run out comes before one that only lacks a margin.
 func (s Sweep) largerPool() (advice string) {
-	for _, waits := range []bool{false, true} {
-		paths := s.where(func(c latency.Capacity) bool {
-			return c.Redis == results.RolePrimary && c.WaitsForReplicas == waits
-		})
-		given, size := s.Plan.Pool, largest(paths, lockPool)
+	for _, path := range s.where(onPrimary) {
+		given, waits := path.Pool, path.WaitsForReplicas
+		row := s.where(func(c latency.Capacity) bool { return onPrimary(c) && c.WaitsForReplicas == waits })
+		size := largest(row, lockPool)
 		if given == 0 || size <= given {
 			continue
 		}
+		paths := slices.DeleteFunc(row, func(c latency.Capacity) bool { return c.Pool != given })
 		subject, room, result := "The Redis pool", "a Redis that is twice as slow", "met the SLO"
 		if waits {
 			subject, room = "With WAIT, the Redis pool", "a slower Redis or more replica lag"

@@ -180,10 +180,38 @@ func TestSweep_PoolAdvice(t *testing.T) {
 		s.Plan.Pool = 8
 		s.Capacity = []latency.Capacity{{SweptPath: s.Plan.Sweep.Paths[0]}, {SweptPath: s.Plan.Sweep.Paths[1]}}
 		plain, wait, low := &s.Capacity[0], &s.Capacity[1], step(1000, latency.SLOMet, "")
+		plain.Pool, wait.Pool = 8, 8
 		plain.Lock, plain.LockPool.Size = latency.Ladder{low, c.plain}, c.plainPool
 		wait.Lock, wait.LockPool.Size, wait.Shared = latency.Ladder{low, c.wait}, c.waitPool, c.shared
 		if got := s.poolAdvice(); !strings.HasPrefix(got, c.want) {
 			t.Errorf("got %q, want %q", got, c.want)
+		}
+	}
+}
+
+func TestSweep_PoolAdviceNamesTheTestedPool(t *testing.T) {
+	met, full := step(3000, latency.SLOMet, ""), step(3000, latency.SLOMissed, latency.BottleneckPool)
+	for _, c := range []struct {
+		flag, tested, needed int // --pool, and the pools of the path with WAIT
+		step                 latency.Step
+		want                 string
+	}{
+		{8, 32, 6, met, "A Redis pool of 8 is enough for setnx."},
+		{8, 32, 14, met, "A Redis pool of 8 is enough for setnx."},
+		{8, 0, 0, met, "A Redis pool of 8 is enough for setnx."}, // a lock library has its own pool
+		{8, 12, 14, met, "With WAIT, the Redis pool of 12 met the SLO, and one of 14"},
+		{8, 2, 14, full, "With WAIT, the Redis pool of each instance ran out, and should grow from 2 to 14"},
+		{0, 2, 14, full, "With WAIT, the Redis pool of each instance ran out, and should grow from 2 to 14"},
+	} {
+		s := Sweep{Record: resultstest.Sweep()}
+		s.Plan.Sweep.RatesPerS = []float64{3000}
+		s.Capacity = []latency.Capacity{
+			{SweptPath: s.Plan.Sweep.Paths[0], Lock: latency.Ladder{met}},
+			{SweptPath: s.Plan.Sweep.Paths[1], Lock: latency.Ladder{c.step}, LockPool: latency.PoolAdvice{Size: c.needed}},
+		}
+		s.Plan.Pool, s.Capacity[0].Pool, s.Capacity[1].Pool = c.flag, c.flag, c.tested
+		if got := s.poolAdvice(); !strings.HasPrefix(got, c.want) {
+			t.Errorf("with --pool %d and pool=%d: got %q, want %q", c.flag, c.tested, got, c.want)
 		}
 	}
 }

@@ -125,21 +125,31 @@ func (r review) shortfall() string {
 		guard = "idempotent"
 	}
 	s := r.sweep()
-	find := func(name string) (unmeasured latency.Capacity) {
-		named := func(c latency.Capacity) bool { return latencytext.BaseName(c) == name }
-		if i := slices.IndexFunc(s.Capacity, named); i >= 0 {
-			return s.Capacity[i]
-		}
-		return unmeasured
+	measured := sweptPath(s, lock)
+	if measured.Name == "" && lock == "setnx" { // these paths take the same lock
+		measured.Lock = sweptPath(s, "conditional", "idempotent").Lock
 	}
-	paths := []latency.Capacity{find(lock)}
+	paths := []latency.Capacity{measured}
 	if slices.Contains(s.Series(), latency.SeriesJob) { // a guard has no part in the lock alone
-		paths = append(paths, find(guard))
+		paths = append(paths, sweptPath(s, guard))
 	}
 	if predicate := s.Shortfall(paths); predicate != "" {
 		return "This design " + predicate + "."
 	}
 	return ""
+}
+
+// sweptPath returns the first path of a sweep that has one of the names and the service's pool, or the zero value. Any
+// pool counts if the service's is not given.
+func sweptPath(s latencytext.Sweep, names ...string) latency.Capacity {
+	anyPool := s.Plan.Pool == 0 && !s.Plan.SharedConnection
+	for _, c := range s.Capacity {
+		ours := anyPool || c.Pool == s.Plan.Pool && c.Shared == s.Plan.SharedConnection
+		if slices.Contains(names, c.Name) || ours && slices.Contains(names, latencytext.BaseName(c)) {
+			return c
+		}
+	}
+	return latency.Capacity{}
 }
 
 func (r review) librarySendsWait() bool {

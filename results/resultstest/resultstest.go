@@ -118,12 +118,12 @@ func Sweep() *latency.Record {
 			RatesPerS: []float64{1000, 3000}, MaxRatePerS: 64_000,
 			SLOs: []latency.SLO{{Span: latency.SpanAcquire, Percentile: results.P99, LimitNS: 5e6}},
 			Paths: []latency.SweptPath{
-				{Name: "setnx", LockOf: "setnx", Redis: results.RolePrimary, Commits: 1},
+				{Name: "setnx", LockOf: "setnx", Redis: results.RolePrimary, Commits: 1, Pool: 2},
 				{
 					Name: "setnx-wait", LockOf: "setnx-wait", Redis: results.RolePrimary, Commits: 1,
 					WaitsForReplicas: true, WaitTimeoutNS: 100e6, Pool: 2,
 				},
-				{Name: "idempotent", LockOf: "setnx", Redis: results.RolePrimary, Commits: 1},
+				{Name: "idempotent", LockOf: "setnx", Redis: results.RolePrimary, Commits: 1, Pool: 2},
 			},
 		},
 		Load:    latency.Load{Rounds: stats.MinRounds, OpTimeoutNS: 1e9},
