@@ -6,7 +6,7 @@ STAMP := $(shell date -u +%Y%m%dT%H%M%SZ)
 RUN   := results/$(STAMP)
 PLOTS  = plots/$(notdir $(RUN:/=))
 
-# None of these is meant for lockcost if the shell has it. WSL sets NAME, for example. The command line can set them.
+# None of these is meant for lockcost if the shell has it. WSL sets NAME, for example.
 NAME :=
 export GOWORK := off
 unexport CDPATH

@@ -65,35 +65,35 @@ func (g *Growth) Put() {
 	}
 }
 
-// dialTurns maps an address to a channel with an element for each dial that has a turn.
-var dialTurns sync.Map
+// slotsByAddr maps an address to a channel with an element for each dial that holds a slot.
+var slotsByAddr sync.Map
 
 const (
 	maxDials = 8
-	// minDialTurn leaves a near Redis time for its other clients. It accepts connections for as long as they keep coming.
-	minDialTurn = 40 * time.Millisecond
-	// maxDialTurn keeps a dial to a host that has died from hiding its successor at the same address.
-	maxDialTurn = time.Second
+	// minDialSlot leaves a near Redis time for its other clients. It accepts connections for as long as they keep coming.
+	minDialSlot = 40 * time.Millisecond
+	// maxDialSlot keeps a dial to a host that has died from delaying those to a new primary at the same address.
+	maxDialSlot = time.Second
 )
 
-// LimitDials returns a dial function that waits for one of 8 turns to dial an address. A turn lasts as long as its
-// dial, but from 40 ms to a second.
+// LimitDials returns a dial function that waits for one of 8 slots before it dials an address. A dial holds its slot
+// until it ends, but for at least 40 ms and at most a second.
 //
 // When a server stalls, every caller whose command has timed out dials again. With TLS, the server would have to do all
 // those handshakes at once when it resumes.
 func LimitDials(dial connlimit.DialFunc) connlimit.DialFunc {
 	return func(ctx context.Context, network, addr string) (net.Conn, error) {
-		entry, _ := dialTurns.LoadOrStore(addr, make(chan struct{}, maxDials))
-		turns := entry.(chan struct{})
+		entry, _ := slotsByAddr.LoadOrStore(addr, make(chan struct{}, maxDials))
+		slots := entry.(chan struct{})
 		select {
-		case turns <- struct{}{}:
+		case slots <- struct{}{}:
 		case <-ctx.Done():
 			return nil, context.Cause(ctx)
 		}
-		start, end := time.Now(), time.AfterFunc(maxDialTurn, func() { <-turns })
+		start, end := time.Now(), time.AfterFunc(maxDialSlot, func() { <-slots })
 		conn, err := dial(ctx, network, addr)
 		if end.Stop() {
-			end.Reset(minDialTurn - time.Since(start))
+			end.Reset(minDialSlot - time.Since(start))
 		}
 		return conn, err
 	}

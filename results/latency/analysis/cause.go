@@ -37,8 +37,8 @@ func (s subject) cause(c latency.SLOCheck) (_ latency.Bottleneck, transient bool
 }
 
 // shortage returns what the rounds of a sweep's step show to have run out, and "" for a run. The first case that
-// applies wins. A verdict depends on whether it was lockcost's own, so the probe has little part in it: a stall only
-// excuses the queue that it has left (see backlogged), and helps to tell the replica from the lock server.
+// applies wins. A shortage of lockcost's own resources makes a miss inconclusive, so the stall probe is used for only
+// two things here: to excuse the queue that a stall has left (see backlogged), and to tell the replica from Redis.
 func (s subject) shortage(c latency.SLOCheck) latency.Bottleneck {
 	if s.Series == "" || len(s.Selected()) == 0 {
 		return ""
@@ -199,8 +199,8 @@ func (s subject) stallsExplain(c latency.SLOCheck) bool {
 	return s.stallsBreak(c.SLO) || heldUp > 0 && measured.Pooled(rest) <= c.SLO.LimitNS
 }
 
-// stallsNeedLoad reports whether the stalls have stopped without the load, as when that uses up a CPU quota. Rare
-// ones can be absent from that time by chance.
+// stallsNeedLoad reports whether the stalls have stopped without the load, as they do under a CPU quota. It requires
+// stalls in most rounds, because rare ones could miss the idle period by chance.
 func (s subject) stallsNeedLoad(slo latency.SLO) bool {
 	return s.stalledInMostRounds(slo) && s.IdleStalls.WatchedNS > 0 && s.IdleStalls.LongestNS() <= slo.LimitNS
 }
