@@ -62,6 +62,11 @@ func heldPool(c latency.Capacity) int { return c.HeldLedgerPool.Size }
 
 func onPrimary(c latency.Capacity) bool { return c.Redis == results.RolePrimary }
 
+// hasServicePool reports whether a path was measured with the pool of --pool, and not with one of its own.
+func (s Sweep) hasServicePool(c latency.Capacity) bool {
+	return onPrimary(c) && c.Pool > 0 && c.Pool == s.Plan.Pool
+}
+
 // WorkName names what the service does while it holds a lock.
 func (s Sweep) WorkName() string { return cmp.Or(s.Work, "payment") }
 
@@ -88,7 +93,7 @@ func (s Sweep) lockPoolName(c latency.Capacity) string {
 	switch {
 	case !onPrimary(c):
 		return "connections for " + s.Name(c)
-	case c.WaitsForReplicas && s.Plan.SharedConnection && c.Pool > 0 && c.LockPool.Size > c.Pool && s.met(c):
+	case c.WaitsForReplicas && !s.hasServicePool(c) && c.Pool > 0 && c.LockPool.Size > c.Pool && s.met(c):
 		return name + " with WAIT, with room to spare" // no sentence explains why it exceeds the pool that was tested
 	case c.WaitsForReplicas:
 		return name + " with WAIT"
@@ -98,20 +103,17 @@ func (s Sweep) lockPoolName(c latency.Capacity) string {
 
 // poolAdvice says in one sentence what to change about the service's connections to Redis.
 func (s Sweep) poolAdvice() string {
-	var ofPool, other latency.Step // misses at the user's rates
+	var other latency.Step // a miss at the user's rates that is not due to the connections
 	for _, c := range s.Capacity {
-		switch outcome, step := analysis.Verdict(c, s.Plan.Sweep.RatesPerS); {
-		case step.Bottleneck == latency.BottleneckPool:
-			ofPool = step
-		case outcome == latency.SLOMissed && step.Bottleneck != latency.BottleneckBlocked:
+		outcome, step := analysis.Verdict(c, s.Plan.Sweep.RatesPerS)
+		if outcome == latency.SLOMissed && step.Bottleneck != latency.BottleneckBlocked && !s.ranOut(c) {
 			other = step
 		}
 	}
-	enough := s.where(func(c latency.Capacity) bool { // a path can have a pool of its own size
-		return onPrimary(c) && c.Pool > 0 && c.Pool == s.Plan.Pool && s.met(c)
-	})
+	exhausted := s.where(s.ranOut)
+	enough := s.where(func(c latency.Capacity) bool { return s.hasServicePool(c) && s.met(c) })
 	switch blocking, larger := s.where(blocksConnection), s.largerPool(); {
-	case other.Bottleneck != "" && ofPool.Bottleneck == "":
+	case other.Bottleneck != "" && len(exhausted) == 0:
 		return "A larger pool does not help where the SLO is missed because of " + cause(other) + "."
 	case len(blocking) > 0 && s.Shortfall(blocking) == "":
 		return "WAIT met the SLO on the shared connection, but delays other commands unless it and its SET use a pool."
@@ -119,8 +121,10 @@ func (s Sweep) poolAdvice() string {
 		return "If we use WAIT, it needs a pool of its own, and must be sent on the same connection as its SET."
 	case larger != "":
 		return larger
-	case ofPool.Bottleneck != "":
+	case slices.ContainsFunc(exhausted, s.hasServicePool):
 		return "The Redis pool is too small, but the test could not tell which size is enough."
+	case len(exhausted) > 0:
+		return "There were too few connections for " + s.list(exhausted) + "."
 	case !slices.ContainsFunc(s.Capacity, s.met):
 		return "No remedy is known to meet the SLO at this rate, so these numbers may not be enough."
 	case len(enough) > 0 && len(enough) < len(s.where(onPrimary)):
@@ -131,17 +135,15 @@ func (s Sweep) poolAdvice() string {
 	return "The remedies need the following, on top of the service's other work."
 }
 
-// largerPool advises a pool that is larger than a tested one, with the reason, or returns "" if no lock needs one. A
+// largerPool advises a pool that is larger than the service's, with the reason, or returns "" if no lock needs one. A
 // pool that has run out comes before one that only lacks a margin.
 func (s Sweep) largerPool() (advice string) {
-	for _, path := range s.where(onPrimary) {
-		given, waits := path.Pool, path.WaitsForReplicas
-		row := s.where(func(c latency.Capacity) bool { return onPrimary(c) && c.WaitsForReplicas == waits })
-		size := largest(row, lockPool)
-		if given == 0 || size <= given {
+	for _, waits := range []bool{false, true} {
+		paths := s.where(func(c latency.Capacity) bool { return s.hasServicePool(c) && c.WaitsForReplicas == waits })
+		given, size := s.Plan.Pool, largest(paths, lockPool)
+		if size <= given {
 			continue
 		}
-		paths := slices.DeleteFunc(row, func(c latency.Capacity) bool { return c.Pool != given })
 		subject, room, result := "The Redis pool", "a Redis that is twice as slow", "met the SLO"
 		if waits {
 			subject, room = "With WAIT, the Redis pool", "a slower Redis or more replica lag"

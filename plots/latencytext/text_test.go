@@ -199,9 +199,8 @@ func TestSweep_PoolAdviceNamesTheTestedPool(t *testing.T) {
 		{8, 32, 6, met, "A Redis pool of 8 is enough for setnx."},
 		{8, 32, 14, met, "A Redis pool of 8 is enough for setnx."},
 		{8, 0, 0, met, "A Redis pool of 8 is enough for setnx."}, // a lock library has its own pool
-		{8, 12, 14, met, "With WAIT, the Redis pool of 12 met the SLO, and one of 14"},
-		{8, 2, 14, full, "With WAIT, the Redis pool of each instance ran out, and should grow from 2 to 14"},
-		{0, 2, 14, full, "With WAIT, the Redis pool of each instance ran out, and should grow from 2 to 14"},
+		{8, 2, 14, full, "There were too few connections for setnx-wait (pool of 2)."},
+		{0, 2, 14, full, "There were too few connections for setnx-wait (pool of 2)."},
 	} {
 		s := Sweep{Record: resultstest.Sweep()}
 		s.Plan.Sweep.RatesPerS = []float64{3000}

@@ -114,39 +114,43 @@ func (r review) furtherChanges() string {
 
 // shortfall warns if the lock or the guard of the safest design has not met the SLO in the sweep, or returns "".
 func (r review) shortfall() string {
-	lock, _, _ := strings.Cut(r.Service.Path, ":")
-	if r.librarySendsWait() {
-		lock = "setnx-wait"
-	} else if r.library() != "" {
-		lock = "setnx"
-	}
-	guard := "conditional"
+	s, guard := r.sweep(), "conditional"
 	if r.safest().Guard == "unique" {
 		guard = "idempotent"
 	}
-	s := r.sweep()
-	measured := sweptPath(s, lock)
-	if measured.Name == "" && lock == "setnx" { // these paths take the same lock
-		measured.Lock = sweptPath(s, "conditional", "idempotent").Lock
-	}
-	paths := []latency.Capacity{measured}
+	paths := []latency.Capacity{r.sweptLock()}
 	if slices.Contains(s.Series(), latency.SeriesJob) { // a guard has no part in the lock alone
-		paths = append(paths, sweptPath(s, guard))
+		paths = append(paths, r.swept(guard))
 	}
 	if predicate := s.Shortfall(paths); predicate != "" {
 		return "This design " + predicate + "."
 	}
+	if s.Plan.Sweep.Peak() < r.Service.RatePerS {
+		return "The tables below are for less than our rate."
+	}
 	return ""
 }
 
-// sweptPath returns the first path of a sweep that has one of the names and the service's pool, or the zero value. Any
-// pool counts if the service's is not given.
-func sweptPath(s latencytext.Sweep, names ...string) latency.Capacity {
-	anyPool := s.Plan.Pool == 0 && !s.Plan.SharedConnection
-	for _, c := range s.Capacity {
-		ours := anyPool || c.Pool == s.Plan.Pool && c.Shared == s.Plan.SharedConnection
-		if slices.Contains(names, c.Name) || ours && slices.Contains(names, latencytext.BaseName(c)) {
-			return c
+// sweptLock returns the path of the sweep that stands for the service's lock, or the zero value.
+func (r review) sweptLock() latency.Capacity {
+	lock, _, _ := strings.Cut(r.Service.Path, ":")
+	switch own, plain := r.swept(r.Service.Path, lock), r.swept("setnx"); {
+	case own.Name != "", lock != "setnx" && r.library() == "":
+		return own
+	case r.librarySendsWait():
+		return r.swept("setnx-wait")
+	case plain.Name != "":
+		return plain
+	}
+	return latency.Capacity{Lock: r.swept("conditional", "idempotent").Lock} // they take the plain lock
+}
+
+// swept returns the first of the named paths that the sweep has, or the zero value. A path with the option pool has
+// another name, because its connections are not the service's.
+func (r review) swept(names ...string) latency.Capacity {
+	for _, name := range names {
+		if i := slices.IndexFunc(r.Sweep.Capacity, func(c latency.Capacity) bool { return c.Name == name }); i >= 0 {
+			return r.Sweep.Capacity[i]
 		}
 	}
 	return latency.Capacity{}
@@ -166,8 +170,12 @@ func (r review) capacityConditions() string {
 	if r.librarySendsWait() {
 		waits = "Our " + r.library() + " sends WAIT, so WAIT's cost and needs apply to every remedy."
 	}
-	return text.JoinNonEmpty(" ", fmt.Sprintf("lockcost measured its own client, not %s, on %s with %s.",
-		cmp.Or(r.library(), "ours"), where, units.Count(r.Sweep.Environment.CPUs, "CPU")), r.sweep().Noise(), waits)
+	client := "its own client, not " + cmp.Or(r.library(), "ours") + ","
+	if r.library() != "" && r.swept(r.Service.Path, r.library()).Name != "" {
+		client = r.library() + ", and the remedies with its own client,"
+	}
+	return text.JoinNonEmpty(" ", fmt.Sprintf("lockcost measured %s on %s with %s.",
+		client, where, units.Count(r.Sweep.Environment.CPUs, "CPU")), r.sweep().Noise(), waits)
 }
 
 // inputs returns a table with the numbers of the service for which the capacity was measured.

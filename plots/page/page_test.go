@@ -257,12 +257,17 @@ func TestSave_FirstSheet(t *testing.T) {
 		},
 		"This design misses the SLO at 3,000/s because of Redis's CPU": func(r *assessment.Review) {
 			r.Environment.Clients, r.Service.Path = nil, "setnx"
-			r.Sweep.Capacity = r.Sweep.Capacity[1:] // without setnx
+			r.Sweep.Capacity = r.Sweep.Capacity[1:4] // only idempotent takes the plain lock
 			decide(r, "idempotent", latency.SLOMissed, latency.BottleneckLockCPU)
 		},
 		"design is not known to meet the SLO": func(r *assessment.Review) {
 			r.Sweep.Capacity[1].Name, r.Sweep.Capacity[1].Pool = "setnx-wait:pool=64", 64 // the service has 10
 		},
+		"because of the replica.**\n\nlockcost measured redisson": func(r *assessment.Review) {
+			r.Sweep.Capacity[2].Name = "redisson"
+			decide(r, "redisson", latency.SLOMissed, latency.BottleneckReplica)
+		},
+		"are for less than our rate":      func(r *assessment.Review) { r.Service.RatePerS = 20_000 },
 		"is not known to meet the SLO.**": func(r *assessment.Review) { r.Sweep.Capacity = r.Sweep.Capacity[:1] },
 		"inconclusive. We must also store a payment intent for each order (a second, unmeasured call to the provider), " +
 			"and retry": func(r *assessment.Review) {
