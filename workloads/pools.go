@@ -66,6 +66,7 @@ func (p *Pools) Resize(stack *env.Stack, s Settings) error {
 		}
 		config.MinReplyTime = (min(s.WaitTimeout, s.OpTimeout) + s.OpTimeout) / 2
 		config.FIFO = true // or one connection's RTT would decide a percentile
+		config.LimitDials = config.TLS != nil
 		wanted[path.poolKind(s)] = config
 	}
 	if maps.EqualFunc(p.configs, wanted, suffices) {

@@ -77,7 +77,7 @@ const (
 )
 
 // LimitDials returns a dial function that waits for one of 8 slots before it dials an address. A dial holds its slot
-// until it ends, but for at least 40 ms and at most a second.
+// until it ends, but for at most a second, and for at least 40 ms if it succeeds.
 //
 // When a server stalls, every caller whose command has timed out dials again. With TLS, the server would have to do all
 // those handshakes at once when it resumes.
@@ -92,7 +92,11 @@ func LimitDials(dial connlimit.DialFunc) connlimit.DialFunc {
 		}
 		start, end := time.Now(), time.AfterFunc(maxDialSlot, func() { <-slots })
 		conn, err := dial(ctx, network, addr)
-		if end.Stop() {
+		switch {
+		case !end.Stop(): // the slot is free already
+		case err != nil: // dials would otherwise queue for a server that has crashed
+			<-slots
+		default:
 			end.Reset(minDialSlot - time.Since(start))
 		}
 		return conn, err

@@ -4,6 +4,8 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
+	"net"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -36,4 +38,22 @@ func TestGrowth(t *testing.T) {
 		}
 		time.Sleep(time.Second)
 	})
+}
+
+func TestLimitDials(t *testing.T) {
+	for name, c := range map[string]struct {
+		result error
+		want   time.Duration
+	}{"accepted": {nil, 80 * time.Millisecond}, "refused": {syscall.ECONNREFUSED, 0}} {
+		synctest.Test(t, func(t *testing.T) {
+			dial := pool.LimitDials(func(context.Context, string, string) (net.Conn, error) { return nil, c.result })
+			addr, start := rand.Text(), time.Now()
+			for range 24 {
+				_, _ = dial(t.Context(), "tcp", addr)
+			}
+			if got := time.Since(start); got != c.want {
+				t.Errorf("24 dials that were %s took %v, want %v", name, got, c.want)
+			}
+		})
+	}
 }

@@ -113,7 +113,7 @@ func TestTryLock_FewHandshakesDuringAStall(t *testing.T) {
 	})
 	client := open(t, redis.Config{
 		Redis:    env.Redis{Primary: proxy.Addr(), TLS: &tls.Config{InsecureSkipVerify: true}},
-		PoolSize: poolSize, ResolveTimeout: 100 * time.Millisecond,
+		PoolSize: poolSize, ResolveTimeout: 100 * time.Millisecond, LimitDials: true,
 	})
 	noError(t, client.Fill(t.Context()))
 	locker, before, start := redis.NewSetNX(client), dials.Load(), time.Now()

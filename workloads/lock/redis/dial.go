@@ -4,6 +4,7 @@ import (
 	"context"
 	"net"
 	"slices"
+	"syscall"
 	"time"
 
 	"lockcost/env/delay"
@@ -106,6 +107,10 @@ func (u failedConn) RemoteAddr() net.Addr             { return u.remote }
 func (u failedConn) SetDeadline(time.Time) error      { return nil }
 func (u failedConn) SetReadDeadline(time.Time) error  { return nil }
 func (u failedConn) SetWriteDeadline(time.Time) error { return nil }
+
+// SyscallConn makes go-redis's health check discard the connection. A dial that outlasts its caller puts its result
+// into the pool, where it would fail a command long after the server has recovered.
+func (u failedConn) SyscallConn() (syscall.RawConn, error) { return nil, u.err }
 
 type address struct{ network, addr string }
 

@@ -1,9 +1,16 @@
 package redis
 
 import (
+	"context"
 	"net"
+	"sync/atomic"
 	"syscall"
 	"testing"
+
+	"github.com/redis/go-redis/v9"
+
+	"lockcost/env"
+	"lockcost/env/process/processtest"
 )
 
 func TestDialMapped_PreservesRemoteAddr(t *testing.T) {
@@ -28,5 +35,27 @@ func TestDialMapped_PreservesRemoteAddr(t *testing.T) {
 	if conn, err := dial(t.Context(), "tcp", unknown); err == nil {
 		conn.Close()
 		t.Errorf("%s was reached", unknown)
+	}
+}
+
+func TestDeferDialErrors_AbandonedDialFailsNoLaterCommand(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	abandoned := make(chan struct{})
+	var dials atomic.Int64
+	options := clientOptions(Config{Redis: env.Redis{Primary: processtest.Redis(t)}, PoolSize: 1})
+	options.Dialer = deferDialErrors(func(ctx context.Context, network, addr string) (net.Conn, error) {
+		if dials.Add(1) > 1 {
+			return new(net.Dialer).DialContext(ctx, network, addr)
+		}
+		cancel()
+		<-abandoned
+		return nil, syscall.ETIMEDOUT
+	})
+	client := redis.NewUniversalClient(options)
+	defer client.Close()
+	_ = client.Ping(ctx)
+	close(abandoned)
+	if err := client.Ping(t.Context()).Err(); err != nil {
+		t.Errorf("got %v from a healthy server", err)
 	}
 }

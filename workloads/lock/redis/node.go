@@ -50,6 +50,9 @@ type Config struct {
 	// MinReplyTime is how long a command on a pooled connection may take even if its context ends sooner. Giving up on a
 	// reply closes the connection. Under overload, callers get one just before their deadline, so each would dial anew.
 	MinReplyTime time.Duration
+	// LimitDials applies pool.LimitDials. It must not be set where the recovery from a failover is timed, because that
+	// would include the wait for a slot.
+	LimitDials bool
 	// ResolveTimeout limits the rollback of an operation whose outcome is unknown; 0 means
 	// defaultResolveTimeout. The rollback runs even if the operation's context is done.
 	ResolveTimeout time.Duration
@@ -180,7 +183,7 @@ func clientOptions(config Config) *redis.UniversalOptions {
 		options.Addrs, options.MasterName = config.Sentinels, config.MasterName
 	}
 	dial := dialDelayed(config.Dialer(options.Simple()), config.RTT, config.Sentinels)
-	if config.TLS != nil {
+	if config.LimitDials {
 		dial = pool.LimitDials(dial)
 	}
 	options.Dialer = deferDialErrors(dialMapped(dial, config.NATMap))
