@@ -113,7 +113,7 @@ func testRunServerStall(t *testing.T, times *envtest.Times) {
 	if got != logged {
 		t.Errorf("P99 = %d ns, want the %d of the merged log", got, logged)
 	}
-	checkWarning(t, record, `^A server stalled during the acquire, for at least \d+ ms`)
+	checkWarning(t, record, `^A server stalled during the acquire, which took up to \d+ ms`)
 }
 
 // The ledger stops for longer than the timeout, in two of twelve rounds.

@@ -143,7 +143,7 @@ func stallNote(r *latency.Record) string {
 			case s.OthersHidden:
 				subject, caveat = "Something", "It may have been a process that lockcost cannot see from here."
 			}
-			stalls = append(stalls, fmt.Sprintf("during the %s, for at least %s", span, units.Duration(s.LongestNS)))
+			stalls = append(stalls, fmt.Sprintf("during the %s, which took up to %s", span, units.Duration(s.LongestNS)))
 		} else if o := s.Slowest; o.NS > max(2*reportedNS, o.MedianNS+int64(notablePause)) {
 			reportedNS = o.NS
 			outliers = append(outliers, fmt.Sprintf("%s of %s took %s (%s times its P50)",

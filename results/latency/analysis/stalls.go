@@ -21,8 +21,8 @@ const (
 
 // Stalls describes the stalls in one metric.
 type Stalls struct {
-	// LongestNS is the longest stall of a server, minus the driver stalls that overlapped it. It is 0 if the machine's
-	// noise can explain every delay.
+	// LongestNS is the highest latency in a stall of a server, minus the driver stalls that overlapped it. It includes
+	// any time in a queue, so the stall may have been shorter. It is 0 if the machine's noise can explain every delay.
 	LongestNS int64
 	// OthersHidden is set if processes that lockcost could not see may have caused that stall.
 	OthersHidden bool
