@@ -3,10 +3,13 @@ package cost
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/shirou/gopsutil/v4/process"
 
 	"lockcost/bench/internal/experiment"
 	"lockcost/env"
@@ -164,6 +167,7 @@ func TestReports_StalledServer(t *testing.T) {
 		if err := s.Faults.Pause(stalled); err != nil {
 			t.Fatal(err)
 		}
+		waitUntilStopped(t, s, stalled)
 		if got := testbed.askServers(t.Context()).Reports(); len(got) != 1 || got[0].Server != other {
 			t.Errorf("reports while the %s stalls = %+v, want that of the %s", stalled, got, other)
 		}
@@ -171,4 +175,19 @@ func TestReports_StalledServer(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+}
+
+// waitUntilStopped waits for a pause to take effect. The kernel hands SIGSTOP to one thread, and the others go on
+// answering until that one has been scheduled.
+func waitUntilStopped(t *testing.T, s *env.Stack, name string) {
+	t.Helper()
+	node := s.Nodes[slices.IndexFunc(s.Nodes, func(n env.Node) bool { return n.Name == name })]
+	server := process.Process{Pid: int32(node.PID)}
+	envtest.Eventually(t, name+" stops", func() error {
+		status, err := server.StatusWithContext(t.Context())
+		if err == nil && !slices.Contains(status, process.Stop) {
+			return fmt.Errorf("its status is %v", status)
+		}
+		return err
+	})
 }
