@@ -35,6 +35,10 @@ help:
 
 ##@ Measure (QUICK=1 for a short version)
 
+# To $(if), 0 is true.
+override QUICK := $(filter-out 0,$(QUICK))
+override LONG  := $(filter-out 0,$(LONG))
+
 # --env process keeps these targets off the servers in the LOCKCOST_* variables.
 # Exit status 3 means saturated or inconclusive. The figures say so, and are still drawn.
 OR_INCONCLUSIVE = || [ $$? -eq 3 ]
