@@ -107,6 +107,7 @@ func (s Sweep) breaksFirst() text.Section {
 	if commits > 0 && !s.Plan.External() {
 		rows = append(rows, []string{"at an unknown rate", "the database, which was not tested, reaches its limit"})
 	}
+	rows = append(rows, s.Faults...)
 	sentence := "The test found no limit."
 	switch {
 	case len(found) > 0:

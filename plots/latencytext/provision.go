@@ -103,10 +103,11 @@ func (s Sweep) lockPoolName(c latency.Capacity) string {
 
 // poolAdvice says in one sentence what to change about the service's connections to Redis.
 func (s Sweep) poolAdvice() string {
-	var other latency.Step // a miss at the user's rates that is not due to the connections
+	var other latency.Step // a miss at the user's rates that is due to neither the connections nor the test machine
 	for _, c := range s.Capacity {
 		outcome, step := analysis.Verdict(c, s.Plan.Sweep.RatesPerS)
-		if outcome == latency.SLOMissed && step.Bottleneck != latency.BottleneckBlocked && !s.ranOut(c) {
+		connections := step.Bottleneck == latency.BottleneckBlocked || s.ranOut(c)
+		if outcome == latency.SLOMissed && !connections && !step.Bottleneck.Local() {
 			other = step
 		}
 	}

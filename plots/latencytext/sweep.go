@@ -23,6 +23,7 @@ type Sweep struct {
 	Names   map[string]string // what the paths are called, by their names without the option pool
 	Work    string            // what the service does under the lock, unless that is a payment
 	Library bool              // the service uses a lock library, for which nothing about a missing replica was measured
+	Faults  [][]string        // further rows of the table of limits, each with a fault and what happens in it
 }
 
 var poolOption = regexp.MustCompile(`:pool=\w+`)

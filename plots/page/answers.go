@@ -73,9 +73,9 @@ func (r review) confirmed() safety.Application {
 	return s
 }
 
-// assumed returns value, marked with a † if the user has left the flag at its default.
-func (r review) assumed(value, flag string) string {
-	if !r.given(flag) {
+// assumed returns value, marked with a † if the user has left any of the flags at its default.
+func (r review) assumed(value string, flags ...string) string {
+	if !r.given(flags...) {
 		return value + "†"
 	}
 	return value

@@ -24,7 +24,7 @@ func (r review) sweep() latencytext.Sweep {
 	record := *r.Sweep
 	record.Capacity = slices.Clone(record.Capacity)
 	plan := record.Plan
-	s := latencytext.Sweep{Record: &record, Library: r.library() != "", Names: r.remedyNames()}
+	s := latencytext.Sweep{Record: &record, Library: r.library() != "", Names: r.remedyNames(), Faults: r.lostRecords()}
 	timeout := time.Duration(plan.WaitTimeoutNS)
 	s.Names["setnx-wait"] = fmt.Sprintf("SETNX + WAIT %d %d", plan.WaitReplicas, timeout.Milliseconds())
 	if r.Service.DatabaseOnly {
@@ -44,7 +44,7 @@ func (r review) sweep() latencytext.Sweep {
 // meanPayment returns how long a payment takes on average. The slow ones count if the user has described them.
 func (r review) meanPayment() time.Duration {
 	s := r.Service
-	if !r.given("slow-payments") && !r.given("slow-hold") {
+	if s.SlowRatio == 0 || !r.given("slow-payments") && !r.given("slow-hold") {
 		return time.Duration(s.HoldNS)
 	}
 	return time.Duration((1-s.SlowRatio)*float64(s.HoldNS) + s.SlowRatio*float64(s.SlowHoldNS)).Round(time.Millisecond)
@@ -72,6 +72,24 @@ func (r review) capacity() []text.Section {
 		answers[0].Rows[i] = slices.Insert(row, 1, cell)
 	}
 	return append([]text.Section{{Rows: r.inputs()}}, answers...)
+}
+
+// lostRecords returns the rows about the faults in which even the safest design can lose the record of a payment.
+func (r review) lostRecords() (rows [][]string) {
+	if r.Service.NoProviderKeys || r.Fails(r.safest()) { // the recommendation is then not that design
+		return nil
+	}
+	then := "a paid order can turn back to unpaid"
+	if !r.Service.DatabaseOnly {
+		then += ", so we must reconcile with the provider"
+	}
+	if faults := r.safest().Safety.With(safety.PaidNotRecorded); faults != nil {
+		rows = append(rows, []string{"in " + nouns(faults, "or"), then})
+	}
+	if r.Untestable != nil {
+		rows = append(rows, []string{"in " + nouns(r.Untestable, "or") + " (not tested)", then})
+	}
+	return rows
 }
 
 var harms = map[safety.Event]string{safety.ChargedTwice: "a second charge", safety.RecordedTwice: "a duplicate row"}
@@ -182,7 +200,7 @@ func (r review) capacityConditions() string {
 func (r review) inputs() [][]string {
 	s, plan, mark := r.sweep(), r.Sweep.Plan, r.assumed
 	if r.SweepGiven {
-		mark = func(value, _ string) string { return value }
+		mark = func(value string, _ ...string) string { return value }
 	}
 	rate, pool := r.assumed(units.Rate(r.Service.RatePerS)+" orders/s", "rate"), "no given size"
 	if peak := plan.Sweep.Peak(); peak > r.Service.RatePerS {
@@ -193,10 +211,14 @@ func (r review) inputs() [][]string {
 	} else if plan.Pool > 0 {
 		pool = fmt.Sprint(plan.Pool)
 	}
+	payment := r.assumed(units.Lease(r.Service.HoldNS), "hold")
+	if mean := int64(r.meanPayment()); mean != r.Service.HoldNS {
+		payment = r.assumed(units.Lease(mean), "hold", "slow-payments", "slow-hold") + ", with the slow ones"
+	}
 	header := []string{"our service", "instances", "Redis pool each", "average " + s.WorkName(), "SLO"}
 	row := []string{
 		rate, mark(fmt.Sprint(max(plan.Instances, 1)), "instances"), mark(pool, "pool"),
-		r.assumed(units.Lease(int64(r.meanPayment())), "hold"), mark(s.SLOs(), "slo"),
+		payment, mark(s.SLOs(), "slo"),
 	}
 	if !plan.External() {
 		header = append(header, "simulated RTT to Redis", "to "+r.replicas(), "to "+r.database())

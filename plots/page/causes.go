@@ -145,13 +145,12 @@ func (r review) reason(risk assessment.Risk) string {
 		"provider's library repeats the call with the same idempotency key."
 }
 
-// plannedFailover says for how long a client locks on the old primary. The time for ioredis was measured with its
-// defaults, and is the time that Sentinel takes to demote that primary.
+// plannedFailover says for how long a client locks on the old primary.
 func (r review) plannedFailover() string {
 	t, client, others := r.Times, cmp.Or(r.library(), "go-redis"), ""
 	if r.otherClientsMayStay() {
-		others = " A client that stays with the old primary until that is demoted, as ioredis does by default, takes such " +
-			"locks for about 11 s."
+		others = " A client that stays with the old primary until that is demoted, as ioredis does by default, can take " +
+			"locks there for longer."
 	}
 	if t.OldPrimaryNS == 0 {
 		return "In the trials, the old primary granted " + client + " no lock after the promotion." + others

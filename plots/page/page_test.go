@@ -184,7 +184,7 @@ func TestSave_OtherOutcomes(t *testing.T) {
 			r.Anomalies = []latency.Anomaly{{Kind: latency.DuplicateCharge, Count: 1, Paths: []string{"setnx"}}}
 		},
 		"leave out 4 inconclusive trials":                 func(r *assessment.Review) { r.Times.Inconclusive = 4 },
-		"as ioredis does by default":                      func(r *assessment.Review) { r.Environment.Clients = nil },
+		"ioredis does by default, can take":               func(r *assessment.Review) { r.Environment.Clients = nil },
 		"## A failover drill on our own Redis":            func(r *assessment.Review) { r.Drill = &safety.Drill{} },
 		"| Redis has a planned failover | inconclusive |": func(r *assessment.Review) { r.Times.PlannedFailovers = 0 },
 		"inconclusive: the measuring machine was too busy": func(r *assessment.Review) {
@@ -260,6 +260,11 @@ func TestSave_FirstSheet(t *testing.T) {
 			r.Sweep.Capacity = r.Sweep.Capacity[1:4] // only idempotent takes the plain lock
 			decide(r, "idempotent", latency.SLOMissed, latency.BottleneckLockCPU)
 		},
+		"so these numbers may not be enough": func(r *assessment.Review) {
+			for _, c := range r.Sweep.Capacity {
+				decide(r, c.Name, latency.SLOMissed, latency.BottleneckMachine)
+			}
+		},
 		"design is not known to meet the SLO": func(r *assessment.Review) {
 			r.Sweep.Capacity[1].Name, r.Sweep.Capacity[1].Pool = "setnx-wait:pool=64", 64 // the service has 10
 		},
@@ -267,6 +272,16 @@ func TestSave_FirstSheet(t *testing.T) {
 			r.Sweep.Capacity[2].Name = "redisson"
 			decide(r, "redisson", latency.SLOMissed, latency.BottleneckReplica)
 		},
+		"| in a database failover | a paid order can turn back to unpaid, so we must reconcile": func(*assessment.Review) {},
+		"| in a database failover | a paid order can turn back to unpaid |": func(r *assessment.Review) {
+			r.Service.DatabaseOnly = true
+		},
+		"| in a database failover (not tested) | a paid order can": func(r *assessment.Review) {
+			r.Untestable = []safety.FaultClass{safety.ClassLedgerFailover}
+			delete(r.Changed.Safety.Cells, safety.ClassLedgerFailover)
+		},
+		"| 50 ms, with the slow ones |":   func(r *assessment.Review) { r.Service.Defaults = nil },
+		"| 50 ms†, with the slow ones |":  func(r *assessment.Review) { r.Service.Defaults = []string{"slow-hold"} },
 		"are for less than our rate":      func(r *assessment.Review) { r.Service.RatePerS = 20_000 },
 		"is not known to meet the SLO.**": func(r *assessment.Review) { r.Sweep.Capacity = r.Sweep.Capacity[:1] },
 		"inconclusive. We must also store a payment intent for each order (a second, unmeasured call to the provider), " +
@@ -292,6 +307,10 @@ func TestSave_FirstSheetOmits(t *testing.T) {
 		"†":              func(r *assessment.Review) { r.Service.Defaults = []string{"retries"} },
 		"retry":          func(r *assessment.Review) { r.Service.Retries = 20 },
 		"This design":    func(r *assessment.Review) { decide(r, "fencing", latency.SLOMissed, latency.BottleneckPool) },
+		"the slow ones":  func(r *assessment.Review) { r.Service.Defaults, r.Service.SlowRatio = []string{"retries"}, 0 },
+		"back to unpaid": func(r *assessment.Review) {
+			r.Changed.Safety.Cells[safety.ClassLedgerFailover] = safety.Cell{Tested: true}
+		},
 	} {
 		r := changed(t, change)
 		if first := firstSheet(t, r); strings.Contains(first, unwanted) {
