@@ -103,17 +103,18 @@ func (s Sweep) lockPoolName(c latency.Capacity) string {
 
 // poolAdvice says in one sentence what to change about the service's connections to Redis.
 func (s Sweep) poolAdvice() string {
-	var other latency.Step // a miss at the user's rates that is due to neither the connections nor the test machine
+	var other latency.Step // a miss at the user's rates that is not due to the connections
 	for _, c := range s.Capacity {
 		outcome, step := analysis.Verdict(c, s.Plan.Sweep.RatesPerS)
-		connections := step.Bottleneck == latency.BottleneckBlocked || s.ranOut(c)
-		if outcome == latency.SLOMissed && !connections && !step.Bottleneck.Local() {
+		if outcome == latency.SLOMissed && step.Bottleneck != latency.BottleneckBlocked && !s.ranOut(c) {
 			other = step
 		}
 	}
 	exhausted := s.where(s.ranOut)
 	enough := s.where(func(c latency.Capacity) bool { return s.hasServicePool(c) && s.met(c) })
 	switch blocking, larger := s.where(blocksConnection), s.largerPool(); {
+	case other.Bottleneck.Local() && len(exhausted) == 0:
+		return "Where the SLO is missed because of " + cause(other) + ", these numbers are not known to be enough."
 	case other.Bottleneck != "" && len(exhausted) == 0:
 		return "A larger pool does not help where the SLO is missed because of " + cause(other) + "."
 	case len(blocking) > 0 && s.Shortfall(blocking) == "":

@@ -86,8 +86,8 @@ func (r review) lostRecords() (rows [][]string) {
 	if faults := r.safest().Safety.With(safety.PaidNotRecorded); faults != nil {
 		rows = append(rows, []string{"in " + nouns(faults, "or"), then})
 	}
-	if r.Untestable != nil {
-		rows = append(rows, []string{"in " + nouns(r.Untestable, "or") + " (not tested)", then})
+	if slices.Contains(slices.Concat(r.Untestable, r.Untested(r.safest())), safety.ClassLedgerFailover) {
+		rows = append(rows, []string{"in a database failover (not tested)", then})
 	}
 	return rows
 }
@@ -211,8 +211,9 @@ func (r review) inputs() [][]string {
 	} else if plan.Pool > 0 {
 		pool = fmt.Sprint(plan.Pool)
 	}
-	payment := r.assumed(units.Lease(r.Service.HoldNS), "hold")
-	if mean := int64(r.meanPayment()); mean != r.Service.HoldNS {
+	mean := int64(r.meanPayment())
+	payment := r.assumed(units.Lease(mean), "hold")
+	if mean > r.Service.HoldNS {
 		payment = r.assumed(units.Lease(mean), "hold", "slow-payments", "slow-hold") + ", with the slow ones"
 	}
 	header := []string{"our service", "instances", "Redis pool each", "average " + s.WorkName(), "SLO"}

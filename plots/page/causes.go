@@ -150,7 +150,7 @@ func (r review) plannedFailover() string {
 	t, client, others := r.Times, cmp.Or(r.library(), "go-redis"), ""
 	if r.otherClientsMayStay() {
 		others = " A client that stays with the old primary until that is demoted, as ioredis does by default, can take " +
-			"locks there for longer."
+			"locks there until then."
 	}
 	if t.OldPrimaryNS == 0 {
 		return "In the trials, the old primary granted " + client + " no lock after the promotion." + others

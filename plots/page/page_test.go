@@ -260,7 +260,7 @@ func TestSave_FirstSheet(t *testing.T) {
 			r.Sweep.Capacity = r.Sweep.Capacity[1:4] // only idempotent takes the plain lock
 			decide(r, "idempotent", latency.SLOMissed, latency.BottleneckLockCPU)
 		},
-		"so these numbers may not be enough": func(r *assessment.Review) {
+		"because of the test machine, these numbers are not known to be enough": func(r *assessment.Review) {
 			for _, c := range r.Sweep.Capacity {
 				decide(r, c.Name, latency.SLOMissed, latency.BottleneckMachine)
 			}
@@ -279,6 +279,9 @@ func TestSave_FirstSheet(t *testing.T) {
 		"| in a database failover (not tested) | a paid order can": func(r *assessment.Review) {
 			r.Untestable = []safety.FaultClass{safety.ClassLedgerFailover}
 			delete(r.Changed.Safety.Cells, safety.ClassLedgerFailover)
+		},
+		"in a database failover (not tested)": func(r *assessment.Review) {
+			r.Changed.Safety.Cells[safety.ClassLedgerFailover] = safety.Cell{Inconclusive: true}
 		},
 		"| 50 ms, with the slow ones |":   func(r *assessment.Review) { r.Service.Defaults = nil },
 		"| 50 ms†, with the slow ones |":  func(r *assessment.Review) { r.Service.Defaults = []string{"slow-hold"} },
