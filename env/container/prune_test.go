@@ -62,18 +62,20 @@ func TestPrune_KilledDriver(t *testing.T) {
 	assertRunning(t, cli, nodes)
 	kill()
 	assertRunning(t, cli, nodes) // nobody has cleaned up yet
+	assertRemoved := watchRemoval(t, cli, nodes)
 	if n, err := container.Clean(t.Context()); n != 1 || err != nil {
 		t.Errorf("Clean() = %d, %v; want 1", n, err)
 	}
-	assertRemoved(t, cli, nodes)
+	assertRemoved()
 
 	nodes, kill = startDriver(t)
 	kill()
+	assertRemoved = watchRemoval(t, cli, nodes)
 	p := containertest.Backend()
 	steps := []string(nil)
 	p.Progress = func(step string) { steps = append(steps, step) }
 	s := containertest.StartWith(t, p, env.Spec{})
-	assertRemoved(t, cli, nodes)
+	assertRemoved()
 	if len(steps) != 1 || !strings.Contains(steps[0], "orphaned") {
 		t.Errorf("progress = %q, want one orphaned stack", steps)
 	}
@@ -113,14 +115,19 @@ func assertRunning(t *testing.T, cli *client.Client, nodes []env.Node) {
 	}
 }
 
-func assertRemoved(t *testing.T, cli *client.Client, nodes []env.Node) {
+// watchRemoval returns a function that asserts that the containers and the processes of the nodes are gone.
+func watchRemoval(t *testing.T, cli *client.Client, nodes []env.Node) (assertRemoved func()) {
 	t.Helper()
-	for _, n := range nodes {
-		if _, err := cli.ContainerInspect(t.Context(), n.Container, client.ContainerInspectOptions{}); err == nil {
-			t.Errorf("%s is still there", n.Name)
+	checkExited := envtest.WatchExit(t, nodes...)
+	return func() {
+		t.Helper()
+		for _, n := range nodes {
+			if _, err := cli.ContainerInspect(t.Context(), n.Container, client.ContainerInspectOptions{}); err == nil {
+				t.Errorf("%s is still there", n.Name)
+			}
 		}
-		if err := envtest.CheckExited(n.PID); err != nil { // another test may have taken its port by now
-			t.Errorf("%s: %v", n.Name, err)
+		if err := checkExited(); err != nil { // other tests may have taken the ports by now
+			t.Error(err)
 		}
 	}
 }

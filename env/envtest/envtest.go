@@ -136,15 +136,41 @@ func Restart(t *testing.T, s *env.Stack, node string) env.Node {
 	return restarted
 }
 
-// CheckExited checks that a process has exited. It accepts 0 for no process.
+// CheckExited checks that no process has the given PID. It accepts 0 for no process. A busy machine
+// soon reuses PIDs, so use [WatchExit] if seconds may pass between the exit and the check.
 func CheckExited(pid int) error {
-	if pid == 0 {
-		return nil
-	}
-	if err := syscall.Kill(pid, 0); !errors.Is(err, syscall.ESRCH) {
-		return fmt.Errorf("process %d: %v", pid, err)
+	if pid != 0 && !errors.Is(syscall.Kill(pid, 0), syscall.ESRCH) {
+		return fmt.Errorf("process %d still exists", pid)
 	}
 	return nil
+}
+
+// WatchExit returns a function that checks that the processes of the nodes have exited. They must be
+// running now. It ignores nodes without a PID. On Linux it holds pidfds, which PID reuse does not affect.
+func WatchExit(t *testing.T, nodes ...env.Node) (checkExited func() error) {
+	t.Helper()
+	exited := func(p *os.Process) bool { return errors.Is(p.Signal(syscall.Signal(0)), os.ErrProcessDone) }
+	processes := map[string]*os.Process{}
+	for _, n := range nodes {
+		if n.PID == 0 {
+			continue
+		}
+		p, err := os.FindProcess(n.PID)
+		if err != nil || exited(p) {
+			t.Fatalf("%s: process %d is not running", n.Name, n.PID)
+		}
+		t.Cleanup(func() { _ = p.Release() })
+		processes[n.Name] = p
+	}
+	return func() error {
+		var errs []error
+		for name, p := range processes {
+			if !exited(p) {
+				errs = append(errs, fmt.Errorf("%s: process %d still exists", name, p.Pid))
+			}
+		}
+		return errors.Join(errs...)
+	}
 }
 
 // CheckNotListening returns an error if addr accepts connections.

@@ -127,6 +127,14 @@ func testLedgerAccounts(t *testing.T, s *env.Stack) {
 	}
 }
 
+// restart starts a killed node again, and records its new PID in s.Nodes for testClose.
+func restart(t *testing.T, s *env.Stack, name string) env.Node {
+	t.Helper()
+	i := slices.IndexFunc(s.Nodes, func(n env.Node) bool { return n.Name == name })
+	s.Nodes[i] = envtest.Restart(t, s, name)
+	return s.Nodes[i]
+}
+
 // testRestart kills a server of each kind and starts it again, except the primary,
 // which a replica might replace.
 func testRestart(t *testing.T, s *env.Stack) {
@@ -137,8 +145,9 @@ func testRestart(t *testing.T, s *env.Stack) {
 		if _, err := s.Faults.Restart(t.Context(), n.Name); err == nil {
 			t.Errorf("Restart(%s) of a running node succeeded, want an error", n.Name)
 		}
+		checkExited := envtest.WatchExit(t, n)
 		envtest.Kill(t, s, n.Name)
-		if err := errors.Join(envtest.CheckExited(n.PID), envtest.CheckNotListening(n.Addr)); err != nil {
+		if err := errors.Join(checkExited(), envtest.CheckNotListening(n.Addr)); err != nil {
 			t.Errorf("%s was killed: %v", n.Name, err)
 		}
 		for what, err := range map[string]error{
@@ -148,7 +157,7 @@ func testRestart(t *testing.T, s *env.Stack) {
 				t.Errorf("%s was %s while not running, want an error", n.Name, what)
 			}
 		}
-		if restarted := envtest.Restart(t, s, n.Name); restarted.Addr != n.Addr || restarted.PID == n.PID && n.PID != 0 ||
+		if restarted := restart(t, s, n.Name); restarted.Addr != n.Addr || restarted.PID == n.PID && n.PID != 0 ||
 			restarted.Name != n.Name {
 			t.Errorf("%+v restarted as %+v", n, restarted)
 		}
@@ -172,7 +181,7 @@ func testFailover(t *testing.T, s *env.Stack) {
 	envtest.Long(t) // Sentinel takes at least 8 s to make the old primary a replica
 	envtest.Kill(t, s, "primary")
 	awaitFailover(t, s)
-	envtest.Restart(t, s, "primary")
+	restart(t, s, "primary")
 	// All servers share one CPU, so a stall may cause another failover, or put a Sentinel into TILT mode. It demotes
 	// nobody for 30 s after such a stall, or for up to 60 s during a failover.
 	err := poll.Until(t.Context(), 90*time.Second+envtest.Timeout, func() error {
@@ -207,13 +216,17 @@ func testClose(t *testing.T, s *env.Stack) {
 			}
 		}
 	}
+	checkExited := envtest.WatchExit(t, s.Nodes...)
 	for range 2 {
 		if err := s.Close(); err != nil {
 			t.Fatal(err)
 		}
 	}
+	if err := checkExited(); err != nil {
+		t.Error(err)
+	}
 	for _, n := range s.Nodes {
-		if err := errors.Join(envtest.CheckExited(n.PID), envtest.CheckNotListening(n.Addr)); err != nil {
+		if err := envtest.CheckNotListening(n.Addr); err != nil {
 			t.Errorf("%s: %v", n.Name, err)
 		}
 	}
