@@ -14,8 +14,8 @@ import (
 type conn struct {
 	relay      *relay
 	listener   *listener
-	connecting bool // not connected to the server yet, so nothing is read
-	redials    int
+	connecting bool          // not connected to the server yet, so nothing is read
+	redialed   time.Duration // the sum of the pauses between dials
 	closed     bool
 	endpoints  [2]endpoint // the client's and the server's
 	streams    [2]stream   // request and reply
@@ -72,18 +72,15 @@ func (c *conn) connected() {
 	}
 }
 
-const (
-	redialInterval = 50 * time.Millisecond
-	maxRedials     = 20
-)
+const redialInterval = 50 * time.Millisecond
 
 // refused handles a failure to connect to the server. It dials again later if Options.Redial asks for that.
 // Otherwise it closes the client's connection, which looks to the client as if the server had closed it.
 func (c *conn) refused() {
 	server := &c.endpoints[1]
 	server.close()
-	if c.listener.redial && c.redials < maxRedials {
-		c.redials++
+	if c.redialed < c.listener.redial {
+		c.redialed += redialInterval
 		time.AfterFunc(redialInterval, func() {
 			_ = c.relay.do(func() { // fails only if the proxy is closed
 				if !c.closed && c.pending() {

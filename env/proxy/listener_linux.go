@@ -16,8 +16,8 @@ type listener struct {
 	relay  *relay
 	fd     int
 	target netip.AddrPort
-	source netip.Addr // see Options.Sources
-	redial bool       // see Options.Redial
+	source netip.Addr    // see Options.Sources
+	redial time.Duration // see Options.Redial
 	state  State
 	conns  map[*conn]struct{} // the open connections
 }

@@ -3,6 +3,7 @@ package proxy
 import (
 	"fmt"
 	"net/netip"
+	"time"
 
 	"lockcost/env"
 )
@@ -18,10 +19,10 @@ type Options struct {
 	// A connection from that IP address to any of their listeners is treated as a connection to the target
 	// with that index. So two clients can dial the same address and still get different faults (see State).
 	Sources map[int]netip.Addr
-	// Redial lists the targets, by index, that the proxy keeps dialing for up to a second if they
-	// refuse the connection. Their clients would retry a refused connection, but not one that the
-	// proxy has accepted and closed.
-	Redial []int
+	// Redial maps the index of a target to how long the proxy keeps dialing it if it refuses the
+	// connection. The client's connection stays open meanwhile. This is for clients that would not
+	// dial again after the proxy has accepted and closed their connection.
+	Redial map[int]time.Duration
 }
 
 // Probe is a cheap request. The server must answer each message with one short reply.

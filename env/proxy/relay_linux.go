@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"runtime"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -79,7 +78,7 @@ func (r *relay) open(o Options) (err error) {
 		return err
 	}
 	for i, target := range o.Targets {
-		d := &listener{relay: r, source: o.Sources[i], redial: slices.Contains(o.Redial, i), conns: map[*conn]struct{}{}}
+		d := &listener{relay: r, source: o.Sources[i], redial: o.Redial[i], conns: map[*conn]struct{}{}}
 		if d.target, err = parseTarget(target); err != nil {
 			return err
 		}

@@ -1,13 +1,18 @@
 package assembly_test
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 	"testing"
 	"time"
 
 	"lockcost/env"
 	"lockcost/env/envtest"
+	"lockcost/env/process/processtest"
+	"lockcost/workloads/lock/zookeeper"
 )
 
 func TestBackend_LeaderFailure(t *testing.T) {
@@ -25,6 +30,29 @@ func TestBackend_StandaloneServices(t *testing.T) {
 			t.Error(err)
 		}
 	})
+}
+
+// On a busy machine, two members can elect a leader before the third listens. Behind proxies, that member cannot dial
+// those with higher numbers.
+func TestStart_LateZooKeeperMember(t *testing.T) {
+	for _, late := range []int{1, 2} {
+		t.Run(fmt.Sprint("member ", late), func(t *testing.T) {
+			elected := filepath.Join(processtest.PublicDir(t), "elected")
+			service := *zookeeper.Servers
+			const delay = `[ "$2" != %d ] || { until [ -e %q ]; do sleep 0.1; done; sleep 2; }` + "\n"
+			service.Script = fmt.Sprintf(delay, late, elected) + service.Script
+			service.Ready = func(ctx context.Context, v env.Instance, c env.Ensemble) error {
+				if err := zookeeper.Servers.Ready(ctx, v, c); err != nil {
+					return err
+				}
+				return os.WriteFile(elected, nil, 0o600)
+			}
+			s := processtest.Start(t, env.Spec{NoRedis: true, Network: true, Services: env.Services{&service: 3}})
+			if err := checkServices(t, s); err != nil {
+				t.Error(err)
+			}
+		})
+	}
 }
 
 // checkServices checks the health of all ensemble members.

@@ -5,8 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"lockcost/env"
+	"lockcost/env/poll"
 	"lockcost/env/proxy"
 )
 
@@ -47,9 +49,7 @@ func (b *builder) startNetwork(ctx context.Context) error {
 			}
 			for _, from := range c.servers {
 				if c.PeerRoutes && from != srv {
-					n.options.Redial = append(n.options.Redial, len(n.options.Targets)) // a new leader is slow to listen
-					n.addUpstream(env.Route{From: from.Name, To: srv.Name}, srv.Peers[0])
-					n.addUpstream(env.Route{From: from.Name, To: srv.Name, Bus: true}, srv.Peers[1])
+					n.addPeerRoutes(from, srv)
 				}
 			}
 		}
@@ -103,6 +103,17 @@ func (n *network) Check(ctx context.Context) error {
 	return checkAll(n.builder.replicas, func(srv *server) error {
 		return srv.checkUpstream(ctx, n.builder.upstreamAddr(srv))
 	})
+}
+
+// addPeerRoutes adds the routes from one member of an ensemble to the quorum port and the election port of another.
+func (n *network) addPeerRoutes(from, to *server) {
+	quorum, election := env.Route{From: from.Name, To: to.Name}, env.Route{From: from.Name, To: to.Name, Bus: true}
+	n.addUpstream(quorum, to.Peers[0])
+	n.addUpstream(election, to.Peers[1])
+	n.options.Redial[n.routes[quorum]] = time.Second // a new leader is slow to listen
+	// Behind proxies, only the ZooKeeper server with the higher number dials, and only until it knows a leader. That
+	// connection must wait for a server that starts later, or else that server could never join.
+	n.options.Redial[n.routes[election]] = poll.NoTimeout
 }
 
 // addClusterRoutes adds routes between all pairs of nodes. A node can announce only one address, so all other

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
+	"time"
 
 	"lockcost/env"
 	"lockcost/env/child"
@@ -24,7 +25,7 @@ type router struct {
 func (s *stack) newRouter(name string, cpus []int) *router {
 	return &router{
 		stack: s, name: name, routes: map[env.Route]int{},
-		options: proxy.Options{CPUs: cpus, Sources: map[int]netip.Addr{}},
+		options: proxy.Options{CPUs: cpus, Sources: map[int]netip.Addr{}, Redial: map[int]time.Duration{}},
 	}
 }
 
