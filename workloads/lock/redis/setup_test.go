@@ -209,7 +209,7 @@ func (s *server) wantGone(t *testing.T, key string, err error, kind string) {
 	t.Helper()
 	wantKind(t, err, kind)
 	if s.exists(t, key) {
-		t.Errorf("%s exists, want no lock", key)
+		t.Errorf("%s exists after the error %v, want no lock", key, err)
 	}
 }
 
