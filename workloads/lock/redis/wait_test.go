@@ -22,7 +22,7 @@ func (s *server) pauseReplica(t *testing.T) {
 func TestWait_RollbackWhenUnreplicated(t *testing.T) {
 	t.Parallel()
 	s := startWithReplica(t)
-	client := s.open(t, redis.Config{ResolveTimeout: testTimeout})
+	client := s.open(t, redis.Config{})
 	s.pauseReplica(t)
 	forEachWait(t, client, func(t *testing.T, locker lock.Locker, key string) {
 		_, err := locker.TryLock(t.Context(), key, 30*time.Second)
