@@ -18,7 +18,15 @@ func OpenLedger(ctx context.Context, stack *env.Stack, s Settings, options ...le
 	if err != nil {
 		return nil, err
 	}
-	db, err := ledger.Open(ctx, stack.Ledger, s.Tables, size, options...)
+	return openLedger(ctx, stack, s.Tables, size, options...)
+}
+
+func openLedger(ctx context.Context, stack *env.Stack, tables string, size int, options ...ledger.Option,
+) (*ledger.DB, error) {
+	if !stack.Owned {
+		options = append(options, ledger.WithOtherClients())
+	}
+	db, err := ledger.Open(ctx, stack.Ledger, tables, size, options...)
 	if err != nil {
 		return nil, err
 	}

@@ -2,6 +2,7 @@ package workloads
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"slices"
 	"time"
@@ -10,6 +11,7 @@ import (
 	"lockcost/workloads/ledger"
 	"lockcost/workloads/lock"
 	"lockcost/workloads/lock/redis"
+	"lockcost/workloads/pool"
 )
 
 // Pools keeps the connections to Redis and to the ledger open between sessions, as a service does between requests.
@@ -25,6 +27,10 @@ type Pools struct {
 
 	ledger    *ledger.DB
 	ledgerRTT time.Duration
+	// ledgerServed is the size of the largest pool that the ledger has served, and ledgerFull says that it has
+	// refused a larger one.
+	ledgerServed int
+	ledgerFull   bool
 }
 
 // A poolKind has all that keeps two paths from using the same pools.
@@ -112,11 +118,18 @@ func (p *Pools) clients(ctx context.Context, stack *env.Stack, path Path, servic
 }
 
 // Ledger returns the pool to the ledger, with all its connections open. The options apply if it has to open a new one.
+// If the pool cannot grow because of a limit that the user's ledger does not report, it goes back to the size that has
+// worked, and from then on exceeds that only as far as the load needs.
 func (p *Pools) Ledger(ctx context.Context, stack *env.Stack, s Settings, options ...ledger.Option,
 ) (*ledger.DB, error) {
 	size, err := Path{}.PoolSize(stack, s, env.KindLedger)
 	if err != nil {
 		return nil, err
+	}
+	need, _ := Path{}.poolRange(s, env.KindLedger)
+	modest := min(size, max(need, p.ledgerServed))
+	if p.ledgerFull {
+		size = modest
 	}
 	if p.ledger != nil {
 		// On lockcost's own servers, a larger pool would let a short stall turn into an overload.
@@ -125,8 +138,14 @@ func (p *Pools) Ledger(ctx context.Context, stack *env.Stack, s Settings, option
 		}
 		p.ledger.Close()
 	}
-	p.ledger, err = OpenLedger(ctx, stack, s, append(options, ledger.WithRTT(s.LedgerRTT))...)
+	p.ledger, err = openLedger(ctx, stack, s.Tables, size, append(options, ledger.WithRTT(s.LedgerRTT))...)
 	p.ledgerRTT = s.LedgerRTT
+	if err == nil {
+		p.ledgerServed = max(p.ledgerServed, size)
+	} else if errors.Is(err, pool.ErrLimit) && !stack.Owned && p.ledgerServed > 0 && modest < size {
+		p.ledgerFull = true
+		return p.Ledger(ctx, stack, s, options...)
+	}
 	return p.ledger, err
 }
 
@@ -138,5 +157,5 @@ func (p *Pools) Close() {
 	if p.ledger != nil {
 		p.ledger.Close()
 	}
-	*p = Pools{Swapped: p.Swapped}
+	*p = Pools{Swapped: p.Swapped, ledgerServed: p.ledgerServed, ledgerFull: p.ledgerFull}
 }

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"strings"
-	"sync/atomic"
 	"time"
 
 	"lockcost/env/database"
@@ -23,6 +22,9 @@ type DB struct {
 	sem    *pool.Semaphore
 	link   link
 	writer *writerWatch
+
+	otherClients bool          // see WithOtherClients
+	firstLogin   time.Duration // how long it took to open and check the first connection
 }
 
 // Option changes how Open connects.
@@ -50,42 +52,17 @@ func Open(ctx context.Context, dsn, prefix string, size int, options ...Option) 
 	}
 	d.pool.SetMaxOpenConns(size)
 	d.pool.SetMaxIdleConns(size) // no reconnects during a measurement
+	start := time.Now()
 	if _, err := d.pool.ExecContext(ctx, "SELECT 1 FROM "+strings.Join(d.tables.all(), ", ")+" LIMIT 0"); err != nil {
 		return nil, errors.Join(d.address.Explain(err), d.Close())
 	}
+	d.firstLogin = time.Since(start)
 	return d, nil
 }
 
 // ioTimeout bounds the wait for an unresponsive server. It is a backstop, much longer than
 // any operation's deadline.
 const ioTimeout = 30 * time.Second
-
-// Fill opens all connections, so that no operation waits for a handshake or, in
-// PostgreSQL, for a new backend to read the system catalogs.
-func (d *DB) Fill(ctx context.Context) error {
-	var otherServer atomic.Bool
-	err := pool.Fill(ctx, "the ledger", d.sem.Size(), func(ctx context.Context) (func(), error) {
-		conn, err := d.pool.Conn(ctx)
-		if err != nil {
-			return nil, d.address.Explain(err)
-		}
-		for _, table := range d.tables.all() {
-			if err == nil && d.dialect.warmUp != "" {
-				_, err = conn.ExecContext(ctx, fmt.Sprintf(d.dialect.warmUp, table))
-			}
-		}
-		if err != nil {
-			_ = conn.Close()
-			otherServer.CompareAndSwap(false, database.Classify(err) == database.MissingTable)
-			return nil, d.address.Explain(err)
-		}
-		return func() { _ = conn.Close() }, nil
-	})
-	if otherServer.Load() {
-		return errStaleRead
-	}
-	return err
-}
 
 // Close closes all connections.
 func (d *DB) Close() error {

@@ -1,0 +1,84 @@
+package ledger
+
+import (
+	"cmp"
+	"context"
+	"database/sql"
+	"errors"
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"lockcost/env/database"
+	"lockcost/workloads/pool"
+)
+
+// WithOtherClients says that others need connections to the ledger too. Fill then gives up within two seconds at the
+// limit of a proxy, which makes their logins wait as well as ours.
+func WithOtherClients() Option { return func(d *DB) { d.otherClients = true } }
+
+var errLoginsWait = errors.New("it answers on those, and lets further ones wait")
+
+// Fill opens all connections, so that no operation waits for a handshake or, in
+// PostgreSQL, for a new backend to read the system catalogs. After an error, close the DB.
+func (d *DB) Fill(ctx context.Context) error {
+	filling, giveUp := context.WithCancelCause(ctx)
+	defer giveUp(nil)
+	var watch sync.Once
+	var otherServer atomic.Bool
+	err := pool.Fill(ctx, "the ledger", d.sem.Size(), func(attempt context.Context) (func(), error) {
+		attempt, cancel := context.WithCancel(attempt)
+		defer cancel()
+		defer context.AfterFunc(filling, cancel)()
+		conn, err := d.warmConn(attempt)
+		if err != nil {
+			otherServer.CompareAndSwap(false, database.Classify(err) == database.MissingTable)
+			return nil, cmp.Or(context.Cause(filling), d.address.Explain(err))
+		}
+		if d.otherClients {
+			watch.Do(func() { go d.watchLogins(ctx, conn, giveUp) })
+		}
+		return func() { _ = conn.Close() }, nil
+	})
+	if otherServer.Load() {
+		return errStaleRead
+	}
+	return err
+}
+
+// warmConn checks out a connection, and loads the tables into its caches.
+func (d *DB) warmConn(ctx context.Context) (*sql.Conn, error) {
+	conn, err := d.pool.Conn(ctx)
+	if err != nil || d.dialect.warmUp == "" {
+		return conn, err
+	}
+	for _, table := range d.tables.all() {
+		if _, err := conn.ExecContext(ctx, fmt.Sprintf(d.dialect.warmUp, table)); err != nil {
+			_ = conn.Close()
+			return nil, err
+		}
+	}
+	return conn, nil
+}
+
+// watchLogins calls giveUp if the ledger keeps answering on conn while no other connection gets a step further. A
+// timeout alone could not tell that from a server that is busy, distant or stalled. It returns once conn is closed.
+func (d *DB) watchLogins(ctx context.Context, conn *sql.Conn, giveUp func(error)) {
+	const (
+		interval = 100 * time.Millisecond
+		patience = 1300 * time.Millisecond // a lost SYN is sent again after a second
+	)
+	ticks := time.Tick(interval)
+	for waited := time.Duration(0); waited < max(patience, 2*d.firstLogin); {
+		before := d.RoundTrips()
+		<-ticks
+		if _, err := conn.ExecContext(ctx, "SELECT 1"); err != nil {
+			return
+		}
+		if waited += interval; d.RoundTrips() > before+1 {
+			waited = 0
+		}
+	}
+	giveUp(errLoginsWait)
+}
