@@ -29,6 +29,7 @@ import (
 	"lockcost/env/external"
 	"lockcost/env/placement"
 	"lockcost/env/process"
+	"lockcost/env/process/processtest"
 	"lockcost/env/reexec"
 	"lockcost/plots/latencytext"
 	"lockcost/plots/text"
@@ -36,6 +37,7 @@ import (
 	"lockcost/results/latency"
 	"lockcost/results/latency/runstore"
 	"lockcost/workloads"
+	"lockcost/workloads/lock/postgres"
 )
 
 var benchPaths = flag.String("paths", strings.Join(workloads.Remedies(0), ","), "comma-separated paths to benchmark")
@@ -297,5 +299,24 @@ func TestBenchmarks_NoResultWithoutAPath(t *testing.T) {
 	out, err := exec.Command(os.Args[0], "-test.bench=Acquire", "-paths=row-lock").CombinedOutput()
 	if err != nil || strings.Contains(string(out), "ns/op") {
 		t.Errorf("got %v and\n%s\nwant no result, because a row lock has no acquire", err, out)
+	}
+}
+
+func TestBenchmarks_RefuseALedgerThatTheyWouldHarm(t *testing.T) {
+	envtest.Long(t)
+	for _, c := range []struct {
+		engine      *env.ServerKind
+		setup, want string
+	}{
+		{nil, "SET GLOBAL read_only = 1", "connect to the primary"},
+		{postgres.Servers, "CREATE PUBLICATION everything FOR ALL TABLES", `publication "everything"`},
+	} {
+		s := processtest.Start(t, env.Spec{Ledger: true, LedgerService: c.engine, RelaxedLedger: true})
+		failOn(t, env.ExecLedger(t.Context(), s.Ledger, c.setup))
+		command := exec.Command(os.Args[0], "-test.bench=Charge", "-test.benchtime=1x", "-paths=setnx")
+		command.Env = append(os.Environ(), "LOCKCOST_REDIS="+s.Redis.Primary, "LOCKCOST_LEDGER="+s.Ledger)
+		if out, err := command.CombinedOutput(); err == nil || !strings.Contains(string(out), c.want) {
+			t.Errorf("got %v and\n%s\nwant a failure that says %q", err, out, c.want)
+		}
 	}
 }

@@ -35,7 +35,7 @@ type State string
 const (
 	StateRunning State = "running" // running, or killed less than StaleAfter ago
 	StateKilled  State = "killed"
-	StateUnknown State = "unknown" // no marker, so the keys may not even be lockcost's
+	StateUnknown State = "unknown" // no marker, so the keys or tables may not even be lockcost's
 )
 
 // Leftover is a namespace that Clean found.
@@ -44,12 +44,13 @@ type Leftover struct {
 	State        State         `json:"state"`
 	HeartbeatAge time.Duration `json:"heartbeat_age_ns,omitempty"`
 	Keys         int           `json:"redis_keys"`
+	Tables       int           `json:"tables,omitempty"` // in the ledger that Clean was given
 	// Stores names the servers other than Redis that the measurement wrote to: "ledger" or a lock service.
 	Stores  []string `json:"stores,omitempty"`
 	Removed bool     `json:"removed"`
 }
 
-// Clean scans Redis for namespaces and removes those of killed measurements from the stack.
+// Clean scans Redis and the ledger for namespaces and removes those of killed measurements from the stack.
 // If ids are given, it removes exactly those, whatever their state. With dryRun it only
 // lists. An error in one namespace does not stop the others.
 func Clean(ctx context.Context, stack *env.Stack, ids []string, dryRun bool) ([]Leftover, error) {
@@ -69,16 +70,22 @@ func Clean(ctx context.Context, stack *env.Stack, ids []string, dryRun bool) ([]
 			keys[m[1]] = append(keys[m[1]], key)
 		}
 	}
+	tables, err := countTables(ctx, stack)
+	errs := []error{err}
 	named := len(ids) > 0
 	if !named {
-		ids = slices.Sorted(maps.Keys(keys))
+		ids = slices.AppendSeq(slices.Collect(maps.Keys(keys)), maps.Keys(tables))
+		slices.Sort(ids)
+		ids = slices.Compact(ids)
 	}
 	found := []Leftover{}
-	var errs []error
 	for _, id := range ids {
 		n := &Namespace{ID: id, stack: stack}
 		l, err := n.inspect(ctx, client)
-		l.Keys = len(keys[id])
+		l.Keys, l.Tables = len(keys[id]), tables[id]
+		if l.Stores == nil && l.Tables > 0 {
+			l.Stores = []string{ledgerStore}
+		}
 		if err == nil && !dryRun && (named || l.State == StateKilled) {
 			err = n.purge(ctx, l.Stores, keys[id], named)
 			l.Removed = err == nil
@@ -89,6 +96,21 @@ func Clean(ctx context.Context, stack *env.Stack, ids []string, dryRun bool) ([]
 		found = append(found, l)
 	}
 	return found, errors.Join(errs...)
+}
+
+// countTables returns the number of tables in the stack's ledger, by the ID of their namespace. They are all that is
+// left of a killed measurement if Redis has lost its data.
+func countTables(ctx context.Context, stack *env.Stack) (map[string]int, error) {
+	if stack.Ledger == "" {
+		return nil, nil
+	}
+	owned := regexp.MustCompile(`^lockcost_([0-9a-f]{8})_`)
+	byPrefix, err := ledger.CountTables(ctx, stack.Ledger, owned)
+	byID := map[string]int{}
+	for prefix, n := range byPrefix {
+		byID[owned.FindStringSubmatch(prefix)[1]] = n
+	}
+	return byID, err
 }
 
 // inspect reads the namespace's marker key to find out whether its measurement is still running, and which other

@@ -159,39 +159,66 @@ func (n *Namespace) register(ctx context.Context, stores []string) error {
 // Close stops the adapters and deletes everything in the namespace. It does not scan Redis, so the iterator locks
 // must yield the name of every lock that may still be held. With a lock library it must yield every name that was
 // ever used. Nothing is deleted from servers that lockcost started, because they are discarded.
+//
+// Close works even if ctx is canceled. The tables and the keys each get cleanupTimeout, so that a server that hangs
+// does not leave the data on the other.
 func (n *Namespace) Close(ctx context.Context, locks iter.Seq[string]) error {
 	closeErr := n.Clients.Close() // first, because adapters write in the background
 	if n.stack.Owned {
 		return errors.Join(closeErr, n.Tables.Close())
 	}
-	var err error
+	ctx = context.WithoutCancel(ctx)
+	tablesErr := n.dropTables(ctx)
+	keysErr := n.removeKeys(ctx, locks, tablesErr != nil)
 	left := "the keys " + n.KeyPrefix() + "*"
-	if n.Tables != nil {
-		if err = n.Tables.Drop(ctx); err != nil {
-			left = "the tables " + n.TablePrefix() + "* and " + left
+	switch {
+	case tablesErr == nil && keysErr == nil:
+		return closeErr
+	case keysErr == nil:
+		left = "the tables " + n.TablePrefix() + "* and the key " + n.marker()
+	case tablesErr != nil:
+		left = "the tables " + n.TablePrefix() + "* and " + left
+	}
+	return errors.Join(closeErr, fmt.Errorf("cleanup is incomplete: %s remain; remove them with `%s` and the same "+
+		"addresses as in this run: %w", left, CleanCommand(n.stack, n.ID), errors.Join(tablesErr, keysErr)))
+}
+
+// CleanCommand returns the command that removes the namespaces with the given IDs, without the servers' addresses.
+func CleanCommand(stack *env.Stack, ids ...string) string {
+	command := "lockcost clean " + strings.Join(ids, " ")
+	if prefix := stack.Redis.KeyPrefix; prefix != "" {
+		command += " --key-prefix " + shellescape.Quote(prefix)
+	}
+	return command
+}
+
+func (n *Namespace) dropTables(ctx context.Context) error {
+	if n.Tables == nil {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, cleanupTimeout)
+	defer cancel()
+	return n.Tables.Drop(ctx)
+}
+
+// removeKeys deletes the namespace from all servers but the ledger. It keeps the marker for Clean if anything remains.
+func (n *Namespace) removeKeys(ctx context.Context, locks iter.Seq[string], tablesRemain bool) (err error) {
+	if n.stopHeartbeat == nil {
+		return nil
+	}
+	n.stopHeartbeat()
+	ctx, cancel := context.WithTimeout(ctx, cleanupTimeout)
+	defer cancel()
+	keys := n.redisKeys(ctx, locks)
+	for _, service := range append(Services(), RedlockNodes, Redis) {
+		if n.uses(service) && !service.InMemory {
+			err = errors.Join(err, n.removeFrom(ctx, service, keys))
 		}
 	}
-	if n.stopHeartbeat != nil {
-		n.stopHeartbeat()
-		keys := n.redisKeys(ctx, locks)
-		for _, service := range append(Services(), RedlockNodes, Redis) {
-			if n.uses(service) && !service.InMemory {
-				err = errors.Join(err, n.removeFrom(ctx, service, keys))
-			}
-		}
-		if err == nil { // otherwise Clean needs the marker
-			err = n.removeFrom(ctx, Redis, []string{n.marker()})
-		}
+	if err != nil || tablesRemain {
+		return err
 	}
-	if err != nil {
-		arguments := n.ID
-		if prefix := n.stack.Redis.KeyPrefix; prefix != "" {
-			arguments += " --key-prefix " + shellescape.Quote(prefix)
-		}
-		err = fmt.Errorf("cleanup is incomplete: %s remain; remove them with `lockcost clean %s` and the same "+
-			"addresses as in this run: %w", left, arguments, err)
-	}
-	return errors.Join(closeErr, err)
+	return n.removeFrom(ctx, Redis, []string{n.marker()})
 }
 
 // redisKeys returns the keys that any of the paths may have written for the given locks and
@@ -244,7 +271,10 @@ func (n *Namespace) removeFrom(ctx context.Context, service *lock.Service, keys 
 	return session.services[service].RemoveAll(ctx)
 }
 
-const cleanupOpTimeout = 2 * time.Second
+const (
+	cleanupTimeout   = 30 * time.Second
+	cleanupOpTimeout = 2 * time.Second
+)
 
 func cleanupConfig(stack *env.Stack) redis.Config {
 	return newRedisConfig(stack.Redis, Settings{LockSettings: LockSettings{OpTimeout: cleanupOpTimeout}}, 1)

@@ -32,11 +32,17 @@ const (
 	Other              Class = "error" // any other error reply
 )
 
+// ErrReadOnly means that a server says it is read-only, even if it would let this user write. Its class is ReadOnly.
+var ErrReadOnly = errors.New("the server is read-only")
+
 // Classify returns the class of err, or "" if it is neither an error reply nor a lost
 // connection.
 func Classify(err error) Class {
 	if class, _ := reply(err); class != "" {
 		return class
+	}
+	if errors.Is(err, ErrReadOnly) {
+		return ReadOnly
 	}
 	if errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled) {
 		return ""
@@ -51,6 +57,15 @@ func Classify(err error) Class {
 		}
 	}
 	return ""
+}
+
+// GaveUp reports whether the server has ended a statement because it took too long, or waited too long for a lock.
+func GaveUp(err error) bool {
+	my, _ := errors.AsType[*mysql.MySQLError](err)
+	pg, _ := errors.AsType[*pgconn.PgError](err)
+	return Classify(err) == LockTimeout ||
+		my != nil && my.Number == 1969 || // ER_STATEMENT_TIMEOUT
+		pg != nil && pg.Code == "57014" // query_canceled
 }
 
 // reply extracts the server's error reply from err, if there is one.

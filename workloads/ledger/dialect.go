@@ -27,6 +27,9 @@ type dialect struct {
 	// mint inserts a row into the table and returns its generated ID.
 	mint func(ctx context.Context, c *sql.Conn, table string) (int64, error)
 
+	listTables     string // selects the name and the schema of each table that can be named without its schema
+	setLockTimeout string // format that limits a transaction's wait for a table, in seconds
+
 	quit string // the protocol message that closes a connection
 }
 
@@ -59,7 +62,9 @@ var dialects = map[database.Engine]dialect{
 			}
 			return result.LastInsertId()
 		},
-		quit: "\x01\x00\x00\x00\x01", // COM_QUIT
+		listTables:     "SELECT table_name, table_schema FROM information_schema.tables WHERE table_schema = DATABASE()",
+		setLockTimeout: "SET SESSION lock_wait_timeout = %d",
+		quit:           "\x01\x00\x00\x00\x01", // COM_QUIT
 	},
 	database.Postgres: {
 		quote: `"`,
@@ -85,7 +90,9 @@ var dialects = map[database.Engine]dialect{
 			err = c.QueryRowContext(ctx, "INSERT INTO "+table+" DEFAULT VALUES RETURNING id").Scan(&id)
 			return id, err
 		},
-		quit: "X\x00\x00\x00\x04", // Terminate
+		listTables:     "SELECT tablename, schemaname FROM pg_tables WHERE schemaname = ANY (current_schemas(false))",
+		setLockTimeout: "SET LOCAL lock_timeout = '%ds'",
+		quit:           "X\x00\x00\x00\x04", // Terminate
 	},
 }
 

@@ -34,10 +34,14 @@ func newSchema(dsn, prefix string) (schema, error) {
 		return schema{}, fmt.Errorf("ledger: table prefix %q: must be 1 to 40 characters from a-z, 0-9 and _", prefix)
 	}
 	d := dialects[address.Engine]
-	name := func(table string) string { return d.quote + prefix + table + d.quote }
-	return schema{address, d, tableNames{
+	return schema{address, d, newTableNames(prefix, d.quote)}, nil
+}
+
+func newTableNames(prefix, quote string) tableNames {
+	name := func(table string) string { return quote + prefix + table + quote }
+	return tableNames{
 		name("orders"), name("charges"), name("unique_charges"), name("markers"), name("tokens"), name("accounts"),
-	}}, nil
+	}
 }
 
 // nonexistent returns a random table name with the run's prefix.

@@ -23,7 +23,8 @@ type Tables struct {
 
 // CreateTables creates the tables, and verifies the privileges to read, write and drop them,
 // and that a write can be read back. On failure it drops those it created. Existing tables are
-// an error and are left unchanged.
+// an error and are left unchanged. It writes no row to a server that is read-only, or that would
+// publish it.
 func CreateTables(ctx context.Context, dsn, prefix string) (*Tables, error) {
 	return createTables(ctx, dsn, prefix, false)
 }
@@ -32,22 +33,6 @@ func CreateTables(ctx context.Context, dsn, prefix string) (*Tables, error) {
 // created. Drop removes them for all drivers.
 func ShareTables(ctx context.Context, dsn, prefix string) (*Tables, error) {
 	return createTables(ctx, dsn, prefix, true)
-}
-
-// DropTables drops those tables of a prefix that exist. With mustExist it fails if there is
-// no table of orders, as in the wrong database.
-func DropTables(ctx context.Context, dsn, prefix string, mustExist bool) error {
-	t, err := openTables(dsn, prefix, false)
-	if err != nil {
-		return err
-	}
-	defer t.Close()
-	if mustExist {
-		if err := t.exec(ctx, "SELECT 1 FROM "+t.tables.orders+" LIMIT 0"); err != nil {
-			return t.address.Explain(err)
-		}
-	}
-	return t.Drop(ctx)
 }
 
 func openTables(dsn, prefix string, shared bool) (*Tables, error) {
@@ -75,8 +60,8 @@ func createTables(ctx context.Context, dsn, prefix string, shared bool) (*Tables
 }
 
 func (t *Tables) create(ctx context.Context) (err error) {
-	// Check for the DROP privilege. In MySQL this statement fails without it, even for a nonexistent table.
-	if err := t.exec(ctx, "DROP TABLE IF EXISTS "+t.nonexistent()); err != nil {
+	// This fails on a read-only server, and in MySQL without the DROP privilege, even for a nonexistent table.
+	if err := t.dropTable(ctx, t.nonexistent()); err != nil {
 		return err
 	}
 	var created []string
@@ -101,6 +86,9 @@ func (t *Tables) create(ctx context.Context) (err error) {
 			return err
 		}
 		created = append(created, t.tables.all()[i])
+	}
+	if err := t.checkUnpublished(ctx); err != nil {
+		return err
 	}
 	writer, err := t.findWriter(ctx)
 	t.writer.take(writer)
@@ -139,17 +127,31 @@ func (t *Tables) checkReadBack(ctx context.Context) error {
 	return err
 }
 
-// findWriter returns the name of the server that takes the writes. It asks for the name in a transaction that has
-// already written, because no proxy sends such a transaction to a replica.
-func (t *Tables) findWriter(ctx context.Context) (name string, err error) {
+// Commit commits one small write, so that the caller can time it. It is for the tables of CreateTables.
+func (t *Tables) Commit(ctx context.Context) error {
+	return t.exec(ctx, "UPDATE "+t.tables.accounts+" SET fence = fence + 1 WHERE id = 0") // see checkReadBack
+}
+
+// beginOnWriter begins a transaction with an UPDATE of no row, because no proxy sends such a transaction to a replica.
+func (t *Tables) beginOnWriter(ctx context.Context) (*sql.Tx, error) {
 	tx, err := t.pool.BeginTx(ctx, nil)
+	if err != nil {
+		return nil, err
+	}
+	if _, err := tx.ExecContext(ctx, "UPDATE "+t.tables.orders+" SET paid = 1 WHERE id = -1"); err != nil {
+		_ = tx.Rollback()
+		return nil, err
+	}
+	return tx, nil
+}
+
+// findWriter returns the name of the server that takes the writes.
+func (t *Tables) findWriter(ctx context.Context) (name string, err error) {
+	tx, err := t.beginOnWriter(ctx)
 	if err != nil {
 		return "", err
 	}
 	defer func() { _ = tx.Rollback() }()
-	if _, err := tx.ExecContext(ctx, "UPDATE "+t.tables.orders+" SET paid = 1 WHERE id = -1"); err != nil {
-		return "", err
-	}
 	err = tx.QueryRowContext(ctx, "SELECT "+t.dialect.serverName).Scan(&name)
 	return name, err
 }
@@ -188,6 +190,10 @@ const (
 // Seed inserts n unpaid orders with the ids first, first+1, and so on. None of
 // them may exist, except in shared tables.
 func (t *Tables) Seed(ctx context.Context, first int64, n int) error {
+	// A switchover may have made the server a replica since the tables were created.
+	if err := t.writer.await(ctx, t.pool, func() error { return t.checkWritable(ctx) }); err != nil {
+		return t.address.Explain(err)
+	}
 	if t.shared {
 		return t.SeedMissing(ctx, first, n)
 	}
@@ -299,22 +305,4 @@ func (t *Tables) Close() error {
 		return nil
 	}
 	return t.pool.Close()
-}
-
-// Drop drops the tables and closes the connection. It waits for a ledger that is failing over,
-// and can be retried after an error.
-func (t *Tables) Drop(ctx context.Context) error {
-	if err := t.writer.await(ctx, t.pool, func() error { return t.drop(ctx, t.tables.all()) }); err != nil {
-		return t.address.Explain(err)
-	}
-	return t.pool.Close()
-}
-
-func (t *Tables) drop(ctx context.Context, tables []string) error {
-	for _, table := range tables {
-		if err := t.exec(ctx, "DROP TABLE IF EXISTS "+table); err != nil {
-			return err
-		}
-	}
-	return nil
 }

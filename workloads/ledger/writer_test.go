@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"context"
 	"testing"
 	"time"
 )
@@ -47,4 +48,19 @@ func TestReadOnly_DropsConnections(t *testing.T) {
 			}
 		}
 	})
+}
+
+// The user is an administrator, whom the server itself would not stop.
+func TestReadOnly_AfterTheTablesWereCreated(t *testing.T) {
+	f := newFixture(t, mysqlServer)
+	f.mustExec(t, "SET GLOBAL read_only = 1")
+	defer f.mustExec(t, "SET GLOBAL read_only = 0")
+	seed := func(ctx context.Context) error { return f.admin.Seed(ctx, 1<<40, 1) }
+	for name, write := range map[string]func(context.Context) error{"Seed": seed, "Drop": f.admin.Drop} {
+		ctx, cancel := context.WithTimeout(t.Context(), 500*time.Millisecond) // both wait for a new primary
+		defer cancel()
+		if write(ctx) == nil {
+			t.Errorf("%s succeeded, want an error", name)
+		}
+	}
 }

@@ -63,9 +63,28 @@ func (f *cleanFlags) run(c *cobra.Command, ids []string) error {
 		return err
 	}
 	return errors.Join(err, f.print(c, found, func(w io.Writer) error {
-		_, err := fmt.Fprintln(w, leftoverTable(found))
+		_, err := fmt.Fprintln(w, leftoverTable(found)+tablesHint(stack, found))
 		return err
 	}))
+}
+
+// tablesHint says how to find or remove the tables of runs that have no heartbeat in Redis, or returns "".
+func tablesHint(stack *env.Stack, found []workloads.Leftover) string {
+	if len(found) == 0 && stack.Ledger == "" {
+		return "\nTo look for tables too, set --ledger."
+	}
+	var ids []string
+	for _, l := range found {
+		if l.Tables > 0 && l.State == workloads.StateUnknown && !l.Removed {
+			ids = append(ids, l.ID)
+		}
+	}
+	if ids == nil {
+		return ""
+	}
+	return "\n\nThe ledger has tables of runs without a heartbeat. Redis may have lost its data, or they may still\n" +
+		"be running with another Redis or --key-prefix. To remove them, run this with the same addresses:\n\n  " +
+		workloads.CleanCommand(stack, ids...)
 }
 
 func leftoverTable(found []workloads.Leftover) string {
@@ -81,10 +100,10 @@ func leftoverTable(found []workloads.Leftover) string {
 		}
 		result := "kept"
 		switch {
-		case l.Removed && l.Keys == 0: // clean cannot tell whether it dropped any tables
+		case l.Removed && l.Keys+l.Tables == 0: // clean cannot tell whether it removed any znodes
 			result = "no keys found"
 			hint = "\n\nIf you expected keys, check the ID and --key-prefix. " +
-				"Any tables and znodes with that ID were removed."
+				"Any znodes with that ID were removed."
 		case l.Removed:
 			result = "removed"
 		case l.State != workloads.StateKilled:

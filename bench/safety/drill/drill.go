@@ -29,8 +29,8 @@ import (
 	"lockcost/workloads/provider"
 )
 
-// cleanupTimeout is the timeout for drill.audit, and also for removing the drill's keys and tables.
-const cleanupTimeout = 30 * time.Second
+// auditTimeout is the timeout for drill.audit.
+const auditTimeout = 30 * time.Second
 
 // Output receives the messages of a running drill.
 type Output struct {
@@ -170,7 +170,7 @@ func (d *drill) finish(ctx context.Context, dir *store.Dir[safety.Drill]) (err e
 	err = errors.Join(err, dir.Save(r))
 
 	r.Environment.Incidents = append(r.Environment.Incidents, d.namespace.LedgerFailover(ctx)...)
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), auditTimeout)
 	defer cancel()
 	var audits errgroup.Group
 	for i, p := range d.paths {

@@ -158,8 +158,6 @@ func (d *drill) connect(ctx context.Context) (err error) {
 
 // cleanUp disconnects, and removes the drill's keys and tables.
 func (d *drill) cleanUp(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
-	defer cancel()
 	errs := []error{d.payments.Close()}
 	if d.observer != nil {
 		d.observer.Close()

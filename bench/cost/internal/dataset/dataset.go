@@ -174,7 +174,7 @@ func (d *Dataset) nextOrders(elapsed time.Duration) (from, n int64) {
 // auditPerOrder is how long the ledger may take to check one order.
 const auditPerOrder = 20 * time.Microsecond
 
-// CleanupTimeout is how long removing keys and tables may take, also after Ctrl-C.
+// CleanupTimeout is how long the work that follows a schedule may take, also after Ctrl-C.
 const CleanupTimeout = 30 * time.Second
 
 // Audit counts three kinds of wrong data in the ledger: orders with more than one charge, lost updates of

@@ -116,7 +116,5 @@ func (n *Namespace) CheckLedger(ctx context.Context) (lost []latency.Anomaly, er
 
 // Remove deletes the keys and tables, even if ctx is canceled.
 func (n *Namespace) Remove(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), CleanupTimeout)
-	defer cancel()
 	return n.Close(ctx, n.locks)
 }
