@@ -2,6 +2,7 @@ package cost
 
 import (
 	"cmp"
+	"context"
 	"runtime"
 	"slices"
 	"time"
@@ -33,6 +34,7 @@ type poolLoad struct {
 	plan        Plan
 	stack       *env.Stack
 	replicaWait time.Duration // see servers.replicaWait
+	ledgerTime  time.Duration // see servers.ledgerTime
 }
 
 // demands returns how many connections a schedule needs and wants for each kind of server. From that,
@@ -57,6 +59,34 @@ func (l poolLoad) demands(c latency.Conditions, paths []workloads.Path) map[env.
 	return all
 }
 
+// activeInLedger returns for how many jobs the pool has room while the ledger works on them or stalls. On the user's
+// servers that follows the rate, because a proxy may have far fewer connections to spare than the ledger reports.
+func (l poolLoad) activeInLedger(c latency.Conditions, paths []workloads.Path) int {
+	// A much larger pool lets a short stall turn into a lasting overload: with 128 busy
+	// threads on one CPU, MariaDB did a third fewer jobs than with a few.
+	const perCPU, maxActive = 24, 128
+	if l.stack.Owned {
+		return min(perCPU*cmp.Or(len(l.stack.Pinned), runtime.NumCPU()), maxActive)
+	}
+	busy := 2 * max(l.ledgerTime, allowedStall)
+	if l.plan.Keys > 0 && slices.ContainsFunc(paths, workloads.Path.NeedsLedger) { // jobs may queue for a hot row
+		busy += l.plan.AcquireTimeout
+	}
+	drivers := max(l.plan.Share.Count, 1)
+	return min(max(spareConnections/drivers, minSpare)+l.plan.inFlight(c, busy), maxActive/drivers)
+}
+
+// timeLedger sets s.ledgerTime from the time of a commit, so that the first round has a pool for a slow ledger too.
+func (s *servers) timeLedger(ctx context.Context) {
+	if s.stack.Owned || !s.plan.Ledger {
+		return
+	}
+	commit := env.MinRTT(func() error { return s.namespace.Tables.Commit(ctx) })
+	for _, path := range s.plan.Paths { // under load, a commit first waits for the group before its own
+		s.ledgerTime = max(s.ledgerTime, 2*commit*time.Duration(path.Commits()))
+	}
+}
+
 func (l poolLoad) redisDemand(c latency.Conditions, paths []workloads.Path) workloads.Demand {
 	rtt := l.stack.Budgets[env.KindRedis].RTT + c.RTT(results.ClientRTT)
 	busy := 2 * rtt
@@ -78,13 +108,7 @@ func (l poolLoad) redisDemand(c latency.Conditions, paths []workloads.Path) work
 }
 
 func (l poolLoad) ledgerDemand(c latency.Conditions, paths []workloads.Path) workloads.Demand {
-	// A much larger pool lets a short stall turn into a lasting overload: with 128 busy
-	// threads on one CPU, MariaDB did a third fewer jobs than with a few.
-	const perCPU, maxActive = 24, 128
-	active := maxActive / max(l.plan.Share.Count, 1)
-	if l.stack.Owned {
-		active = min(perCPU*cmp.Or(len(l.stack.Pinned), runtime.NumCPU()), maxActive)
-	}
+	active := l.activeInLedger(c, paths)
 	busy := maxLedgerRoundTrips * (l.stack.Budgets[env.KindLedger].RTT + c.RTT(results.LedgerRTT))
 	if slices.ContainsFunc(paths, func(path workloads.Path) bool { return path.Guard().HoldsTransaction }) {
 		busy += l.plan.Hold * 3 / 2

@@ -34,6 +34,8 @@ type servers struct {
 	// replicaWait is how long an acquire with WAIT and its release took on the user's servers, as measured by
 	// check. It is 0 if that was not measured.
 	replicaWait time.Duration
+	// ledgerTime is how long a job spends in the ledger: the highest mean of any round, or timeLedger's estimate.
+	ledgerTime time.Duration
 	// releaseCommand is the command with which some path releases its lock in place of a script, or "".
 	releaseCommand string
 }
@@ -94,7 +96,8 @@ func (s servers) settings(c latency.Conditions) workloads.Settings {
 func (s servers) pooledSettings(c latency.Conditions, paths ...workloads.Path) (workloads.Settings, error) {
 	settings := s.settings(c)
 	settings.Pools = s.pools
-	settings.Demands = poolLoad{plan: s.plan, stack: s.stack, replicaWait: s.replicaWait}.demands(c, paths)
+	pools := poolLoad{plan: s.plan, stack: s.stack, replicaWait: s.replicaWait, ledgerTime: s.ledgerTime}
+	settings.Demands = pools.demands(c, paths)
 	if demand := settings.Demands[env.KindRedis]; settings.CheckDemands(s.stack) != nil {
 		demand.Combined = true
 		settings.Demands[env.KindRedis] = demand

@@ -66,6 +66,7 @@ func openTestbed(ctx context.Context, plan Plan, stack *env.Stack) (*Testbed, er
 }
 
 func (t *Testbed) prepare(ctx context.Context, watch func(step string)) (err error) {
+	t.timeLedger(ctx)
 	if t.plan.callsProvider() {
 		if t.provider, err = provider.Start(ctx, provider.Options{CPUs: t.stack.Pinned}); err != nil {
 			return err
@@ -308,6 +309,7 @@ func (t *Testbed) Measure(ctx context.Context, s Schedule, watch func(experiment
 		if !t.stack.Owned && !s.Hot && !rounds[i].Interrupted { // the queue of a hot key takes any time to drain
 			rounds[i].UnloadedNS = int64(unloaded + time.Since(rounds[i].StartedAt) - plan.Duration)
 		}
+		t.ledgerTime = max(t.ledgerTime, time.Duration(rounds[i].Spans[latency.SpanEffect].MeanNS))
 		rounds[i].ReplicaChanged = slices.ContainsFunc(after, t.replicaChanged)
 		analysis.SetVerdicts(&rounds[i], toEntry(s.Paths[i]), judged)
 	}

@@ -177,7 +177,7 @@ func TestRun_AdvisesOnALimitThatCannotBeRead(t *testing.T) {
 	for _, args := range [][]string{
 		{"--redis", tcpProxy(t, 15, s.Redis.Primary)},
 		{"--redis", processtest.Redis(t, "maxclients 15", `rename-command INFO ""`, `rename-command CONFIG ""`)},
-		{"--redis", s.Redis.Primary, "--ledger", ledger.WithAddr(tcpProxy(t, 20, ledger.Addr))},
+		{"--redis", s.Redis.Primary, "--ledger", ledger.WithAddr(tcpProxy(t, 15, ledger.Addr))},
 	} {
 		// The pools exceed these limits at any rate. But the connections that the load needs grow with the rate and the
 		// measured RTT, so a higher rate could exceed the advised limit on a busy machine.
