@@ -68,12 +68,15 @@ func (l poolLoad) activeInLedger(c latency.Conditions, paths []workloads.Path) i
 	if l.stack.Owned {
 		return min(perCPU*cmp.Or(len(l.stack.Pinned), runtime.NumCPU()), maxActive)
 	}
-	busy := 2 * max(l.ledgerTime, allowedStall)
+	busy := max(l.ledgerTime, allowedStall)
 	if l.plan.Keys > 0 && slices.ContainsFunc(paths, workloads.Path.NeedsLedger) { // jobs may queue for a hot row
 		busy += l.plan.AcquireTimeout
 	}
 	drivers := max(l.plan.Share.Count, 1)
-	return min(max(spareConnections/drivers, minSpare)+l.plan.inFlight(c, busy), maxActive/drivers)
+	// Commits may turn slow without warning. The room for that stays below 100 connections, PgBouncer's default limit.
+	const slowJob, maxSlowJobs = 150 * time.Millisecond, 64
+	jobs := max(l.plan.inFlight(c, busy), min(l.plan.inFlight(c, slowJob), maxSlowJobs/drivers))
+	return min(max(spareConnections/drivers, minSpare)+jobs, maxActive/drivers)
 }
 
 // timeLedger sets s.ledgerTime from the time of a commit, so that the first round has a pool for a slow ledger too.
@@ -82,9 +85,18 @@ func (s *servers) timeLedger(ctx context.Context) {
 		return
 	}
 	commit := env.MinRTT(func() error { return s.namespace.Tables.Commit(ctx) })
-	for _, path := range s.plan.Paths { // under load, a commit first waits for the group before its own
-		s.ledgerTime = max(s.ledgerTime, 2*commit*time.Duration(path.Commits()))
+	for _, path := range s.plan.Paths {
+		// Under load, a commit first waits for the group before its own. Allow twice that time.
+		s.ledgerTime = max(s.ledgerTime, 4*commit*time.Duration(path.Commits()))
 	}
+}
+
+// ledgerTimeOf returns the time to allow for a job in the ledger after a round. The mean alone would be too little
+// for a ledger that is slow only in bursts.
+func ledgerTimeOf(round latency.Round) time.Duration {
+	effect := round.Spans[latency.SpanEffect]
+	p99, _ := effect.At(results.P99)
+	return max(2*time.Duration(effect.MeanNS), time.Duration(p99))
 }
 
 func (l poolLoad) redisDemand(c latency.Conditions, paths []workloads.Path) workloads.Demand {

@@ -34,7 +34,7 @@ type servers struct {
 	// replicaWait is how long an acquire with WAIT and its release took on the user's servers, as measured by
 	// check. It is 0 if that was not measured.
 	replicaWait time.Duration
-	// ledgerTime is how long a job spends in the ledger: the highest mean of any round, or timeLedger's estimate.
+	// ledgerTime is how long a job may spend in the ledger, as timeLedger or the slowest round has found.
 	ledgerTime time.Duration
 	// releaseCommand is the command with which some path releases its lock in place of a script, or "".
 	releaseCommand string

@@ -309,7 +309,7 @@ func (t *Testbed) Measure(ctx context.Context, s Schedule, watch func(experiment
 		if !t.stack.Owned && !s.Hot && !rounds[i].Interrupted { // the queue of a hot key takes any time to drain
 			rounds[i].UnloadedNS = int64(unloaded + time.Since(rounds[i].StartedAt) - plan.Duration)
 		}
-		t.ledgerTime = max(t.ledgerTime, time.Duration(rounds[i].Spans[latency.SpanEffect].MeanNS))
+		t.ledgerTime = max(t.ledgerTime, ledgerTimeOf(rounds[i]))
 		rounds[i].ReplicaChanged = slices.ContainsFunc(after, t.replicaChanged)
 		analysis.SetVerdicts(&rounds[i], toEntry(s.Paths[i]), judged)
 	}
