@@ -13,8 +13,8 @@ import (
 	"lockcost/env/database"
 )
 
-// Budget is the number of connections that lockcost may open to a user's server. The zero
-// Budget has no limit, and is used for servers that lockcost started.
+// Budget is the number of connections that lockcost may open to a server. The zero Budget has no limit, and is used for
+// the lock servers that lockcost started.
 type Budget struct {
 	Connections int           // 0 for no limit
 	Reason      string        // the limit, and how to raise it

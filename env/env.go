@@ -35,7 +35,7 @@ type Stack struct {
 	Delayer Delayer
 	// Network is nil unless Spec.Network was set.
 	Network Network
-	// Budgets has the connections that lockcost may open to each kind of a user's servers.
+	// Budgets has the connections that lockcost may open to each kind of server that has a limit.
 	Budgets map[Kind]Budget
 	// Warnings are sentences about problems of the servers that do not prevent
 	// measuring. Show them to the user before a run begins.

@@ -14,7 +14,8 @@
 //   - The answer comes from planner.next (next.go), a pure function of the plan and of what has been measured. It
 //     chooses the rates (rates.go). For a sweep (sweep.go), it comes from the functions in ladder.go.
 //   - A Testbed (testbed.go) holds the prepared servers. Its Measure method runs one Schedule (measurement.go).
-//     It also calibrates the driver (pacing.go) and warms up servers and lock libraries (warmup.go).
+//     It also calibrates the driver (pacing.go) and warms up servers and lock libraries (warmup.go), and
+//     skips the jobs for whose payments the ledger has too few connections (payment.go).
 //   - The type servers (servers.go) connects paths to the servers. Its pools are sized in pools.go, and
 //     services.go works out how durable a lock is.
 //   - A Plan (plan.go, check.go, network.go, distributed.go, convert.go) says what to measure.

@@ -96,8 +96,9 @@ func (p planner) jobEntries(c latency.Conditions, solos soloRounds) []latency.En
 	if p.JobRate > 0 {
 		c.RatePerS = p.JobRate
 	}
+	tooHigh := func(e latency.Entry) bool { return p.decidesRate(e) && tooHighAlone(e) }
 	for range maxHalvings {
-		if !p.mayHalve(c) || !slices.ContainsFunc(p.entries(c, solos), tooHighAlone) {
+		if !p.mayHalve(c) || !slices.ContainsFunc(p.entries(c, solos), tooHigh) {
 			break
 		}
 		c.RatePerS /= 2
@@ -155,8 +156,10 @@ func (s soloRounds) find(entry latency.Entry) *latency.Round {
 	excuses := 8 // for all paths together: so many failures on a disturbed machine are not counted
 	for _, solo := range s {
 		passed := solo.Solo.Verdict == latency.Valid && !tooHighAlone(solo) && solo.Solo.ServerStalls.Ratio() < maxStalled
+		// A path that runs out of connections fails every time, and must not use up the excuses of the others.
+		excusable := solo.Series == "" && (solo.HeldNS == 0 || solo.NeedsHeadroom)
 		switch {
-		case !passed && solo.Solo.Disturbance != "" && excuses > 0 && solo.Series == "":
+		case !passed && solo.Solo.Disturbance != "" && excuses > 0 && excusable:
 			excuses--
 		case solo.Conditions == entry.Conditions && solo.Name() == entry.Name():
 			if attempts--; passed || attempts == 0 {
@@ -170,6 +173,14 @@ func (s soloRounds) find(entry latency.Entry) *latency.Round {
 // mayHalve reports whether the rate may be lowered at all, and would still leave a job for each round.
 func (p Plan) mayHalve(c latency.Conditions) bool {
 	return c.Effect == latency.EffectCharge && p.JobRate == 0 && c.RatePerS/2*p.Duration.Seconds() >= 1
+}
+
+// decidesRate reports whether all paths are measured at a lower rate if that of an entry is too high. If a path holds a
+// connection while it pays, that is its own result on the user's servers. On lockcost's it is only the limit of this
+// machine, but a lower rate would leave an SLO of the job open for the other paths too.
+func (p planner) decidesRate(e latency.Entry) bool {
+	ofJob := func(slo latency.SLO) bool { return slo.Span == latency.SpanJob }
+	return e.HeldNS == 0 || p.ownServers && !slices.ContainsFunc(p.SLOs, ofJob)
 }
 
 // tooHighAlone reports whether the solo round of an entry shows that its rate has to be lowered.
@@ -192,11 +203,11 @@ func tooHighAlone(e latency.Entry) bool {
 
 // tooHighInRounds reports whether the job of a comparison has to be measured again at a lower rate, because this
 // machine has become slower since the solo rounds.
-func (p Plan) tooHighInRounds(c latency.Comparison) bool {
+func (p planner) tooHighInRounds(c latency.Comparison) bool {
 	lowest := LowRate / 2.0 // a VM that loses much of its time to steal can queue even at LowRate
 	if c.LedgerSync {
 		lowest = minSyncedRate
 	}
 	return p.mayHalve(c.Conditions) && c.RatePerS/2 >= lowest && !c.Entries[0].JobQueued &&
-		slices.ContainsFunc(c.Subjects(), func(e *latency.Entry) bool { return analysis.Queued(*e) })
+		slices.ContainsFunc(c.Subjects(), func(e *latency.Entry) bool { return p.decidesRate(*e) && analysis.Queued(*e) })
 }

@@ -54,10 +54,12 @@ func Run(
 	if record == nil {
 		record = &latency.Record{
 			Schema: latency.Schema, StartedAt: time.Now().UTC(), Interrupted: true, // until Run has ended
-			Environment: t.Environment, Driver: t.Driver, Plan: t.Plan(),
+			Environment: t.Environment, Driver: t.Driver, Plan: t.Plan(), SkippedJobs: t.skippedJobs,
 		}
 	} else if changed := resumeConflict(previous.Plan, t.Plan(), previous.Environment, t.Environment); changed != "" {
 		return previous, fmt.Errorf("cannot resume %s: %s", dir.Name(), changed)
+	} else if !plan.sweeps() && !latency.SkipSamePaths(previous.SkippedJobs, t.skippedJobs) {
+		return previous, fmt.Errorf("cannot resume %s: the ledger now has connections for other paths", dir.Name())
 	}
 	t.Driver = record.Driver // a resumed record keeps its choice between spinning and sleeping
 

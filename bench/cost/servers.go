@@ -19,6 +19,7 @@ import (
 	"lockcost/results"
 	"lockcost/results/latency"
 	"lockcost/workloads"
+	"lockcost/workloads/ledger"
 	"lockcost/workloads/lock"
 	"lockcost/workloads/pool"
 	"lockcost/workloads/provider"
@@ -113,6 +114,9 @@ func (s servers) pooledSettings(c latency.Conditions, paths ...workloads.Path) (
 // lacksConnections reports whether a path has to run alone, because the pools of all paths cannot be open at once, or
 // because its WAIT could drain a pool that others use.
 func (s servers) lacksConnections(c latency.Conditions, path workloads.Path, all []workloads.Path) bool {
+	if c.Effect == latency.EffectCharge {
+		all = slices.DeleteFunc(slices.Clone(all), s.plan.holdsConnection) // those run alone anyway
+	}
 	settings, err := s.pooledSettings(c, all...)
 	return err != nil || path.WaitsForReplicas() && settings.Demands[env.KindRedis].Combined
 }
@@ -160,7 +164,8 @@ func (s servers) open(ctx context.Context, c latency.Conditions, paths ...worklo
 		}
 	}()
 	if settings.Ledger {
-		if settings.DB, err = s.pools.Ledger(ctx, s.stack, settings, s.namespace.Tables.Watch()); err != nil {
+		settings.DB, err = s.pools.Ledger(ctx, s.stack, settings, s.namespace.Tables.Watch(), ledger.WithoutFallback())
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -231,7 +236,7 @@ func (s *servers) check(ctx context.Context, path workloads.Path) error {
 		return err
 	}
 	conditions := s.plan.Conditions(results.Network{})
-	open, err := s.open(ctx, conditions, path)
+	open, err := s.unpaid(path).open(ctx, conditions, path)
 	if err != nil {
 		return err
 	}

@@ -196,7 +196,7 @@ func (r *runner) sweep(ctx context.Context) (err error) {
 func (r *runner) addSteps(ctx context.Context) error {
 	plan := r.testbed.plan
 	var entries []latency.Entry
-	for _, id := range plan.nextSteps(r.record, r.fits) {
+	for _, id := range plan.nextSteps(r.record, func(s stepID) bool { return r.fits(ctx, s) }) {
 		entries = append(entries, r.testbed.entryFor(id))
 	}
 	for i, entry := range entries {
@@ -283,10 +283,16 @@ func failedOver(round latency.Round) error {
 }
 
 // fits reports whether the connections that a step needs are available. If they are not, it notes that in the record.
-func (r *runner) fits(s stepID) bool {
+func (r *runner) fits(ctx context.Context, s stepID) bool {
 	t := r.testbed
-	err := t.checkDemands(s.conditions(), t.Path(t.entryFor(s)))
-	if err != nil {
+	entry := t.entryFor(s)
+	err := t.checkRoom(ctx, s.conditions(), t.Path(entry))
+	if skipped := &r.record.SkippedJobs; entry.HeldNS > 0 && t.plan.atUsersRate(entry) {
+		*skipped = slices.DeleteFunc(*skipped, func(job latency.SkippedJob) bool { return job.Path == s.name })
+		if err != nil {
+			*skipped = append(*skipped, t.skippedJob(t.Path(entry), s.rate, err))
+		}
+	} else if err != nil {
 		r.record.CutShort = fmt.Sprintf("%s was not measured at %s/s: %v", s.name, units.Rate(s.rate), err)
 	}
 	return err == nil

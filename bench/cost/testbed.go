@@ -36,6 +36,9 @@ type Testbed struct {
 	probe     *monitor.Probe // nil except in a sweep
 	anomalies []latency.Anomaly
 	reports   results.ServerReports
+
+	skippedJobs []latency.SkippedJob         // see admitJobs
+	refusals    map[latency.Conditions]error // see checkRoom
 }
 
 // NewTestbed prepares the stack for the plan. It calls watch before steps that take long.
@@ -60,7 +63,7 @@ func openTestbed(ctx context.Context, plan Plan, stack *env.Stack) (*Testbed, er
 	}
 	return &Testbed{
 		servers: servers{plan: plan, stack: stack, namespace: namespace, pools: new(workloads.Pools)},
-		skipped: plan.Skipped, meter: usage.NewMeter(stack),
+		skipped: plan.Skipped, meter: usage.NewMeter(stack), refusals: map[latency.Conditions]error{},
 		replicas: monitor.ReplicaCount(ctx, stack), primary: monitor.WatchPrimary(ctx, stack.Redis),
 	}, nil
 }
@@ -74,7 +77,7 @@ func (t *Testbed) prepare(ctx context.Context, watch func(step string)) (err err
 	}
 	for _, path := range t.plan.measured() {
 		watch("checking that the servers can run " + path.Label())
-		switch err := t.admit(ctx, path); {
+		switch err := t.check(ctx, path); {
 		case err == nil:
 			t.Paths = append(t.Paths, path)
 		case t.plan.SkipUnsupported && !path.Control && errors.Is(err, lock.ErrUnsupported):
@@ -85,6 +88,9 @@ func (t *Testbed) prepare(ctx context.Context, watch func(step string)) (err err
 	}
 	if len(t.skipped) > 0 && !slices.ContainsFunc(t.Paths, isSubject) {
 		return fmt.Errorf("no path can run: %s", t.skipped[len(t.skipped)-1])
+	}
+	if err := t.admitJobs(ctx); err != nil {
+		return err
 	}
 	t.pools.Close() // the checks have filled some, and inspecting the servers takes connections too
 	if t.Paths, err = workloads.Observe(ctx, t.stack, t.baseSettings(), t.Paths); err != nil {
@@ -114,17 +120,6 @@ func (t *Testbed) prepare(ctx context.Context, watch func(step string)) (err err
 	return err
 }
 
-// admit checks that the servers can run a path. A ledger that has room for the other paths may have none for one that
-// holds a connection while it pays, which is then unsupported.
-func (t *Testbed) admit(ctx context.Context, path workloads.Path) error {
-	if path.Guard().HoldsTransaction && t.plan.Ledger && t.plan.Hold > 0 {
-		if err := t.checkConnections(path); err != nil {
-			return lock.Unsupportedf("path %s holds a connection to the ledger while it pays: %v", path.Label(), err)
-		}
-	}
-	return t.check(ctx, path)
-}
-
 // checkConnections checks the connection limits for every network and for each of the user's rates, so that a later
 // one does not fail after the first has been measured.
 func (t *Testbed) checkConnections(paths ...workloads.Path) (err error) {
@@ -137,7 +132,7 @@ func (t *Testbed) checkConnections(paths ...workloads.Path) (err error) {
 			c.Effect = latency.EffectNone
 		}
 		for _, path := range paths {
-			err = cmp.Or(err, t.checkDemands(c, path))
+			err = cmp.Or(err, t.unpaid(path).checkDemands(c, path))
 		}
 	}
 	return err
@@ -212,6 +207,9 @@ func (t *Testbed) Entries(c latency.Conditions) (entries []latency.Entry) {
 		entry := toEntry(path)
 		entry.Conditions = c
 		entry.Durability = t.durability(path, c)
+		if c.Effect == latency.EffectCharge && t.plan.holdsConnection(path) {
+			entry.HeldNS = int64(t.plan.Hold)
+		}
 		entries = append(entries, entry)
 	}
 	return entries

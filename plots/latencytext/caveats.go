@@ -16,7 +16,7 @@ func (s Sweep) Caveats() []string {
 	if s.CutShort != "" {
 		notes = append(notes, s.CutShort+".")
 	}
-	return text.NonEmpty(slices.Concat(notes,
+	return text.NonEmpty(slices.Concat(notes, s.jobNotes(),
 		[]string{s.stalls(), s.slowServer(), s.failures(), s.Noise()},
 		serverNotes(s.Environment), text.Clients(s.Environment),
 		[]string{
@@ -72,6 +72,11 @@ func (s Sweep) Doubts() (notes []string) {
 	for _, slo := range s.Plan.Sweep.SLOs {
 		if slo.Span == latency.SpanJob && !s.Plan.External() {
 			notes = append(notes, "The SLO "+slo.String()+" is inconclusive "+needsDatabase)
+		}
+		open := s.where(func(c latency.Capacity) bool { return c.SkippedJob != nil && c.SkippedJob.LeavesOpen(slo) })
+		if len(open) > 0 {
+			notes = append(notes, fmt.Sprintf("The SLO %s is inconclusive for %s. %s",
+				slo, s.list(open), whatDecides(latency.SLOCheck{Doubt: latency.DoubtSkipped})))
 		}
 	}
 	if len(s.Plan.NotRun) > 0 {

@@ -23,7 +23,7 @@ func problemNotes(r *latency.Record) (notes []string) {
 		first := problems[0]
 		var others []string
 		problems = slices.DeleteFunc(problems[1:], func(p *analysis.Problem) bool {
-			alike := p.Kind == first.Kind && p.Bottleneck == first.Bottleneck
+			alike := p.Kind == first.Kind && p.Bottleneck == first.Bottleneck && holdsUpLedger(p) == holdsUpLedger(first)
 			if alike && p.Entry.Name() != first.Entry.Name() && !slices.Contains(others, p.Entry.Name()) {
 				others = append(others, p.Entry.Name())
 			}
@@ -34,12 +34,20 @@ func problemNotes(r *latency.Record) (notes []string) {
 		if first.Bottleneck == latency.BottleneckPool && first.Entry.Options["pool"] == "" && r.Plan.Pool == 0 {
 			note += " lockcost chose that size; set another with --pool."
 		}
+		if holdsUpLedger(first) {
+			note += " It " + holds(first.Entry.RatePerS, first.Entry.HeldNS) + "."
+		}
 		if others != nil {
 			note += " The same goes for " + text.List(others, "and") + "."
 		}
 		notes = append(notes, note)
 	}
 	return notes
+}
+
+// holdsUpLedger reports whether the ledger is the bottleneck of a path that holds a connection while it pays.
+func holdsUpLedger(p *analysis.Problem) bool {
+	return p.Bottleneck == latency.BottleneckLedger && p.Entry.HeldNS > 0
 }
 
 // ProblemWord returns "failing", "overloaded" or "inconclusive".

@@ -70,6 +70,8 @@ func sloEvidence(c latency.SLOCheck) string {
 	switch {
 	case c.Outcome == latency.SLOMissed && c.ValueNS <= c.SLO.LimitNS:
 		return "its queue grows without a limit"
+	case c.Doubt == latency.DoubtSkipped:
+		return "not measured"
 	case c.ValueNS == 0:
 		return "too few samples"
 	case c.ValueNS == latency.Never:
@@ -87,6 +89,8 @@ func whatDecides(c latency.SLOCheck) string {
 	switch c.Doubt {
 	case latency.DoubtNotRun:
 		return "Not every path was measured; list those that can be in --paths."
+	case latency.DoubtSkipped:
+		return "More connections to the database would decide."
 	case latency.DoubtSamples:
 		return fmt.Sprintf("It takes %s samples to decide; raise --duration.",
 			units.Int(results.MinSamples(c.SLO.Percentile)))

@@ -15,10 +15,10 @@ func (s Sweep) Affordable() string {
 	var met, others []latency.Capacity
 	singular, plural := "meets", "meet"
 	for _, c := range s.Capacity {
-		switch s.outcome(c) {
-		case latency.SLOMet:
+		switch outcome := s.outcome(c); {
+		case outcome == latency.SLOMet && c.SkippedJob == nil:
 			met = append(met, c)
-		case latency.SLOMissed:
+		case outcome == latency.SLOMissed:
 			others = append(others, c)
 		default:
 			others, singular, plural = append(others, c), "is known to meet", "are known to meet"
@@ -56,6 +56,9 @@ func (s Sweep) verdicts(series latency.Series) [][]string {
 			row = append(row, stepCell(c.Ladder(series), rate, slo))
 		}
 		rows = append(rows, append(row, s.Limit(c.Ladder(series)).Text))
+		if series == latency.SeriesJob && c.SkippedJob != nil {
+			s.markSkipped(rows[len(rows)-1], c)
+		}
 	}
 	return rows
 }
@@ -80,6 +83,8 @@ func stepCell(l latency.Ladder, rate float64, usual latency.SLO) string {
 		return text.Absent
 	case step.RatePerS != rate:
 		return "not tried"
+	case step.Bottleneck == latency.BottleneckErrors && len(step.Errors) > 0:
+		value = units.Percent(step.FailedRatio) + " fail,"
 	case step.Bottleneck.Local() || step.ValueNS == 0 && !step.Overloaded: // the latency is not the path's
 		return string(step.Outcome)
 	case step.Overloaded: // the latency grows with the length of a round

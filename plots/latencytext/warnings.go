@@ -29,7 +29,7 @@ func Warnings(r *latency.Record) []string {
 		errorNote(entries), abortedNote(r), failoverNote(r), lowerRateNote(r),
 		utilizationNote(r, entries), rttNote(entries), stalls, heldUpNote(r),
 		disturbed(r), leftOutOfSummary(r.Entries),
-		notRunNote(r.Plan), unavailableNote(r.Environment), releaseNote(r),
+		SkippedJobs(r), notRunNote(r.Plan), unavailableNote(r.Environment), releaseNote(r),
 		strings.Join(serverNotes(r.Environment), " "),
 	})
 }
@@ -39,7 +39,8 @@ func errorNote(entries []*latency.Entry) string {
 	if all.Errors == 0 {
 		return ""
 	}
-	return fmt.Sprintf("Errors: %s. The percentiles include all that did not fail at once.", all.Kinds())
+	return fmt.Sprintf("Errors: %s. The percentiles include all that did not fail at once.%s",
+		all.Kinds(), lostTransactionHint(all.ByKind))
 }
 
 func abortedNote(r *latency.Record) string {

@@ -52,6 +52,8 @@ type Capacity struct {
 	Lock Ladder `json:"lock,omitempty"`
 	Job  Ladder `json:"job,omitempty"`
 	Lag  Ladder `json:"lag,omitempty"` // begins with the step of Lock that has the same rate
+	// SkippedJob is set if Job lacks some of the user's rates for want of connections.
+	SkippedJob *SkippedJob `json:"skipped_job,omitempty"`
 
 	// The remaining fields say what to provision for Sweep.Peak. Each is 0 if it is unknown.
 
@@ -85,6 +87,11 @@ func (c Capacity) Ladder(s Series) Ladder {
 	return map[Series]Ladder{SeriesLock: c.Lock, SeriesJob: c.Job, SeriesLag: c.Lag}[s]
 }
 
+// Skips reports whether the job was skipped at a rate.
+func (c Capacity) Skips(ratePerS float64) bool {
+	return c.SkippedJob != nil && ratePerS >= c.SkippedJob.RatePerS
+}
+
 // A Ladder is a list of steps in the order of rising rate or lag.
 type Ladder []Step
 
@@ -111,6 +118,8 @@ type Step struct {
 	Bottleneck Bottleneck `json:"bottleneck,omitempty"`
 	// Transient is set if that bottleneck came and went, so that it says nothing about the rate.
 	Transient bool `json:"passing,omitempty"`
+	// Errors counts the failed jobs by their kind, if some have failed for another reason than a delay.
+	Errors map[string]int64 `json:"errors,omitempty"`
 	// Stalls are those of Redis while the step and any that took turns with it were measured.
 	Stalls ServerStalls `json:"server_stalls,omitzero"`
 }

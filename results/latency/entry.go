@@ -30,6 +30,8 @@ type Entry struct {
 	// JobQueued is set if jobs queued at the ledger during the rounds, so that their latency is not reported. A
 	// later Entry in the record has the job at a lower rate.
 	JobQueued bool `json:"job_queued,omitempty"`
+	// HeldNS is the time of the payment if the job holds a connection to the ledger meanwhile, and 0 otherwise.
+	HeldNS int64 `json:"held_ns,omitempty"`
 	// Durability is nil for the controls.
 	Durability *Durability `json:"durability,omitempty"`
 	// Solo is a round of the path alone, before the others. It checks that the path sustains the

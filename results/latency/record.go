@@ -39,6 +39,7 @@ type Record struct {
 	SLOChecks   []SLOCheck          `json:"slo_checks,omitempty"` // for each SLO and path, once the run is complete
 	Capacity    []Capacity          `json:"capacity,omitempty"`   // for each path of a sweep
 	CutShort    string              `json:"cut_short,omitempty"`  // why a sweep could not climb to a limit
+	SkippedJobs []SkippedJob        `json:"skipped_jobs,omitempty"`
 	Entries     []Entry             `json:"paths"`
 }
 

@@ -97,6 +97,7 @@ const (
 	DoubtStall    Doubt = "stall"    // it depends on stalls, of which the samples may not have their true share
 	DoubtHeadroom Doubt = "headroom" // jobs queued because the servers share this machine
 	DoubtRate     Doubt = "rate"     // the SLO was met, but below the planned rate
+	DoubtSkipped  Doubt = "skipped"  // see SkippedJob
 )
 
 // Never is the latency, in nanoseconds, with which a failed operation counts against an SLO. It is the largest integer

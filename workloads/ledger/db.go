@@ -25,6 +25,7 @@ type DB struct {
 
 	otherClients bool          // see WithOtherClients
 	firstLogin   time.Duration // how long it took to open and check the first connection
+	noFallback   bool          // see WithoutFallback
 }
 
 // Option changes how Open connects.
@@ -32,6 +33,10 @@ type Option func(*DB)
 
 // WithRTT adds rtt to every round trip to the ledger.
 func WithRTT(rtt time.Duration) Option { return func(d *DB) { d.link.rtt = rtt } }
+
+// WithoutFallback makes Charge fail with ErrTransactionLost if the transaction that Read has left open is gone. By
+// default it charges in a new one, which would hide from a benchmark that the guard has not covered the payment.
+func WithoutFallback() Option { return func(d *DB) { d.noFallback = true } }
 
 // Open returns a pool of at most size connections, for the tables that CreateTables
 // created under prefix. It verifies the credentials and the tables.

@@ -25,6 +25,8 @@ func Kind(err error) string {
 		return "ledger-claimed"
 	case errors.Is(err, ErrUnresolved):
 		return "ledger-unresolved"
+	case errors.Is(err, ErrTransactionLost):
+		return "ledger-transaction-lost"
 	case errors.Is(err, ErrUnknownOrder):
 		return "ledger-unknown-order"
 	case errors.Is(err, ErrNoToken):

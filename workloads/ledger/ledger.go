@@ -54,6 +54,10 @@ var ErrUnknownOrder = errors.New("no such order in the ledger")
 // could not be read back. Any other error means that the order was not charged.
 var ErrUnresolved = errors.New("commit outcome unknown")
 
+// ErrTransactionLost means that the transaction that was open during the payment has ended without a commit. See
+// WithoutFallback.
+var ErrTransactionLost = errors.New("the transaction was lost")
+
 // ErrNoToken is returned if a guard needs a fencing token and the lock came
 // without one (token 0).
 var ErrNoToken = errors.New("guard requires a fencing token, but the lock has none")

@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"errors"
@@ -98,7 +99,10 @@ func (g txGuard) Charge(ctx context.Context, o Order, token uint64) (Outcome, er
 	case err == nil:
 		return Charged, nil
 	case isConnLost(err) && !errors.Is(err, ErrUnresolved):
-		return g.db.commit(ctx, whole)
+		if !g.db.noFallback {
+			return g.db.commit(ctx, whole)
+		}
+		err = cmp.Or(ctx.Err(), fmt.Errorf("%w: %w", ErrTransactionLost, err)) // a timeout closes the connection too
 	}
 	return 0, fmt.Errorf("charging order %d: %w", o.ID, err)
 }

@@ -241,6 +241,10 @@ func (f *runFlags) run(c *cobra.Command, _ []string) error {
 			if f.sweep { // it overloads the paths on purpose
 				return ""
 			}
+			unmeasured := func(job latency.SkippedJob) bool { return job.LockOf == "" }
+			if !f.plan.SkipUnsupported && slices.ContainsFunc(r.SkippedJobs, unmeasured) { // the user has asked for it
+				return latencytext.SkippedJobs(r)
+			}
 			return cmp.Or(latencytext.Problems(r), latencytext.LowerRate(r))
 		},
 	})

@@ -13,6 +13,15 @@ import (
 
 const database = "lockcost" // also the name of its user
 
+// ledgerBudget returns the connections that a load may have to the ledger, whose limit is the same with both engines.
+func ledgerBudget() env.Budget {
+	const closing = 50 // the server still counts those of the previous pool for a moment
+	return env.Budget{
+		Connections: maxConnections - closing,
+		Reason:      "the ledger that lockcost starts has no more; lower --rate or --hold",
+	}
+}
+
 // startLedger starts the ledger, if the stack has one.
 func (b *builder) startLedger(ctx context.Context) error {
 	if b.ledger == nil {

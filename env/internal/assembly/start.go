@@ -89,6 +89,7 @@ func (b *builder) startService(ctx context.Context, c *ensemble) error {
 func (b *builder) describe() *env.Stack {
 	d := &env.Stack{
 		Owned:         true,
+		Budgets:       map[env.Kind]env.Budget{env.KindLedger: ledgerBudget()},
 		Ledger:        b.ledgerDSN,
 		LedgerReplica: b.replication,
 		Faults:        b.stack,

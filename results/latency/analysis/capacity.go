@@ -54,9 +54,10 @@ func sweepChecks(r *latency.Record) (checks []latency.SLOCheck) {
 			}
 		}
 		_, decisive := Verdict(c, sweep.RatesPerS)
-		incomplete = incomplete || decisive.RatePerS == 0
+		incomplete = incomplete || decisive.RatePerS == 0 && c.SkippedJob == nil
 	}
 	for _, slo := range sweep.SLOs {
+		checks = append(checks, skippedChecks(r, slo)...)
 		if incomplete || slo.Span == latency.SpanJob && !r.Plan.External() {
 			checks = append(checks, latency.SLOCheck{SLO: slo, Outcome: latency.SLOInconclusive, Doubt: latency.DoubtNotRun})
 		}
@@ -69,6 +70,9 @@ func CapacityOf(r *latency.Record, path latency.SweptPath) latency.Capacity {
 	c := latency.Capacity{
 		SweptPath: path, Lock: ladderOf(r, path.LockOf, latency.SeriesLock),
 		Job: ladderOf(r, path.Name, latency.SeriesJob), Lag: ladderOf(r, path.LockOf, latency.SeriesLag),
+	}
+	if i := slices.IndexFunc(r.SkippedJobs, func(job latency.SkippedJob) bool { return job.Path == path.Name }); i >= 0 {
+		c.SkippedJob = new(r.SkippedJobs[i])
 	}
 	if len(c.Lag) > 0 {
 		c.Lag = slices.Insert(c.Lag, 0, c.Lock.At(c.Lag[0].RatePerS))
@@ -152,10 +156,14 @@ func Sustained(l latency.Ladder, ratePerS float64) int {
 }
 
 // Verdict returns the worst outcome of a path at some rates, and the first step that has it. The outcome is "" if the
-// path has no steps.
+// path has no steps. A job that was skipped does not count.
 func Verdict(c latency.Capacity, ratesPerS []float64) (outcome latency.SLOOutcome, decisive latency.Step) {
 	for _, rate := range ratesPerS {
-		for _, ladder := range []latency.Ladder{c.Lock, c.Job} {
+		ladders := []latency.Ladder{c.Lock}
+		if !c.Skips(rate) {
+			ladders = append(ladders, c.Job)
+		}
+		for _, ladder := range ladders {
 			if step := ladder.At(rate); len(ladder) > 0 && worse(step.Outcome, outcome) {
 				outcome, decisive = step.Outcome, step
 			}
@@ -260,7 +268,10 @@ func ledgerUse(e latency.Entry, plan latency.Plan) float64 {
 	}
 	return medianOf(e, func(round latency.Round) float64 {
 		ns := round.Spans[latency.SpanEffect].MeanNS
-		if !plan.External() || backlogged(round) {
+		switch {
+		case paying > 0 && backlogged(round): // even the fastest job has waited for the payments of others
+			ns = 0
+		case !plan.External() || backlogged(round):
 			ns = round.Spans[latency.SpanEffect].MinNS
 		}
 		return float64(ns+paying) / 1e9

@@ -16,6 +16,8 @@ func (s subject) cause(c latency.SLOCheck) (_ latency.Bottleneck, transient bool
 	short := s.shortage(c)
 	lasts := s.lasts(c, short)
 	switch {
+	case s.jobsFail():
+		return latency.BottleneckErrors, false
 	case c.Outcome != latency.SLOMissed && !lasts && (!s.atUsersRate() || !s.stallsBreak(c.SLO)):
 		return "", false
 	case slices.ContainsFunc(s.Rounds, func(r latency.Round) bool { return r.ReplicaChanged }) &&

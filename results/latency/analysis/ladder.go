@@ -36,6 +36,10 @@ func StepOf(r *latency.Record, e latency.Entry) latency.Step {
 	if blocksConnection(e) {
 		s.PlainP99NS = e.Summary[latency.SpanWrite][results.P99].ValueNS
 	}
+	rejected := func(round latency.Round) bool { return rejections(round) > 0 }
+	if e.Series == latency.SeriesJob && slices.ContainsFunc(counted(unfiltered(e)), rejected) {
+		s.Errors = CountOutcomes(&e).ByKind
+	}
 	s.Bottleneck, s.Transient = of.cause(s.SLOCheck)
 	return s
 }

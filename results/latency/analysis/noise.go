@@ -158,12 +158,17 @@ func excused(round latency.Round, span latency.SpanName) bool {
 
 // unexplained reports whether something went wrong in a round that no delay can have caused.
 func unexplained(round latency.Round) bool {
+	return rejections(round) > 0 || len(round.Failovers) > 0 || round.AuditFailure != "" || round.ProxyFault != ""
+}
+
+// rejections counts the errors of a round that no delay can have caused.
+func rejections(round latency.Round) (total int64) {
 	for kind, n := range round.Errors {
-		if n > 0 && !causedByDelay(round, kind) {
-			return true
+		if !causedByDelay(round, kind) {
+			total += n
 		}
 	}
-	return len(round.Failovers) > 0 || round.AuditFailure != "" || round.ProxyFault != ""
+	return total
 }
 
 // causedByDelay reports whether a round's errors of a kind only say that something took too long. A statement that

@@ -18,8 +18,36 @@ func CheckSLOs(r *latency.Record, slos []latency.SLO) (checks []latency.SLOCheck
 				checks = append(checks, subject{e, r}.check(slo))
 			}
 		}
+		checks = slices.Concat(checks, sameLockChecks(r, slo), skippedChecks(r, slo))
 		if len(r.Plan.NotRun) > 0 || len(checks) == before {
 			checks = append(checks, latency.SLOCheck{SLO: slo, Outcome: latency.SLOInconclusive, Doubt: latency.DoubtNotRun})
+		}
+	}
+	return checks
+}
+
+// sameLockChecks gives each path whose job was skipped the verdicts on the acquire of the path with the same lock.
+func sameLockChecks(r *latency.Record, slo latency.SLO) (checks []latency.SLOCheck) {
+	for _, job := range r.SkippedJobs {
+		for _, e := range r.Entries {
+			if !job.LeavesOpen(slo) && e.Name() == job.LockOf && e.Measures(slo.Span) {
+				check := subject{e, r}.check(slo)
+				check.Path = job.Path + e.Network.Suffix()
+				checks = append(checks, check)
+			}
+		}
+	}
+	return checks
+}
+
+// skippedChecks returns an inconclusive check for each skipped job that leaves an SLO open.
+func skippedChecks(r *latency.Record, slo latency.SLO) (checks []latency.SLOCheck) {
+	for _, job := range r.SkippedJobs {
+		if job.LeavesOpen(slo) {
+			checks = append(checks, latency.SLOCheck{
+				SLO: slo, Path: job.Path, Span: slo.Span, RatePerS: job.RatePerS,
+				Outcome: latency.SLOInconclusive, Doubt: latency.DoubtSkipped,
+			})
 		}
 	}
 	return checks
@@ -36,6 +64,9 @@ func (s subject) check(slo latency.SLO) latency.SLOCheck {
 	span, q := spanOf(s.Entry, slo.Span), slo.Percentile.Quantile()
 	c := latency.SLOCheck{
 		SLO: slo, Path: s.Label(), Span: span, RatePerS: s.RatePerS, FailedRatio: FailedRatio(s.Entry, span),
+	}
+	if s.jobsFail() {
+		c.FailedRatio = FailedRatio(s.Entry, latency.SpanJob)
 	}
 	c.Disturbance, _ = MainNoise(MeanNoise(s.Rounds))
 	measured := sloTail(s.Usable(), span, asMeasured)
@@ -54,6 +85,9 @@ func (s subject) check(slo latency.SLO) latency.SLOCheck {
 // evidence can only make that inconclusive. The one exception is a queue that a stall of Redis explains, which is no
 // overload (see backlogged).
 func (s subject) verdict(c latency.SLOCheck) (latency.SLOOutcome, latency.Doubt) {
+	if s.jobsFail() {
+		return latency.SLOMissed, latency.NoDoubt
+	}
 	outcome, doubtOf := latency.SLOMet, s.doubtOfPass
 	if s.exceeds(c) {
 		outcome, doubtOf = latency.SLOMissed, s.doubtOfMiss
@@ -119,6 +153,14 @@ func (s subject) doubtOfPass(c latency.SLOCheck) latency.Doubt {
 
 // overloaded reports whether most rounds of a sweep's step fell behind. The acquire can be fast at such a rate.
 func (s subject) overloaded() bool { return s.Series != "" && mostRounds(s.Entry, overloadedAnyway) }
+
+// jobsFail reports whether too many jobs of a sweep's step have failed under their locks in most rounds, for a reason
+// that no delay explains. The path does not sustain such a rate, however fast its acquire is.
+func (s subject) jobsFail() bool {
+	return s.Series == latency.SeriesJob && mostRounds(s.Entry, func(round latency.Round) bool {
+		return float64(min(rejections(round), round.FailedAfterAcquire)) > MaxErrorRatio*float64(round.Offered)
+	})
+}
 
 // atUsersRate reports whether the subject is a cell of a sweep's table.
 func (s subject) atUsersRate() bool {

@@ -26,7 +26,7 @@ func (d Drivers) Merge(dst *store.Dir[latency.Record]) (_ *latency.Record, err e
 		}
 	}()
 	merged := &latency.Record{Schema: latency.Schema, StartedAt: first.StartedAt, EndedAt: first.EndedAt,
-		Driver: first.Driver, Plan: first.Plan, Environment: d.environment()}
+		Driver: first.Driver, Plan: first.Plan, Environment: d.environment(), SkippedJobs: first.SkippedJobs}
 	merged.Plan.Driver = 0
 	merged.Plan.Workers *= len(d)
 	for _, r := range d {

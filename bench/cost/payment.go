@@ -1,0 +1,92 @@
+package cost
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"lockcost/results/latency"
+	"lockcost/workloads"
+	"lockcost/workloads/pool"
+)
+
+// A path that holds a connection to the ledger while it pays can need hundreds of times as many as the others. It gets
+// its own verdict, and must cost no other path its own. So its job is skipped where it does not fit, it never takes
+// turns with others (see Plan.isolated), and it does not lower their rate (see planner.decidesRate).
+
+// holdsConnection reports whether a job of the path keeps a connection to the ledger during a payment that takes time.
+func (p Plan) holdsConnection(path workloads.Path) bool {
+	return p.Ledger && p.Hold > 0 && path.Guard().HoldsTransaction
+}
+
+// unpaid returns the servers with pools that leave out the connections that a path holds while it pays.
+func (s servers) unpaid(path workloads.Path) servers {
+	if s.plan.holdsConnection(path) {
+		s.plan.Hold = 0
+	}
+	return s
+}
+
+// admitJobs moves the paths for whose payments the ledger has no room from t.Paths to t.skippedJobs. It returns an
+// error if none would remain. A sweep keeps them, because it measures their locks alone and decides at each rate.
+func (t *Testbed) admitJobs(ctx context.Context) error {
+	if t.plan.sweeps() && t.stack.Owned { // jobs run only at a low rate
+		return nil
+	}
+	_, rate := t.plan.rateRange()
+	var admitted, skipped []workloads.Path
+	var reasons []error
+	for _, path := range t.Paths {
+		var err error
+		for _, network := range t.plan.Networks() {
+			if c := t.plan.Conditions(network); err == nil && t.plan.holdsConnection(path) {
+				c.RatePerS = rate
+				err = t.checkRoom(ctx, c, path)
+			}
+		}
+		if err != nil {
+			skipped, reasons = append(skipped, path), append(reasons, err)
+		} else {
+			admitted = append(admitted, path)
+		}
+	}
+	if skipped != nil && !slices.ContainsFunc(admitted, isSubject) {
+		return fmt.Errorf("path %s holds a connection to the ledger while it pays: %w", skipped[0].Label(), reasons[0])
+	}
+	if t.plan.sweeps() {
+		return nil
+	}
+	t.Paths = admitted
+	for i, path := range skipped {
+		t.skippedJobs = append(t.skippedJobs, t.skippedJob(path, rate, reasons[i]))
+	}
+	return nil
+}
+
+func (t *Testbed) skippedJob(path workloads.Path, rate float64, reason error) latency.SkippedJob {
+	job := latency.SkippedJob{Path: path.Label(), RatePerS: rate, Reason: reason.Error()}
+	// The wait for a hot key depends on the whole job.
+	if i := slices.IndexFunc(t.Paths, path.SameLock); i >= 0 && !path.NeedsLedger() && t.plan.Keys == 0 {
+		job.LockOf = t.Paths[i].Label()
+	}
+	return job
+}
+
+// checkRoom is like checkDemands. If the path holds connections to the user's ledger, it also opens them, because the
+// limit of a proxy cannot be read. It does that only once for the same conditions.
+func (t *Testbed) checkRoom(ctx context.Context, c latency.Conditions, path workloads.Path) error {
+	err := t.checkDemands(c, path)
+	if err != nil || t.stack.Owned || c.Effect != latency.EffectCharge || !t.plan.holdsConnection(path) {
+		return err
+	}
+	if _, tried := t.refusals[c]; !tried {
+		t.refusals[c] = nil
+		if open, err := t.open(ctx, c, path); err == nil {
+			open.close()
+		} else if errors.Is(err, pool.ErrLimit) { // Measure retries after any other error, and reports it
+			t.refusals[c] = err
+		}
+	}
+	return t.refusals[c]
+}
