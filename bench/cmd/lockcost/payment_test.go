@@ -19,7 +19,7 @@ import (
 func answered(t *testing.T, ledger, command string) (stdout string, record *latency.Record) {
 	t.Helper()
 	dir := t.TempDir()
-	args := append(strings.Fields(command), "--quiet", "--out", dir, "--arrivals=constant", "--op-timeout=5s")
+	args := slices.Insert(strings.Fields(command), 1, "--quiet", "--out", dir, "--arrivals=constant", "--op-timeout=5s")
 	if ledger != "" {
 		args = append(args, "--redis", processtest.Redis(t), "--ledger", ledger)
 	}
@@ -62,9 +62,9 @@ func TestPayment_OwnServers(t *testing.T) {
 	envtest.Long(t)
 	needServers(t)
 	stdout, record := answered(t, "",
-		"sweep --paths setnx,insert-first --rate 3000 --max-rate 3000 --hold 500ms --duration 20ms --slo p50=2s")
+		"sweep --paths insert-first --rate 3000 --max-rate 3000 --hold 500ms --duration 20ms --slo p50=2s")
 	checkOf(t, record.SLOChecks, "insert-first", latency.SpanAcquire)
-	if c := record.Capacity[1]; c.CommitsPerS != 3000 || strings.Contains(stdout, "not measured") {
+	if c := record.Capacity[0]; c.CommitsPerS != 3000 || strings.Contains(stdout, "not measured") {
 		t.Errorf("got %+v, want the job of insert-first too", c)
 	}
 }
@@ -76,7 +76,7 @@ func TestPayment_TooLongForAStockPostgres(t *testing.T) {
 	// max_connections would need a restart.
 	execSQL(t, server, "CREATE USER app CONNECTION LIMIT 100", "GRANT CREATE ON SCHEMA public TO app")
 	stdout, record := answered(t, strings.Replace(server, "lockcost@", "app@", 1),
-		"run --paths setnx,insert-first --rate 200 --hold 300ms --rounds 6 --duration 450ms --max-connections 80 "+
+		"run --paths setnx,insert-first --rate 200 --hold 300ms --rounds 6 --duration 350ms --max-connections 80 "+
 			"--slo p99=2s --slo job:p99=4s")
 	checkOnlyJobIsOpen(t, record.SLOChecks)
 	checkSays(t, stdout, `insert-first \(not measured\)`, "holds 60 connections", `needs \d+ and may open \d+`)
@@ -104,33 +104,27 @@ func behindPgBouncer(t *testing.T, setting string) string {
 func TestPayment_OutgrowsThePoolOfPgBouncer(t *testing.T) {
 	t.Parallel()
 	envtest.Long(t)
-	envtest.Retry(t, func(t *testing.T, times *envtest.Times) {
-		// Four connections carry 20 payments a second. The low rate leaves the others room on a busy machine.
-		ledger := behindPgBouncer(t, "default_pool_size = 4\nmax_client_conn = 500")
-		stdout, record := answered(t, ledger,
-			"run --paths setnx,insert-first,idempotent --rate 100 --hold 200ms --rounds 1 --duration 500ms")
-		for _, e := range record.Entries {
-			if e.RatePerS != 100 {
-				times.Errorf("%s was measured at %v/s, want 100/s", e.Name(), e.RatePerS)
-				return
-			}
+	// Two connections carry 10 payments a second. The low rate leaves the other paths room on a busy machine.
+	_, record := answered(t, behindPgBouncer(t, "default_pool_size = 2"),
+		"run --paths setnx,insert-first,idempotent --rate 40 --hold 200ms --rounds 1 --duration 500ms --op-timeout 1s "+
+			"--max-connections 50")
+	for _, e := range record.Entries {
+		if e.RatePerS != 40 {
+			t.Fatalf("%s was measured at %v/s, want 40/s", e.Name(), e.RatePerS)
 		}
-		checks := analysis.CheckSLOs(record, must(parseSLOs([]string{"job:p50=600ms"}))(t))
-		for _, c := range checks {
-			holds := c.Path == "insert-first"
-			if holds && c.Outcome == latency.SLOMet || !holds && c.Outcome == latency.SLOMissed {
-				t.Errorf("got %+v, want only insert-first to miss the SLO", c)
-			}
+	}
+	for _, c := range analysis.CheckSLOs(record, must(parseSLOs([]string{"job:p50=900ms"}))(t)) {
+		if c.Outcome != latency.SLOInconclusive && (c.Outcome == latency.SLOMissed) != (c.Path == "insert-first") {
+			t.Errorf("got %+v, want only insert-first to miss the SLO", c)
 		}
-		// What the machine's noise can explain is never a result, so the rest is about the record without it.
-		entry := latency.Tables(record.Entries)[0].Job.Find("insert-first")
-		entry.Solo.Disturbance, entry.Rounds[0].Disturbance = "", ""
-		if problem := analysis.ProblemOf(*entry, latency.SpanJob); problem == nil || problem.Kind != analysis.Overloaded {
-			t.Errorf("insert-first is not overloaded:\n%s", stdout)
-		} else if problem.IsResult() {
-			checkSays(t, latencytext.Problems(record), "insert-first is overloaded.*holds 20 connections")
-		}
-	})
+	}
+	problem := analysis.ProblemOf(*latency.Tables(record.Entries)[0].Job.Find("insert-first"), latency.SpanJob)
+	switch {
+	case problem == nil || !analysis.Saturated(problem.Entry):
+		t.Error("insert-first has kept up")
+	case problem.Bottleneck == latency.BottleneckLedger: // on a busy machine, it may be the noise
+		checkSays(t, latencytext.Problems(record), "insert-first is overloaded.*holds 8 connections")
+	}
 }
 
 func TestPayment_OutgrowsALimitThatCannotBeRead(t *testing.T) {

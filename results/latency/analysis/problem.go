@@ -67,16 +67,19 @@ func ProblemOf(e latency.Entry, metric latency.SpanName) *Problem {
 }
 
 // Problems returns the problems of summarized paths, at most one for each path and network. Those of the acquire come
-// first, because they recur in the job.
+// first, because they recur in the job, but a flaw of the measurement never hides a result.
 func Problems(entries []latency.Entry) (all []*Problem) {
 	for _, metric := range latency.Metrics {
 		for _, e := range entries {
-			listed := slices.ContainsFunc(all, func(other *Problem) bool { return other.Entry.Label() == e.Label() })
-			if e.Control || !e.Measures(metric) || listed {
+			if e.Control || !e.Measures(metric) {
 				continue
 			}
-			if problem := ProblemOf(e, metric); problem != nil {
+			listed := slices.IndexFunc(all, func(other *Problem) bool { return other.Entry.Label() == e.Label() })
+			switch problem := ProblemOf(e, metric); {
+			case problem != nil && listed < 0:
 				all = append(all, problem)
+			case problem.IsResult() && !all[listed].IsResult():
+				all[listed] = problem
 			}
 		}
 	}
