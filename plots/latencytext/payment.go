@@ -63,11 +63,17 @@ func (s Sweep) jobNotes() (notes []string) {
 			step = c.Job[failed]
 			notes = append(notes, fmt.Sprintf("Jobs of %s failed at %s: %s.%s", s.Name(c), perSecond(step.RatePerS),
 				analysis.Outcomes{ByKind: step.Errors}.Kinds(), lostTransactionHint(step.Errors)))
-		} else if step.Bottleneck == latency.BottleneckLedger && c.HoldsTransaction && s.Plan.HoldNS > 0 {
+		} else if s.holdsUpLedger(c, step) {
 			notes = append(notes, "The job of "+s.Name(c)+" "+holds(step.RatePerS, s.Plan.HoldNS)+".")
 		}
 	}
 	return notes
+}
+
+// holdsUpLedger reports whether the ledger is the bottleneck of a step whose jobs hold a connection while they pay.
+// More connections may then help, such as those of a pooler.
+func (s Sweep) holdsUpLedger(c latency.Capacity, step latency.Step) bool {
+	return step.Bottleneck == latency.BottleneckLedger && c.HoldsTransaction && s.Plan.HoldNS > 0
 }
 
 // markSkipped puts what a skipped job needs into its row of the table of verdicts.

@@ -123,7 +123,8 @@ func (s Sweep) poolAdvice() string {
 	var other latency.Step // a miss at the user's rates that is not due to the connections
 	for _, c := range s.Capacity {
 		outcome, step := analysis.Verdict(c, s.Plan.Sweep.RatesPerS)
-		if outcome == latency.SLOMissed && step.Bottleneck != latency.BottleneckBlocked && !s.ranOut(c) {
+		if outcome == latency.SLOMissed && step.Bottleneck != latency.BottleneckBlocked && !s.ranOut(c) &&
+			!s.holdsUpLedger(c, step) {
 			other = step
 		}
 	}
