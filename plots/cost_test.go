@@ -77,8 +77,17 @@ func TestCost_TitleAndPanels(t *testing.T) {
 		}
 	}
 	firstNetwork := keep(func(e latency.Entry) bool { return e.ClientRTTNS > 0 })
-	wait := latency.Tables(edited(t, firstNetwork).Entries)[0].Acquire.Find("setnx-then-wait").Cost[latency.SpanAcquire]
-	p99 := brief(latencytext.QuoteCost(wait[results.P99]))
+	costOfWait := func(r *latency.Record) string {
+		wait := latency.Tables(r.Entries)[0].Acquire.Find("setnx-then-wait")
+		return brief(latencytext.QuoteCost(wait.Cost[latency.SpanAcquire][results.P99]))
+	}
+	p99 := costOfWait(edited(t, firstNetwork))
+	// A path that fails changes which samples count for all paths, and so the cost of the others.
+	fail := eachRound("setnx-wait", timeOut)
+	besideFailing := costOfWait(edited(t, func(r *latency.Record) {
+		firstNetwork(r)
+		fail(r)
+	}))
 	for name, c := range map[string]struct {
 		change        func(*latency.Record)
 		title         string
@@ -88,7 +97,7 @@ func TestCost_TitleAndPanels(t *testing.T) {
 		"disturbed": {eachRound("", disturb), "on a busy machine, SETNX then WAIT 1 100 adds ", 3, 0},
 		"saturated": {eachRound("setnx-then", saturate), "then WAIT 1 100 is overloaded; SETNX + WAIT 1 100 in a", 3, 5},
 		"baseline":  {eachRound("setnx", saturate), "3 paths are overloaded", 2, 12},
-		"failing":   {eachRound("setnx-wait", timeOut), "in a pipeline is failing; SETNX then WAIT 1 100 adds ", 3, 5},
+		"failing":   {fail, "in a pipeline is failing; SETNX then WAIT 1 100 adds " + besideFailing, 3, 5},
 		"many":      {manyNames, "the costliest of 11 alternatives adds " + p99, 3, 0},
 		"one-path":  {keep(func(e latency.Entry) bool { return e.Path == "setnx" }), "P99 of plain SETNX is", 2, 0},
 		"control":   {keep(func(e latency.Entry) bool { return e.Control }), "P99 of ping is", 2, 0},

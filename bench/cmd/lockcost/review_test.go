@@ -72,6 +72,9 @@ func TestReview_InterruptedAndResumed(t *testing.T) {
 	if r.Changed == nil || !r.Passes(r.Changed) || r.Incident == nil {
 		t.Errorf("got the change %+v and the incident %v, want one that passes, and an incident", r.Changed, r.Incident)
 	}
+	if got := r.Sweep.Plan.Pool; got != 1 {
+		t.Errorf("the resumed sweep had a pool of %d, want 1", got)
+	}
 	for _, want := range []string{
 		"it expires after 10 s, before a payment that takes 12 s", "400 orders a second, and each spends 40 ms†",
 		"Add a conditional UPDATE", "could not be tested", "(pool of", "SETNX, then WAIT", "meets the",

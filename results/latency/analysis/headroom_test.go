@@ -32,6 +32,16 @@ func TestQueued(t *testing.T) {
 	busy := ledgerPath("setnx-wait", 300, 4000, 300, 4000, 300, 4000, 300, 300)
 	usersServers := busy
 	usersServers.NeedsHeadroom = false
+	slowLedger := func(waitMicros int64) latency.Entry {
+		e := ledgerPath("setnx-wait", slices.Repeat([]int64{waitMicros}, 8)...)
+		e.LedgerRTTNS = 0 // all 5.5 ms are then the ledger's own
+		return e
+	}
+	for waitMicros, want := range map[int64]bool{10_000: false, 12_000: true} {
+		if got := Queued(slowLedger(waitMicros)); got != want {
+			t.Errorf("after %d µs in the queue of a slow ledger: got %t, want %t", waitMicros, got, want)
+		}
+	}
 	for name, c := range map[string]struct {
 		base, remedy latency.Entry
 		withheld     bool
