@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -201,6 +202,22 @@ func (p Path) AcquireRoundTrips(s Settings) int {
 		return 2
 	}
 	return 1
+}
+
+// WithRoundTrips returns a path that keeps its form of WAIT on other connections: n is what AcquireRoundTrips has
+// returned before, and s has the new settings. The label changes only if it has to.
+func (p Path) WithRoundTrips(s Settings, n int) Path {
+	if p.AcquireRoundTrips(s) == n {
+		return p
+	}
+	return p.with(roundTripsOption, strconv.Itoa(n))
+}
+
+// with returns a copy of the path in which an option has a value.
+func (p Path) with(o option, value string) Path {
+	p.chosen = p.Options()
+	p.chosen[o.name] = value
+	return p
 }
 
 // Commits returns how many transactions that write something the ledger commits for one job.

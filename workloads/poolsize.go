@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"lockcost/env"
@@ -69,8 +70,8 @@ func (p Path) PoolSize(stack *env.Stack, s Settings, server env.Kind) (int, erro
 	total, err := stack.Budgets[server].Size(clients, fixed+needs, fixed+wants)
 	switch {
 	case err != nil && fixed > 0 && s.Pool == SharedPool:
-		return 0, fmt.Errorf("%w; or lower --instances, or list setnx-wait:pool=N in --paths with a small N: "+
-			"the instances have %d connections in all", err, fixed)
+		return 0, fmt.Errorf("%w; or lower --instances%s: the instances have %d connections in all",
+			err, s.smallerPools(server), fixed)
 	case err != nil && fixed > 0 && s.Pool > 0:
 		return 0, fmt.Errorf("%w; or lower --instances or --pool: their pools have %d connections in all", err, fixed)
 	case err != nil && fixed > 0:
@@ -82,6 +83,21 @@ func (p Path) PoolSize(stack *env.Stack, s Settings, server env.Kind) (int, erro
 		return want, nil
 	}
 	return need + (want-need)*(total-fixed-needs)/(wants-needs), nil
+}
+
+// smallerPools advises how to shrink the pools that paths have in place of a shared connection, or returns "" if there
+// are none. It names those very paths, because a sweep adds each of them unless the user has listed it.
+func (s Settings) smallerPools(server env.Kind) string {
+	var labels []string
+	for _, p := range s.Demands[server].Paths {
+		if label := p.with(poolOption, "N").Label(); p.FixedPool(s) > 1 && !slices.Contains(labels, label) {
+			labels = append(labels, label)
+		}
+	}
+	if labels == nil {
+		return ""
+	}
+	return ", or list " + strings.Join(labels, ",") + " in --paths with a small N"
 }
 
 // poolRange returns the smallest and the largest size of the path's pool, whatever the budget.
@@ -225,12 +241,7 @@ func (p Path) BlocksConnection(s Settings) bool { return p.waitsForReplicas && p
 
 // WithPool returns a path that has a shared connection with a pool in its place. It sends WAIT as it did before.
 func (p Path) WithPool(s Settings, size int) Path {
-	p.chosen = p.Options()
-	p.chosen[poolOption.name] = FormatPool(size)
-	if s.Pool != SharedPool && !p.awaitsReply {
-		p.chosen[roundTripsOption.name] = cmp.Or(p.chosen[roundTripsOption.name], "2")
-	}
-	return p
+	return p.with(poolOption, FormatPool(size)).WithRoundTrips(s, p.AcquireRoundTrips(s))
 }
 
 // SameButForConnections reports whether two paths differ at most in their pools and in how they send WAIT.

@@ -2,6 +2,7 @@ package workloads
 
 import (
 	"errors"
+	"strings"
 	"testing"
 
 	"lockcost/env"
@@ -36,6 +37,33 @@ func TestPoolSize(t *testing.T) {
 		got, err := mustFind(t, c.path).PoolSize(stack, s, c.server)
 		if got != c.want || errors.Is(err, env.ErrBudget) != (c.want == 0) {
 			t.Errorf("%s: got %d, %v; want %d", name, got, err, c.want)
+		}
+	}
+}
+
+func TestPoolSize_AdviceNamesThePathWithThePool(t *testing.T) {
+	stack := &env.Stack{Budgets: map[env.Kind]env.Budget{env.KindRedis: {Connections: 20}}}
+	for path, want := range map[string]string{
+		"setnx-then-wait:pool=12": "or list setnx-then-wait:pool=N in --paths",
+		"combined:pool=12":        "or list combined:pool=N in --paths",
+		"setnx-then-wait":         "or lower --instances: ", // a pool would only add connections
+	} {
+		demand := Demand{Need: 1, Paths: []Path{mustFind(t, "setnx"), mustFind(t, path)}}
+		s := Settings{Workers: 100, Instances: 30, Pool: SharedPool, Demands: map[env.Kind]Demand{env.KindRedis: demand}}
+		if err := s.CheckDemands(stack); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v, want %q", path, err, want)
+		}
+	}
+}
+
+func TestWithRoundTrips_FromASharedConnectionToAPool(t *testing.T) {
+	for name, want := range map[string]string{
+		"setnx": "setnx", "redisson": "redisson", "setnx-then-wait": "setnx-then-wait",
+		"setnx-wait": "setnx-wait:round-trips=2", "setnx-wait:round-trips=1": "setnx-wait:round-trips=1",
+	} {
+		p := mustFind(t, name)
+		if got := p.WithRoundTrips(Settings{}, p.AcquireRoundTrips(Settings{Pool: SharedPool})).Label(); got != want {
+			t.Errorf("%s: got %s, want %s", name, got, want)
 		}
 	}
 }

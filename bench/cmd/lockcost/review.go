@@ -231,10 +231,9 @@ func (f *reviewFlags) paths() ([]workloads.Path, error) {
 	if err := review.CheckLock(locks[0]); err != nil {
 		return nil, fmt.Errorf("--lock %w", err)
 	}
-	lock, own := f.lock, locks[0].Label()
-	if results.FormOf(own, f.plan.Pool == workloads.SharedPool) != results.FormOf(own, false) {
-		lock += ":round-trips=2" // the trials have pools, but must send WAIT as the service does
-	}
+	// The trials have pools, but must send WAIT as the service does.
+	roundTrips := locks[0].AcquireRoundTrips(workloads.Settings{Pool: f.plan.Pool})
+	lock := locks[0].WithRoundTrips(workloads.Settings{}, roundTrips).Label()
 	return parse("--guard", review.Designs(lock, f.guard, f.providerKey == "yes", f.plan.Application)...)
 }
 
