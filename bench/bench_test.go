@@ -118,7 +118,7 @@ func benchmark(b *testing.B, metric latency.SpanName, rate float64) {
 	}
 	name := strings.TrimPrefix(b.Name(), "Benchmark") // benchstat would take the note for a result
 	for i, record := range records {
-		if forms := latencytext.Forms(record.Plan); forms != "" && !slices.Contains(notes, forms) {
+		if forms := latencytext.Forms(record); forms != "" && !slices.Contains(notes, forms) {
 			notes = slices.Insert(notes, 0, forms)
 		}
 		for j := range record.Entries { // the notes about a job are to leave out its acquire

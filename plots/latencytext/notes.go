@@ -22,12 +22,15 @@ func Notes(r *latency.Record) []string {
 	}
 	return text.NonEmpty(slices.Concat(problemNotes(r), []string{answer(r)}, sloNotes(r), Warnings(r),
 		text.Clients(r.Environment),
-		[]string{Forms(r.Plan), text.JoinNonEmpty(" ", extraWork(r), ledgerHint(r), legend(r))}))
+		[]string{Forms(r), text.JoinNonEmpty(" ", extraWork(r), ledgerHint(r), legend(r))}))
 }
 
-// Forms returns a sentence that says which form of its remedy each path of a plan is; see text.Forms.
-func Forms(plan latency.Plan) string {
-	return text.Forms(plan.Paths, plan.SharedConnection, plan.Wait())
+// Forms returns a sentence that says which form of its remedy each measured path is; see text.Forms.
+func Forms(r *latency.Record) string {
+	measured := slices.DeleteFunc(slices.Clone(r.Plan.Paths), func(name string) bool {
+		return !slices.ContainsFunc(r.Entries, func(e latency.Entry) bool { return e.Name() == name })
+	})
+	return text.Forms(measured, r.Plan.SharedConnection, r.Plan.Wait())
 }
 
 // ledgerHint says which cost is hidden because there was no ledger, or because it did not sync.
@@ -102,7 +105,7 @@ func legend(r *latency.Record) string {
 	var cells []string
 	for _, g := range metricGroups(r) {
 		for _, e := range g.Entries {
-			cells = append(cells, g.row(e)...)
+			cells = append(cells, g.row(e, summaryColumns{costs: true, failed: true})...)
 		}
 	}
 	table := strings.Join(cells, " ")

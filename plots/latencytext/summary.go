@@ -148,8 +148,26 @@ func (g metricGroup) heading(plan latency.Plan) string {
 	return heading
 }
 
+// summaryColumns says which columns the summary's table has besides the names and the percentiles.
+type summaryColumns struct{ costs, failed bool }
+
+func (c summaryColumns) row(name string, levels, costs [2]string, failed string) []string {
+	row := []string{name, levels[0], levels[1]}
+	if c.costs {
+		row = append(row, costs[:]...)
+	}
+	if c.failed {
+		row = append(row, failed)
+	}
+	return row
+}
+
+func (c summaryColumns) header() [][]string {
+	return [][]string{c.row("in ms", [2]string{"P50", "P99"}, [2]string{"added to P50", "added to P99"}, "failed")}
+}
+
 // row returns the name of a path, its P50 and P99, what it adds to them, and the share of its operations that failed.
-func (g metricGroup) row(e *latency.Entry) []string {
+func (g metricGroup) row(e *latency.Entry, columns summaryColumns) []string {
 	var levels, costs [2]string
 	for i, at := range []results.Percentile{results.P50, results.P99} {
 		if g.LedgerSync && at.InTail() { // that tail is the disk's, and the rounds are too short for it
@@ -160,7 +178,7 @@ func (g metricGroup) row(e *latency.Entry) []string {
 			costs[i] = QuoteAdded(g.Comparison, e, g.metric, at).Cell()
 		}
 	}
-	return []string{e.Name(), levels[0], levels[1], costs[0], costs[1], units.Percent(analysis.FailedRatio(*e, g.metric))}
+	return columns.row(e.Name(), levels, costs, units.Percent(analysis.FailedRatio(*e, g.metric)))
 }
 
 // Comparable reports whether neither a path nor the baseline of its comparison has a problem in a metric.
@@ -179,36 +197,41 @@ func QuoteAdded(c latency.Comparison, e *latency.Entry, metric latency.SpanName,
 	return QuoteCost(e.Cost[metric][at])
 }
 
-// summaryTable returns the metricGroups as one table. It has columns for the costs only if paths are compared. If no
-// operation has failed and the table is too wide, a sentence takes the place of its last column.
-func summaryTable(r *latency.Record) []string {
-	rows := [][]string{{"in ms", "P50", "P99", "added to P50", "added to P99", "failed"}}
-	var groups []rowGroup
-	failed := false
+// chooseColumns includes the costs only if paths are compared. It leaves out the failures if there are none, and the
+// costs leave no room for them.
+func chooseColumns(r *latency.Record) summaryColumns {
+	if !slices.ContainsFunc(r.Entries, func(e latency.Entry) bool { return e.Cost != nil }) {
+		return summaryColumns{failed: true}
+	}
+	all := summaryColumns{costs: true, failed: true}
+	rows := all.header()
 	for _, g := range metricGroups(r) {
-		groups = append(groups, rowGroup{heading: g.heading(r.Plan), rows: make([][]string, len(g.Entries))})
 		for _, e := range g.Entries {
-			rows, failed = append(rows, g.row(e)), failed || analysis.FailedRatio(*e, g.metric) > 0
+			if analysis.FailedRatio(*e, g.metric) > 0 {
+				return all
+			}
+			rows = append(rows, g.row(e, all))
 		}
 	}
-	deleteColumns := func(from, to int) {
-		for i, row := range rows {
-			rows[i] = slices.Delete(row, from, to)
+	return summaryColumns{costs: true, failed: text.FitsTerminal(rows)}
+}
+
+// summaryTable returns the metricGroups as one table.
+func summaryTable(r *latency.Record) []string {
+	columns := chooseColumns(r)
+	var groups []rowGroup
+	for _, g := range metricGroups(r) {
+		group := rowGroup{heading: g.heading(r.Plan)}
+		for _, e := range g.Entries {
+			group.rows = append(group.rows, g.row(e, columns))
 		}
+		groups = append(groups, group)
 	}
-	var below []string
-	switch {
-	case !slices.ContainsFunc(r.Entries, func(e latency.Entry) bool { return e.Cost != nil }):
-		deleteColumns(3, 5)
-	case !failed && !text.FitsTerminal(rows):
-		deleteColumns(5, 6)
-		below = []string{"No operation failed."}
+	lines := pathTable(columns.header(), groups)
+	if !columns.failed {
+		lines = append(lines, "No operation failed.")
 	}
-	body := rows[1:]
-	for _, g := range groups {
-		body = body[copy(g.rows, body):]
-	}
-	return append(pathTable(rows[:1:1], groups), below...)
+	return lines
 }
 
 // clientTable returns a table that splits the acquire latency of each lock library into its parts. It returns nil

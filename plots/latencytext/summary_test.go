@@ -213,3 +213,15 @@ func TestAnswer_UnknownCost(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+func TestNotes_ExplainOnlyThePathsThatAreShown(t *testing.T) {
+	r := fourPaths()
+	r.Plan.Paths = []string{"setnx", "setnx-wait", "fencing", "insert-first", "idempotent"}
+	if err := analysis.Summarize(r.Entries); err != nil {
+		t.Fatal(err)
+	}
+	got := strings.Join(Notes(r), "\n")
+	if !strings.Contains(got, "idempotent is “") || strings.Contains(got, "insert-first is “") {
+		t.Errorf("got\n%s\nwant idempotent explained, but not insert-first, which was skipped", got)
+	}
+}
