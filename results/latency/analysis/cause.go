@@ -63,7 +63,7 @@ func (s subject) shortage(c latency.SLOCheck) latency.Bottleneck {
 		return latency.BottleneckBlocked
 	case !onlyWaited:
 		return ofRounds
-	case !plan.External() && (s.RatePerS > s.lowest().RatePerS || spikes):
+	case !plan.External() && (s.RatePerS > s.lowest().RatePerS || spikes) && !s.tailOfWait(c, ofRounds):
 		return latency.BottleneckMachine // nothing of the service has run out, and its servers share their CPUs here
 	case s.slowOnlyWithWait(c):
 		return latency.BottleneckReplica
@@ -176,6 +176,14 @@ func (s subject) slowOnlyWithWait(c latency.SLOCheck) bool {
 				len(e.Usable()) > 0 && (!above(c, e.Usable(), asMeasured) ||
 				s.slowBetweenStalls(c) && other.stallsBreak(c.SLO) && !other.slowBetweenStalls(c))
 		})
+}
+
+// tailOfWait reports whether the subject has kept up, but was slow more than once while a lock without WAIT, with which
+// it took turns on the same machine, was not. A single event or a stall of Redis falls into one path's turn by chance.
+func (s subject) tailOfWait(c latency.SLOCheck, ofRounds latency.Bottleneck) bool {
+	recurs := len(filter(s.Selected(), func(round latency.Round) bool { return slow(round, c) })) > 1
+	return ofRounds == latency.BottleneckLatency && recurs && s.atUsersRate() && s.slowOnlyWithWait(c) &&
+		!s.stallsExplain(c)
 }
 
 // slowBetweenStalls reports whether the subject would exceed the limit even if Redis never stalled. Most of its rounds

@@ -255,3 +255,49 @@ func TestStepOf_PoolOrMachine(t *testing.T) {
 		}
 	}
 }
+
+// On lockcost's own servers, 8 % of the acquires of some rounds take 40 ms.
+func TestStepOf_TailThatOnlyWaitHas(t *testing.T) {
+	t.Parallel()
+	const waitAt3000 = 5
+	for name, c := range map[string]struct {
+		entries      []int // those with the tail, of which the first is judged
+		rounds       int
+		medianNS     int64
+		redisStalled bool
+		missed       bool
+	}{
+		"in every round":          {[]int{waitAt1000}, 6, 2e6, false, true},
+		"in half of the rounds":   {[]int{waitAt1000}, 3, 2e6, false, true},
+		"at the higher rate":      {[]int{waitAt3000}, 6, 3e6, false, true},
+		"once":                    {[]int{waitAt1000}, 1, 2e6, false, false},
+		"with the plain lock too": {[]int{waitAt1000, plainAt1000}, 6, 2e6, false, false},
+		"while Redis stalls":      {[]int{waitAt1000}, 3, 2e6, true, false},
+	} {
+		for _, shared := range []bool{false, true} {
+			r := resultstest.Sweep()
+			tail := resultstest.Round(0, append(repeat(460, c.medianNS), repeat(40, 40e6)...)...)
+			for _, entry := range c.entries {
+				for i := range r.Entries[entry].Rounds {
+					round := &r.Entries[entry].Rounds[i]
+					round.Driver.PoolSize, round.Driver.BlocksConnection = 600, shared && entry != plainAt1000
+					if i < c.rounds {
+						round.Spans[latency.SpanAcquire] = tail.Spans[latency.SpanAcquire]
+					}
+					if i < c.rounds && c.redisStalled {
+						round.ServerStalls = latency.ServerStalls{WatchedNS: 2e9, Primaries: 1, LengthsNS: []int64{40e6}}
+					}
+				}
+			}
+			got, want := StepOf(r, r.Entries[c.entries[0]]), latency.SLOInconclusive
+			if c.missed {
+				want = latency.SLOMissed
+			}
+			ofWait := got.Bottleneck == latency.BottleneckReplica || got.Bottleneck == latency.BottleneckBlocked
+			if got.Outcome != want || ofWait != c.missed {
+				t.Errorf("%s, shared %t: got %s (%s) because of %q, want %s",
+					name, shared, got.Outcome, got.Doubt, got.Bottleneck, want)
+			}
+		}
+	}
+}
