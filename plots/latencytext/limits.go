@@ -14,8 +14,8 @@ import (
 type Limit struct {
 	Text    string  // completes the words "meets the SLO up to"
 	MetPerS float64 // the highest rate that has met the SLO, or 0
-	// NotFound means that the SLO was met as far as the test could go. Text then leaves out that rate, which is the test
-	// machine's and would suggest a ranking of the paths.
+	// NotFound means that the SLO was met as far as the test could go. That rate is the test machine's and would
+	// suggest a ranking, so Text has it only beside the limit of another path, which would otherwise look worse.
 	NotFound bool
 
 	when string       // the rates that are beyond the limit, or "" if nothing is known about them
@@ -24,6 +24,15 @@ type Limit struct {
 
 // Limit returns the limit of one of the sweep's ladders of rates.
 func (s Sweep) Limit(ladder latency.Ladder) Limit {
+	l := s.limitAlone(ladder)
+	if found, _ := s.limits(); l.NotFound && len(found) == 0 {
+		l.Text = "no limit found"
+	}
+	return l
+}
+
+// limitAlone is Limit without regard to the other ladders.
+func (s Sweep) limitAlone(ladder latency.Ladder) Limit {
 	l := Limit{Text: "unknown"}
 	met, beyond := ladder.Limit()
 	if met >= 0 {
@@ -40,7 +49,7 @@ func (s Sweep) Limit(ladder latency.Ladder) Limit {
 	case len(ladder) == 0:
 		l.Text = text.Absent
 	case !found && l.MetPerS >= s.Plan.Sweep.Peak():
-		l.Text, l.when, l.NotFound = "no limit found", "above "+low, true
+		l.when, l.NotFound = "above "+low, true
 	case found && l.end.Transient:
 		l.when = "now and then, at any rate"
 	case !found, met < 0 && l.end.Outcome != latency.SLOMissed: // nothing is known about higher rates
@@ -55,6 +64,14 @@ func (s Sweep) Limit(ladder latency.Ladder) Limit {
 	return l
 }
 
+// rate returns the first rate that l.when names, or if it names none, that at which the ladder has ended.
+func (l Limit) rate() float64 {
+	if l.MetPerS == 0 || l.end.Transient {
+		return l.end.RatePerS
+	}
+	return l.MetPerS
+}
+
 // A sharedLimit is a limit with the paths that have it.
 type sharedLimit struct {
 	Limit
@@ -65,7 +82,7 @@ type sharedLimit struct {
 func (s Sweep) limits() (found []sharedLimit, untested Limit) {
 	for _, series := range s.Series() {
 		for _, c := range s.Capacity {
-			limit := s.Limit(c.Ladder(series))
+			limit := s.limitAlone(c.Ladder(series))
 			same := func(l sharedLimit) bool { return l.when == limit.when && cause(l.end) == cause(limit.end) }
 			switch i := slices.IndexFunc(found, same); {
 			case limit.NotFound && (!untested.NotFound || limit.MetPerS < untested.MetPerS):
@@ -80,6 +97,8 @@ func (s Sweep) limits() (found []sharedLimit, untested Limit) {
 	}
 	slices.SortStableFunc(found, func(a, b sharedLimit) int {
 		switch {
+		case a.rate() != b.rate():
+			return cmp.Compare(a.rate(), b.rate())
 		case a.end.RatePerS != b.end.RatePerS || a.end.Transient == b.end.Transient:
 			return cmp.Compare(a.end.RatePerS, b.end.RatePerS)
 		case a.end.Transient: // at the same rate, a limit that lasts is the worse news
@@ -101,7 +120,7 @@ func (s Sweep) breaksFirst() text.Section {
 	if size := largest(s.Capacity, heldPool); size > 0 {
 		rows = append(rows, []string{
 			fmt.Sprintf("above %s for the average %s", units.Lease(s.Plan.HoldNS), s.WorkName()),
-			fmt.Sprintf("%s database connections may be too few, if they are held meanwhile", units.Int(int64(size))),
+			fmt.Sprintf("%s database connections, if held, may be too few", units.Int(int64(size))),
 		})
 	}
 	if untested.NotFound {

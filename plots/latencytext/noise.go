@@ -27,7 +27,11 @@ func leftOut(entries []latency.Entry) string {
 			highest, noise = ratio, analysis.MeanNoise(e.Rounds)
 		}
 	}
-	return leftOutNote(highest, noise)
+	if highest <= notableRatio {
+		return ""
+	}
+	return fmt.Sprintf("The percentiles leave out up to %s of the samples, because of %s.",
+		units.Percent(highest), whyLeftOut(noise))
 }
 
 // leftOutOfSummary is leftOut with a pointer to the details. It also mentions a long delay of an acquire, which is
@@ -47,16 +51,12 @@ func leftOutOfSummary(entries []latency.Entry) string {
 	return strings.TrimSuffix(note, ".") + "; see --details."
 }
 
-func leftOutNote(ratio float64, n latency.Noise) string {
-	if ratio <= notableRatio {
-		return ""
-	}
+func whyLeftOut(n latency.Noise) string {
 	cause := latency.DriverPause
 	if n.DisturbedRatio > 0 {
 		cause, _ = analysis.MainNoise(n)
 	}
-	return fmt.Sprintf("The percentiles leave out up to %s of the samples, because of %s.",
-		units.Percent(ratio), cause.Title())
+	return cause.Title()
 }
 
 // Noise says how busy the machine was if that is in a result at one of the user's rates, or else how much was left out
@@ -74,7 +74,11 @@ func (s Sweep) Noise() string {
 			}
 		}
 	}
-	return leftOutNote(most.LeftOutRatio, most.Noise)
+	if most.LeftOutRatio <= notableRatio {
+		return ""
+	}
+	return fmt.Sprintf("Up to %s of the samples are left out for when they were due (%s), never for being slow.",
+		units.Percent(most.LeftOutRatio), whyLeftOut(most.Noise))
 }
 
 // disturbed warns of noise that could not be left out of the P99s in the summary, or returns "".

@@ -16,7 +16,8 @@ import (
 // share a row, which has the largest of their numbers.
 func (s Sweep) provision() text.Section {
 	instances := max(s.Plan.Instances, 1)
-	rows := [][]string{{"for " + perSecond(s.Plan.Sweep.Peak()), "each instance", fmt.Sprint("all ", instances)}}
+	load := "for " + perSecond(s.Plan.Sweep.Peak())
+	rows := [][]string{{load + " on " + units.Count(instances, "instance"), "each", "total"}}
 	addPools := func(name func(latency.Capacity) string, size func(latency.Capacity) int) {
 		for _, g := range s.groups(name) {
 			if n := largest(g.paths, size); n > 0 {
@@ -36,12 +37,12 @@ func (s Sweep) provision() text.Section {
 	addPools(s.lockPoolName, lockPool)
 	addPools(s.ledgerPoolName, func(c latency.Capacity) int { return c.LedgerPool.Size })
 	addPools(s.heldPoolName, heldPool)
-	addTotals(qualified(s, "commits a second", func(c latency.Capacity) int { return c.Commits }),
+	addTotals(qualified(s, "commits a second", s.committer, func(c latency.Capacity) int { return c.Commits }),
 		func(c latency.Capacity) float64 { return c.CommitsPerS }, units.Rate)
-	addTotals(qualified(s, "Redis CPU, of one core", func(c latency.Capacity) results.Role { return c.Redis }),
+	addTotals(qualified(s, "Redis CPU, of one core", s.Name, func(c latency.Capacity) results.Role { return c.Redis }),
 		func(c latency.Capacity) float64 { return c.RedisCPURatio }, cpu)
 	if instances == 1 {
-		rows[0][2] = "needed"
+		rows[0] = []string{load, "", "needed"}
 		for i, row := range rows {
 			rows[i] = slices.Delete(row, 1, 2)
 		}
@@ -72,14 +73,29 @@ func cpu(ratio float64) string { return fmt.Sprintf("%.0f %%", max(100*ratio, 1)
 
 // qualified returns a function that names the row of a path. The paths that differ from the first in a property are
 // listed after the name.
-func qualified[T comparable](s Sweep, name string, property func(latency.Capacity) T) func(latency.Capacity) string {
+func qualified[T comparable](s Sweep, name string, nameOf func(latency.Capacity) string,
+	property func(latency.Capacity) T,
+) func(latency.Capacity) string {
 	return func(c latency.Capacity) string {
 		if property(c) == property(s.Capacity[0]) {
 			return name
 		}
-		alike := s.where(func(other latency.Capacity) bool { return property(other) == property(c) })
-		return name + " with " + text.List(s.names(alike), "or")
+		var alike []string
+		for _, other := range s.Capacity {
+			if property(other) == property(c) {
+				alike = append(alike, nameOf(other))
+			}
+		}
+		return name + " with " + text.List(alike, "or")
 	}
+}
+
+// committer names a path in a row of commits, and explains the commit that its name does not.
+func (s Sweep) committer(c latency.Capacity) string {
+	if s.Intent && s.Form(c).ProviderKey {
+		return s.Name(c) + " (to store the payment intent)"
+	}
+	return s.Name(c)
 }
 
 func (s Sweep) lockPoolName(c latency.Capacity) string {

@@ -2,6 +2,7 @@ package latencytext
 
 import (
 	"io"
+	"regexp"
 	"strings"
 	"testing"
 	"unicode/utf8"
@@ -149,7 +150,7 @@ func TestSweep_Affordable(t *testing.T) {
 				Lock:      latency.Ladder{step(1000, latency.SLOMet, ""), step(3000, latency.SLOOutcome(outcome), "")},
 			})
 		}
-		if got, want := s.Affordable(), want+" the SLO up to 3,000/s."; got != want {
+		if got, want := s.Affordable(), want+" the lock's SLO up to 3,000/s."; got != want {
 			t.Errorf("%s: got %q, want %q", outcomes, got, want)
 		}
 		// These two decide the exit status.
@@ -264,5 +265,32 @@ func TestStepCell_PassDependsOnTheNoiseFilter(t *testing.T) {
 	quiet.SLO.LimitNS, quiet.ValueNS, quiet.LatencyNS, quiet.OnlyWhenQuiet = 10e6, 2e6, 2e6, true
 	if got, want := stepCell(latency.Ladder{quiet}, 1000, quiet.SLO), "2.0 ms met when quiet"; got != want {
 		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestWriteSweep_LimitsAndTheirScope(t *testing.T) {
+	r := resultstest.Reference[latency.Record](t, "capacity/run.json")
+	resultstest.SetLimits(r)
+	r.Capacity[0].Lock[0].LeftOutRatio = 0.1
+	var out strings.Builder
+	if err := WriteSweep(&out, r, false); err != nil {
+		t.Fatal(err)
+	}
+	got := out.String()
+	for _, want := range []string{
+		`The first limit found is the pool, with SETNX \+ WAIT in a pipeline\.`,
+		`(?s)above 10,000/s.*above 13,000/s`,
+		`SETNX, then WAIT.*at least 6,300/s`,
+		`All of them meet the lock's SLO`,
+		`left out for when they were due \(.*\),\s+never\s+for\s+being\s+slow`,
+	} {
+		if !regexp.MustCompile(want).MatchString(got) {
+			t.Errorf("got\n%s\nwant it to match %q", got, want)
+		}
+	}
+	r.Plan.Env = results.ExternalEnv
+	r.Plan.Sweep.SLOs = append(r.Plan.Sweep.SLOs, latency.SLO{Span: latency.SpanJob, Percentile: results.P99})
+	if got := (Sweep{Record: r}).Affordable(); strings.Contains(got, "lock's") {
+		t.Errorf("got %q, although the job has an SLO too", got)
 	}
 }

@@ -2,6 +2,7 @@ package latencytext
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/dustin/go-humanize/english"
 
@@ -35,8 +36,13 @@ func (s Sweep) Affordable() string {
 	case len(others) < len(met):
 		subject = "All but " + s.list(others)
 	}
-	return fmt.Sprintf("%s %s the SLO up to %s.",
-		subject, english.PluralWord(max(len(met), 1), singular, plural), perSecond(s.Plan.Sweep.Peak()))
+	slo := "the lock's SLO"
+	ofJob := func(slo latency.SLO) bool { return slo.Span == latency.SpanJob }
+	if s.Plan.External() && slices.ContainsFunc(s.Plan.Sweep.SLOs, ofJob) {
+		slo = "the SLO"
+	}
+	return fmt.Sprintf("%s %s %s up to %s.",
+		subject, english.PluralWord(max(len(met), 1), singular, plural), slo, perSecond(s.Plan.Sweep.Peak()))
 }
 
 // verdicts returns the table of one of s.Series, with the latency of each path at the user's rates and its limit.

@@ -26,7 +26,7 @@ func (r review) sweep() latencytext.Sweep {
 	plan := record.Plan
 	s := latencytext.Sweep{
 		Record: &record, Review: true, ProviderKey: !r.Service.DatabaseOnly && !r.Service.NoProviderKeys,
-		Library: r.library() != "", Faults: r.lostRecords(),
+		Library: r.library() != "", Faults: r.lostRecords(), Intent: r.storesIntent(),
 	}
 	if r.Service.DatabaseOnly {
 		s.Work = "job"

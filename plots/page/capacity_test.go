@@ -8,6 +8,7 @@ import (
 
 	"lockcost/results/assessment"
 	"lockcost/results/latency"
+	"lockcost/results/resultstest"
 	"lockcost/results/safety"
 )
 
@@ -106,7 +107,7 @@ func TestSave_FirstSheet(t *testing.T) {
 		"IDs that a failover cannot repeat":                func(*assessment.Review) {},
 		"| SETNX, then WAIT | send SET; await its":         func(*assessment.Review) {},
 
-		"with 2 CPUs. The percentiles leave out up to 89.1 % of": func(r *assessment.Review) {
+		"with 2 CPUs. Up to 89.1 % of the samples are left out": func(r *assessment.Review) {
 			steps := swept(r, "setnx").Lock
 			steps[0].LeftOutRatio, steps[0].Noise = 0.891, latency.Noise{DisturbedRatio: 0.891, OtherProcessesRatio: 0.1}
 		},
@@ -192,6 +193,25 @@ func TestSave_FirstSheetOmits(t *testing.T) {
 		}
 		if page := markdownOf(t, r); !strings.Contains(page, "† marks a default") {
 			t.Errorf("got\n%s\nwant the † of the second sheet explained", page)
+		}
+	}
+}
+
+func TestSave_LimitsAndTheirScope(t *testing.T) {
+	r := reference(t)
+	resultstest.SetLimits(r.Sweep)
+	swept(r, "setnx").Lock[0].LeftOutRatio = 0.1
+	got := firstSheet(t, r)
+	for _, want := range []string{
+		`The first limit found is the pool, with SETNX \+ WAIT in a pipeline\.`,
+		`(?s)above 10,000/s.*above 13,000/s`,
+		`SETNX, then WAIT.*at least 6,300/s`,
+		`All of them meet the lock's SLO`,
+		`left out for when they were due \(.*\),\s+never\s+for\s+being\s+slow`,
+		`idempotency key \(to store the payment intent\) \|`,
+	} {
+		if !regexp.MustCompile(want).MatchString(got) {
+			t.Errorf("got\n%s\nwant it to match %q", got, want)
 		}
 	}
 }

@@ -165,3 +165,31 @@ func SweepOf(e latency.Entry, slo latency.SLO) *latency.Record {
 		Sweep: &latency.Sweep{RatesPerS: []float64{e.RatePerS}, SLOs: []latency.SLO{slo}},
 	}}
 }
+
+// SetLimits gives the locks of a summarized sweep new ladders. setnx-wait meets 10,000 a second
+// and misses 25,000, fencing meets 13,000 and misses 16,000, and noise ends the ladder of every other path after 6,300.
+func SetLimits(r *latency.Record) {
+	for i := range r.Capacity {
+		c := &r.Capacity[i]
+		c.Lock = nil
+		add := func(rate float64, outcome latency.SLOOutcome, cause latency.Bottleneck) {
+			check := latency.SLOCheck{SLO: r.Plan.Sweep.SLOs[0], RatePerS: rate, Outcome: outcome, ValueNS: 2e6}
+			c.Lock = append(c.Lock, latency.Step{SLOCheck: check, LatencyNS: check.ValueNS, Bottleneck: cause})
+		}
+		for _, rate := range r.Plan.Sweep.RatesPerS {
+			add(rate, latency.SLOMet, "")
+		}
+		switch c.Name {
+		case "setnx-wait":
+			add(10_000, latency.SLOMet, "")
+			add(13_000, latency.SLOInconclusive, "")
+			add(25_000, latency.SLOMissed, latency.BottleneckPool)
+		case "fencing":
+			add(13_000, latency.SLOMet, "")
+			add(16_000, latency.SLOMissed, latency.BottleneckPool)
+		default:
+			add(6300, latency.SLOMet, "")
+			add(8000, latency.SLOInconclusive, latency.BottleneckNoise)
+		}
+	}
+}
