@@ -17,6 +17,10 @@ type Delayer interface {
 	//
 	// After Set, clients must reconnect, using the addresses in NATMap.
 	Set(ctx context.Context, replica, client time.Duration) error
+	// SetNagle says whether the replicas behave as if they lacked TCP_NODELAY, as they do on a real network after a
+	// partial resynchronization. Otherwise they behave as if they had it, whatever their sockets say. Call it after Set.
+	// Turning it on needs Linux and an RTT to the replicas.
+	SetNagle(ctx context.Context, on bool) error
 	// NATMap maps the real and announced addresses of servers to the addresses that clients must
 	// dial, as in Redis.NATMap. It is nil if no mapping is needed.
 	NATMap() map[string]string

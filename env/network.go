@@ -52,6 +52,9 @@ var Clients = [2]string{"first", "second"}
 type RouteState struct {
 	// Delay is added in each direction. A change also applies to data in flight.
 	Delay time.Duration
+	// Nagle holds back the data that goes to the server, as TCP does over the delay if the client lacks TCP_NODELAY. It
+	// treats every write as smaller than a segment.
+	Nagle bool
 	// HoldRequests stops the data that goes to the server, and HoldReplies the data that comes from it. The data
 	// is buffered, with backpressure, and delivered in order when the hold ends, as after a TCP retransmission. It
 	// is discarded if both sides have closed by then.

@@ -191,6 +191,9 @@ func (c *conn) applyState() {
 	if c.listener.state.HoldFrom == "" {
 		c.streams[request].matched = false
 	}
+	if !c.listener.state.Nagle {
+		c.streams[request].nagle = nagle{}
+	}
 	if c.pending() {
 		c.dial()
 	}

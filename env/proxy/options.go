@@ -23,6 +23,9 @@ type Options struct {
 	// connection. The client's connection stays open meanwhile. This is for clients that would not
 	// dial again after the proxy has accepted and closed their connection.
 	Redial map[int]time.Duration
+	// QuickACK acknowledges the clients' data at once, so that a client without TCP_NODELAY behaves like one with it.
+	// Otherwise its writes would now and then wait 40 ms for the proxy's delayed ACK. It has no effect except on Linux.
+	QuickACK bool
 }
 
 // Probe is a cheap request. The server must answer each message with one short reply.

@@ -31,6 +31,7 @@ type relay struct {
 	err    error         // valid once done is closed
 
 	// Owned by the event loop.
+	quickACK  bool // see Options.QuickACK
 	closing   bool
 	clock     *timer.Clock
 	poller    *poller
@@ -52,7 +53,9 @@ type watcher interface {
 // only when a client connects. If that fails, it closes the client's
 // connection.
 func newRelay(o Options) (*relay, error) {
-	r := &relay{done: make(chan struct{}), tasks: make(chan func(), 1), clock: timer.NewClock(), wakeFD: none}
+	r := &relay{
+		done: make(chan struct{}), tasks: make(chan func(), 1), clock: timer.NewClock(), wakeFD: none, quickACK: o.QuickACK,
+	}
 	err := r.open(o)
 	if err != nil {
 		r.release()

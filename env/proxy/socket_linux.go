@@ -67,7 +67,7 @@ func connected(fd int) (bool, error) {
 	return err == nil, nil
 }
 
-// read and write never block, so Go's scheduler need not know about them.
+// read, write and acknowledge never block, so Go's scheduler need not know about them.
 
 func read(fd int, buf []byte) (int, unix.Errno) {
 	n, _, errno := unix.RawSyscall(unix.SYS_READ, uintptr(fd), uintptr(unsafe.Pointer(&buf[0])), uintptr(len(buf)))
@@ -77,6 +77,13 @@ func read(fd int, buf []byte) (int, unix.Errno) {
 func write(fd int, bytes []byte) (int, unix.Errno) {
 	n, _, errno := unix.RawSyscall(unix.SYS_WRITE, uintptr(fd), uintptr(unsafe.Pointer(&bytes[0])), uintptr(len(bytes)))
 	return int(n), errno
+}
+
+// acknowledge sends any ACK that the kernel has delayed. The option does not last, so every read needs it (tcp(7)).
+func acknowledge(fd int) {
+	on := int32(1)
+	_, _, _ = unix.RawSyscall6(unix.SYS_SETSOCKOPT, uintptr(fd), unix.IPPROTO_TCP, unix.TCP_QUICKACK,
+		uintptr(unsafe.Pointer(&on)), unsafe.Sizeof(on), 0)
 }
 
 // disableLinger makes close send RST instead of FIN.

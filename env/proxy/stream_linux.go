@@ -43,6 +43,7 @@ type stream struct {
 	chunks    []chunk
 	bytes     bytes.Buffer
 	heapIndex int // in relay.scheduled, or none
+	nagle     nagle
 
 	matched    bool // a chunk contained the state's HoldFrom
 	eof        bool // there is nothing more to read
@@ -61,7 +62,7 @@ func (s *stream) held() bool {
 
 // sendAt returns when to forward the head chunk.
 func (s *stream) sendAt() time.Duration {
-	return s.chunks[0].sendAt + s.conn.listener.state.Delay
+	return max(s.chunks[0].sendAt+s.conn.listener.state.Delay, s.nagle.next)
 }
 
 // read queues new data. It arrived at the given time or shortly before.
@@ -76,6 +77,13 @@ func (s *stream) read(at time.Duration) {
 		s.conn.closeIfFinished()
 		s.conn.watch()
 		return
+	}
+	if r.quickACK && s.direction == request {
+		acknowledge(s.from.fd)
+	}
+	if opposite := s.from.in; opposite.usesNagle() {
+		opposite.nagle.serverWrote(at, s.conn.rtt())
+		opposite.reschedule()
 	}
 	c := chunk{sendAt: at + time.Duration(r.delay.Load()), eof: s.eof}
 	if !s.eof {
@@ -98,6 +106,10 @@ func (s *stream) queuedBytes() int { return s.bytes.Len() + len(s.chunks)*chunkB
 
 // forward passes on the next chunk, or as much of it as the socket accepts.
 func (s *stream) forward() {
+	if s.usesNagle() {
+		s.coalesce()
+		s.nagle.arrived(s.conn.relay.clock.Now(), s.conn.rtt())
+	}
 	c := &s.chunks[0]
 	if c.eof {
 		s.conn.close()

@@ -18,6 +18,7 @@ import (
 type delayer struct {
 	deployment
 	replication, clients delayedLink
+	nagle                bool
 }
 
 // delayedLink is a router that adds an RTT. All clients share its routes, so their From is "".
@@ -33,6 +34,7 @@ var _ env.Delayer = (*delayer)(nil)
 func (b *builder) delayer() *delayer {
 	d := &delayer{deployment: b.deployment}
 	d.replication.router, d.clients.router = b.newRouter("replicas", b.spec.Pin), b.newRouter("clients", b.spec.Pin)
+	d.replication.options.QuickACK = true // the move to the proxy is a partial resynchronization
 	for _, srv := range b.primaries {
 		d.replication.add("", srv)
 	}
@@ -101,6 +103,22 @@ func (d *delayer) set(ctx context.Context, replica, client time.Duration) error 
 		return err
 	}
 	return d.routeReplicas(ctx)
+}
+
+func (d *delayer) SetNagle(ctx context.Context, on bool) error {
+	switch {
+	case !on && !d.nagle:
+		return nil
+	case on && d.replication.RTT == 0:
+		return errors.New("simulating Nagle's algorithm needs an RTT to the replicas")
+	}
+	for _, target := range d.replication.routes {
+		if err := d.replication.SetState(ctx, target, proxy.State{Nagle: on}); err != nil {
+			return err
+		}
+	}
+	d.nagle = on
+	return nil
 }
 
 // routeReplicas points each replica at its proxy or at its primary, and waits until all of
