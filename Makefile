@@ -187,7 +187,7 @@ test-deps: servers versions
 	@sh env/deps.sh /usr/share/java/hdrhistogram.jar=libhdrhistogram-java chromium=chromium \
 		/usr/share/fonts/truetype/liberation/LiberationSans-Regular.ttf=fonts-liberation \
 		gcc=gcc /usr/include/stdlib.h=libc6-dev nutcracker=nutcracker haproxy=haproxy \
-		pgbouncer=pgbouncer pgpool=pgpool2
+		pgbouncer=pgbouncer pgpool=pgpool2 ip=iproute2
 
 # Not every machine may run a Docker engine. The tests say what they leave out without one.
 test-image:

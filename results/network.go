@@ -14,6 +14,9 @@ type Network struct {
 	ReplicaRTTNS int64 `json:"replica_rtt_ns"` // between the primary and its replicas
 	LedgerRTTNS  int64 `json:"ledger_rtt_ns"`  // between the client and the ledger
 	ClientRTTNS  int64 `json:"client_rtt_ns"`  // between the client and the lock service
+	// ReplicaNagle is set if the replicas were simulated to lack TCP_NODELAY, as they do after a partial
+	// resynchronization. Nagle's algorithm then holds back their answers to WAIT.
+	ReplicaNagle bool `json:"replica_nagle,omitempty"`
 }
 
 // Hop is a link of a Network to which an RTT can be added. Its value is the name of the flag that sets that RTT.
@@ -59,6 +62,9 @@ func (n Network) Suffix() string {
 		if rtt := n.RTT(h); rtt > 0 {
 			parts = append(parts, h.Peer()+"="+rtt.String())
 		}
+	}
+	if n.ReplicaNagle {
+		parts = append(parts, "nagle")
 	}
 	if parts == nil {
 		return ""

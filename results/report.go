@@ -1,6 +1,7 @@
 package results
 
 import (
+	"cmp"
 	"slices"
 	"time"
 )
@@ -13,12 +14,24 @@ type ServerReport struct {
 	// DelaysReplication is Redis's repl-disable-tcp-nodelay. It is read only if a path waits for replicas.
 	DelaysReplication History[bool]       `json:"delays_replication,omitempty"`
 	CommitWait        History[CommitWait] `json:"commit_wait,omitempty"`
+	// Nagle says why a replica of Redis may lack TCP_NODELAY. It is set only if a path waits for replicas.
+	Nagle NagleCause `json:"nagle,omitempty"`
 	// Resyncs counts how often a replica connected to Redis under load, and Forks how often Redis forked under load.
 	Resyncs int `json:"resyncs,omitempty"`
 	Forks   int `json:"forks,omitempty"`
 	// ForkMaxNS is the longest fork that was seen. Of several forks in one round, Redis tells only of the last.
 	ForkMaxNS int64 `json:"fork_max_ns,omitempty"`
 }
+
+// NagleCause is a reason to suspect that Nagle's algorithm holds back a replica's answers to WAIT. No command tells
+// whether it does.
+type NagleCause string
+
+// The values of NagleCause.
+const (
+	NagleAfterResync NagleCause = "partial-resync" // the primary has served a partial resynchronization
+	NagleInVersion   NagleCause = "version"        // it is Valkey 8.1 or later, whose replicas never set TCP_NODELAY
+)
 
 // CommitWait says whether the ledger's commits wait for a replica.
 type CommitWait string
@@ -74,6 +87,7 @@ func (s *ServerReports) Extend(later ...ServerReport) {
 		r.Replicas.extend(l.Replicas)
 		r.DelaysReplication.extend(l.DelaysReplication)
 		r.CommitWait.extend(l.CommitWait)
+		r.Nagle = cmp.Or(r.Nagle, l.Nagle)
 		r.Resyncs, r.Forks, r.ForkMaxNS = r.Resyncs+l.Resyncs, r.Forks+l.Forks, max(r.ForkMaxNS, l.ForkMaxNS)
 	}
 }
@@ -85,6 +99,7 @@ func (s *ServerReports) Merge(others ...ServerReport) {
 		r.Replicas.merge(o.Replicas)
 		r.DelaysReplication.merge(o.DelaysReplication)
 		r.CommitWait.merge(o.CommitWait)
+		r.Nagle = cmp.Or(r.Nagle, o.Nagle)
 		r.Resyncs, r.Forks, r.ForkMaxNS = max(r.Resyncs, o.Resyncs), max(r.Forks, o.Forks), max(r.ForkMaxNS, o.ForkMaxNS)
 	}
 }

@@ -165,6 +165,9 @@ func (p Plan) checkNetworks() error {
 			return err
 		}
 	}
+	if p.ReplicaNagle {
+		return p.checkNagle()
+	}
 	return nil
 }
 

@@ -84,10 +84,10 @@ func nextLag(l latency.Ladder, waitTimeout time.Duration) time.Duration {
 }
 
 // nextSteps returns the entries that a sweep adds once all those of its record are complete: the next step of each
-// lock, or after those, of each job, or finally of each lag.
+// lock, or after those, of each job, or finally of each lag. Those with Nagle's algorithm come before the lags.
 // A ladder ends early at a step that does not fit into the budget of connections.
 func (p Plan) nextSteps(r *latency.Record, fits func(stepID) bool) []stepID {
-	var locks, jobs, lags []stepID
+	var locks, jobs, nagles, lags []stepID
 	sweep, network := *r.Plan.Sweep, p.Networks()[0]
 	add := func(to *[]stepID, s stepID) {
 		if s.rate > 0 && !slices.ContainsFunc(r.Entries, s.is) && !slices.Contains(*to, s) && fits(s) {
@@ -108,6 +108,9 @@ func (p Plan) nextSteps(r *latency.Record, fits func(stepID) bool) []stepID {
 		if !path.WaitsForReplicas || r.Plan.External() || len(c.Lock) == 0 {
 			continue
 		}
+		for _, id := range p.nagleSteps(path) {
+			add(&nagles, id)
+		}
 		if c.Lag == nil {
 			c.Lag = latency.Ladder{lagStart(c.Lock, sweep)}
 		}
@@ -120,13 +123,24 @@ func (p Plan) nextSteps(r *latency.Record, fits func(stepID) bool) []stepID {
 			add(&lags, id)
 		}
 	}
-	switch {
-	case locks != nil:
-		return locks
-	case jobs != nil:
-		return jobs
+	for _, steps := range [][]stepID{locks, jobs, nagles} {
+		if steps != nil {
+			return steps
+		}
 	}
 	return lags
+}
+
+// nagleSteps returns all steps of a lock's latency.SeriesNagle, or nil if that state cannot be simulated.
+func (p Plan) nagleSteps(path latency.SweptPath) (steps []stepID) {
+	if p.checkNagle() != nil {
+		return nil
+	}
+	p.ReplicaNagle = true
+	for _, rate := range p.Rates {
+		steps = append(steps, stepID{path.Name, latency.SeriesNagle, rate, p.Networks()[0]})
+	}
+	return steps
 }
 
 // lagStart returns the step of a lock at whose rate the replica is delayed. That is the highest of the user's rates at

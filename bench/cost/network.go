@@ -1,6 +1,7 @@
 package cost
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -31,6 +32,7 @@ func (p Plan) Networks() []results.Network {
 				networks[i] = networks[i].WithRTT(hop, rtts[min(i, len(rtts)-1)])
 			}
 		}
+		networks[i].ReplicaNagle = p.ReplicaNagle && networks[i].ReplicaRTTNS > 0
 	}
 	return networks
 }
@@ -42,7 +44,7 @@ func (p Plan) clientProxy() bool { return slices.ContainsFunc(p.Paths, workloads
 
 // proxyRTTs returns n with only those RTTs that proxies add. Timers in the client add the others.
 func (p Plan) proxyRTTs(n results.Network) results.Network {
-	byProxy := results.Network{ReplicaRTTNS: n.ReplicaRTTNS}
+	byProxy := results.Network{ReplicaRTTNS: n.ReplicaRTTNS, ReplicaNagle: n.ReplicaNagle}
 	if p.clientProxy() {
 		byProxy.ClientRTTNS = n.ClientRTTNS
 	}
@@ -68,7 +70,17 @@ func setProxies(ctx context.Context, stack *env.Stack, n results.Network) error 
 		return err
 	}
 	stack.Redis.NATMap = stack.Delayer.NATMap()
-	return nil
+	return stack.Delayer.SetNagle(ctx, n.ReplicaNagle)
+}
+
+// checkNagle returns why Nagle's algorithm cannot be simulated on the link to the replicas, or nil if it can.
+func (p Plan) checkNagle() error {
+	return cmp.Or(
+		experiment.ErrorIf(!slices.ContainsFunc(p.ReplicaRTTs, func(rtt time.Duration) bool { return rtt > 0 }),
+			"--replica-nagle: requires a simulated distance to the replica, such as --replica-rtt 1ms"),
+		experiment.ErrorIf(!p.mayWait(), "--replica-nagle: no path of --paths waits for replicas, so none depends on it"),
+		env.RequireLinux("--replica-nagle"),
+	)
 }
 
 // A proxy cannot add an RTT that is shorter than its own overhead. That overhead lies between these two values,

@@ -113,3 +113,22 @@ func TestPlanCheck_InvalidRTT(t *testing.T) {
 		}
 	}
 }
+
+// A sweep leaves the payment out of its steps with the lock alone, except where it decides when an ACK is sent.
+func TestPlan_NagleSteps(t *testing.T) {
+	envtest.Linux(t)
+	plan := oneRateSweep(t, 100, time.Second, "setnx-wait").AsSweep([]float64{100, 300})
+	plan.Hold = 40 * time.Millisecond
+	if steps := plan.nagleSteps(latency.SweptPath{}); steps != nil {
+		t.Errorf("without a distance to the replica: got %+v, want no steps", steps)
+	}
+	plan.ReplicaRTTs = []time.Duration{testRTT}
+	steps := plan.nagleSteps(latency.SweptPath{})
+	if len(steps) != 2 || steps[1].rate != 300 || !steps[1].network.ReplicaNagle {
+		t.Fatalf("got %+v, want a step with Nagle's algorithm for each rate", steps)
+	}
+	with, without := plan.hold(steps[0].conditions()), plan.hold(plan.Conditions(plan.Networks()[0]))
+	if with != plan.Hold || without != 0 {
+		t.Errorf("a job pays for %v with Nagle's algorithm and for %v without, want %v and 0", with, without, plan.Hold)
+	}
+}

@@ -71,6 +71,8 @@ type Plan struct {
 	Workers  int    // maximum operations in flight; 0 derives it from the rate
 	Seed     uint64 // for the order of the paths and for Poisson arrivals
 	Hold     time.Duration
+	// NagleHold, if not 0, replaces Hold in the steps of a sweep's latency.SeriesNagle.
+	NagleHold time.Duration
 
 	// SkipUnsupported skips paths that the servers cannot run, and lists them in the record.
 	// At least one path must remain.
@@ -110,6 +112,8 @@ type Deployment struct {
 	// These are the round-trip times to add. The i-th values form the i-th network. A list with a single value
 	// applies to all networks.
 	ReplicaRTTs, LedgerRTTs, ClientRTTs []time.Duration
+	// ReplicaNagle applies to each network that has an RTT to the replicas: see results.Network.
+	ReplicaNagle bool
 
 	Ledger bool // whether there is a ledger; without one, paths only acquire and release
 	// Durability is passed to the servers: see env.Spec.
@@ -139,7 +143,8 @@ func DefaultPlan() Plan {
 func (p Plan) workers(rate float64) int {
 	timeout := max(p.OpTimeout, p.WaitTimeout) + p.AcquireTimeout
 	within := func(d time.Duration) float64 { return 2 * rate / float64(max(p.Share.Count, 1)) * d.Seconds() }
-	need := min(within(timeout+p.Hold), within(p.Hold)+maxWaitingWorkers)
+	hold := max(p.Hold, p.nagleHold())
+	need := min(within(timeout+hold), within(hold)+maxWaitingWorkers)
 	return cmp.Or(p.Workers, int(min(max(math.Ceil(need), minWorkers), load.MaxWorkers)))
 }
 
@@ -238,7 +243,10 @@ func (p Plan) hold(c latency.Conditions) time.Duration {
 	matters := func(path workloads.Path) bool {
 		return path.OwnsConnections() || path.Renews() || p.causeOfLoss(path) != ""
 	}
-	if p.sweeps() && c.Effect == latency.EffectNone && !slices.ContainsFunc(p.Paths, matters) {
+	switch {
+	case p.sweeps() && c.ReplicaNagle:
+		return p.nagleHold()
+	case p.sweeps() && c.Effect == latency.EffectNone && !slices.ContainsFunc(p.Paths, matters):
 		return 0
 	}
 	return p.Hold

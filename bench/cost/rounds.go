@@ -35,6 +35,7 @@ func (p Plan) isolated(path workloads.Path, entry latency.Entry, duration time.D
 		analysis.Saturated(entry) || // would leave a backlog for the next path
 		path.BlocksConnection(p.settings()) || // its queue takes longer than a slice to form
 		entry.HeldNS > 0 || // its payments would keep the ledger's connections from the next path
+		entry.ReplicaNagle && path.WaitsForReplicas() || // depends on the writes that follow, which ping does not make
 		p.Keys > 0 || // would contend for the next path's locks
 		p.Share.Count > 0 || // drivers start within an RTT of each other, which would mix short slices
 		p.slice(entry.Conditions) > duration

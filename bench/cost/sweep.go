@@ -113,6 +113,14 @@ func (p Plan) stepDuration(c latency.Comparison) time.Duration {
 	return duration
 }
 
+// nagleHold returns how long a job pays in a step of latency.SeriesNagle. That matters there, because an early release
+// is the write that carries the ACK for which the replica waits. An ACK is delayed by 40 ms at most, so a very long
+// payment would only make the rounds longer.
+func (p Plan) nagleHold() time.Duration {
+	const longest = 500 * time.Millisecond
+	return min(cmp.Or(p.NagleHold, p.Hold), longest)
+}
+
 // lagWarmup returns the extra warm-up for an entry with a lagging replica, or 0 for any other. If the lag exhausts the
 // pools, their queue grows until its operations time out. Before that, nearly every lock would still be granted.
 func (t *Testbed) lagWarmup(entry latency.Entry) time.Duration {
@@ -306,6 +314,9 @@ func describeSteps(steps []latency.Comparison) string {
 			part := fmt.Sprintf("%s at %s/s", entry.Name(), units.Rate(c.RatePerS))
 			if entry.Series == latency.SeriesLag {
 				part += " with a lag of " + units.Lease(c.ReplicaRTTNS)
+			}
+			if entry.Series == latency.SeriesNagle {
+				part += " after a reconnection"
 			}
 			parts = append(parts, part)
 		}

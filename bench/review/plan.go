@@ -248,12 +248,13 @@ func (p Plan) swept() []workloads.Path {
 	return builtIn(append(names, "conditional")...)
 }
 
-// capacity returns the plan for the sweep. Its jobs make no payment, because the page computes which connections are
-// held meanwhile. A very low rate is raised, since it would take minutes to yield its samples.
+// capacity returns the plan for the sweep. Its jobs pay only where that affects WAIT, because the page computes which
+// connections are held meanwhile. A very low rate is raised, since it would take minutes to yield its samples.
 func (p Plan) capacity() cost.Plan {
 	c := p.run(p.swept(), p.RatePerS)
 	c.SLOs, c.Instances, c.Pool = analysis.SLOsOf(latency.SeriesLock, p.SLOs), p.Instances, p.Pool
 	c.AcquireTimeout, c.Rounds = 0, stats.MinRounds
+	c.NagleHold = time.Duration(p.HoldNS)
 	c.Duration /= 2 // a review has four more stages
 	var rates []float64
 	for _, rate := range p.Rates {

@@ -42,10 +42,13 @@ func answer(r *latency.Record) string {
 }
 
 // networkPhrase tells a network from the others of a record in few words, which begin with a space. It returns "" if
-// there are no others.
+// there are no others, unless the network has Nagle's algorithm.
 func networkPhrase(r *latency.Record, n results.Network) string {
 	tables, plain := latency.Tables(r.Entries), results.Network{}
 	switch {
+	case len(tables) == 1 && n.ReplicaNagle:
+		return " with Nagle's algorithm at the replica"
+	case n.ReplicaNagle:
 	case len(tables) == 1:
 		return ""
 	case n == plain:

@@ -109,7 +109,10 @@ func Network(plan latency.Plan, n results.Network) string {
 	case parts == nil:
 		return "loopback"
 	case len(peers[0]) > 0:
-		return injected + " only"
+		injected += " only"
+	}
+	if n.ReplicaNagle {
+		injected += ", replica with Nagle's algorithm"
 	}
 	return injected
 }

@@ -116,7 +116,7 @@ func (s Sweep) breaksFirst() text.Section {
 	for _, l := range found {
 		rows = append(rows, []string{l.when, s.list(l.paths) + " can miss the SLO because of " + cause(l.end)})
 	}
-	rows = append(rows, s.replicaRows()...)
+	rows = slices.Concat(rows, s.reconnectionRows(), s.replicaRows())
 	if size := largest(s.Capacity, heldPool); size > 0 {
 		rows = append(rows, []string{
 			fmt.Sprintf("above %s for the average %s", units.Lease(s.Plan.HoldNS), s.WorkName()),

@@ -29,7 +29,7 @@ func commitWait(e results.Environment) string {
 
 // serverNotes returns a sentence for each thing that the user's servers have reported and that may explain a result.
 func serverNotes(e results.Environment) []string {
-	notes := []string{delayNote(e.Reports), forkNote(e.Reports)}
+	notes := []string{delayNote(e.Reports), nagleNote(e.Reports), forkNote(e.Reports)}
 	for _, r := range e.Reports {
 		name := serverName(r)
 		notes = append(notes,
@@ -55,6 +55,21 @@ func delayNote(reports results.ServerReports) string {
 	}
 	return text.List(servers, "and") + " had repl-disable-tcp-nodelay yes, which can delay each WAIT by up to 40 ms. " +
 		"A change applies to a replica from its next full sync."
+}
+
+// nagleNote names Nagle's algorithm as a possible cause of a slow WAIT, once for all shards, or returns "".
+func nagleNote(reports results.ServerReports) string {
+	const effect = "Nagle's algorithm may have delayed WAIT by a few round trips, or by 40 ms if little else writes. "
+	for _, r := range reports {
+		switch r.Nagle {
+		case results.NagleInVersion:
+			return effect + "Since Valkey 8.1, a replica does not set TCP_NODELAY on its link."
+		case results.NagleAfterResync:
+			return effect + "Redis has served a partial resynchronization, after which a replica lacks TCP_NODELAY until " +
+				"its next full one."
+		}
+	}
+	return ""
 }
 
 // minFork is the shortest fork that is mentioned. A shorter one is lost among the other pauses of any machine.

@@ -151,7 +151,8 @@ func WriteSweep(w io.Writer, r *latency.Record, details bool) error {
 // Answers returns a section with one sentence and one table for each of the three questions of a capacity review. The
 // first table has a row for each of s.Capacity. If the sweep has two Series, a section with the job's table follows it.
 func (s Sweep) Answers() []text.Section {
-	all := []text.Section{{Title: "Which remedies can we afford?", Lead: []string{s.Affordable()}}}
+	affordable := text.JoinNonEmpty(" ", s.Affordable(), s.reconnectionWarning())
+	all := []text.Section{{Title: "Which remedies can we afford?", Lead: []string{affordable}}}
 	for i, series := range s.Series() {
 		if i > 0 {
 			all = append(all, text.Section{})
@@ -286,6 +287,11 @@ func (s Sweep) background() (notes []string) {
 				s.Name(c), units.Rounded(c.BusyWithoutReplica)))
 		}
 	}
+	if slices.ContainsFunc(s.Capacity, func(c latency.Capacity) bool { return c.Nagle != nil }) {
+		notes = append(notes, "A replica that has reconnected usually lacks TCP_NODELAY until its next full "+
+			"resynchronization, so Nagle's algorithm holds back its answers to WAIT until the primary writes again. That "+
+			"state was simulated without any other writes, which would shorten the delay.")
+	}
 	notes = append(notes, s.SharedLocks()...)
 	if !s.Plan.External() && s.Plan.Effect == latency.EffectCharge {
 		note := "The database's limit needs a sweep of the real servers. The table has the fastest job's time there."
@@ -302,7 +308,9 @@ func (s Sweep) background() (notes []string) {
 func (s Sweep) steps() text.Section {
 	rows := [][]string{{"path", "series", "rate", "lag", "latency", "all moments", "failed", "SLO", "bottleneck"}}
 	for _, c := range s.Capacity {
-		for _, series := range []latency.Series{latency.SeriesLock, latency.SeriesJob, latency.SeriesLag} {
+		for _, series := range []latency.Series{
+			latency.SeriesLock, latency.SeriesJob, latency.SeriesNagle, latency.SeriesLag,
+		} {
 			if series != latency.SeriesJob && c.LockOf != c.Name {
 				continue
 			}

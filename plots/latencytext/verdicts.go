@@ -80,10 +80,7 @@ func stepCell(l latency.Ladder, rate float64, usual latency.SLO) string {
 	if step.SLO == usual {
 		ns = step.LatencyNS
 	}
-	value := units.MillisUp(ns) + " ms"
-	if step.Outcome == latency.SLOMet && 11*ns > 10*step.SLO.LimitNS { // rounding up could cross the limit
-		value = units.Millis(ns, 3) + " ms"
-	}
+	value := stepMillis(step, ns) + " ms"
 	switch {
 	case step.RatePerS == 0:
 		return text.Absent
@@ -104,4 +101,12 @@ func stepCell(l latency.Ladder, rate float64, usual latency.SLO) string {
 		return value + " met when quiet"
 	}
 	return value + " " + string(step.Outcome)
+}
+
+// stepMillis formats a latency of a step in milliseconds. It rounds up, unless that could cross a limit that was met.
+func stepMillis(step latency.Step, ns int64) string {
+	if step.Outcome == latency.SLOMet && 11*ns > 10*step.SLO.LimitNS {
+		return units.Millis(ns, 3)
+	}
+	return units.MillisUp(ns)
 }

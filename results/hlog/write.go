@@ -63,6 +63,9 @@ type Entry struct {
 func conditionsTag(c latency.Conditions) string {
 	tag := fmt.Sprintf("rate=%s;effect=%s;replica-rtt=%d;ledger-rtt=%d;client-rtt=%d",
 		strconv.FormatFloat(c.RatePerS, 'f', -1, 64), c.Effect, c.ReplicaRTTNS, c.LedgerRTTNS, c.ClientRTTNS)
+	if c.ReplicaNagle {
+		tag += ";replica-nagle=true"
+	}
 	if c.LedgerSync {
 		tag += ";ledger-sync=true"
 	}

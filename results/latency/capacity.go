@@ -44,14 +44,18 @@ const (
 	SeriesJob  Series = "job"  // the whole job at rising rates, on the user's servers
 	SeriesWork Series = "work" // the whole job at one low rate, on lockcost's servers
 	SeriesLag  Series = "lag"  // the lock alone, with a replica that is more and more delayed
+	// SeriesNagle is a lock with WAIT alone, at the user's rates and with results.Network.ReplicaNagle. It decides no
+	// verdict of the sweep, because other writes to the user's Redis would make it faster.
+	SeriesNagle Series = "nagle"
 )
 
 // Capacity is what a sweep has found for one path. analysis.SummarizeRecord computes it.
 type Capacity struct {
 	SweptPath
-	Lock Ladder `json:"lock,omitempty"`
-	Job  Ladder `json:"job,omitempty"`
-	Lag  Ladder `json:"lag,omitempty"` // begins with the step of Lock that has the same rate
+	Lock  Ladder `json:"lock,omitempty"`
+	Job   Ladder `json:"job,omitempty"`
+	Lag   Ladder `json:"lag,omitempty"` // begins with the step of Lock that has the same rate
+	Nagle Ladder `json:"nagle,omitempty"`
 	// SkippedJob is set if Job lacks some of the user's rates for want of connections.
 	SkippedJob *SkippedJob `json:"skipped_job,omitempty"`
 
@@ -84,7 +88,7 @@ type PoolAdvice struct {
 
 // Ladder returns the steps of a series.
 func (c Capacity) Ladder(s Series) Ladder {
-	return map[Series]Ladder{SeriesLock: c.Lock, SeriesJob: c.Job, SeriesLag: c.Lag}[s]
+	return map[Series]Ladder{SeriesLock: c.Lock, SeriesJob: c.Job, SeriesLag: c.Lag, SeriesNagle: c.Nagle}[s]
 }
 
 // Skips reports whether the job was skipped at a rate.

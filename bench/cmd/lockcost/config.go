@@ -155,7 +155,8 @@ func appliesToRun(c *cobra.Command, s setting, file []setting, foreignKeys []str
 	case name == "instances", name == "pool":
 		return !slices.ContainsFunc(paths, workloads.Path.OwnsConnections)
 	case name == "ledger-rtt" && c.Flag("ledger-engine").Value.String() == noLedger,
-		name == "replica-rtt" && paths != nil && !slices.ContainsFunc(paths, workloads.Path.MayWait):
+		(name == "replica-rtt" || name == "replica-nagle") && paths != nil &&
+			!slices.ContainsFunc(paths, workloads.Path.MayWait):
 		return false
 	case name == "start-timeout": // check has one for the service
 		return given("driver")

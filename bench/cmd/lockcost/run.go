@@ -55,6 +55,7 @@ A path is a lock and a check in the database; see "lockcost list paths" and "loc
 With its own servers, it leaves out what other work disturbed, unless LOCKCOST_NOISE_FILTER=off.`,
 		Example: `  lockcost run                                            # six paths at 1000/s: 2 to 3 minutes
   lockcost run --client-rtt 1ms --replica-rtt 1ms --ledger-rtt 1ms --ledger-sync
+  lockcost run --replica-rtt 1ms --replica-nagle          # WAIT after the replica has reconnected
   lockcost run --paths redisson,redisson:guard=conditional  # what would this change cost us?
   lockcost run --keys 1 --paths setnx:poll=100ms,etcd,row-lock   # waiting for a hot key
   lockcost run --redis 10.0.0.5:6379                      # your own Redis
@@ -82,6 +83,8 @@ With its own servers, it leaves out what other work disturbed, unless LOCKCOST_N
 	qualify(c.Flags(), "acquire-timeout", ", or 1s with --keys")
 	group(c, "Multiple drivers", f.driverFlags)
 	group(c, groupStarted, func(set *pflag.FlagSet) {
+		set.BoolVar(&plan.ReplicaNagle, "replica-nagle", false,
+			"with --replica-rtt, simulate a replica that has reconnected, so that Nagle's algorithm delays its answers to WAIT")
 		set.BoolVar(&plan.LedgerSync, "ledger-sync", false,
 			"also measure with a ledger that fsyncs every commit, using the first RTTs and a rate that the disk can sustain")
 	})

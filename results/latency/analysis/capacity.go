@@ -70,6 +70,7 @@ func CapacityOf(r *latency.Record, path latency.SweptPath) latency.Capacity {
 	c := latency.Capacity{
 		SweptPath: path, Lock: ladderOf(r, path.LockOf, latency.SeriesLock),
 		Job: ladderOf(r, path.Name, latency.SeriesJob), Lag: ladderOf(r, path.LockOf, latency.SeriesLag),
+		Nagle: ladderOf(r, path.LockOf, latency.SeriesNagle),
 	}
 	if i := slices.IndexFunc(r.SkippedJobs, func(job latency.SkippedJob) bool { return job.Path == path.Name }); i >= 0 {
 		c.SkippedJob = new(r.SkippedJobs[i])
@@ -170,6 +171,23 @@ func Verdict(c latency.Capacity, ratesPerS []float64) (outcome latency.SLOOutcom
 		}
 	}
 	return outcome, decisive
+}
+
+// WithNagle returns the slowest of the steps that have the worst outcome in a path's latency.SeriesNagle. It leaves out
+// the rates at which the path has missed the SLO anyway, and returns the zero Step if that leaves none.
+func WithNagle(c latency.Capacity) (worst latency.Step) {
+	for _, step := range c.Nagle {
+		without := c.Lock.At(step.RatePerS)
+		otherCause := without.Bottleneck.Local() || step.Bottleneck == latency.BottleneckServerStalls
+		if step.Outcome == latency.SLOMissed && otherCause {
+			step.Outcome = latency.SLOInconclusive
+		}
+		slower := step.Outcome == worst.Outcome && step.ValueNS > worst.ValueNS
+		if without.Outcome != latency.SLOMissed && (worse(step.Outcome, worst.Outcome) || slower) {
+			worst = step
+		}
+	}
+	return worst
 }
 
 // PoolFor returns the smallest pool in which too few randomly arriving operations wait for a connection to affect any

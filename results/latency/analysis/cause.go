@@ -55,7 +55,7 @@ func (s subject) shortage(c latency.SLOCheck) latency.Bottleneck {
 	switch {
 	case pool && (plan.Pool > 0 || s.Options["pool"] != ""):
 		return latency.BottleneckPool
-	case s.Series == latency.SeriesLag && (pool || onlyWaited): // only the lag differs from the first step
+	case (s.Series == latency.SeriesLag || s.ReplicaNagle) && (pool || onlyWaited): // only the replica's link has changed
 		return latency.BottleneckReplica
 	case pool && s.largerPoolMayHelp(c), ofRounds == latency.BottleneckLedger && s.crowdsLedgerPool():
 		return latency.BottleneckBudget

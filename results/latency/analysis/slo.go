@@ -162,7 +162,7 @@ func (s subject) jobsFail() bool {
 	})
 }
 
-// atUsersRate reports whether the subject is a cell of a sweep's table.
+// atUsersRate reports whether the subject was measured at one of the user's rates, and without an added lag.
 func (s subject) atUsersRate() bool {
 	return s.Series != latency.SeriesLag && slices.Contains(s.record.Plan.Sweep.RatesPerS, s.RatePerS)
 }

@@ -167,6 +167,9 @@ func BenchName(e latency.Entry) string {
 			name += fmt.Sprintf("/%s=%v", hop, rtt)
 		}
 	}
+	if e.ReplicaNagle {
+		name += "/replica-nagle=true"
+	}
 	if e.LedgerSync {
 		name += "/ledger-sync=true"
 	}

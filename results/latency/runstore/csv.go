@@ -53,6 +53,9 @@ func csvRow(e latency.Entry, span latency.SpanName, at results.Percentile) []str
 	if e.LedgerSync { // its network also has rows without synced commits
 		metric += "_synced"
 	}
+	if e.ReplicaNagle { // a sweep has the same RTTs without it
+		metric += "_nagle"
+	}
 	return []string{
 		e.Name(), formatFloat(e.RatePerS), fmt.Sprint(e.ReplicaRTTNS), fmt.Sprint(e.LedgerRTTNS), fmt.Sprint(e.ClientRTTNS),
 		metric, strings.ToLower(at.Title()),

@@ -34,7 +34,10 @@ type Snapshot struct {
 }
 
 // redisState holds the fields of INFO and the settings of a primary. Each is empty if the server did not tell.
-type redisState struct{ info, config map[string]string }
+type redisState struct {
+	info, config map[string]string
+	nagle        results.NagleCause
+}
 
 const noDelaySetting = "repl-disable-tcp-nodelay"
 
@@ -56,6 +59,9 @@ func (s Servers) Ask(ctx context.Context) Snapshot {
 		s.Primary.observer.Each(func(shard int, c *redis.Client) {
 			if r.Supports(env.CmdInfo) {
 				now.shards[shard].info, _ = env.ReadInfo(ctx, c)
+			}
+			if s.WaitsForReplicas {
+				now.shards[shard].nagle = now.shards[shard].nagleCause()
 			}
 			if r.Supports(env.CmdConfig) && s.WaitsForReplicas {
 				now.shards[shard].config = c.ConfigGet(ctx, noDelaySetting).Val()
@@ -88,7 +94,7 @@ func (s Snapshot) Since(before Snapshot) (reports results.ServerReports) {
 }
 
 func (s redisState) report(at time.Time, before redisState) results.ServerReport {
-	r := results.ServerReport{Server: string(results.RolePrimary)}
+	r := results.ServerReport{Server: string(results.RolePrimary), Nagle: s.nagle}
 	if value, ok := s.config[noDelaySetting]; ok {
 		r.DelaysReplication.Add(at, value == "yes")
 	}
@@ -105,6 +111,19 @@ func (s redisState) report(at time.Time, before redisState) results.ServerReport
 		r.Forks, r.ForkMaxNS = max(r.Forks, 1), int64(took)*int64(time.Microsecond)
 	}
 	return r
+}
+
+// nagleCause returns why the replicas may lack TCP_NODELAY, or "". It assumes that they have the primary's version.
+func (s redisState) nagleCause() results.NagleCause {
+	var major, minor int
+	_, _ = fmt.Sscanf(s.info["valkey_version"], "%d.%d", &major, &minor) // Redis has no such field
+	switch {
+	case major > 8 || major == 8 && minor >= 1:
+		return results.NagleInVersion
+	case s.number("sync_partial_ok") > 0:
+		return results.NagleAfterResync
+	}
+	return ""
 }
 
 // number returns a field of INFO, or 0 if it is missing.

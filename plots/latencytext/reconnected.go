@@ -1,0 +1,81 @@
+package latencytext
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/dustin/go-humanize/english"
+
+	"lockcost/results/latency"
+	"lockcost/results/latency/analysis"
+	"lockcost/results/units"
+)
+
+// afterReconnection names the state of latency.SeriesNagle by its usual cause.
+const afterReconnection = "after the replica has reconnected"
+
+// reconnected returns the paths that have an outcome in latency.SeriesNagle.
+func (s Sweep) reconnected(outcome latency.SLOOutcome) []latency.Capacity {
+	return s.where(func(c latency.Capacity) bool { return analysis.WithNagle(c).Outcome == outcome })
+}
+
+// reconnectionWarning returns a sentence that names the paths that miss the SLO only with Nagle's algorithm, or "".
+func (s Sweep) reconnectionWarning() string {
+	paths := slices.DeleteFunc(s.reconnected(latency.SLOMissed), func(c latency.Capacity) bool {
+		return s.outcome(c) == latency.SLOMissed
+	})
+	if len(paths) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("But %s can miss it %s.", s.list(paths), afterReconnection)
+}
+
+// reconnectionRows returns the row of breaksFirst about latency.SeriesNagle, if there is anything to say.
+func (s Sweep) reconnectionRows() [][]string {
+	var clauses []string
+	measured := len(s.Capacity) - len(s.reconnected(""))
+	for _, o := range []struct {
+		outcome          latency.SLOOutcome
+		singular, plural string
+	}{
+		{latency.SLOMissed, "misses", "miss"},
+		{latency.SLOInconclusive, "is not known to meet", "are not known to meet"},
+		{latency.SLOMet, "still meets", "still meet"},
+	} {
+		paths := s.reconnected(o.outcome)
+		if len(paths) == 0 {
+			continue
+		}
+		subject := s.list(paths) + " " + english.PluralWord(len(paths), o.singular, o.plural)
+		if len(paths) == measured && measured > 1 && measured >= len(s.waiting()) {
+			subject = "WAIT " + o.singular
+		}
+		clauses = append(clauses, subject+" the SLO"+slowestWithNagle(paths))
+	}
+	if clauses == nil {
+		return nil
+	}
+	return [][]string{{afterReconnection + ", if little else writes to Redis", strings.Join(clauses, "; ")}}
+}
+
+// slowestWithNagle describes the worst step of some paths in latency.SeriesNagle, as the end of a clause.
+func slowestWithNagle(paths []latency.Capacity) string {
+	step := analysis.WithNagle(slices.MaxFunc(paths, func(a, b latency.Capacity) int {
+		return cmp.Compare(analysis.WithNagle(a).ValueNS, analysis.WithNagle(b).ValueNS)
+	}))
+	at, upTo := " at "+perSecond(step.RatePerS), ""
+	if len(paths) > 1 {
+		upTo = "up to "
+	}
+	switch {
+	case step.Bottleneck.Local() || step.ValueNS == 0 && !step.Overloaded: // the latency is not the path's
+		return at
+	case step.Overloaded:
+		return at + ", with a growing queue"
+	case step.ValueNS == latency.Never:
+		return at + ", where " + upTo + units.Percent(step.FailedRatio) + " of the acquires fail"
+	}
+	return fmt.Sprintf("%s, with a %s of %s%s ms", at, step.SLO.Percentile.Title(), upTo, stepMillis(step, step.ValueNS))
+}
