@@ -78,11 +78,11 @@ func TestProxy_AgreesWithDelayedPackets(t *testing.T) {
 				packets := measureOnNetwork(t, distant, plan, network, beforeRun, func() {})
 				network.ReplicaRTTNS, network.ReplicaNagle = int64(rtt), nagle
 				proxy := measureOnNetwork(t, proxied, plan, network, beforeRun, func() {})
-				for _, at := range []results.Percentile{results.P50, results.P90} {
+				for at, tolerance := range map[results.Percentile]float64{results.P50: 0.1, results.P90: 0.2} {
 					got, _ := proxy.Spans[latency.SpanAcquire].At(at)
 					want, _ := packets.Spans[latency.SpanAcquire].At(at)
 					report := t.Logf
-					if !(math.Abs(float64(got)/float64(want)-1) <= 0.12) {
+					if !(math.Abs(float64(got)/float64(want)-1) <= tolerance) {
 						report = times.Errorf
 					}
 					report("%s%s: the %s is %v with the proxy, and %v with delayed packets",

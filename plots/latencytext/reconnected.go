@@ -65,17 +65,18 @@ func slowestWithNagle(paths []latency.Capacity) string {
 	step := analysis.WithNagle(slices.MaxFunc(paths, func(a, b latency.Capacity) int {
 		return cmp.Compare(analysis.WithNagle(a).ValueNS, analysis.WithNagle(b).ValueNS)
 	}))
-	at, upTo := " at "+perSecond(step.RatePerS), ""
+	at, upTo, orMore := " at "+perSecond(step.RatePerS), "", ""
 	if len(paths) > 1 {
 		upTo = "up to "
 	}
 	switch {
-	case step.Bottleneck.Local() || step.ValueNS == 0 && !step.Overloaded: // the latency is not the path's
+	case step.Bottleneck.Local() || step.ValueNS == 0: // the latency is not the path's
 		return at
-	case step.Overloaded:
-		return at + ", with a growing queue"
 	case step.ValueNS == latency.Never:
 		return at + ", where " + upTo + units.Percent(step.FailedRatio) + " of the acquires fail"
+	case step.Overloaded: // a longer round may be slower
+		orMore = " or more"
 	}
-	return fmt.Sprintf("%s, with a %s of %s%s ms", at, step.SLO.Percentile.Title(), upTo, stepMillis(step, step.ValueNS))
+	return fmt.Sprintf("%s, with a %s of %s%s ms%s",
+		at, step.SLO.Percentile.Title(), upTo, stepMillis(step, step.ValueNS), orMore)
 }

@@ -9,17 +9,23 @@ FIX     = conditional:provider-key=yes
 
 ##@ These measure times, so the machine must be idle
 
-charge: ## the cost of the six default paths, as with make plots (3 min)
+charge: ## the cost of the six default paths, as with make plots LONG=1 (15 min)
 	$(MEASURE) charge run --env process --client-rtt 1ms,0 --replica-rtt 1ms,0 --ledger-rtt 1ms,0 --ledger-sync \
-		--rounds 7 --duration 400ms,job=200ms
+		--rounds 16 --duration 1s,job=600ms
 
 capacity: ## the limits and needs of the six default paths, as with make capacity (5 min)
 	$(MEASURE) capacity sweep --env process --rate 1000,2000 --instances 6 --pool 10 --hold 40ms \
 		--client-rtt 500us --replica-rtt 1.5ms --slo p99=10ms
 
-shared: ## WAIT on a pool and on a shared connection (2 min)
-	$(MEASURE) shared run --env process --ledger-engine none --instances 2 --client-rtt 1ms --replica-rtt 1ms,5ms \
-		--rounds 8 --paths setnx-wait:round-trips=2,setnx-wait:pool=shared
+# The rounds are long, so that a stall of the shared connections at the end of one is not taken for an overload.
+WAITS = run --env process --ledger-engine none --instances 2 --client-rtt 1ms --replica-rtt 1ms \
+	--rounds 6 --duration 8s --paths setnx-then-wait,setnx-wait,setnx-then-wait:pool=shared
+
+shared: ## WAIT on a pool and on a shared connection (4 min)
+	$(MEASURE) shared $(WAITS)
+
+reconnected: ## the same after the replica has reconnected (4 min)
+	$(MEASURE) reconnected $(WAITS) --replica-nagle
 
 remedies: ## the cost of claims and idempotency keys (3 min)
 	$(MEASURE) remedies run --env process --client-rtt 1ms --replica-rtt 1ms --ledger-rtt 1ms --ledger-sync \
