@@ -76,6 +76,7 @@ func TestPage_Browser(t *testing.T) {
 func TestPage_FirstPageIsOneSheet(t *testing.T) {
 	ctx := openPage(t, changed(t, func(r *assessment.Review) {
 		shortLease(r, 4)
+		missAfterReconnection(r)
 		r.Service.Defaults = nil
 		r.Service.Keys, r.Service.LostRepliesPerMillion, r.HotKey = 5, 1, &latency.HotKey{GaveUpRatio: 0.5}
 		r.Anomalies = []latency.Anomaly{{Kind: latency.DuplicateCharge, Count: 1, Paths: []string{"setnx"}}}

@@ -40,6 +40,13 @@ func decide(r *assessment.Review, path string, outcome latency.SLOOutcome, cause
 	}
 }
 
+// missAfterReconnection makes WAIT after the reply miss the SLO with Nagle's algorithm, and the pipeline meet it.
+func missAfterReconnection(r *assessment.Review) {
+	after, pipeline := swept(r, "setnx-then-wait"), swept(r, "setnx-wait")
+	after.Nagle, pipeline.Nagle = slices.Clone(after.Lock[:1]), pipeline.Lock[:1]
+	after.Nagle[0].Outcome, after.Nagle[0].ValueNS = latency.SLOMissed, 89e6
+}
+
 // useLock gives the service one of lockcost's own locks in place of Redisson.
 func useLock(r *assessment.Review, path string) { r.Environment.Clients, r.Service.Path = nil, path }
 
@@ -106,6 +113,9 @@ func TestSave_FirstSheet(t *testing.T) {
 		"† marks a default":                                func(*assessment.Review) {},
 		"IDs that a failover cannot repeat":                func(*assessment.Review) {},
 		"| SETNX, then WAIT | send SET; await its":         func(*assessment.Review) {},
+
+		"But SETNX then WAIT can miss it after the replica has reconnected.": missAfterReconnection,
+		"SETNX then WAIT misses the SLO at 1,000/s, with a P99 of 89 ms;":    missAfterReconnection,
 
 		"with 2 CPUs. Up to 89.1 % of the samples are left out": func(r *assessment.Review) {
 			steps := swept(r, "setnx").Lock
