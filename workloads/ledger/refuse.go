@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -26,30 +27,43 @@ func (t *Tables) checkWritable(ctx context.Context) error {
 	if tx.QueryRowContext(ctx, query).Scan(&name, &value) != nil {
 		return ctx.Err()
 	}
-	return fmt.Errorf("%w (%s is %s), and writes to a replica would be errant transactions: connect to the primary",
+	return fmt.Errorf("%w (%s is %s), and writes to a replica are errant transactions: connect to the primary",
 		database.ErrReadOnly, name, value)
 }
 
-// checkUnpublished returns an error if PostgreSQL publishes the rows of the tables, which must exist and be empty.
-// Logical replication does not create tables, so a subscriber would stop at the first row, and would stay there even
-// after the tables are dropped. A server that does not tell passes.
-func (t *Tables) checkUnpublished(ctx context.Context) error {
+// checkUnpublished returns an error if PostgreSQL would publish the rows of a new table. Logical replication does not
+// create tables, so a subscriber would stop at the first row, and would stay there even after the table is dropped. A
+// server that does not tell passes.
+//
+// It creates the table in a transaction that it rolls back, which also undoes the work of any event trigger.
+func (t *Tables) checkUnpublished(ctx context.Context, table string) error {
 	if t.address.Engine != database.Postgres {
 		return nil
 	}
-	tx, err := t.beginOnWriter(ctx) // a standby may not have the tables yet
+	tx, err := t.pool.BeginTx(ctx, nil)
 	if err != nil {
 		return err
 	}
 	defer func() { _ = tx.Rollback() }()
-	names := strings.ReplaceAll(strings.Join(t.tables.all(), ", "), t.dialect.quote, "'")
-	query := `SELECT pubname FROM pg_publication_tables JOIN pg_publication USING (pubname)
-		WHERE (pubinsert OR pubupdate) AND schemaname = current_schema() AND tablename IN (` + names + `)
-		ORDER BY pubname LIMIT 1`
-	var publication string
-	if tx.QueryRowContext(ctx, query).Scan(&publication) != nil {
+	if _, err := tx.ExecContext(ctx, "CREATE TABLE "+table+" (id BIGINT PRIMARY KEY)"); err != nil {
+		return err
+	}
+	ask := func(query string) (answer string) {
+		_, _ = tx.ExecContext(ctx, "SAVEPOINT question") // a catalog that is closed to us must not end the transaction
+		_ = tx.QueryRowContext(ctx, query+" ORDER BY 1 LIMIT 1").Scan(&answer)
+		_, _ = tx.ExecContext(ctx, "ROLLBACK TO SAVEPOINT question")
+		return answer
+	}
+	const publications = "SELECT pubname FROM pg_publication WHERE (pubinsert OR pubupdate) AND "
+	literal := strings.ReplaceAll(table, t.dialect.quote, "'")
+	kind, name := "publication", cmp.Or(ask(publications+"puballtables"),
+		ask(publications+"pubname IN (SELECT pubname FROM pg_publication_tables WHERE tablename = "+literal+")"))
+	if name == "" && ask("SELECT extname FROM pg_extension WHERE extname = 'pglogical'") != "" {
+		kind, name = "replication set", ask("SELECT set_name FROM pglogical.tables WHERE relname = "+literal)
+	}
+	if name == "" {
 		return ctx.Err()
 	}
-	return fmt.Errorf("the publication %q includes new tables, so lockcost's rows would stop its subscribers: "+
-		"use another database, which may be on the same server", publication)
+	return fmt.Errorf("the %s %q includes new tables, so lockcost's rows would stop its subscribers: "+
+		"use another database, which may be on the same server", kind, name)
 }

@@ -60,8 +60,12 @@ func createTables(ctx context.Context, dsn, prefix string, shared bool) (*Tables
 }
 
 func (t *Tables) create(ctx context.Context) (err error) {
+	probe := t.nonexistent()
+	if err := t.checkUnpublished(ctx, probe); err != nil {
+		return err
+	}
 	// This fails on a read-only server, and in MySQL without the DROP privilege, even for a nonexistent table.
-	if err := t.dropTable(ctx, t.nonexistent()); err != nil {
+	if err := t.dropTable(ctx, probe); err != nil {
 		return err
 	}
 	var created []string
@@ -86,9 +90,6 @@ func (t *Tables) create(ctx context.Context) (err error) {
 			return err
 		}
 		created = append(created, t.tables.all()[i])
-	}
-	if err := t.checkUnpublished(ctx); err != nil {
-		return err
 	}
 	writer, err := t.findWriter(ctx)
 	t.writer.take(writer)
@@ -132,26 +133,17 @@ func (t *Tables) Commit(ctx context.Context) error {
 	return t.exec(ctx, "UPDATE "+t.tables.accounts+" SET fence = fence + 1 WHERE id = 0") // see checkReadBack
 }
 
-// beginOnWriter begins a transaction with an UPDATE of no row, because no proxy sends such a transaction to a replica.
-func (t *Tables) beginOnWriter(ctx context.Context) (*sql.Tx, error) {
-	tx, err := t.pool.BeginTx(ctx, nil)
-	if err != nil {
-		return nil, err
-	}
-	if _, err := tx.ExecContext(ctx, "UPDATE "+t.tables.orders+" SET paid = 1 WHERE id = -1"); err != nil {
-		_ = tx.Rollback()
-		return nil, err
-	}
-	return tx, nil
-}
-
-// findWriter returns the name of the server that takes the writes.
+// findWriter returns the name of the server that takes the writes. It asks for the name in a transaction that has
+// already written, because no proxy sends such a transaction to a replica.
 func (t *Tables) findWriter(ctx context.Context) (name string, err error) {
-	tx, err := t.beginOnWriter(ctx)
+	tx, err := t.pool.BeginTx(ctx, nil)
 	if err != nil {
 		return "", err
 	}
 	defer func() { _ = tx.Rollback() }()
+	if _, err := tx.ExecContext(ctx, "UPDATE "+t.tables.orders+" SET paid = 1 WHERE id = -1"); err != nil {
+		return "", err
+	}
 	err = tx.QueryRowContext(ctx, "SELECT "+t.dialect.serverName).Scan(&name)
 	return name, err
 }

@@ -102,6 +102,8 @@ func TestLedger_Publication(t *testing.T) {
 
 	execSQL(t, s.Ledger, "REVOKE SELECT ON pg_publication_tables FROM PUBLIC")
 	measure(user)
+	execSQL(t, s.Ledger, "CREATE PUBLICATION hidden FOR ALL TABLES")
+	refused(t, exitFailed, `publication "hidden"`, "--redis", s.Redis.Primary, "--ledger", user)
 	checkSubscriber()
 	checkNoTables(t, s.Ledger)
 }
