@@ -42,7 +42,7 @@ func NewBudget(server string, l database.Limit, allowed int) Budget {
 		return Budget{Connections: most, Reason: reason}
 	}
 	return Budget{Connections: max(free/3, 1),
-		Reason: reason + ", or use --max-connections to take more than a third of the free connections"}
+		Reason: fmt.Sprintf("%s, or use --max-connections to take up to %d, which is 80 %% of the free ones", reason, most)}
 }
 
 // Merge returns a budget that suits both b's server and o's. It has the lower connection limit and the longer RTT.

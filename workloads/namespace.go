@@ -69,6 +69,12 @@ func (n *Namespace) CreateTables(ctx context.Context, shared bool) (err error) {
 	if err := n.register(ctx, []string{ledgerStore}); err != nil {
 		return err
 	}
+	// A budget without room for any pool is reported later, together with what the load needs.
+	if _, err := n.stack.Budgets[env.KindLedger].Size(1, 1, 1); err == nil && !n.stack.Owned {
+		if err := ledger.CheckRoom(ctx, n.stack.Ledger); err != nil {
+			return err
+		}
+	}
 	create := ledger.CreateTables
 	if shared {
 		create = ledger.ShareTables

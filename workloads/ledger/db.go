@@ -24,6 +24,7 @@ type DB struct {
 	writer *writerWatch
 
 	otherClients bool          // see WithOtherClients
+	filled       bool          // Fill has looked for the connections of leftFree
 	firstLogin   time.Duration // how long it took to open and check the first connection
 	noFallback   bool          // see WithoutFallback
 }
@@ -48,6 +49,11 @@ func Open(ctx context.Context, dsn, prefix string, size int, options ...Option) 
 	if err != nil {
 		return nil, err
 	}
+	return open(ctx, s, "SELECT 1 FROM "+strings.Join(s.tables.all(), ", ")+" LIMIT 0", size, options...)
+}
+
+// open returns a pool whose first connection has run a query.
+func open(ctx context.Context, s schema, query string, size int, options ...Option) (_ *DB, err error) {
 	d := &DB{schema: s, sem: pool.NewSemaphore(size), link: link{quit: s.dialect.quit}, writer: new(writerWatch)}
 	for _, option := range options {
 		option(d)
@@ -58,7 +64,7 @@ func Open(ctx context.Context, dsn, prefix string, size int, options ...Option) 
 	d.pool.SetMaxOpenConns(size)
 	d.pool.SetMaxIdleConns(size) // no reconnects during a measurement
 	start := time.Now()
-	if _, err := d.pool.ExecContext(ctx, "SELECT 1 FROM "+strings.Join(d.tables.all(), ", ")+" LIMIT 0"); err != nil {
+	if _, err := d.pool.ExecContext(ctx, query); err != nil {
 		return nil, errors.Join(d.address.Explain(err), d.Close())
 	}
 	d.firstLogin = time.Since(start)

@@ -15,8 +15,29 @@ import (
 )
 
 // WithOtherClients says that others need connections to the ledger too. Fill then gives up within two seconds at the
-// limit of a proxy, which makes their logins wait as well as ours.
+// limit of a proxy, which makes their logins wait as well as ours. It also fails if the pool would take the
+// proxy's last connections.
 func WithOtherClients() Option { return func(d *DB) { d.otherClients = true } }
+
+// leftFree is how many further connections a proxy must have beside a pool. They fit into the part of an env.Budget
+// that is not for pools.
+const leftFree = 2
+
+// CheckRoom returns a pool.ErrLimit within two seconds if a proxy has too few connections even for CreateTables, which
+// would otherwise hold the last one while it waits for another.
+func CheckRoom(ctx context.Context, dsn string) error {
+	s, err := newSchema(dsn, "unused_")
+	if err != nil {
+		return err
+	}
+	s.dialect.warmUp = "" // there are no tables yet
+	d, err := open(ctx, s, "SELECT 1", 1, WithOtherClients())
+	if err != nil {
+		return err
+	}
+	defer d.Close()
+	return d.Fill(ctx)
+}
 
 var errLoginsWait = errors.New("it answers on those, and lets further ones wait")
 
@@ -27,7 +48,13 @@ func (d *DB) Fill(ctx context.Context) error {
 	defer giveUp(nil)
 	var watch sync.Once
 	var otherServer atomic.Bool
-	err := pool.Fill(ctx, "the ledger", d.sem.Size(), func(attempt context.Context) (func(), error) {
+	size := d.sem.Size()
+	if d.otherClients && !d.filled {
+		defer d.pool.SetMaxOpenConns(size)
+		size, d.filled = size+leftFree, true
+		d.pool.SetMaxOpenConns(size)
+	}
+	err := pool.Fill(ctx, "the ledger", size, func(attempt context.Context) (func(), error) {
 		attempt, cancel := context.WithCancel(attempt)
 		defer cancel()
 		defer context.AfterFunc(filling, cancel)()

@@ -51,12 +51,12 @@ func TestLedger_LetsGoOfAFullProxy(t *testing.T) {
 		}
 		// The reason shows that no login had to time out, however busy this machine is.
 		start := time.Now()
-		_, err := open(12)
+		_, err := open(8) // would leave the application none
 		t.Logf("let go after %v", time.Since(start))
 		if !errors.Is(err, pool.ErrLimit) {
 			t.Fatalf("got %v, want %v", err, pool.ErrLimit)
 		}
-		checkSays(t, err.Error(), "served only 8 of 12 .*lets further ones wait")
+		checkSays(t, err.Error(), "served only 8 of 10 .*lets further ones wait")
 
 		// A sweep asks for more at each step.
 		for _, want := range []int{6, 12, 24} {
@@ -64,6 +64,9 @@ func TestLedger_LetsGoOfAFullProxy(t *testing.T) {
 				t.Errorf("asked for %d connections: got %d, want the 6 that have worked", want, got)
 			}
 		}
+
+		refused(t, exitFailed, "served only 1 of .*lets further ones wait",
+			"--redis", processtest.Redis(t), "--ledger", address.WithAddr(tcpProxy(t, 1, address.Addr)))
 	})
 }
 
