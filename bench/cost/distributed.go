@@ -130,6 +130,22 @@ func (s Share) awaitStart(ctx context.Context) (time.Time, error) {
 	return start, err
 }
 
+// together calls try on all drivers at the same time. refusal is not nil for any of them if it has failed for one.
+func (s Share) together(ctx context.Context, try func() error) (refusal, err error) {
+	if s.group == nil {
+		return try(), nil
+	}
+	if _, err := s.group.Ready(ctx); err != nil {
+		return nil, err
+	}
+	var objection string
+	if err := try(); err != nil {
+		objection = err.Error()
+	}
+	objection, err = s.group.Agree(ctx, objection)
+	return experiment.ErrorIf(objection != "", "%s", objection), err
+}
+
 func (s Share) toLoad() load.Share {
 	if s.Count == 0 {
 		return load.Share{}

@@ -38,16 +38,13 @@ func (t *Testbed) admitJobs(ctx context.Context) error {
 	var admitted, skipped []workloads.Path
 	var reasons []error
 	for _, path := range t.Paths {
-		var err error
-		for _, network := range t.plan.Networks() {
-			if c := t.plan.Conditions(network); err == nil && t.plan.holdsConnection(path) {
-				c.RatePerS = rate
-				err = t.checkRoom(ctx, c, path)
-			}
-		}
-		if err != nil {
-			skipped, reasons = append(skipped, path), append(reasons, err)
-		} else {
+		switch refusal, err := t.tryJob(ctx, path, rate); {
+		case err != nil:
+			return err
+		case refusal != nil:
+			t.pools.Close() // this driver may have got its connections at the expense of another
+			skipped, reasons = append(skipped, path), append(reasons, refusal)
+		default:
 			admitted = append(admitted, path)
 		}
 	}
@@ -62,6 +59,24 @@ func (t *Testbed) admitJobs(ctx context.Context) error {
 		t.skippedJobs = append(t.skippedJobs, t.skippedJob(path, rate, reasons[i]))
 	}
 	return nil
+}
+
+// tryJob returns a refusal if the ledger has no room for the payments of a path at a rate, on any network or for any
+// driver. The drivers may share a proxy, so each keeps its pool until all have tried.
+func (t *Testbed) tryJob(ctx context.Context, path workloads.Path, rate float64) (refusal, err error) {
+	if !t.plan.holdsConnection(path) {
+		return nil, nil
+	}
+	return t.plan.Share.together(ctx, func() error {
+		for _, network := range t.plan.Networks() {
+			c := t.plan.Conditions(network)
+			c.RatePerS = rate
+			if err := t.checkRoom(ctx, c, path); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
 }
 
 func (t *Testbed) skippedJob(path workloads.Path, rate float64, reason error) latency.SkippedJob {

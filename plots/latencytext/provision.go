@@ -134,9 +134,8 @@ func (s Sweep) heldPoolName(latency.Capacity) string {
 	return text.JoinNonEmpty(", as with ", held, text.List(s.names(s.where(holdsTransaction)), "or"))
 }
 
-// poolAdvice says in one sentence what to change about the service's connections to Redis.
-func (s Sweep) poolAdvice() string {
-	var other latency.Step // a miss at the user's rates that is not due to the connections
+// otherMiss returns a miss at the user's rates that is not due to the connections, or the zero Step.
+func (s Sweep) otherMiss() (other latency.Step) {
 	for _, c := range s.Capacity {
 		outcome, step := analysis.Verdict(c, s.Plan.Sweep.RatesPerS)
 		if outcome == latency.SLOMissed && step.Bottleneck != latency.BottleneckBlocked && !s.ranOut(c) &&
@@ -144,7 +143,12 @@ func (s Sweep) poolAdvice() string {
 			other = step
 		}
 	}
-	exhausted := s.where(s.ranOut)
+	return other
+}
+
+// poolAdvice says in one sentence what to change about the service's connections to Redis.
+func (s Sweep) poolAdvice() string {
+	other, exhausted := s.otherMiss(), s.where(s.ranOut)
 	enough := s.where(func(c latency.Capacity) bool { return s.hasServicePool(c) && s.met(c) })
 	open := s.where(func(c latency.Capacity) bool { return onPrimary(c) && (!s.hasServicePool(c) || !s.met(c)) })
 	switch blocking, larger := s.where(blocksConnection), s.largerPool(); {

@@ -8,6 +8,7 @@ import (
 	"lockcost/plots/text"
 	"lockcost/results"
 	"lockcost/results/latency"
+	"lockcost/results/latency/analysis"
 	"lockcost/results/stats"
 	"lockcost/results/units"
 )
@@ -68,6 +69,8 @@ func sloEvidence(c latency.SLOCheck) string {
 		value += " if the " + units.Percent(c.FailedRatio) + " that failed count as the slowest"
 	}
 	switch {
+	case c.Outcome == latency.SLOMissed && c.ValueNS <= c.SLO.LimitNS && c.FailedRatio > analysis.MaxErrorRatio:
+		return failed
 	case c.Outcome == latency.SLOMissed && c.ValueNS <= c.SLO.LimitNS:
 		return "its queue grows without a limit"
 	case c.Doubt == latency.DoubtSkipped:

@@ -37,8 +37,7 @@ func (s Sweep) Affordable() string {
 		subject = "All but " + s.list(others)
 	}
 	slo := "the lock's SLO"
-	ofJob := func(slo latency.SLO) bool { return slo.Span == latency.SpanJob }
-	if s.Plan.External() && slices.ContainsFunc(s.Plan.Sweep.SLOs, ofJob) {
+	if slices.Contains(s.Series(), latency.SeriesJob) { // the verdicts then depend on the database too
 		slo = "the SLO"
 	}
 	return fmt.Sprintf("%s %s %s up to %s.",

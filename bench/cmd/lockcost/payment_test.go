@@ -136,6 +136,21 @@ func TestPayment_OutgrowsALimitThatCannotBeRead(t *testing.T) {
 	checkSays(t, stdout, "job of insert-first was not measured", "served only")
 }
 
+// The proxy has room for the payments of either driver, but not of both.
+func TestPayment_DriversSkipAJobTogether(t *testing.T) {
+	t.Parallel()
+	envtest.Long(t)
+	dir := t.TempDir()
+	_, stderr := runTwoDrivers(t, "--redis", processtest.Redis(t), "--ledger", behindPgBouncer(t, "max_client_conn = 90"),
+		"--paths=setnx,insert-first", "--rate=100", "--hold=600ms", "--warmup=1s", "--rounds=1", "--duration=200ms",
+		"--op-timeout=5s", "--quiet", "--out", dir)
+	record, err := runstore.Runs.Load(dir)
+	if err != nil || len(record.SkippedJobs) != 1 {
+		t.Fatalf("got %v, want a merged run that has skipped one job:\n%s", err, stderr)
+	}
+	checkGranted(t, record.Entries)
+}
+
 func TestPayment_ServerEndsTheTransaction(t *testing.T) {
 	t.Parallel()
 	envtest.Long(t)
@@ -143,6 +158,10 @@ func TestPayment_ServerEndsTheTransaction(t *testing.T) {
 	execSQL(t, ledger, "ALTER ROLE lockcost SET idle_in_transaction_session_timeout = '200ms'")
 	const load = " --rate 40 --hold 400ms --max-connections 50"
 	stdout, record := answered(t, ledger, "run --paths setnx,insert-first --rounds 1 --duration 500ms"+load)
+	checks := analysis.CheckSLOs(record, must(parseSLOs([]string{"p50=2s"}))(t))
+	if c := checkOf(t, checks, "insert-first", latency.SpanAcquire); c.Outcome != latency.SLOMissed {
+		t.Errorf("got %+v, want a miss although the acquire is fast", c)
+	}
 	checkSays(t, stdout, `\d+ ledger-transaction-lost`, "idle_in_transaction_session_timeout")
 	for _, e := range latency.Tables(record.Entries)[0].Job.Subjects() {
 		if failed := analysis.FailedRatio(*e, latency.SpanJob); (failed > 0.5) != (e.Name() == "insert-first") {

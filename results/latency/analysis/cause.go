@@ -20,8 +20,7 @@ func (s subject) cause(c latency.SLOCheck) (_ latency.Bottleneck, transient bool
 		return latency.BottleneckErrors, false
 	case c.Outcome != latency.SLOMissed && !lasts && (!s.atUsersRate() || !s.stallsBreak(c.SLO)):
 		return "", false
-	case slices.ContainsFunc(s.Rounds, func(r latency.Round) bool { return r.ReplicaChanged }) &&
-		!poolTooSmall(s.Entry) && (s.path().WaitsForReplicas || !s.atUsersRate()):
+	case s.replicaChanged() && !poolTooSmall(s.Entry):
 		return latency.BottleneckReplica, true
 	case s.stallsExplain(c) && !s.stallsNeedLoad(c.SLO) && !poolTooSmall(s.Entry) && (!lasts || !short.Local()):
 		return latency.BottleneckServerStalls, true
@@ -36,6 +35,12 @@ func (s subject) cause(c latency.SLOCheck) (_ latency.Bottleneck, transient bool
 	}
 	// Nothing shows that a lower rate would be spared the spikes.
 	return short, !lasts || short == latency.BottleneckStalls && s.atUsersRate()
+}
+
+// replicaChanged reports whether a replica came or went during a step that this may have slowed down.
+func (s subject) replicaChanged() bool {
+	return slices.ContainsFunc(s.Rounds, func(r latency.Round) bool { return r.ReplicaChanged }) &&
+		(s.path().WaitsForReplicas || !s.atUsersRate())
 }
 
 // shortage returns what the rounds of a sweep's step show to have run out, and "" for a run. The first case that
@@ -63,16 +68,34 @@ func (s subject) shortage(c latency.SLOCheck) latency.Bottleneck {
 		return latency.BottleneckBlocked
 	case !onlyWaited:
 		return ofRounds
-	case !plan.External() && (s.RatePerS > s.lowest().RatePerS || spikes) && !s.tailOfWait(c, ofRounds):
+	}
+	return s.waitedFor(c, ofRounds, spikes)
+}
+
+// waitedFor is the rest of shortage, for a step whose rounds show only that its callers have waited.
+func (s subject) waitedFor(c latency.SLOCheck, ofRounds latency.Bottleneck, spikes bool) latency.Bottleneck {
+	switch {
+	case !s.record.Plan.External() && (s.RatePerS > s.lowest().RatePerS || spikes) && !s.tailOfWait(c, ofRounds):
 		return latency.BottleneckMachine // nothing of the service has run out, and its servers share their CPUs here
 	case s.slowOnlyWithWait(c):
 		return latency.BottleneckReplica
 	case spikes:
 		return latency.BottleneckStalls
+	case ofRounds == latency.BottleneckLatency && s.HeldNS > 0 && c.Span == latency.SpanJob && s.waitedInLedger():
+		return latency.BottleneckLedger // as for a connection of a pooler, which the payments of others hold
 	case ofRounds == latency.BottleneckLatency:
 		return ofRounds
 	}
 	return latency.BottleneckLock
+}
+
+// waitedInLedger reports whether the mean job of a typical round has lost more time in the ledger, compared with the
+// fastest, than it needs there and for its lock.
+func (s subject) waitedInLedger() bool {
+	return medianOf(s.Entry, func(round latency.Round) float64 {
+		sql := round.Spans[latency.SpanEffect]
+		return float64((sql.MeanNS - sql.MinNS) - (sql.MinNS + round.Spans[latency.SpanAcquire].MeanNS))
+	}) > 0
 }
 
 // farWithin reports whether nothing failed, and a percentile of a typical round is less than half of the limit.

@@ -154,10 +154,11 @@ func (s subject) doubtOfPass(c latency.SLOCheck) latency.Doubt {
 // overloaded reports whether most rounds of a sweep's step fell behind. The acquire can be fast at such a rate.
 func (s subject) overloaded() bool { return s.Series != "" && mostRounds(s.Entry, overloadedAnyway) }
 
-// jobsFail reports whether too many jobs of a sweep's step have failed under their locks in most rounds, for a reason
-// that no delay explains. The path does not sustain such a rate, however fast its acquire is.
+// jobsFail reports whether too many jobs have failed under their locks in most rounds, for a reason that no delay
+// explains. In a run, it applies only if they hold a connection while they pay. The path does not sustain such a rate,
+// however fast its acquire is.
 func (s subject) jobsFail() bool {
-	return s.Series == latency.SeriesJob && mostRounds(s.Entry, func(round latency.Round) bool {
+	return (s.Series == latency.SeriesJob || s.HeldNS > 0) && mostRounds(s.Entry, func(round latency.Round) bool {
 		return float64(min(rejections(round), round.FailedAfterAcquire)) > MaxErrorRatio*float64(round.Offered)
 	})
 }

@@ -7,6 +7,7 @@
 package drivers
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"crypto/sha256"
@@ -66,7 +67,8 @@ func Join(ctx context.Context, o Options) (*Group, error) {
 	}
 	g := &Group{
 		options: o, client: client, key: o.Redis.KeyPrefix + "lockcost:drivers:" + o.Name,
-		own: status{Process: rand.Text(), Settings: o.Settings, Barrier: 1}, peers: map[int]*peer{},
+		own:   status{Process: rand.Text(), Settings: o.Settings, Barrier: 1, Objections: map[int]string{}},
+		peers: map[int]*peer{},
 	}
 	g.failed, g.fail = context.WithCancelCause(context.Background())
 	if err := g.register(ctx); err != nil {
@@ -136,6 +138,23 @@ func (g *Group) Ready(ctx context.Context) (time.Time, error) {
 	g.mu.Unlock()
 	last, err := g.awaitBarrier(ctx)
 	return last.Add(offset), err
+}
+
+// Agree is like Ready, but gives all drivers the same answer: the objection of the first one that has any, or "".
+func (g *Group) Agree(ctx context.Context, objection string) (string, error) {
+	g.mu.Lock()
+	barrier := g.own.Barrier + 1
+	g.own.Objections[barrier] = objection
+	g.mu.Unlock()
+	_, err := g.Ready(ctx)
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	all := make([]string, g.options.Count)
+	all[g.options.Number-1] = objection
+	for number, p := range g.peers {
+		all[number-1] = p.Objections[barrier]
+	}
+	return cmp.Or(all...), err
 }
 
 // awaitBarrier waits until all drivers are at this one's barrier, and returns when the last one arrived.
