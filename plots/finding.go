@@ -38,11 +38,11 @@ func (s *runPlotter) findings(t latency.Table) (title string, caption []string) 
 	if n := v.Network; !s.record.Plan.External() && n.ClientRTTNS > 0 && n.ClientRTTNS == n.ReplicaRTTNS {
 		where += fmt.Sprintf(" and %g ms RTT", float64(n.ClientRTTNS)/1e6)
 	}
-	if v.ReplicaNagle {
-		where += " after the replica has reconnected"
-	}
 	if v.Entries[0].Disturbed(v.metric) {
 		where += " on a busy machine"
+	}
+	if v.ReplicaNagle {
+		where += ", after the replica has reconnected"
 	}
 	overloads, late := s.overloads(v), ""
 	if inJob := s.overloads(job); overloads == "" && inJob != "" {

@@ -35,7 +35,7 @@ func (s *runPlotter) page(title, caption string, body chart.Body) chart.Page {
 		page.Notes = []string{note}
 	}
 	if caption != "" {
-		page.Caption = append(page.Caption, caption)
+		page.Caption = append(page.Caption, text.JoinNonEmpty(" ", latencytext.SimulatedNagle(s.record.Plan), caption))
 	}
 	return page
 }

@@ -114,11 +114,15 @@ func (p Plan) stepDuration(c latency.Comparison) time.Duration {
 }
 
 // nagleHold returns how long a job pays in a step of latency.SeriesNagle. That matters there, because an early release
-// is the write that carries the ACK for which the replica waits. An ACK is delayed by 40 ms at most, so a very long
-// payment would only make the rounds longer.
+// is the write that carries the ACK for which the replica waits. An ACK is delayed by 40 ms at most, so with random
+// arrivals, a very long payment would only make the rounds longer.
 func (p Plan) nagleHold() time.Duration {
 	const longest = 500 * time.Millisecond
-	return min(cmp.Or(p.NagleHold, p.Hold), longest)
+	hold := cmp.Or(p.NagleHold, p.Hold)
+	if p.Arrivals == load.Poisson {
+		return min(hold, longest)
+	}
+	return hold
 }
 
 // lagWarmup returns the extra warm-up for an entry with a lagging replica, or 0 for any other. If the lag exhausts the

@@ -8,6 +8,7 @@ import (
 
 	"github.com/dustin/go-humanize/english"
 
+	"lockcost/results"
 	"lockcost/results/latency"
 	"lockcost/results/latency/analysis"
 	"lockcost/results/units"
@@ -15,6 +16,14 @@ import (
 
 // afterReconnection names the state of latency.SeriesNagle by its usual cause.
 const afterReconnection = "after the replica has reconnected"
+
+// SimulatedNagle returns a sentence about a run with --replica-nagle, and "" for any other.
+func SimulatedNagle(plan latency.Plan) string {
+	if !slices.ContainsFunc(plan.Networks, func(n results.Network) bool { return n.ReplicaNagle }) {
+		return ""
+	}
+	return "Nagle's algorithm was simulated as " + afterReconnection + ", without other writes."
+}
 
 // reconnected returns the paths that have an outcome in latency.SeriesNagle.
 func (s Sweep) reconnected(outcome latency.SLOOutcome) []latency.Capacity {
@@ -57,7 +66,8 @@ func (s Sweep) reconnectionRows() [][]string {
 	if clauses == nil {
 		return nil
 	}
-	return [][]string{{afterReconnection + ", if little else writes to Redis", strings.Join(clauses, "; ")}}
+	when := afterReconnection + " (always on Valkey 8.1+), if little else writes"
+	return [][]string{{when, strings.Join(clauses, "; ")}}
 }
 
 // slowestWithNagle describes the worst step of some paths in latency.SeriesNagle, as the end of a clause.

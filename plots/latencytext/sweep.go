@@ -151,8 +151,7 @@ func WriteSweep(w io.Writer, r *latency.Record, details bool) error {
 // Answers returns a section with one sentence and one table for each of the three questions of a capacity review. The
 // first table has a row for each of s.Capacity. If the sweep has two Series, a section with the job's table follows it.
 func (s Sweep) Answers() []text.Section {
-	affordable := text.JoinNonEmpty(" ", s.Affordable(), s.reconnectionWarning())
-	all := []text.Section{{Title: "Which remedies can we afford?", Lead: []string{affordable}}}
+	all := []text.Section{{Title: "Which remedies can we afford?", Lead: []string{s.Affordable()}}}
 	for i, series := range s.Series() {
 		if i > 0 {
 			all = append(all, text.Section{})
@@ -290,7 +289,8 @@ func (s Sweep) background() (notes []string) {
 	if slices.ContainsFunc(s.Capacity, func(c latency.Capacity) bool { return c.Nagle != nil }) {
 		notes = append(notes, "A replica that has reconnected usually lacks TCP_NODELAY until its next full "+
 			"resynchronization, so Nagle's algorithm holds back its answers to WAIT until the primary writes again. That "+
-			"state was simulated without any other writes, which would shorten the delay.")
+			"state was simulated without other writes, of which hundreds a second would shorten the delay. All other "+
+			"numbers are for a replica with TCP_NODELAY.")
 	}
 	notes = append(notes, s.SharedLocks()...)
 	if !s.Plan.External() && s.Plan.Effect == latency.EffectCharge {

@@ -11,7 +11,7 @@ import (
 	"lockcost/results/units"
 )
 
-// Affordable says in one sentence which paths meet the SLO at all of the user's rates.
+// Affordable says which paths meet the SLO at all of the user's rates, and which miss it after a reconnection.
 func (s Sweep) Affordable() string {
 	var met, others []latency.Capacity
 	singular, plural := "meets", "meet"
@@ -40,8 +40,9 @@ func (s Sweep) Affordable() string {
 	if slices.Contains(s.Series(), latency.SeriesJob) { // the verdicts then depend on the database too
 		slo = "the SLO"
 	}
-	return fmt.Sprintf("%s %s %s up to %s.",
+	answer := fmt.Sprintf("%s %s %s up to %s.",
 		subject, english.PluralWord(max(len(met), 1), singular, plural), slo, perSecond(s.Plan.Sweep.Peak()))
+	return text.JoinNonEmpty(" ", answer, s.reconnectionWarning())
 }
 
 // verdicts returns the table of one of s.Series, with the latency of each path at the user's rates and its limit.

@@ -30,7 +30,7 @@ func Warnings(r *latency.Record) []string {
 		utilizationNote(r, entries), rttNote(entries), stalls, heldUpNote(r),
 		disturbed(r), leftOutOfSummary(r.Entries),
 		SkippedJobs(r), notRunNote(r.Plan), unavailableNote(r.Environment), releaseNote(r),
-		strings.Join(serverNotes(r.Environment), " "),
+		SimulatedNagle(r.Plan), strings.Join(serverNotes(r.Environment), " "),
 	})
 }
 

@@ -45,7 +45,7 @@ const (
 	SeriesWork Series = "work" // the whole job at one low rate, on lockcost's servers
 	SeriesLag  Series = "lag"  // the lock alone, with a replica that is more and more delayed
 	// SeriesNagle is a lock with WAIT alone, at the user's rates and with results.Network.ReplicaNagle. It decides no
-	// verdict of the sweep, because other writes to the user's Redis would make it faster.
+	// verdict of the sweep, because it depends on the other writes to the user's Redis, which are unknown.
 	SeriesNagle Series = "nagle"
 )
 
