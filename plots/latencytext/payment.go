@@ -25,8 +25,9 @@ func holds(ratePerS float64, holdNS int64) string {
 }
 
 func skippedJobNote(name string, job latency.SkippedJob, plan latency.Plan) string {
+	reason, _, _ := strings.Cut(job.Reason, ", or try --max-connections") // a smaller pool is no way out for this job
 	return fmt.Sprintf("The job of %s was not measured. It %s, and needs spare ones too: %s.",
-		name, holds(job.RatePerS, plan.HoldNS), strings.TrimPrefix(job.Reason, "too few connections: "))
+		name, holds(job.RatePerS, plan.HoldNS), strings.TrimPrefix(reason, "too few connections: "))
 }
 
 // SkippedJobs says what the jobs that a run has skipped would need, or returns "" if there are none.

@@ -290,6 +290,7 @@ func TestWriteSweep_LimitsAndTheirScope(t *testing.T) {
 	}
 	r.Plan.Env = results.ExternalEnv
 	r.Plan.Sweep.SLOs = append(r.Plan.Sweep.SLOs, latency.SLO{Span: latency.SpanJob, Percentile: results.P99})
+	r.Capacity[0].Job = r.Capacity[0].Lock
 	if got := (Sweep{Record: r}).Affordable(); strings.Contains(got, "lock's") {
 		t.Errorf("got %q, although the job has an SLO too", got)
 	}

@@ -28,14 +28,15 @@ const (
 
 // status is what a driver tells the others.
 type status struct {
-	Process    string            `json:"process"` // random
-	Heartbeat  int64             `json:"heartbeat"`
-	Settings   map[string]string `json:"settings,omitempty"`
-	Barrier    int               `json:"barrier"`              // the number of barriers that it has reached; Join is the first
-	ArrivedAt  time.Time         `json:"arrived_at"`           // when it reached the latest one, on the clock of Redis
-	Objections map[int]string    `json:"objections,omitempty"` // see Agree; by the number of their barrier
-	Stopped    bool              `json:"stopped,omitempty"`
-	Failure    string            `json:"failure,omitempty"` // the first failure of any driver that it knows of
+	Process   string            `json:"process"` // random
+	Heartbeat int64             `json:"heartbeat"`
+	Settings  map[string]string `json:"settings,omitempty"`
+	Barrier   int               `json:"barrier"`    // the number of barriers that it has reached; Join is the first
+	ArrivedAt time.Time         `json:"arrived_at"` // when it reached the latest one, on the clock of Redis
+	Stopped   bool              `json:"stopped,omitempty"`
+	Failure   string            `json:"failure,omitempty"` // the first failure of any driver that it knows of
+
+	Objections map[int]string `json:"objections,omitempty"` // see Agree; by the number of their barrier
 }
 
 // peer is what is known about another driver.
