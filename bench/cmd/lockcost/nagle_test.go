@@ -22,7 +22,7 @@ func TestRun_EveryResultNamesNagle(t *testing.T) {
 	for _, name := range []string{
 		"run.json", "summary.csv", "bench.txt", "setnx-wait.hlog", "cost.svg", "percentiles.svg",
 	} {
-		if content := must(os.ReadFile(filepath.Join(dir, name)))(t); !regexp.MustCompile(`[ _-][Nn]agle`).Match(content) {
+		if content := must(os.ReadFile(filepath.Join(dir, name)))(t); !regexp.MustCompile(`Nagle|[_-]nagle`).Match(content) {
 			t.Errorf("%s does not name Nagle's algorithm", name)
 		}
 	}
