@@ -128,10 +128,9 @@ func suspended(temp string) (pid int) {
 }
 
 // A signal in mid-trial leaves no process behind, not even a suspended one, and completed
-// trials are saved.
+// trials are saved. The test runs alone, because its search of all processes must be faster than the holder's pause.
 func TestFailover_Signals(t *testing.T) {
 	envtest.Long(t)
-	t.Parallel()
 	program := build(t)
 	for _, signal := range []os.Signal{os.Interrupt, os.Kill} {
 		t.Run(signal.String(), func(t *testing.T) {
