@@ -150,7 +150,7 @@ func TestSweep_AfterReconnection(t *testing.T) {
 	envtest.Idle(t)
 	const rate, rtt = 1000, time.Millisecond
 	plan := oneRateSweep(t, rate, 15*rtt, "setnx-then-wait:pool=shared")
-	plan.SLOs[0].Percentile, plan.Instances, plan.Duration = results.P90, 2, 400*time.Millisecond
+	plan.SLOs[0].Percentile, plan.Instances, plan.Duration = results.P90, 2, 300*time.Millisecond
 	plan.ClientRTTs, plan.ReplicaRTTs = []time.Duration{rtt}, []time.Duration{rtt}
 	envtest.Retry(t, func(t *testing.T, times *envtest.Times) {
 		ctx, stop := context.WithCancel(t.Context())

@@ -104,6 +104,9 @@ func (p Plan) stepDuration(c latency.Comparison) time.Duration {
 	if entry.TakesTurns {
 		duration = max(duration, turns*duration/time.Duration(len(c.Entries)))
 	}
+	if entry.Series == latency.SeriesNagle { // its tail can come from as few as two stalls a second
+		duration *= 2
+	}
 	rounds, _ := p.stepRounds(entry)
 	for _, slo := range p.SLOs {
 		if seconds := float64(samplesFor(slo)) / entry.RatePerS / float64(rounds); entry.Series != latency.SeriesWork {

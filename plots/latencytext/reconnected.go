@@ -22,7 +22,7 @@ func SimulatedNagle(plan latency.Plan) string {
 	if !slices.ContainsFunc(plan.Networks, func(n results.Network) bool { return n.ReplicaNagle }) {
 		return ""
 	}
-	return "Nagle's algorithm was simulated as " + afterReconnection + ", without other writes."
+	return "This simulates a replica that has reconnected and uses Nagle's algorithm, with no other writers."
 }
 
 // reconnected returns the paths that have an outcome in latency.SeriesNagle.
