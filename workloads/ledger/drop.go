@@ -74,7 +74,7 @@ func (t *Tables) drop(ctx context.Context, tables []string) error {
 const dropLockTimeout = 10 * time.Second
 
 func (t *Tables) dropTable(ctx context.Context, table string) error {
-	if err := t.checkWritable(ctx); err != nil { // MySQL logs the statement even if there is no such table
+	if err := t.checkWritable(ctx, t.pool); err != nil { // MySQL logs the statement even if there is no such table
 		return err
 	}
 	tx, err := t.pool.BeginTx(ctx, nil) // keeps both statements in one session of a pooler

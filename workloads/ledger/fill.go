@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"lockcost/env/database"
@@ -16,7 +15,7 @@ import (
 
 // WithOtherClients says that others need connections to the ledger too. Fill then gives up within two seconds at the
 // limit of a proxy, which makes their logins wait as well as ours. It also fails if the pool would take the
-// proxy's last connections.
+// proxy's last connections, or if the proxy leads any of them to a server that is read-only.
 func WithOtherClients() Option { return func(d *DB) { d.otherClients = true } }
 
 // leftFree is how many further connections a proxy must have beside a pool. They fit into the part of an env.Budget
@@ -47,9 +46,8 @@ func (d *DB) Fill(ctx context.Context) error {
 	filling, giveUp := context.WithCancelCause(ctx)
 	defer giveUp(nil)
 	var watch sync.Once
-	var otherServer atomic.Bool
-	size := d.sem.Size()
-	if d.otherClients && !d.filled {
+	size, inspect := d.sem.Size(), d.otherClients && !d.filled
+	if inspect {
 		defer d.pool.SetMaxOpenConns(size)
 		size, d.filled = size+leftFree, true
 		d.pool.SetMaxOpenConns(size)
@@ -58,9 +56,14 @@ func (d *DB) Fill(ctx context.Context) error {
 		attempt, cancel := context.WithCancel(attempt)
 		defer cancel()
 		defer context.AfterFunc(filling, cancel)()
-		conn, err := d.warmConn(attempt)
+		conn, err := d.warmConn(attempt, inspect)
+		switch {
+		case database.Classify(err) == database.MissingTable:
+			giveUp(errStaleRead)
+		case errors.Is(err, database.ErrReadOnly):
+			giveUp(d.address.Explain(err))
+		}
 		if err != nil {
-			otherServer.CompareAndSwap(false, database.Classify(err) == database.MissingTable)
 			return nil, cmp.Or(context.Cause(filling), d.address.Explain(err))
 		}
 		if d.otherClients {
@@ -68,29 +71,37 @@ func (d *DB) Fill(ctx context.Context) error {
 		}
 		return func() { _ = conn.Close() }, nil
 	})
-	if otherServer.Load() {
-		return errStaleRead
+	if cause := context.Cause(filling); errors.Is(cause, errStaleRead) || errors.Is(cause, database.ErrReadOnly) {
+		return cause // the other connections have led to another server, so this is no limit
 	}
 	return err
 }
 
-// warmConn checks out a connection, and loads the tables into its caches.
-func (d *DB) warmConn(ctx context.Context) (*sql.Conn, error) {
+// warmConn checks out a connection, and loads the tables into its caches. With inspect, its server must be writable.
+func (d *DB) warmConn(ctx context.Context, inspect bool) (*sql.Conn, error) {
 	conn, err := d.pool.Conn(ctx)
-	if err != nil || d.dialect.warmUp == "" {
-		return conn, err
+	if err != nil {
+		return nil, err
+	}
+	if inspect {
+		err = d.checkWritable(ctx, conn)
 	}
 	for _, table := range d.tables.all() {
-		if _, err := conn.ExecContext(ctx, fmt.Sprintf(d.dialect.warmUp, table)); err != nil {
-			_ = conn.Close()
-			return nil, err
+		if err == nil && d.dialect.warmUp != "" {
+			_, err = conn.ExecContext(ctx, fmt.Sprintf(d.dialect.warmUp, table))
 		}
+	}
+	if err != nil {
+		_ = conn.Close()
+		return nil, err
 	}
 	return conn, nil
 }
 
 // watchLogins calls giveUp if the ledger keeps answering on conn while no other connection gets a step further. A
 // timeout alone could not tell that from a server that is busy, distant or stalled. It returns once conn is closed.
+//
+// A step makes up only for the time that a login takes, because even a full proxy admits one whenever a client leaves.
 func (d *DB) watchLogins(ctx context.Context, conn *sql.Conn, giveUp func(error)) {
 	const (
 		interval = 100 * time.Millisecond
@@ -103,8 +114,10 @@ func (d *DB) watchLogins(ctx context.Context, conn *sql.Conn, giveUp func(error)
 		if _, err := conn.ExecContext(ctx, "SELECT 1"); err != nil {
 			return
 		}
-		if waited += interval; d.RoundTrips() > before+1 {
-			waited = 0
+		if d.RoundTrips() > before+1 {
+			waited = max(waited-2*d.firstLogin, 0)
+		} else {
+			waited += interval
 		}
 	}
 	giveUp(errLoginsWait)

@@ -3,19 +3,25 @@ package ledger
 import (
 	"cmp"
 	"context"
+	"database/sql"
 	"fmt"
 	"strings"
 
 	"lockcost/env/database"
 )
 
+// A beginner is a pool or a single connection.
+type beginner interface {
+	BeginTx(context.Context, *sql.TxOptions) (*sql.Tx, error)
+}
+
 // checkWritable returns an error of the class database.ReadOnly if a MySQL server is read-only. Such a server lets an
 // administrator write all the same, whereas PostgreSQL refuses everybody. A server that does not tell passes.
-func (t *Tables) checkWritable(ctx context.Context) error {
-	if t.address.Engine != database.MySQL {
+func (s schema) checkWritable(ctx context.Context, server beginner) error {
+	if s.address.Engine != database.MySQL {
 		return nil
 	}
-	tx, err := t.pool.BeginTx(ctx, nil) // outside a transaction, a proxy could ask a replica
+	tx, err := server.BeginTx(ctx, nil) // outside a transaction, a proxy could ask a replica
 	if err != nil {
 		return err
 	}

@@ -183,7 +183,7 @@ const (
 // them may exist, except in shared tables.
 func (t *Tables) Seed(ctx context.Context, first int64, n int) error {
 	// A switchover may have made the server a replica since the tables were created.
-	if err := t.writer.await(ctx, t.pool, func() error { return t.checkWritable(ctx) }); err != nil {
+	if err := t.writer.await(ctx, t.pool, func() error { return t.checkWritable(ctx, t.pool) }); err != nil {
 		return t.address.Explain(err)
 	}
 	if t.shared {

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"lockcost/env"
+	"lockcost/env/database"
 	"lockcost/env/envtest"
 	"lockcost/env/process/processtest"
 	"lockcost/workloads/ledger"
@@ -130,6 +131,17 @@ func TestLedger_ReadOnlyReplica(t *testing.T) {
 			t.Errorf("got position %s, and exit status %d from clean; want %s and 1", after, status, before)
 		}
 	})
+}
+
+// Only every second connection leads to the replica, and a client that is farther away than it would see no lag.
+func TestLedger_ReadOnlyReplicaBehindABalancer(t *testing.T) {
+	t.Parallel()
+	envtest.Long(t)
+	p := mysqlPair(t)
+	execSQL(t, p.replica, p.demote...)
+	dsn := must(database.Parse(p.primary))(t).WithAddr(tcpProxy(t, 100, addrOf(t, p.primary), addrOf(t, p.replica)))
+	refused(t, exitFailed, "read-only.*connect to the primary", "--redis", processtest.Redis(t), "--ledger", dsn)
+	checkNoTables(t, p.primary)
 }
 
 // forEachDeployment runs a test with each engine at the same time.

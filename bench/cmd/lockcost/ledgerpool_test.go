@@ -70,6 +70,36 @@ func TestLedger_LetsGoOfAFullProxy(t *testing.T) {
 	})
 }
 
+// A full proxy admits one of our logins whenever the application closes a connection.
+func TestLedger_LetsGoOfAFullProxyWhileClientsLeave(t *testing.T) {
+	t.Parallel()
+	envtest.Long(t)
+	const limit, used = 24, 22
+	server := startPostgres(t)
+	defer must(ledger.CreateTables(t.Context(), server, "full_"))(t).Close()
+	dsn := withAddr(t, server, tcpProxy(t, limit, addrOf(t, server)))
+	var application []*env.Ledger
+	for i := range used {
+		application = append(application, must(env.OpenLedger(dsn))(t))
+		defer application[i].Close()
+		must(0, application[i].PingContext(t.Context()))(t)
+	}
+	db := must(ledger.Open(t.Context(), dsn, "full_", limit, ledger.WithOtherClients()))(t)
+	defer db.Close()
+	filled := make(chan error, 1)
+	go func() { filled <- db.Fill(t.Context()) }()
+	for _, client := range application {
+		select {
+		case err := <-filled:
+			checkSays(t, fmt.Sprint(err), "lets further ones wait")
+			return
+		case <-time.After(800 * time.Millisecond):
+			client.Close()
+		}
+	}
+	t.Error("the pool has taken every connection that the application gave up")
+}
+
 // slowTables takes the end of a table's name, and makes each update of such a table take 300 ms. It spares the first
 // twenty of an account, which only check the server.
 const slowTables = `
