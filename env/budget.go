@@ -18,6 +18,7 @@ import (
 type Budget struct {
 	Connections int           // 0 for no limit
 	Reason      string        // the limit, and how to raise it
+	Ceiling     int           // how far --max-connections could raise Connections; 0 if it is set already
 	RTT         time.Duration // round-trip time to the server
 	// Limiter enforces Connections on each server of the kind, also for connections that lockcost has given up.
 	Limiter *connlimit.Limiter `json:"-"`
@@ -34,22 +35,21 @@ const unpooled = 4
 func NewBudget(server string, l database.Limit, allowed int) Budget {
 	free := l.Max - l.Used
 	most := max(free*4/5, free/3, 1)
-	if l.Name == "" || allowed > 0 && allowed <= most {
+	if l.Name == "" || allowed > 0 && allowed < most {
 		return Budget{Connections: allowed, Reason: fmt.Sprintf("--max-connections is %d; raise it", allowed)}
 	}
 	reason := fmt.Sprintf("%s has %s %d, with %d in use; raise that limit", server, l.Name, l.Max, l.Used)
 	if allowed > 0 {
 		return Budget{Connections: most, Reason: reason}
 	}
-	return Budget{Connections: max(free/3, 1),
-		Reason: fmt.Sprintf("%s, or use --max-connections to take up to %d, which is 80 %% of the free ones", reason, most)}
+	return Budget{Connections: max(free/3, 1), Reason: reason, Ceiling: most}
 }
 
 // Merge returns a budget that suits both b's server and o's. It has the lower connection limit and the longer RTT.
 func (b Budget) Merge(o Budget) Budget {
 	o.RTT = max(b.RTT, o.RTT)
 	if b.Connections > 0 && b.Connections <= cmp.Or(o.Connections, b.Connections) {
-		o.Connections, o.Reason = b.Connections, b.Reason
+		o.Connections, o.Reason, o.Ceiling = b.Connections, b.Reason, b.Ceiling
 	}
 	return o
 }
@@ -58,7 +58,7 @@ func (b Budget) Merge(o Budget) Budget {
 func (b Budget) Split(n int, users string) Budget {
 	if n > 1 && b.Connections > 0 {
 		b.Reason = fmt.Sprintf("%d %s share %d, because %s", n, users, b.Connections, b.Reason)
-		b.Connections = max(b.Connections/n, 1)
+		b.Connections, b.Ceiling = max(b.Connections/n, 1), b.Ceiling/n
 	}
 	return b
 }
@@ -74,7 +74,11 @@ func (b Budget) Size(pools, need, want int) (int, error) {
 	}
 	need = unpooled + pools*min(need, want)
 	if need > b.Connections {
-		return 0, fmt.Errorf("%w: the load needs %d and may open %d: %s", ErrBudget, need, b.Connections, b.Reason)
+		reason := b.Reason
+		if need <= b.Ceiling {
+			reason += ", or use --max-connections to take more than a third of the free connections"
+		}
+		return 0, fmt.Errorf("%w: the load needs %d and may open %d: %s", ErrBudget, need, b.Connections, reason)
 	}
 	return min(want, (b.Connections-unpooled)/pools), nil
 }

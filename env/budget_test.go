@@ -2,6 +2,7 @@ package env_test
 
 import (
 	"errors"
+	"strings"
 	"testing"
 
 	"lockcost/env"
@@ -26,6 +27,19 @@ func TestBudget(t *testing.T) {
 		got, err := env.NewBudget("Redis", c.limit, c.allowed).Size(c.pools, 10, 200)
 		if got != c.want || errors.Is(err, env.ErrBudget) != (c.want == 0) {
 			t.Errorf("%s: Size = %d, %v; want %d", name, got, err, c.want)
+		}
+	}
+}
+
+func TestBudget_AdvisesTheFlagOnlyIfItHelps(t *testing.T) {
+	limit := database.Limit{Name: "max_connections", Max: 100}
+	for _, c := range []struct {
+		allowed, drivers, need int
+		want                   bool
+	}{{0, 1, 76, true}, {0, 1, 77, false}, {0, 2, 36, true}, {0, 2, 37, false}, {50, 1, 76, true}, {80, 1, 77, false}} {
+		_, err := env.NewBudget("the ledger", limit, c.allowed).Split(c.drivers, "drivers").Size(1, c.need, c.need)
+		if err == nil || strings.Contains(err.Error(), "--max-connections") != c.want {
+			t.Errorf("%+v: got %v", c, err)
 		}
 	}
 }
