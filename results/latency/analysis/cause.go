@@ -81,7 +81,7 @@ func (s subject) waitedFor(c latency.SLOCheck, ofRounds latency.Bottleneck, spik
 		return latency.BottleneckReplica
 	case spikes:
 		return latency.BottleneckStalls
-	case ofRounds == latency.BottleneckLatency && s.HeldNS > 0 && c.Span == latency.SpanJob && s.waitedInLedger():
+	case ofRounds == latency.BottleneckLatency && s.HeldNS > 0 && c.Span == latency.SpanJob && s.waitedInLedger(c):
 		return latency.BottleneckLedger // as for a connection of a pooler, which the payments of others hold
 	case ofRounds == latency.BottleneckLatency:
 		return ofRounds
@@ -90,9 +90,10 @@ func (s subject) waitedFor(c latency.SLOCheck, ofRounds latency.Bottleneck, spik
 }
 
 // waitedInLedger reports whether the mean job of a typical round has lost more time in the ledger, compared with the
-// fastest, than it needs there and for its lock.
-func (s subject) waitedInLedger() bool {
-	return medianOf(s.Entry, func(round latency.Round) float64 {
+// fastest, than it needs there and for its lock. That explains no miss if even the fastest job exceeds the limit.
+func (s subject) waitedInLedger(c latency.SLOCheck) bool {
+	fastest := medianOf(s.Entry, func(round latency.Round) float64 { return float64(round.Spans[latency.SpanJob].MinNS) })
+	return fastest < float64(c.SLO.LimitNS) && medianOf(s.Entry, func(round latency.Round) float64 {
 		sql := round.Spans[latency.SpanEffect]
 		return float64((sql.MeanNS - sql.MinNS) - (sql.MinNS + round.Spans[latency.SpanAcquire].MeanNS))
 	}) > 0

@@ -301,3 +301,25 @@ func TestStepOf_TailThatOnlyWaitHas(t *testing.T) {
 		}
 	}
 }
+
+// The jobs hold a connection for 200 ms, and most of them wait 60 ms for it.
+func TestStepOf_QueueAtAPooler(t *testing.T) {
+	t.Parallel()
+	e := resultstest.Entry("insert-first", slices.Repeat([]int64{200}, 6)...)
+	e.Series, e.HeldNS = latency.SeriesJob, 200e6
+	spanOf := func(fastest int64) results.Span {
+		return resultstest.Round(0, append(repeat(499, fastest+60e6), fastest)...).Spans[latency.SpanJob]
+	}
+	for _, round := range e.Rounds {
+		round.Spans[latency.SpanEffect], round.Spans[latency.SpanJob] = spanOf(1e6), spanOf(202e6)
+	}
+	for limit, want := range map[int64]latency.Bottleneck{
+		230e6: latency.BottleneckLedger,
+		100e6: latency.BottleneckLatency, // no database could meet it
+	} {
+		slo := latency.SLO{Span: latency.SpanJob, Percentile: results.P50, LimitNS: limit}
+		if got := StepOf(resultstest.SweepOf(e, slo), e); got.Outcome != latency.SLOMissed || got.Bottleneck != want {
+			t.Errorf("%s: got %s because of %q, want a miss because of %q", slo, got.Outcome, got.Bottleneck, want)
+		}
+	}
+}
