@@ -60,7 +60,7 @@ func mergeRun(c *cobra.Command, o *output, dir string, details bool) error {
 	err = o.print(c, record, func(w io.Writer) error { return writeRun(w, record, details) })
 	fmt.Fprintf(c.ErrOrStderr(), "Results saved to %s. Plot them with: %s plot %s\n",
 		dir, c.Root().CommandPath(), shellescape.Quote(dir))
-	problem := latencytext.Problems(record)
+	problem := cmp.Or(unmeasuredPaths(record), latencytext.Problems(record))
 	if record.Interrupted {
 		problem = "the run is incomplete"
 	}

@@ -151,6 +151,19 @@ func TestPayment_DriversSkipAJobTogether(t *testing.T) {
 	checkGranted(t, record.Entries)
 }
 
+// No other path has the lock of row-lock, so nothing is known about it.
+func TestPayment_DriversSkipAWholePath(t *testing.T) {
+	t.Parallel()
+	envtest.Long(t)
+	statuses, stderr := runTwoDrivers(t, "--redis", processtest.Redis(t), "--ledger", startPostgres(t),
+		"--paths=setnx,row-lock", "--rate=200", "--hold=1s", "--max-connections=240", "--warmup=1s", "--rounds=1",
+		"--duration=200ms", "--op-timeout=5s", "--quiet", "--out", t.TempDir())
+	if !slices.Contains(statuses, exitInconclusive) {
+		t.Errorf("the drivers ended with %v, want 3 from the one that merges", statuses)
+	}
+	checkSays(t, stderr, "job of row-lock was not measured")
+}
+
 func TestPayment_ServerEndsTheTransaction(t *testing.T) {
 	t.Parallel()
 	envtest.Long(t)

@@ -244,11 +244,18 @@ func (f *runFlags) run(c *cobra.Command, _ []string) error {
 			if f.sweep { // it overloads the paths on purpose
 				return ""
 			}
-			unmeasured := func(job latency.SkippedJob) bool { return job.LockOf == "" }
-			if !f.plan.SkipUnsupported && slices.ContainsFunc(r.SkippedJobs, unmeasured) { // the user has asked for it
-				return latencytext.SkippedJobs(r)
+			if problem := unmeasuredPaths(r); problem != "" && !f.plan.SkipUnsupported { // the user has asked for them
+				return problem
 			}
 			return cmp.Or(latencytext.Problems(r), latencytext.LowerRate(r))
 		},
 	})
+}
+
+// unmeasuredPaths explains the skipped jobs if not even the acquire of one is known, and returns "" otherwise.
+func unmeasuredPaths(r *latency.Record) string {
+	if !slices.ContainsFunc(r.SkippedJobs, func(job latency.SkippedJob) bool { return job.LockOf == "" }) {
+		return ""
+	}
+	return latencytext.SkippedJobs(r)
 }
