@@ -168,8 +168,8 @@ func (c *collector) step(n int) {
 
 func (c *collector) add(s sample, stalls []driverStall) {
 	lag, queueing := s.delays(stalls)
-	c.offered++
-	switch end := c.end(); {
+	end := c.end()
+	switch {
 	case s.done >= end:
 		c.stats.InFlightAtEnd++
 		if s.ends[0] == 0 || s.ends[0] >= end {
@@ -180,6 +180,13 @@ func (c *collector) add(s sample, stalls []driverStall) {
 		}
 	case !s.expired:
 		c.inWindow++
+	}
+	if s.intended < c.driver.plan.Warmup { // with a long payment, it can outlast the window too
+		c.stats.InFlightAtStart++
+		return
+	}
+	c.offered++
+	if s.done < end && !s.expired {
 		c.recorders[s.job].recording.OnTime++
 	}
 	// A long wait for a worker overlaps many short driver stalls, but the system under test causes it.
@@ -205,7 +212,6 @@ func (c *collector) finalDrain() error {
 func (c *collector) snapshotStats() {
 	d := c.driver
 	in := &c.stats
-	in.InFlightAtStart = d.carriedOver.Load()
 	in.Workers = d.plan.Workers
 	d.stalls.record(in)
 	if !c.began.IsZero() && c.ended.After(c.began) { // GOMAXPROCS is the number of CPUs that the driver may use
@@ -221,7 +227,7 @@ func (c *collector) finish() (all []*Recording) {
 		r.DisturbedRatio = float64(c.disturbed) / float64(max(c.offered, 1))
 		r.Slots = d.schedule.taken()
 		r.Window = c.end() - d.plan.Warmup
-		r.InWindow = c.inWindow + c.stats.InFlightAtStart
+		r.InWindow = c.inWindow
 		all = append(all, r)
 	}
 	return all

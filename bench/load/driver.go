@@ -40,12 +40,11 @@ type driver struct {
 	stopped   atomic.Bool
 	stoppedAt atomic.Int64 // time since the start of the run; 0 until it is stopped
 
-	mu          sync.Mutex
-	timers      []timer.Timer // one for each worker
-	buffers     []*buffer     // one for each worker
-	failure     error         // the first failure of the driver itself
-	wg          sync.WaitGroup
-	carriedOver atomic.Int64 // warm-up operations that completed in the window
+	mu      sync.Mutex
+	timers  []timer.Timer // one for each worker
+	buffers []*buffer     // one for each worker
+	failure error         // the first failure of the driver itself
+	wg      sync.WaitGroup
 }
 
 func newDriver(ctx context.Context, plan Plan, jobs []Job) *driver {

@@ -228,6 +228,20 @@ func TestRun_InFlightAtEnd(t *testing.T) {
 	}
 }
 
+// Most operations of the warm-up end after the window, so they are no part of its throughput.
+func TestRun_OperationsOutlastTheWindow(t *testing.T) {
+	p := plan()
+	p.Duration, p.Warmup, p.Hold, p.Rate, p.Workers = 100*time.Millisecond, time.Second, time.Second, 100, 200
+	r := mustRun(t, p, func(_ context.Context, o *Op) error {
+		o.Sleep(p.Hold)
+		return nil
+	})
+	if r.InWindow > r.Offered || r.Stats.InFlightAtEnd < r.Stats.InFlightAtStart {
+		t.Errorf("offered %d and completed %d in the window, with %d in flight at its start and %d at its end; "+
+			"want no more completions than arrivals", r.Offered, r.InWindow, r.Stats.InFlightAtStart, r.Stats.InFlightAtEnd)
+	}
+}
+
 func TestRun_LostSample(t *testing.T) {
 	p := plan()
 	p.Duration = 200 * time.Millisecond

@@ -121,14 +121,9 @@ func (w *worker) claim() (s sample, ok bool) {
 	return s, true
 }
 
-// store buffers a sample for the next drain. Warm-up samples are dropped, but counted if
-// they complete inside the window.
+// store buffers a sample for the next drain. It drops those of the warm-up, unless they were still in flight at its end.
 func (w *worker) store(s sample) {
-	if warmup := w.driver.plan.Warmup; s.intended < warmup {
-		if s.done >= warmup && !s.expired {
-			w.driver.carriedOver.Add(1)
-		}
-		return
+	if warmup := w.driver.plan.Warmup; s.intended >= warmup || s.done >= warmup && !s.expired {
+		w.buffer.add(s)
 	}
-	w.buffer.add(s)
 }
