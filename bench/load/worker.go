@@ -121,7 +121,8 @@ func (w *worker) claim() (s sample, ok bool) {
 	return s, true
 }
 
-// store buffers a sample for the next drain. It drops those of the warm-up, unless they were still in flight at its end.
+// store buffers a sample for the next drain. It drops the samples of the warm-up, unless they were still in flight at
+// its end.
 func (w *worker) store(s sample) {
 	if warmup := w.driver.plan.Warmup; s.intended >= warmup || s.done >= warmup && !s.expired {
 		w.buffer.add(s)

@@ -152,7 +152,8 @@ func TestRun_StaysWithinTheLedgersLimit(t *testing.T) {
 		if size := measured(t, args...).Entries[1].Rounds[0].Driver.LedgerPoolSize; size < 4 || size > 6 {
 			t.Errorf("%s 30: a pool of %d, want a third of what is free", c.want, size)
 		}
-		refused(t, exitFailed, "has (a )?"+c.want+" 30.*--max-connections",
+		// This needs more than all 30 connections, so --max-connections would not help.
+		refused(t, exitFailed, "has (a )?"+c.want+` 30.*raise that limit\n`,
 			append(args, "--paths", "row-lock", "--hold", "2s")...)
 	}
 }
