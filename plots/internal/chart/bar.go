@@ -77,13 +77,18 @@ type barScale struct {
 }
 
 // scaleOf returns the largest scale at which all bars fit into an area with their texts. It cuts error bars off at
-// twice the longest bar, so that one wide interval does not shrink the bars to nothing.
+// twice the longest filled bar, so that one wide interval does not shrink the bars to nothing.
 func scaleOf(bars []Bar, area vg.Rectangle) barScale {
 	s, longest := barScale{area: area, length: area.Size().X}, 0.0
 	for _, b := range bars {
-		s.lo, s.hi, longest = min(s.lo, b.Value, b.Low), max(s.hi, b.Value, b.High), max(longest, b.Value, -b.Value)
+		s.lo, s.hi = min(s.lo, b.Value, b.Low), max(s.hi, b.Value, b.High)
+		if b.Fill != nil {
+			longest = max(longest, b.Value, -b.Value)
+		}
 	}
-	s.lo, s.hi = max(s.lo, -2*longest), min(s.hi, 2*longest)
+	if longest > 0 {
+		s.lo, s.hi = max(s.lo, -2*longest), min(s.hi, 2*longest)
+	}
 	for _, b := range bars {
 		label, note := b.styles()
 		room := max(area.Size().X-max(label.Width(b.Text), note.Width(b.Note))-4, 10)

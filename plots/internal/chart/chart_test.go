@@ -101,3 +101,13 @@ func TestWords_KeepsUnitWithNumber(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+func TestScaleOf_WideBoundDoesNotShrinkTheBars(t *testing.T) {
+	area, cost, bound := box(0, 0, 200, 100), Bar{Value: 2e6, Fill: Blue}, Bar{Value: 76e6, High: 76e6}
+	if s := scaleOf([]Bar{cost, bound}, area); s.x(cost.Value) < area.Size().X/3 {
+		t.Errorf("the only bar is %v of %v long", s.x(cost.Value), area.Size().X)
+	}
+	if s := scaleOf([]Bar{bound}, area); s.hi != bound.High {
+		t.Errorf("without a bar, the axis ends at %v, want %v", s.hi, bound.High)
+	}
+}

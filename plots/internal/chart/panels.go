@@ -120,7 +120,7 @@ func (p Panel) draw(c draw.Canvas, area vg.Rectangle) {
 	title := bold(textStyle(10.5, textColor))
 	detail := textStyle(10.5, mutedColor)
 	head := area.Max.Y + p.headerHeight() - 13
-	name := truncate(title, p.Title, area.Size().X-7-detail.Width(p.Detail))
+	name := truncate(title, p.Title, c.Max.X-area.Min.X-7-detail.Width(p.Detail))
 	drawText(c, title, area.Min.X, head, name)
 	drawText(c, detail, area.Min.X+title.Width(name)+7, head, p.Detail)
 
