@@ -87,6 +87,6 @@ func slowestWithNagle(paths []latency.Capacity) string {
 	case step.Overloaded: // a longer round may be slower
 		orMore = " or more"
 	}
-	return fmt.Sprintf("%s, with a %s of %s%s ms%s",
-		at, step.SLO.Percentile.Title(), upTo, stepMillis(step, step.ValueNS), orMore)
+	return fmt.Sprintf(", with a %s of %s%s ms%s%s",
+		step.SLO.Percentile.Title(), upTo, stepMillis(step, step.ValueNS), orMore, at)
 }

@@ -25,9 +25,9 @@ func TestSweep_AfterReconnection(t *testing.T) {
 		rounds int
 		want   string
 	}{
-		{[2]int64{2.95e6, 3.95e6}, 6, "still meets the SLO at 3,000/s, with a P99 of 4.0 ms"},
-		{[2]int64{41.5e6, 3.95e6}, 6, "misses the SLO at 1,000/s, with a P99 of 42 ms"}, // a lower rate can be worse
-		{[2]int64{2.95e6, 3.95e6}, 2, "is not known to meet the SLO at 3,000/s"},
+		{[2]int64{2.95e6, 3.95e6}, 6, "still meets the SLO, with a P99 of 4.0 ms at 3,000/s"},
+		{[2]int64{41.5e6, 3.95e6}, 6, "misses the SLO, with a P99 of 42 ms at 1,000/s"}, // a lower rate can be worse
+		{[2]int64{2.95e6, 3.95e6}, 2, "is not known to meet the SLO, with a P99 of 4.0 ms at 3,000/s"},
 	} {
 		r := resultstest.Sweep()
 		for i, rate := range r.Plan.Sweep.RatesPerS {

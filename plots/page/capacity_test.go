@@ -115,7 +115,7 @@ func TestSave_FirstSheet(t *testing.T) {
 		"| SETNX, then WAIT | send SET; await its":         func(*assessment.Review) {},
 
 		"But SETNX then WAIT can miss it after the replica has reconnected.": missAfterReconnection,
-		"SETNX then WAIT misses the SLO at 1,000/s, with a P99 of 89 ms;":    missAfterReconnection,
+		"SETNX then WAIT misses the SLO, with a P99 of 89 ms at 1,000/s;":    missAfterReconnection,
 
 		"with 2 CPUs. Up to 89.1 % of the samples are left out": func(r *assessment.Review) {
 			steps := swept(r, "setnx").Lock
