@@ -43,3 +43,24 @@ func TestREADME_CostTable(t *testing.T) {
 	}
 	resultstest.Table(t, "../../README.md", table)
 }
+
+func TestREADME_ReconnectionTable(t *testing.T) {
+	var states []latency.Comparison
+	for _, file := range []string{"shared/run.json", "reconnected/run.json"} {
+		states = append(states, latency.Tables(resultstest.Reference[latency.Record](t, file).Entries)[0].Acquire)
+	}
+	var table string
+	for _, row := range []struct{ label, path string }{
+		{"after the reply, on a pool", "setnx-then-wait"},
+		{"in a pipeline, on a pool", "setnx-wait"},
+		{"after the reply, on two shared connections", "setnx-then-wait:pool=shared"},
+	} {
+		table += "| " + row.label
+		for _, state := range states {
+			p99 := state.Find(row.path).Summary[latency.SpanAcquire][results.P99]
+			table += fmt.Sprintf(" | %s ms", units.Millis(p99.ValueNS, 2))
+		}
+		table += " |\n"
+	}
+	resultstest.Table(t, "../../README.md", table)
+}

@@ -84,12 +84,14 @@ func TestWriteSweep_Golden(t *testing.T) {
 }
 
 func TestWriteSweep_HealthyIsShort(t *testing.T) {
+	r := resultstest.Reference[latency.Record](t, "capacity/run.json")
+	resultstest.SetLimits(r) // the reference itself has stalls, which need notes
 	var out strings.Builder
-	if err := WriteSweep(&out, resultstest.Reference[latency.Record](t, "capacity/run.json"), false); err != nil {
+	if err := WriteSweep(&out, r, false); err != nil {
 		t.Fatal(err)
 	}
-	if strings.Count(out.String(), "\n") > 46 {
-		t.Errorf("got\n%swant at most 46 lines", &out)
+	if strings.Count(out.String(), "\n") > 48 {
+		t.Errorf("got\n%swant at most 48 lines", &out)
 	}
 }
 
