@@ -97,9 +97,11 @@ func (t *Testbed) checkRoom(ctx context.Context, c latency.Conditions, path work
 	}
 	if _, tried := t.refusals[c]; !tried {
 		t.refusals[c] = nil
+		// Measure retries after any other error than a limit, and reports it. But if another driver has filled a proxy,
+		// even the first login fails, which is no pool.ErrLimit.
 		if open, err := t.open(ctx, c, path); err == nil {
 			open.close()
-		} else if errors.Is(err, pool.ErrLimit) { // Measure retries after any other error, and reports it
+		} else if errors.Is(err, pool.ErrLimit) || t.plan.Share.Count > 1 {
 			t.refusals[c] = err
 		}
 	}
