@@ -173,7 +173,8 @@ func SetLimits(r *latency.Record) {
 		c := &r.Capacity[i]
 		c.Lock = nil
 		add := func(rate float64, outcome latency.SLOOutcome, cause latency.Bottleneck) {
-			check := latency.SLOCheck{SLO: r.Plan.Sweep.SLOs[0], RatePerS: rate, Outcome: outcome, ValueNS: 2e6}
+			slo := r.Plan.Sweep.SLOs[0]
+			check := latency.SLOCheck{SLO: slo, Span: slo.Span, RatePerS: rate, Outcome: outcome, ValueNS: 2e6}
 			c.Lock = append(c.Lock, latency.Step{SLOCheck: check, LatencyNS: check.ValueNS, Bottleneck: cause})
 		}
 		for _, rate := range r.Plan.Sweep.RatesPerS {
