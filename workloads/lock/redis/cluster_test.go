@@ -327,7 +327,8 @@ func TestCluster_Failover(t *testing.T) {
 	}
 }
 
-// The two topologies alternate, so that noise affects both alike.
+// The two topologies alternate, so that noise affects both alike. The shards are visited one after the other:
+// three servers that take turns are idle for longer than one, and respond more slowly whatever the client does.
 func TestCluster_Overhead(t *testing.T) {
 	envtest.Long(t)
 	envtest.Idle(t)
@@ -335,13 +336,14 @@ func TestCluster_Overhead(t *testing.T) {
 }
 
 func testClusterOverhead(t *testing.T, times *envtest.Times) {
+	c := startCluster(t, processtest.Installed, 0)
 	var lockers []lock.Locker
 	for _, config := range []redis.Config{
 		{
 			Redis:    env.Redis{Primary: startWithReplica(t).Redis.Primary},
 			PoolSize: 1,
 		},
-		{Cluster: startCluster(t, processtest.Installed, 0).Redis.Addrs(), PoolSize: 1},
+		{Cluster: c.Redis.Addrs(), PoolSize: 1},
 	} {
 		client := must(redis.New(config))(t)
 		noError(t, client.WarmUp(t.Context(), client.PoolSize()))
@@ -351,7 +353,7 @@ func testClusterOverhead(t *testing.T, times *envtest.Times) {
 	const samples = 3000
 	var latencies [2][]time.Duration
 	for n := range samples {
-		key := fmt.Sprint(prefix, n)
+		key := c.newKey(n * len(c.shards) / samples)
 		for i, locker := range lockers {
 			start := time.Now()
 			lease, err := locker.TryLock(t.Context(), key, time.Minute)
