@@ -46,6 +46,7 @@ func TestSave_Reference(t *testing.T) {
 	if got != read(t, referenceDir, MarkdownFile) {
 		t.Errorf("the reference page is outdated; run: lockcost plot results/reference/review")
 	}
+	checkLength(t, firstSheet(t, reference(t)))
 	prose, _, _ := strings.Cut(got, "## How it was measured")
 	if term := regexp.MustCompile(`(?i)\b(paths?|ledger|guards?|driver)\b`).FindString(prose); term != "" {
 		t.Errorf("the page uses the term %q, which it does not explain", term)
@@ -64,10 +65,18 @@ func shortLease(r *assessment.Review, retries int) {
 	r.Service.SlowHoldNS, r.Service.Retries, r.Service.AcquireTimeoutNS = int64(13*time.Second), retries, 0
 }
 
-// changed returns the reference after a change, with the risks that follow from it.
+// changed returns the reference after a change, with the risks that follow from it. Before the change, the SLO is
+// met at the service's rates, so that no test depends on whether the machine stalled during the reference.
 func changed(t *testing.T, change func(*assessment.Review)) *assessment.Review {
 	t.Helper()
 	r := reference(t)
+	for _, c := range r.Sweep.Capacity {
+		for i, step := range c.Lock {
+			if slices.Contains(r.Sweep.Plan.Sweep.RatesPerS, step.RatePerS) {
+				c.Lock[i].Outcome = latency.SLOMet
+			}
+		}
+	}
 	change(r)
 	for _, d := range r.Designs() {
 		d.Risks = assessment.RisksOf(r.Service, *d, r.Times)
