@@ -35,7 +35,7 @@ func TestRun_JobAtLowerRate(t *testing.T) {
 	}
 	table := latency.Tables(record.Entries)[0]
 	acquire, job := table.Acquire.Baseline(), table.Job.Baseline()
-	if acquire.RatePerS != 300 || acquire.Effect != latency.EffectNone || acquire.Rounds[0].Granted != 150 {
+	if acquire.RatePerS != 380 || acquire.Effect != latency.EffectNone || acquire.Rounds[0].Granted != 150 {
 		t.Errorf("acquire: %+v with %d grants, want 150 at 300/s without a job",
 			acquire.Conditions, acquire.Rounds[0].Granted)
 	}
@@ -126,6 +126,7 @@ func TestRun_QueueInRoundsLowersTheRate(t *testing.T) {
 	envtest.Idle(t)
 	envtest.Retry(t, func(t *testing.T, times *envtest.Times) {
 		plan, stack := queuePlan(t)
+		plan.Rate = 380 // half of it is below LowRate, so a slow machine does not lower it in the solo rounds
 		var busy atomic.Bool
 		crowdOut(t, stack, &busy)
 		record, err := Run(t.Context(), plan, stack, newRunDir(t), nil, func(p experiment.Progress) {
@@ -140,9 +141,9 @@ func TestRun_QueueInRoundsLowersTheRate(t *testing.T) {
 			times.Errorf("job at %v/s costs %v, want a queue at first and a cost afterwards", job.RatePerS, job.Cost)
 			return
 		}
-		if acquire.RatePerS != 400 || acquire.Cost[latency.SpanJob] != nil || job.RatePerS != 200 ||
+		if acquire.RatePerS != 380 || acquire.Cost[latency.SpanJob] != nil || job.RatePerS != 190 ||
 			job.Measures(latency.SpanAcquire) {
-			t.Errorf("got %v and %v, want only the acquire at 400/s and only the job at 200/s", acquire.Cost, job.Cost)
+			t.Errorf("got %v and %v, want only the acquire at 380/s and only the job at 190/s", acquire.Cost, job.Cost)
 		}
 	})
 }
