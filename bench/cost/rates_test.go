@@ -35,7 +35,7 @@ func TestRun_JobAtLowerRate(t *testing.T) {
 	}
 	table := latency.Tables(record.Entries)[0]
 	acquire, job := table.Acquire.Baseline(), table.Job.Baseline()
-	if acquire.RatePerS != 380 || acquire.Effect != latency.EffectNone || acquire.Rounds[0].Granted != 150 {
+	if acquire.RatePerS != 300 || acquire.Effect != latency.EffectNone || acquire.Rounds[0].Granted != 150 {
 		t.Errorf("acquire: %+v with %d grants, want 150 at 300/s without a job",
 			acquire.Conditions, acquire.Rounds[0].Granted)
 	}
