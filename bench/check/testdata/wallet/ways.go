@@ -237,7 +237,11 @@ var ways = map[string]way{
 		}
 	})},
 	"worker-exits": {credit: enqueue, worker: func() {
-		for range time.Tick(100 * time.Millisecond) {
+		// Workers that start together would poll together, and now and then take the same job by themselves.
+		const period = 200 * time.Millisecond
+		offset := time.Duration(cache.Incr(ctx, "workers").Val()%2) * period / 2
+		time.Sleep(time.Until(time.Now().Truncate(period).Add(period + offset)))
+		for range time.Tick(period) {
 			workOnce()
 		}
 	}},
