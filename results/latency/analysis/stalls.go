@@ -17,6 +17,8 @@ const (
 	// maxNormalTail limits what counts as the normal P99 to this multiple of the P50. The limit matters if every
 	// round has a stall, so that no round shows the normal P99.
 	maxNormalTail = 10
+	// delayedACK is how long the simulation of Nagle's algorithm can hold back a replica's answer to WAIT.
+	delayedACK = 40 * time.Millisecond
 )
 
 // Stalls describes the stalls in one metric.
@@ -50,6 +52,9 @@ func FindStalls(entries []latency.Entry, span latency.SpanName) (found Stalls) {
 		normal := min(maxNormalTail*median, cmp.Or(p99.TypicalNS, maxNormalTail*median))
 		if !e.Measures(span) || e.LedgerSync || blocksConnection(e) || normal == 0 {
 			continue
+		}
+		if e.ReplicaNagle {
+			normal += int64(delayedACK)
 		}
 		for _, round := range e.Usable() {
 			_, adjusted, _ := hlog.Buckets(round, span) // summarizing e has checked the histograms

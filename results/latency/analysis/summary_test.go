@@ -115,6 +115,22 @@ func TestFindStalls_AgainstOwnLatency(t *testing.T) {
 	}
 }
 
+func TestFindStalls_DelayedACK(t *testing.T) {
+	for _, c := range []struct {
+		nagle   bool
+		pauseMS int64
+		stalled bool
+	}{{false, 44, true}, {true, 44, false}, {true, 100, true}} {
+		e := steady("setnx-wait", 2000)
+		e.ReplicaNagle = c.nagle
+		e.Rounds[3] = resultstest.Round(3, append(slices.Repeat([]int64{2e6}, 499), c.pauseMS*1e6)...)
+		s := FindStalls(summarized(t, e), latency.SpanAcquire)
+		if (s.LongestNS > 0) != c.stalled || (s.Slowest.Entry != nil) != c.stalled {
+			t.Errorf("%+v: got a stall of %d ns, and an outlier of %d ns", c, s.LongestNS, s.Slowest.NS)
+		}
+	}
+}
+
 func TestSummarize_EqualConditionsOnly(t *testing.T) {
 	for name, change := range map[string]func(*latency.Entry){
 		"replica": func(e *latency.Entry) { e.ReplicaRTTNS = 1e6 },
