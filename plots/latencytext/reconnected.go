@@ -8,6 +8,7 @@ import (
 
 	"github.com/dustin/go-humanize/english"
 
+	"lockcost/plots/text"
 	"lockcost/results"
 	"lockcost/results/latency"
 	"lockcost/results/latency/analysis"
@@ -37,6 +38,9 @@ func (s Sweep) reconnectionWarning() string {
 	})
 	if len(paths) == 0 {
 		return ""
+	}
+	if s.undecided() != "" { // the sentence before this one then ends with the undecided paths
+		return fmt.Sprintf("%s, %s can miss the SLO.", text.Capitalize(afterReconnection), s.list(paths))
 	}
 	return fmt.Sprintf("But %s can miss it %s.", s.list(paths), afterReconnection)
 }

@@ -85,7 +85,7 @@ func TestWriteSweep_Golden(t *testing.T) {
 
 func TestWriteSweep_HealthyIsShort(t *testing.T) {
 	r := resultstest.Reference[latency.Record](t, "capacity/run.json")
-	resultstest.SetLimits(r) // the reference itself has stalls, which need notes
+	resultstest.SetLimits(r) // these steps need no note about noise
 	var out strings.Builder
 	if err := WriteSweep(&out, r, false); err != nil {
 		t.Fatal(err)
@@ -137,13 +137,19 @@ func TestSweep_Limit(t *testing.T) {
 
 func TestSweep_Affordable(t *testing.T) {
 	for outcomes, want := range map[string]string{
-		"met":                  "a meets",
-		"met met":              "All of them meet",
-		"met missed met":       "All but b meet",
-		"met inconclusive met": "All but b are known to meet",
-		"met missed missed":    "Only a meets",
-		"missed missed":        "None meets",
-		"missed inconclusive":  "None is known to meet",
+		"met":               "a meets the lock's SLO up to 3,000/s.",
+		"met met":           "All of them meet the lock's SLO up to 3,000/s.",
+		"met missed met":    "All but b meet the lock's SLO up to 3,000/s.",
+		"met missed missed": "Only a meets the lock's SLO up to 3,000/s.",
+		"missed missed":     "None meets the lock's SLO up to 3,000/s.",
+
+		"met inconclusive met": "No path missed the lock's SLO up to 3,000/s, but b is inconclusive at 3,000/s.",
+		"inconclusive met inconclusive": "No path missed the lock's SLO up to 3,000/s, but a and c are inconclusive " +
+			"at 3,000/s.",
+		"inconclusive inconclusive": "None is known to meet the lock's SLO up to 3,000/s.",
+		"missed inconclusive":       "The lock's SLO was missed by a, and b is inconclusive at 3,000/s.",
+		"met missed inconclusive": "The lock's SLO was missed by b, and c is inconclusive at 3,000/s. " +
+			"The rest met it up to 3,000/s.",
 	} {
 		s := Sweep{Record: resultstest.Sweep()}
 		for i, outcome := range strings.Fields(outcomes) {
@@ -152,7 +158,7 @@ func TestSweep_Affordable(t *testing.T) {
 				Lock:      latency.Ladder{step(1000, latency.SLOMet, ""), step(3000, latency.SLOOutcome(outcome), "")},
 			})
 		}
-		if got, want := s.Affordable(), want+" the lock's SLO up to 3,000/s."; got != want {
+		if got := s.Affordable(); got != want {
 			t.Errorf("%s: got %q, want %q", outcomes, got, want)
 		}
 		// These two decide the exit status.
@@ -160,6 +166,25 @@ func TestSweep_Affordable(t *testing.T) {
 			open != strings.Contains(outcomes, "inconclusive") {
 			t.Errorf("%s: got the misses %q and the doubts %q", outcomes, s.Misses(), s.Doubts())
 		}
+	}
+}
+
+func TestSweep_AffordableGivesTheRateOfEachDoubt(t *testing.T) {
+	low, high := step(1000, latency.SLOMet, ""), step(3000, latency.SLOMet, "")
+	s := Sweep{Record: resultstest.Sweep()}
+	s.Capacity = []latency.Capacity{
+		{Lock: latency.Ladder{low, high}, Nagle: latency.Ladder{step(1000, latency.SLOMissed, "")}},
+		{Lock: latency.Ladder{step(1000, latency.SLOInconclusive, ""), high}},
+		{Lock: latency.Ladder{low}}, // the sweep was interrupted
+		{Lock: latency.Ladder{low, high}, SkippedJob: &latency.SkippedJob{RatePerS: 3000}},
+	}
+	for i := range s.Capacity {
+		s.Capacity[i].Name = string(rune('a' + i))
+	}
+	want := "No path missed the lock's SLO up to 3,000/s, but b is inconclusive at 1,000/s, and c is inconclusive, and " +
+		"d is not fully measured at 3,000/s. After the replica has reconnected, a can miss the SLO."
+	if got := s.Affordable(); got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }
 
@@ -173,7 +198,8 @@ func TestSweep_PoolAdvice(t *testing.T) {
 		want                string
 	}{
 		{met, met, 3, 8, false, "A Redis pool of 8 is enough for the locks of an instance."},
-		{met, open, 3, 8, false, "A Redis pool of 8 is enough for plain SETNX."},
+		{met, open, 3, 8, false, "A Redis pool of 8 was enough wherever its test was conclusive."},
+		{open, met, 3, 8, false, "A Redis pool of 8 was enough wherever its test was conclusive."},
 		{open, open, 3, 8, false, "No remedy is known to meet the SLO at this rate"},
 		{met, met, 14, 14, false, "Without WAIT, the Redis pool of 8 met the SLO, and one of 14 has room for a Redis"},
 		{met, met, 3, 14, false, "With WAIT, the Redis pool of 8 met the SLO, and one of 14 has room for a slower Redis or"},

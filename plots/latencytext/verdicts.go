@@ -3,46 +3,79 @@ package latencytext
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/dustin/go-humanize/english"
 
 	"lockcost/plots/text"
 	"lockcost/results/latency"
+	"lockcost/results/latency/analysis"
 	"lockcost/results/units"
 )
 
-// Affordable says which paths meet the SLO at all of the user's rates, and which miss it after a reconnection.
+// Affordable says which paths meet the SLO at all of the user's rates, which are undecided, and which miss it after a
+// reconnection. It never sets the paths that have met the SLO apart from undecided ones, which would then seem slower.
 func (s Sweep) Affordable() string {
-	var met, others []latency.Capacity
-	singular, plural := "meets", "meet"
-	for _, c := range s.Capacity {
-		switch outcome := s.outcome(c); {
-		case outcome == latency.SLOMet && c.SkippedJob == nil:
-			met = append(met, c)
-		case outcome == latency.SLOMissed:
-			others = append(others, c)
-		default:
-			others, singular, plural = append(others, c), "is known to meet", "are known to meet"
-		}
-	}
-	subject := "Only " + s.list(met)
-	switch {
-	case met == nil:
-		subject = "None"
-	case len(s.Capacity) == 1:
-		subject = s.list(met)
-	case others == nil:
-		subject = "All of them"
-	case len(others) < len(met):
-		subject = "All but " + s.list(others)
-	}
-	slo := "the lock's SLO"
+	met := s.where(func(c latency.Capacity) bool { return s.met(c) && c.SkippedJob == nil })
+	missed := s.where(func(c latency.Capacity) bool { return s.outcome(c) == latency.SLOMissed })
+	slo, upTo := "the lock's SLO", "up to "+perSecond(s.Plan.Sweep.Peak())
 	if slices.Contains(s.Series(), latency.SeriesJob) { // the verdicts then depend on the database too
 		slo = "the SLO"
 	}
-	answer := fmt.Sprintf("%s %s %s up to %s.",
-		subject, english.PluralWord(max(len(met), 1), singular, plural), slo, perSecond(s.Plan.Sweep.Peak()))
+	var answer string
+	switch undecided := s.undecided(); {
+	case undecided == "":
+		verb := english.PluralWord(max(len(met), 1), "meets", "meet")
+		answer = fmt.Sprintf("%s %s %s %s.", s.subject(met, missed), verb, slo, upTo)
+	case len(missed) > 0:
+		answer = fmt.Sprintf("%s was missed by %s, and %s.", text.Capitalize(slo), s.list(missed), undecided)
+		if len(met) > 0 {
+			answer += " The rest met it " + upTo + "."
+		}
+	case len(met) == 0:
+		answer = fmt.Sprintf("None is known to meet %s %s.", slo, upTo)
+	case s.Review:
+		answer = fmt.Sprintf("No remedy missed %s %s, but %s.", slo, upTo, undecided)
+	default:
+		answer = fmt.Sprintf("No path missed %s %s, but %s.", slo, upTo, undecided)
+	}
 	return text.JoinNonEmpty(" ", answer, s.reconnectionWarning())
+}
+
+// subject names the paths that have met the SLO, if all others have missed it.
+func (s Sweep) subject(met, missed []latency.Capacity) string {
+	switch {
+	case len(met) == 0:
+		return "None"
+	case len(s.Capacity) == 1:
+		return s.list(met)
+	case len(missed) == 0:
+		return "All of them"
+	case len(missed) < len(met):
+		return "All but " + s.list(missed)
+	}
+	return "Only " + s.list(met)
+}
+
+// undecided names the paths that have neither met the SLO nor missed it, as in "plain SETNX is inconclusive at
+// 2,000/s". It returns "" if there are none.
+func (s Sweep) undecided() string {
+	var clauses []string
+	for _, g := range s.groups(func(c latency.Capacity) string {
+		switch outcome, step := analysis.Verdict(c, s.Plan.Sweep.RatesPerS); {
+		case outcome == latency.SLOMissed, outcome == latency.SLOMet && c.SkippedJob == nil:
+			return ""
+		case outcome == latency.SLOMet:
+			return "not fully measured at " + perSecond(c.SkippedJob.RatePerS)
+		case step.RatePerS == 0:
+			return "inconclusive"
+		default:
+			return "inconclusive at " + perSecond(step.RatePerS)
+		}
+	}) {
+		clauses = append(clauses, s.list(g.paths)+" "+english.PluralWord(len(g.paths), "is", "are")+" "+g.text)
+	}
+	return strings.Join(clauses, ", and ")
 }
 
 // verdicts returns the table of one of s.Series, with the latency of each path at the user's rates and its limit.

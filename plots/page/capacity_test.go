@@ -144,6 +144,9 @@ func TestSave_FirstSheet(t *testing.T) {
 			keepSwept(r, "setnx-wait", "fencing", "insert-first") // only the last takes the plain lock
 			decide(r, "insert-first", latency.SLOMissed, latency.BottleneckLockCPU)
 		},
+		"No remedy missed the lock's SLO up to 3,000/s, but the fencing token is": func(r *assessment.Review) {
+			decide(r, "fencing", latency.SLOInconclusive, "")
+		},
 		"because of the test machine, these numbers are not known to be enough": func(r *assessment.Review) {
 			for _, c := range r.Sweep.Capacity {
 				decide(r, c.Name, latency.SLOMissed, latency.BottleneckMachine)
