@@ -1,6 +1,7 @@
 package chart
 
 import (
+	"bytes"
 	"math"
 	"slices"
 	"testing"
@@ -15,6 +16,28 @@ func TestLine_GapAtNaN(t *testing.T) {
 	line := Line{Points: []Point{{X: 0, Y: 1}, {X: 1, Y: math.NaN()}, {X: 2, Y: 5}, {X: 3, Y: 4}}}
 	if got := line.segments(); len(got) != 2 || len(got[0]) != 1 || len(got[1]) != 2 {
 		t.Errorf("got segments %v, want lengths 1 and 2", got)
+	}
+}
+
+// The second line has the same points as the first, and so would cover them.
+func TestPanel_RingsAndCrossesAreOnTop(t *testing.T) {
+	image := func(symbol Symbol, order ...int) []byte {
+		lines := []Line{
+			{Stroke: Stroke(1, Blue), Dots: true, Points: []Point{{X: 1, Y: 1, Symbol: symbol}}},
+			{Stroke: Stroke(1, Vermillion), Dots: true, Points: []Point{{X: 1, Y: 1}}},
+		}
+		axis := Linear("", Number, 2)
+		panel := Panel{X: axis, Y: axis, MinHeight: 50, Lines: []Line{lines[order[0]], lines[order[1]]}}
+		png, err := Page{Body: Panels{panel}}.PNG()
+		if err != nil {
+			t.Fatal(err)
+		}
+		return png
+	}
+	for symbol, wantOnTop := range map[Symbol]bool{Disk: false, Ring: true, Cross: true} {
+		if onTop := bytes.Equal(image(symbol, 0, 1), image(symbol, 1, 0)); onTop != wantOnTop {
+			t.Errorf("symbol %d of the first line is on top: got %t, want %t", symbol, onTop, wantOnTop)
+		}
 	}
 }
 

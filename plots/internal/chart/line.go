@@ -75,6 +75,7 @@ func (l Line) textStyles() (name, detail, warning text.Style) {
 	return textStyle(9, textColor), textStyle(8, mutedColor), bold(textStyle(8, Vermillion))
 }
 
+// draw draws the line with its disks. Its other symbols are left to drawSymbols.
 func (l Line) draw(c draw.Canvas, p *plot.Plot) {
 	x, y := p.Transforms(&c)
 	for _, segment := range l.segments() {
@@ -84,9 +85,14 @@ func (l Line) draw(c draw.Canvas, p *plot.Plot) {
 			l.drawDot(c, vg.Point{X: x(segment[0].X), Y: y(segment[0].Y)}, Disk)
 		}
 	}
+	l.drawSymbols(c, x, y, Disk)
+}
+
+// drawSymbols draws the points that have the given symbol.
+func (l Line) drawSymbols(c draw.Canvas, x, y func(float64) vg.Length, symbol Symbol) {
 	for _, point := range l.Points {
-		if l.Dots && !math.IsNaN(point.Y) {
-			l.drawDot(c, vg.Point{X: x(point.X), Y: y(point.Y)}, point.Symbol)
+		if l.Dots && point.Symbol == symbol && !math.IsNaN(point.Y) {
+			l.drawDot(c, vg.Point{X: x(point.X), Y: y(point.Y)}, symbol)
 		}
 	}
 }

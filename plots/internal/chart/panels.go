@@ -131,6 +131,11 @@ func (p Panel) draw(c draw.Canvas, area vg.Rectangle) {
 	x, y := place(chart, c, area)
 	p.drawMarks(c, area, x)
 	p.drawLabels(c, area, x, y)
+	for _, symbol := range []Symbol{Ring, Cross} { // last, so that nothing hides them
+		for _, line := range p.Lines {
+			line.drawSymbols(c, x, y, symbol)
+		}
+	}
 }
 
 // Plot implements plot.Plotter. The panel draws its lines itself, because Gonum's own plotters report their data
