@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"al.essio.dev/pkg/shellescape"
+	"github.com/dustin/go-humanize/english"
 
 	"lockcost/env"
 	"lockcost/workloads/ledger"
@@ -38,7 +39,8 @@ type Namespace struct {
 
 	stack         *env.Stack
 	paths         []Path
-	stopHeartbeat func() // nil until Register
+	stopHeartbeat func()   // nil until Register
+	writers       []string // the sorted names of the ledger's writers, once there has been more than one
 }
 
 // NewNamespace returns a namespace for the paths. An empty id means a random one.
@@ -84,8 +86,8 @@ func (n *Namespace) CreateTables(ctx context.Context, shared bool) (err error) {
 }
 
 // LedgerFailover describes any failover or refused writes of the user's ledger since the last call, or returns
-// nil. Call it before auditing the tables (see ledger.Tables.Failover). It waits for the ledger even if ctx is
-// canceled.
+// nil. Call it before auditing the tables (see ledger.Tables.Failover), and pass the incidents of repeated calls to
+// AddIncidents. It waits for the ledger even if ctx is canceled.
 func (n *Namespace) LedgerFailover(ctx context.Context) (incidents []string) {
 	if n.Tables == nil || n.stack.Owned {
 		return nil
@@ -98,11 +100,29 @@ func (n *Namespace) LedgerFailover(ctx context.Context) (incidents []string) {
 		incidents = append(incidents, "the ledger refused a write at "+at)
 	}
 	if f.From != f.To {
-		incidents = append(incidents, fmt.Sprintf("the ledger failed over from %s to %s. Unless the old writer "+
-			"becomes a replica, it keeps the tables %s*: remove them with `lockcost clean %s` and its address as --ledger",
-			f.From, f.To, n.TablePrefix(), n.ID))
+		n.writers = slices.Compact(slices.Sorted(slices.Values(append(n.writers, f.From, f.To))))
+		incidents = append(incidents, "the ledger's address has led to "+english.WordSeries(n.writers, "and")+
+			", as after a failover or behind a load balancer. "+n.oldWriterAdvice())
 	}
 	return incidents
+}
+
+func (n *Namespace) oldWriterAdvice() string {
+	return fmt.Sprintf("Unless an old writer becomes a replica, it keeps the tables %s*: remove them with "+
+		"`lockcost clean %s` and its address as --ledger", n.TablePrefix(), n.ID)
+}
+
+// AddIncidents appends incidents to a list, and returns the result. Of those that name the writers of this namespace,
+// it keeps only the last, which names them all. Behind a load balancer, there is one in nearly every round.
+func (n *Namespace) AddIncidents(list []string, incidents ...string) []string {
+	namesWriters := func(incident string) bool { return strings.HasSuffix(incident, n.oldWriterAdvice()) }
+	for _, incident := range incidents {
+		if namesWriters(incident) {
+			list = slices.DeleteFunc(list, namesWriters)
+		}
+		list = append(list, incident)
+	}
+	return list
 }
 
 // Register marks the namespace as in use until Close, so that Clean can tell a running

@@ -349,7 +349,7 @@ func (t *Testbed) askServers(ctx context.Context) monitor.Snapshot {
 func (t *Testbed) Report(anomalies *[]latency.Anomaly, e *results.Environment) (found bool) {
 	found = t.anomalies != nil || t.namespace.Incidents != nil
 	*anomalies, t.anomalies = append(*anomalies, t.anomalies...), nil
-	e.Incidents, t.namespace.Incidents = append(e.Incidents, t.namespace.Incidents...), nil
+	e.Incidents, t.namespace.Incidents = t.namespace.AddIncidents(e.Incidents, t.namespace.Incidents...), nil
 	e.Reports.Extend(t.reports...)
 	t.reports = nil
 	return found

@@ -234,6 +234,11 @@ func checkSays(t *testing.T, text string, patterns ...string) {
 	}
 }
 
+// ledTo returns a pattern for the sentence that names a server among the ledger's writers.
+func ledTo(t *testing.T, dsn string) string {
+	return `ledger's address has led to .*:` + portOf(t, dsn) + ` .*, as after a failover or behind a load balancer`
+}
+
 func TestRun_LedgerSwitchover(t *testing.T) {
 	t.Parallel()
 	forEachLedger(t, func(t *testing.T, p ledgerPair) {
@@ -248,10 +253,27 @@ func TestRun_LedgerSwitchover(t *testing.T) {
 		execSQL(t, p.replica, p.promote...)
 		move()
 		checkSays(t, wait(exitOK, exitInconclusive), `ledger refused writes for [1-9][\d.]*m?s`,
-			`ledger failed over from \S+:`+portOf(t, p.primary)+` \(.*?\) to \S+:`+portOf(t, p.replica), "lockcost clean")
+			ledTo(t, p.primary), ledTo(t, p.replica), "lockcost clean")
 		checkNoTables(t, p.replica)
 		checkNoKeys(t, redis)
 	})
+}
+
+// Behind a load balancer, a synchronous cluster such as Galera looks like one server whose name keeps changing.
+func TestRun_LedgerHasSeveralWriters(t *testing.T) {
+	t.Parallel()
+	envtest.Long(t)
+	p := ledgerPair{primary: processtest.Start(t, env.Spec{NoRedis: true, Ledger: true, RelaxedLedger: true}).Ledger}
+	wait := startRun(t, "--redis", processtest.Redis(t), "--ledger", p.primary, "--rounds=12")
+	for _, id := range []string{"11", "12", "11"} {
+		p.awaitCharges(t, 120) // more than a round has
+		execSQL(t, p.primary, "SET GLOBAL server_id = "+id)
+	}
+	summary := wait(exitOK, exitInconclusive)
+	checkSays(t, summary, `has led to .*server_id 11\).*server_id 12\), as after`, "lockcost clean")
+	if n := strings.Count(summary, "--ledger."); n != 1 {
+		t.Errorf("got %d pieces of advice about old writers, want 1", n)
+	}
 }
 
 // The replica lags by several schedules, whose audits found all their charges.
@@ -267,7 +289,8 @@ func TestRun_LedgerLosesCharges(t *testing.T) {
 		p.awaitCharges(t, 350)
 		execSQL(t, p.replica, p.promote...)
 		move() // the old writer stays writable
-		checkSays(t, wait(exitViolation), `WRONG DATA: ([2-9]|1,?\d)\d\d acknowledged charges missing`, "ledger failed over")
+		checkSays(t, wait(exitViolation), `WRONG DATA: ([2-9]|1,?\d)\d\d acknowledged charges missing`,
+			ledTo(t, p.replica))
 		checkNoTables(t, p.replica)
 	})
 }
@@ -295,7 +318,7 @@ func TestDrill_LedgerLosesCharges(t *testing.T) {
 			t.Errorf("got %d lost charges, want about 50", lost)
 		}
 		checkSays(t, d.stdout.String(), `ANOMALIES: the ledger, not Redis, lost \d+ acknowledged charges`,
-			"ledger failed over")
+			ledTo(t, p.replica))
 		checkNoTables(t, p.replica)
 	})
 }
