@@ -43,13 +43,30 @@ var replicaField = regexp.MustCompile(`^slave\d+$`)
 // OnlineReplicas counts the replicas that WAIT counts, from a primary's INFO. A replica in
 // its initial full sync is connected but not online.
 func OnlineReplicas(info map[string]string) int {
-	online := 0
+	online, _ := countReplicas(info)
+	return online
+}
+
+// SyncAdvice returns advice for an error about too few replicas if a primary's INFO lists one that is not online.
+// Otherwise it returns "".
+func SyncAdvice(info map[string]string) string {
+	if _, others := countReplicas(info); others == 0 {
+		return ""
+	}
+	return "a replica is still synchronizing, so wait for it, or check the primary's log and client-output-buffer-limit"
+}
+
+func countReplicas(info map[string]string) (online, others int) {
 	for name, value := range info {
-		if replicaField.MatchString(name) && strings.Contains(","+value+",", ",state=online,") {
+		switch {
+		case !replicaField.MatchString(name):
+		case strings.Contains(","+value+",", ",state=online,"):
 			online++
+		default:
+			others++
 		}
 	}
-	return online
+	return online, others
 }
 
 // CheckFields returns an error unless a reply has all the fields of want.

@@ -1,6 +1,7 @@
 package external
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -42,8 +43,8 @@ func checkPrimary(ctx context.Context, r env.Redis, online int) (map[string]stri
 		return nil, fmt.Errorf("%s is a replica of %s:%s; give the primary's address",
 			server, info["master_host"], info["master_port"])
 	case n < online:
-		return nil, fmt.Errorf("%s has %s online and needs %d: attach one with REPLICAOF, "+
-			"or wait until those it has are synchronized", server, english.Plural(n, "replica", ""), online)
+		return nil, fmt.Errorf("%s has %s online and needs %d: %s",
+			server, english.Plural(n, "replica", ""), online, cmp.Or(env.SyncAdvice(info), "attach one with REPLICAOF"))
 	}
 	return info, nil
 }

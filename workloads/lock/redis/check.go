@@ -109,8 +109,8 @@ func (n *node) check(ctx context.Context, needs Requirements, key string, cluste
 		}
 	}
 	if online := env.OnlineReplicas(fields); fields["connected_slaves"] != "" && online < needs.Replicas {
-		return lock.Unsupportedf("too few replicas are online: %s needs %d, and %s has %d; start more",
-			needs.Path, needs.Replicas, n.name, online)
+		return lock.Unsupportedf("too few replicas are online: %s needs %d, and %s has %d; %s",
+			needs.Path, needs.Replicas, n.name, online, cmp.Or(env.SyncAdvice(fields), "start more"))
 	}
 	return nil
 }

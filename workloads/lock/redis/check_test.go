@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"lockcost/env"
+	"lockcost/env/process/processtest"
 	"lockcost/workloads/lock/redis"
 )
 
@@ -34,6 +35,20 @@ func TestCheck_Replicas(t *testing.T) {
 	needs.Replicas = 1
 	eventually(t, "the primary has noticed", func() bool { return redis.Check(t.Context(), primary, needs) != nil })
 	wantError(t, redis.Check(t.Context(), primary, needs), tooFewReplicas, "setnx-wait", 1, s.Redis.Primary, 0)
+}
+
+func TestCheck_ReplicaIsSynchronizing(t *testing.T) {
+	t.Parallel()
+	addr := processtest.Redis(t, "repl-diskless-sync yes", "repl-diskless-sync-delay 600")
+	processtest.Redis(t, "replicaof "+strings.Replace(addr, ":", " ", 1))
+	raw := rawClient(t, addr)
+	eventually(t, "the replica has connected", func() bool {
+		return strings.Contains(raw.Info(t.Context(), "replication").Val(), "slave0:")
+	})
+	primary := open(t, redis.Config{Redis: env.Redis{Primary: addr}, PoolSize: 2})
+	err := redis.Check(t.Context(), primary, redis.Requirements{Path: "setnx-wait", Replicas: 1, Prefix: prefix})
+	wantError(t, err, "too few replicas are online: setnx-wait needs 1, and %s has 0; a replica is still synchronizing...",
+		addr)
 }
 
 func commandArgs(s string) []any {
