@@ -77,6 +77,23 @@ func TestDocs_Flags(t *testing.T) {
 	}
 }
 
+// Without -e, redis-cli exits with 0 after an error reply, and a drill takes a refused failover for one that began.
+func TestDocs_TriggersReportErrors(t *testing.T) {
+	docs := readDocs(t)
+	docs["help of drill"] = newDrill().Example
+	trigger, found := regexp.MustCompile(`(?i)(redis|valkey)-cli .*failover`), 0
+	for source, doc := range docs {
+		for _, command := range trigger.FindAllString(doc, -1) {
+			if found++; !strings.Contains(command, " -e ") {
+				t.Errorf("%s: %q lacks -e", source, command)
+			}
+		}
+	}
+	if found == 0 {
+		t.Error("found no triggers")
+	}
+}
+
 // Every test that the findings cite is in the file that they link to.
 func TestDocs_FindingsCiteTests(t *testing.T) {
 	const dir = "../../../results/"

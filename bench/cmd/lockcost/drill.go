@@ -46,7 +46,7 @@ example because no failover was observed; 1 the baseline or the trigger failed.`
 
   # try it on this machine
   lockcost env --replicas 2 -- lockcost drill \
-    --trigger 'redis-cli -u redis://${LOCKCOST_SENTINEL%%,*} sentinel failover mymaster'`,
+    --trigger 'redis-cli -e -u redis://${LOCKCOST_SENTINEL%%,*} sentinel failover mymaster'`,
 		Args: noArguments,
 		RunE: f.run,
 	}

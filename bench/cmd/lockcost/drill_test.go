@@ -108,7 +108,7 @@ func redisDo(t *testing.T, addr, command string) []string {
 }
 
 func redisCLI(t *testing.T, addr, command string) string {
-	return fmt.Sprintf("'%s' -u redis://%s %s", processtest.Program(t, programs.RedisCLI), addr, command)
+	return fmt.Sprintf("'%s' -e -u redis://%s %s", processtest.Program(t, programs.RedisCLI), addr, command)
 }
 
 func checkNoKeys(t *testing.T, addrs ...string) {
@@ -299,6 +299,7 @@ func TestDrill_NoFailover(t *testing.T) {
 		{"no-op trigger", "true", exitInconclusive, "no failover was observed"},
 		{"dropped connections", redisCLI(t, "ADDR", "client kill type normal"), exitInconclusive, "no failover was observed"},
 		{"failing trigger", "echo hunter2 denied; exit 7", exitFailed, `exit status 7, last output "hunter2 denied"`},
+		{"refused failover", redisCLI(t, "ADDR", "failover"), exitFailed, "FAILOVER requires connected replicas"},
 		{"hanging trigger", "echo hunter2; sleep 600", exitFailed, `stopped with SIGTERM, last output "hunter2`},
 	} {
 		t.Run(test.name, func(t *testing.T) {

@@ -96,7 +96,7 @@ func (d *drill) awaitRecovery(ctx context.Context, t *trigger) (recoveredNS int6
 	for poll.Sleep(ctx, healthInterval) == nil {
 		running, failed := t.state()
 		if triggerRunning && !running {
-			d.logf("trigger: %v", t) // show the output, since redis-cli exits with 0 even after an error reply
+			d.logf("trigger: %v", t) // show the output, since redis-cli without -e exits with 0 after an error reply
 		}
 		triggerRunning = running
 
