@@ -104,6 +104,7 @@ func benchmark(b *testing.B, metric latency.SpanName, rate float64) {
 	}
 	fmt.Println("arrivals:", plan.Arrivals) // as in the bench.txt of a run
 	var records []*latency.Record
+	printed := map[string]bool{} // -bench can select fewer paths than were measured
 	for _, path := range plan.Paths {
 		repetition := 0
 		b.Run(runstore.BenchName(entryOf(plan, path)), func(b *testing.B) {
@@ -113,11 +114,15 @@ func benchmark(b *testing.B, metric latency.SpanName, rate float64) {
 				records = append(records, measure(b, plan))
 			}
 			report(b, records[repetition], path.Label(), metric)
+			printed[path.Label()] = true
 			repetition++
 		})
 	}
 	name := strings.TrimPrefix(b.Name(), "Benchmark") // benchstat would take the note for a result
 	for i, record := range records {
+		record.Entries = slices.DeleteFunc(record.Entries, func(e latency.Entry) bool {
+			return !e.Control && !printed[e.Name()]
+		})
 		if forms := latencytext.Forms(record); forms != "" && !slices.Contains(notes, forms) {
 			notes = slices.Insert(notes, 0, forms)
 		}
@@ -291,6 +296,17 @@ func TestBenchmarks_OneArrival(t *testing.T) {
 	out, err := exec.Command(os.Args[0], "-test.bench=Acquire", "-test.benchtime=1x", "-test.benchmem").CombinedOutput()
 	if text := string(out); err != nil || !strings.Contains(text, "raise -benchtime") || strings.Contains(text, "allocs") {
 		t.Errorf("got %v and\n%s\nwant the advice to raise -benchtime, and no allocations", err, out)
+	}
+}
+
+// One arrival is too few for a P99, so there is something to say about every path.
+func TestBenchmarks_NotesNameOnlyPrintedPaths(t *testing.T) {
+	envtest.Long(t)
+	out, err := exec.Command(os.Args[0], "-test.bench=Acquire/path=insert-first$", "-test.benchtime=1x").CombinedOutput()
+	others := regexp.MustCompile(`setnx|fencing|idempotent`).Find(out)
+	if text := string(out); err != nil || others != nil || !strings.Contains(text, "insert-first is “insert before") ||
+		!strings.Contains(text, "The acquire of insert-first is inconclusive") {
+		t.Errorf("got %v and\n%s\nwant notes about insert-first, and about no other path", err, out)
 	}
 }
 
