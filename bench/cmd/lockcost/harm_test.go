@@ -114,21 +114,27 @@ func TestLedger_ReadOnlyReplica(t *testing.T) {
 	t.Parallel()
 	forEachLedger(t, func(t *testing.T, p ledgerPair) {
 		const reason = "read-only.*connect to the primary"
-		redis, dsn, position := processtest.Redis(t), p.replica, "SELECT pg_is_in_recovery()"
-		if strings.HasPrefix(p.user, "mysql") {
-			dsn, position = p.primary, "SELECT @@gtid_binlog_pos" // only this one has a binary log
+		redis, dsn := processtest.Redis(t), p.replica
+		if strings.HasPrefix(p.user, "mysql") { // unlike PostgreSQL, it would let an administrator write
+			dsn = p.primary // only this one has a binary log
+			position := "SELECT @@gtid_binlog_pos"
 			if _, err := trySQL(t.Context(), dsn, position); err != nil {
 				position = "SELECT @@global.gtid_executed" // not MariaDB
 			}
 			execSQL(t, dsn, p.demote...)
+			before := querySQL(t, dsn, position)
+			defer func() {
+				if after := querySQL(t, dsn, position); after != before {
+					t.Errorf("got position %s, want %s", after, before)
+				}
+			}()
 		}
-		before := querySQL(t, dsn, position)
 		checkAllRefuse(t, redis, dsn, reason)
 		callDone(t, "clean", "--dry-run", "--redis", redis, "--ledger", dsn)
 		status, _, stderr := call(t, "clean", "3fa94c01", "--redis", redis, "--ledger", dsn)
 		checkSays(t, stderr, reason)
-		if after := querySQL(t, dsn, position); after != before || status != exitFailed {
-			t.Errorf("got position %s, and exit status %d from clean; want %s and 1", after, status, before)
+		if status != exitFailed {
+			t.Errorf("got exit status %d from clean, want 1", status)
 		}
 	})
 }
