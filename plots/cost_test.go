@@ -15,15 +15,10 @@ import (
 	"lockcost/results/resultstest"
 )
 
-// edited returns the reference run after a change. It keeps only the last rounds, which are quick to summarize and
-// have no long stall.
+// edited returns the reference run after a change.
 func edited(t *testing.T, change func(*latency.Record)) *latency.Record {
 	t.Helper()
 	r := resultstest.Reference[latency.Record](t, "charge/run.json")
-	r.Plan.Rounds = min(r.Plan.Rounds, 8)
-	for i, e := range r.Entries {
-		r.Entries[i].Rounds = e.Rounds[max(len(e.Rounds)-r.Plan.Rounds, 0):]
-	}
 	change(r)
 	if err := analysis.Summarize(r.Entries); err != nil {
 		t.Fatal(err)

@@ -1,47 +1,124 @@
 package latencytext
 
 import (
-	"cmp"
 	"fmt"
+	"math"
+	"os"
+	"slices"
 	"strings"
 	"testing"
 
 	"lockcost/plots/text"
 	"lockcost/results"
 	"lockcost/results/latency"
+	"lockcost/results/latency/analysis"
 	"lockcost/results/resultstest"
+	"lockcost/results/safety"
 	"lockcost/results/units"
 )
 
-// roughCost quotes a cost with two significant digits, because a P99 varies too much from run to run for a third.
-func roughCost(c latency.Cost) string {
-	q := QuoteCost(c)
-	if c.Resolved() {
-		q.Value = units.Millis(c.DiffNS, 2)
+const readme = "../../README.md"
+
+// readmeName returns what README's first table calls a path.
+func readmeName(plan latency.Plan, path string) string {
+	form := plan.Form(path)
+	name := text.LabelOf(path, form, plan.Wait()).Name
+	switch {
+	case form.Wait != results.NoWait:
+		return name + ", on a pool"
+	case form.Guard == results.GuardMarker, form.Guard == results.GuardUnique:
+		return "idempotent " + name
 	}
-	return q.String()
+	return name
+}
+
+// stopsSecondCharge says what a path does in the failovers of a Redis with one replica, which must all agree.
+func stopsSecondCharge(t *testing.T, row safety.Row) string {
+	t.Helper()
+	var answers []string
+	for _, class := range []safety.FaultClass{safety.ClassCrash, safety.ClassIsolation, safety.ClassPlannedFailover} {
+		switch cell := row.Cells[class]; {
+		case !cell.Tested:
+			t.Fatalf("%s was not tested in %s", row.Path, class)
+		case cell.Has(safety.RecordedTwice):
+			answers = append(answers, "no")
+		case cell.Has(safety.ChargedTwice):
+			answers = append(answers, "no, it stops only a second record in the database")
+		case cell.NoGrants || cell.NoReplica:
+			answers = append(answers, "with one replica, by granting no lock")
+		default:
+			answers = append(answers, "yes")
+		}
+	}
+	if len(slices.Compact(slices.Clone(answers))) > 1 {
+		t.Fatalf("%s: got %q, want one answer for all failovers", row.Path, answers)
+	}
+	if answers[0] == "yes" && results.FormOf(row.Path, false).Guard == results.GuardMarker {
+		return "yes, while its transaction stays open"
+	}
+	return answers[0]
+}
+
+// hundredths quotes a cost in hundredths of a millisecond, like the latencies beside it. It rounds a bound up.
+func hundredths(c latency.Cost) string {
+	if !c.Resolved() {
+		return fmt.Sprintf("less than %.2f ms", math.Ceil(float64(c.BoundNS())/1e4)/100)
+	}
+	return fmt.Sprintf("%.2f ms", float64(c.DiffNS)/1e6)
 }
 
 func TestREADME_CostTable(t *testing.T) {
 	record := resultstest.Reference[latency.Record](t, "charge/run.json")
+	matrix := resultstest.Reference[safety.Failover](t, "failover/matrix/failover.json")
+	forms := resultstest.Reference[safety.Failover](t, "failover/forms/failover.json")
 	network := latency.Tables(record.Entries)[0]
 	var table string
 	for _, e := range network.Acquire.Subjects() {
-		var median, added, job, work string
-		if e.Cost != nil {
-			median = text.Bold(Cost(e.Cost[latency.SpanAcquire][results.P50]))
-			added = roughCost(e.Cost[latency.SpanAcquire][results.P99])
-			job = Cost(network.Synced.Find(e.Name()).Cost[latency.SpanJob][results.P50])
-			extra := ExtraWork(*network.Job.Find(e.Name()), *network.Job.Baseline())
-			work = cmp.Or(strings.TrimPrefix(extra, "adds "), "no round trip or commit")
+		synced := network.Synced.Find(e.Name())
+		job := fmt.Sprintf("(the job takes %s)", QuoteLatency(synced.Summary[latency.SpanJob][results.P50]))
+		if synced.Cost != nil {
+			job = hundredths(synced.Cost[latency.SpanJob][results.P50])
 		}
-		label := text.LabelOf(e.Name(), record.Plan.Form(e.Name()), record.Plan.Wait())
 		acquire := e.Summary[latency.SpanAcquire]
-		table += fmt.Sprintf("| %s (%s) | %s | %s ms | %s | %s | %s | %s |\n", label.Name, text.Code(e.Name()),
-			QuoteLatency(acquire[results.P50]), units.Millis(acquire[results.P99].ValueNS, 2),
-			median, added, job, work)
+		table += fmt.Sprintf("| %s | %s | %s | %s | %s |\n", readmeName(record.Plan, e.Name()),
+			QuoteLatency(acquire[results.P50]), QuoteLatency(acquire[results.P99]), job,
+			stopsSecondCharge(t, safety.RowOf(e.Name(), matrix, forms)))
 	}
-	resultstest.Table(t, "../../README.md", table)
+	resultstest.Table(t, readme, table)
+}
+
+func TestREADME_NumbersBesideTheCostTable(t *testing.T) {
+	charge := resultstest.Reference[latency.Record](t, "charge/run.json")
+	network := latency.Tables(charge.Entries)[0]
+	var leftOut float64
+	for _, e := range charge.Entries {
+		leftOut = max(leftOut, analysis.LeftOutRatio(e, latency.Metrics...))
+	}
+	var higherNS int64
+	for _, e := range network.Acquire.Subjects() {
+		p99 := e.Summary[latency.SpanAcquire][results.P99]
+		higherNS = max(higherNS, p99.UnfilteredNS-p99.ValueNS)
+	}
+	remedies := latency.Tables(resultstest.Reference[latency.Record](t, "remedies/run.json").Entries)[0]
+	key := remedies.Synced.Find("conditional:provider-key=yes").Cost[latency.SpanJob][results.P50]
+
+	content, err := os.ReadFile(readme)
+	if err != nil {
+		t.Fatal(err)
+	}
+	doc := strings.Join(strings.Fields(string(content)), " ")
+	for _, want := range []string{
+		fmt.Sprintf("acquire P99 at %.0f/s", network.Acquire.RatePerS),
+		fmt.Sprintf("with fsync at %.0f/s", network.Synced.RatePerS),
+		fmt.Sprintf("job also ran %.0f times a second without fsync", network.Job.RatePerS),
+		fmt.Sprintf("Up to %.0f %% of the samples are left out", math.Ceil(100*leftOut)),
+		fmt.Sprintf("no P99 in the table is more than %.2f ms higher", math.Ceil(float64(higherNS)/1e4)/100),
+		"the key together added " + Cost(key) + " to the job's P50 with fsync",
+	} {
+		if !strings.Contains(doc, want) {
+			t.Errorf("README does not say %q", want)
+		}
+	}
 }
 
 func TestREADME_ReconnectionTable(t *testing.T) {
@@ -62,5 +139,5 @@ func TestREADME_ReconnectionTable(t *testing.T) {
 		}
 		table += " |\n"
 	}
-	resultstest.Table(t, "../../README.md", table)
+	resultstest.Table(t, readme, table)
 }

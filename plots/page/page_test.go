@@ -65,18 +65,10 @@ func shortLease(r *assessment.Review, retries int) {
 	r.Service.SlowHoldNS, r.Service.Retries, r.Service.AcquireTimeoutNS = int64(13*time.Second), retries, 0
 }
 
-// changed returns the reference after a change, with the risks that follow from it. Before the change, the SLO is
-// met at the service's rates, so that no test depends on whether the machine stalled during the reference.
+// changed returns the reference after a change, with the risks that follow from it.
 func changed(t *testing.T, change func(*assessment.Review)) *assessment.Review {
 	t.Helper()
 	r := reference(t)
-	for _, c := range r.Sweep.Capacity {
-		for i, step := range c.Lock {
-			if slices.Contains(r.Sweep.Plan.Sweep.RatesPerS, step.RatePerS) {
-				c.Lock[i].Outcome = latency.SLOMet
-			}
-		}
-	}
 	change(r)
 	for _, d := range r.Designs() {
 		d.Risks = assessment.RisksOf(r.Service, *d, r.Times)
