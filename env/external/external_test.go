@@ -238,3 +238,15 @@ func TestStart_UserWithoutPassword(t *testing.T) {
 	}
 	wantError(t, external.Backend{Redis: "redis://other:@" + addr}, env.Spec{}, "rejects the user or password")
 }
+
+func TestStart_ReplicaIsSynchronizing(t *testing.T) {
+	t.Parallel()
+	primary := processtest.Redis(t, "repl-diskless-sync yes", "repl-diskless-sync-delay 600")
+	processtest.Redis(t, "replicaof "+strings.Replace(primary, ":", " ", 1))
+	client := envtest.Client(t, &env.Stack{}, primary)
+	envtest.Eventually(t, "the replica's connection", func() error {
+		info, _ := env.ReadInfo(t.Context(), client)
+		return env.CheckFields(info, map[string]string{"connected_slaves": "1"})
+	})
+	wantError(t, external.Backend{Redis: primary}, env.Spec{Replicas: 1}, "0 replicas online", "still synchronizing")
+}

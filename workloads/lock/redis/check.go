@@ -101,6 +101,9 @@ func (n *node) check(ctx context.Context, needs Requirements, key string, cluste
 		}
 	}
 	if err := n.checkCommands(ctx, needs, key, clustered); err != nil {
+		if advice := env.SyncAdvice(fields); advice != "" && replyCode(err) == "NOREPLICAS" {
+			return fmt.Errorf("%s has fewer replicas online than min-replicas-to-write: %s", n.name, advice)
+		}
 		return err
 	}
 	if needs.Tokens && !clustered {

@@ -46,9 +46,13 @@ func TestCheck_ReplicaIsSynchronizing(t *testing.T) {
 		return strings.Contains(raw.Info(t.Context(), "replication").Val(), "slave0:")
 	})
 	primary := open(t, redis.Config{Redis: env.Redis{Primary: addr}, PoolSize: 2})
-	err := redis.Check(t.Context(), primary, redis.Requirements{Path: "setnx-wait", Replicas: 1, Prefix: prefix})
-	wantError(t, err, "too few replicas are online: setnx-wait needs 1, and %s has 0; a replica is still synchronizing...",
-		addr)
+	needs := redis.Requirements{Path: "setnx-wait", Replicas: 1, Prefix: prefix}
+	wantError(t, redis.Check(t.Context(), primary, needs),
+		"too few replicas are online: setnx-wait needs 1, and %s has 0; a replica is still synchronizing...", addr)
+
+	noError(t, raw.ConfigSet(t.Context(), "min-replicas-to-write", "1").Err())
+	wantError(t, redis.Check(t.Context(), primary, needs),
+		"%s has fewer replicas online than min-replicas-to-write: a replica is still synchronizing...", addr)
 }
 
 func commandArgs(s string) []any {
