@@ -40,7 +40,7 @@ type Namespace struct {
 	stack         *env.Stack
 	paths         []Path
 	stopHeartbeat func()   // nil until Register
-	writers       []string // the sorted names of the ledger's writers, once there has been more than one
+	writers       []string // the ledger's writers in the order of their appearance, once there are several
 }
 
 // NewNamespace returns a namespace for the paths. An empty id means a random one.
@@ -100,9 +100,14 @@ func (n *Namespace) LedgerFailover(ctx context.Context) (incidents []string) {
 		incidents = append(incidents, "the ledger refused a write at "+at)
 	}
 	if f.From != f.To {
-		n.writers = slices.Compact(slices.Sorted(slices.Values(append(n.writers, f.From, f.To))))
-		incidents = append(incidents, "the ledger's address has led to "+english.WordSeries(n.writers, "and")+
-			", as after a failover or behind a load balancer. "+n.oldWriterAdvice())
+		for _, writer := range []string{f.From, f.To} {
+			if !slices.Contains(n.writers, writer) {
+				n.writers = append(n.writers, writer)
+			}
+		}
+		incidents = append(incidents, fmt.Sprintf(
+			"the ledger's address has led first to %s and then to %s, as after a failover or behind a load balancer. %s",
+			n.writers[0], english.WordSeries(n.writers[1:], "and"), n.oldWriterAdvice()))
 	}
 	return incidents
 }

@@ -234,9 +234,10 @@ func checkSays(t *testing.T, text string, patterns ...string) {
 	}
 }
 
-// ledTo returns a pattern for the sentence that names a server among the ledger's writers.
-func ledTo(t *testing.T, dsn string) string {
-	return `ledger's address has led to .*:` + portOf(t, dsn) + ` .*, as after a failover or behind a load balancer`
+// movedToReplica returns a pattern for the sentence that names both writers.
+func (p ledgerPair) movedToReplica(t *testing.T) string {
+	return `ledger's address has led first to \S+:` + portOf(t, p.primary) + ` \(.*?\) and then to \S+:` +
+		portOf(t, p.replica)
 }
 
 func TestRun_LedgerSwitchover(t *testing.T) {
@@ -253,7 +254,7 @@ func TestRun_LedgerSwitchover(t *testing.T) {
 		execSQL(t, p.replica, p.promote...)
 		move()
 		checkSays(t, wait(exitOK, exitInconclusive), `ledger refused writes for [1-9][\d.]*m?s`,
-			ledTo(t, p.primary), ledTo(t, p.replica), "lockcost clean")
+			p.movedToReplica(t), "lockcost clean")
 		checkNoTables(t, p.replica)
 		checkNoKeys(t, redis)
 	})
@@ -270,7 +271,7 @@ func TestRun_LedgerHasSeveralWriters(t *testing.T) {
 		execSQL(t, p.primary, "SET GLOBAL server_id = "+id)
 	}
 	summary := wait(exitOK, exitInconclusive)
-	checkSays(t, summary, `has led to .*server_id 11\).*server_id 12\), as after`, "lockcost clean")
+	checkSays(t, summary, `and then to .*server_id 11\).*server_id 12\), as after`, "lockcost clean")
 	if n := strings.Count(summary, "--ledger."); n != 1 {
 		t.Errorf("got %d pieces of advice about old writers, want 1", n)
 	}
@@ -290,7 +291,7 @@ func TestRun_LedgerLosesCharges(t *testing.T) {
 		execSQL(t, p.replica, p.promote...)
 		move() // the old writer stays writable
 		checkSays(t, wait(exitViolation), `WRONG DATA: ([2-9]|1,?\d)\d\d acknowledged charges missing`,
-			ledTo(t, p.replica))
+			p.movedToReplica(t))
 		checkNoTables(t, p.replica)
 	})
 }
@@ -318,7 +319,7 @@ func TestDrill_LedgerLosesCharges(t *testing.T) {
 			t.Errorf("got %d lost charges, want about 50", lost)
 		}
 		checkSays(t, d.stdout.String(), `ANOMALIES: the ledger, not Redis, lost \d+ acknowledged charges`,
-			ledTo(t, p.replica))
+			p.movedToReplica(t))
 		checkNoTables(t, p.replica)
 	})
 }
