@@ -151,9 +151,7 @@ func (s Sweep) poolAdvice() string {
 	other, exhausted := s.otherMiss(), s.where(s.ranOut)
 	enough := s.where(func(c latency.Capacity) bool { return s.hasServicePool(c) && s.met(c) })
 	open := s.where(func(c latency.Capacity) bool { return onPrimary(c) && (!s.hasServicePool(c) || !s.met(c)) })
-	inconclusive := func(c latency.Capacity) bool {
-		return s.hasServicePool(c) && s.outcome(c) == latency.SLOInconclusive
-	}
+	undecided := func(c latency.Capacity) bool { return s.hasServicePool(c) && s.outcome(c) != latency.SLOMissed }
 	switch blocking, larger := s.where(blocksConnection), s.largerPool(); {
 	case other.Bottleneck.Local() && len(exhausted) == 0:
 		return "Where the SLO is missed because of " + cause(other) + ", these numbers are not known to be enough."
@@ -171,8 +169,10 @@ func (s Sweep) poolAdvice() string {
 		return "There were too few connections for " + s.list(exhausted) + "."
 	case !slices.ContainsFunc(s.Capacity, s.met):
 		return "No remedy is known to meet the SLO at this rate, so these numbers may not be enough."
-	case len(enough) > 0 && slices.ContainsFunc(open, inconclusive):
-		return fmt.Sprintf("A Redis pool of %d was enough wherever its test was conclusive.", s.Plan.Pool)
+	case len(enough) > 0 && slices.ContainsFunc(open, undecided):
+		advice := fmt.Sprintf("A Redis pool of %d was enough wherever its test was conclusive", s.Plan.Pool)
+		untested := s.list(slices.DeleteFunc(open, s.hasServicePool))
+		return text.JoinNonEmpty(", but it was not tested with ", advice, untested) + "."
 	case len(open) > 0 && len(open) < len(enough) && len(open)+len(enough) == len(s.Capacity):
 		return fmt.Sprintf("A Redis pool of %d is known to be enough for all but %s.", s.Plan.Pool, s.list(open))
 	case len(enough) > 0 && len(open) > 0:

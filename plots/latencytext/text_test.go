@@ -147,8 +147,8 @@ func TestSweep_Affordable(t *testing.T) {
 		"inconclusive met inconclusive": "No path missed the lock's SLO up to 3,000/s, but a and c are inconclusive " +
 			"at 3,000/s.",
 		"inconclusive inconclusive": "None is known to meet the lock's SLO up to 3,000/s.",
-		"missed inconclusive":       "The lock's SLO was missed by a, and b is inconclusive at 3,000/s.",
-		"met missed inconclusive": "The lock's SLO was missed by b, and c is inconclusive at 3,000/s. " +
+		"missed inconclusive":       "The lock's SLO was missed by a, whereas b is inconclusive at 3,000/s.",
+		"met missed inconclusive": "The lock's SLO was missed by b, whereas c is inconclusive at 3,000/s. " +
 			"The rest met it up to 3,000/s.",
 	} {
 		s := Sweep{Record: resultstest.Sweep()}
@@ -244,6 +244,21 @@ func TestSweep_PoolAdviceNamesTheTestedPool(t *testing.T) {
 		if got := s.poolAdvice(); !strings.HasPrefix(got, c.want) {
 			t.Errorf("with --pool %d and pool=%d: got %q, want %q", c.flag, c.tested, got, c.want)
 		}
+	}
+}
+
+func TestSweep_PoolAdviceNamesOnlyThePathsWithAnotherPool(t *testing.T) {
+	s := Sweep{Record: resultstest.Sweep()}
+	s.Plan.Pool, s.Plan.Sweep.RatesPerS = 2, []float64{3000}
+	for i, outcome := range []latency.SLOOutcome{latency.SLOMet, latency.SLOMet, latency.SLOInconclusive} {
+		ladder := latency.Ladder{step(3000, outcome, "")}
+		s.Capacity = append(s.Capacity, latency.Capacity{SweptPath: s.Plan.Sweep.Paths[i], Lock: ladder})
+	}
+	s.Capacity[1].Pool = 32
+	want := "A Redis pool of 2 was enough wherever its test was conclusive, but it was not tested with " +
+		"SETNX + WAIT in a pipeline (pool of 32)."
+	if got := s.poolAdvice(); got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }
 

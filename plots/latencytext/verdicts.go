@@ -28,7 +28,7 @@ func (s Sweep) Affordable() string {
 		verb := english.PluralWord(max(len(met), 1), "meets", "meet")
 		answer = fmt.Sprintf("%s %s %s %s.", s.subject(met, missed), verb, slo, upTo)
 	case len(missed) > 0:
-		answer = fmt.Sprintf("%s was missed by %s, and %s.", text.Capitalize(slo), s.list(missed), undecided)
+		answer = fmt.Sprintf("%s was missed by %s, whereas %s.", text.Capitalize(slo), s.list(missed), undecided)
 		if len(met) > 0 {
 			answer += " The rest met it " + upTo + "."
 		}
