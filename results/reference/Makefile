@@ -9,7 +9,7 @@ FIX     = conditional:provider-key=yes
 
 ##@ These measure times, so the machine must be idle
 
-charge: ## the cost of the six default paths, as with make plots LONG=1 (15 min)
+charge: ## the cost of the six default paths, as with make plots LONG=1 (8 to 15 min)
 	$(MEASURE) charge run --env process --client-rtt 1ms,0 --replica-rtt 1ms,0 --ledger-rtt 1ms,0 --ledger-sync \
 		--rounds 16 --duration 1s,job=600ms
 
@@ -102,7 +102,7 @@ measure:
 	$(MEASURE) --check
 	@$(MAKE) $(NAME)
 	@echo "To bring the tables of the main README and the golden files up to date, run:"
-	@echo "  go test ./plots ./plots/latencytext ./bench/cmd/lockcost -run 'TestREADME|TestFigures' -update"
+	@echo "  go test ./plots ./bench/cmd/lockcost -run 'TestREADME|TestFigures' -update"
 
 need-%:
 	@$(MAKE) -s -C ../.. $*

@@ -48,7 +48,7 @@ func TestREADME_SafetyMatrix(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, want, _ := strings.Cut(page.String(), "\n\n") // without the heading
-	resultstest.Table(t, "../../../README.md", want)
+	resultstest.Table(t, mainREADME, want)
 }
 
 func TestREADME_FailoverTime(t *testing.T) {
@@ -56,7 +56,7 @@ func TestREADME_FailoverTime(t *testing.T) {
 	crash := scenarios[slices.IndexFunc(scenarios, func(s safety.Scenario) bool {
 		return s.Scenario == "crash-steady" && s.Path == "setnx"
 	})]
-	readme := readDocs(t)["../../../README.md"]
+	readme := readDocs(t)[mainREADME]
 	for _, want := range []string{
 		fmt.Sprintf("failover took %.1f s", float64(crash.Times[safety.FirstWrite].MedianNS)/1e9),
 		fmt.Sprintf("`down-after-milliseconds` at %d", crash.DownAfterNS/1e6),

@@ -1,13 +1,13 @@
-package latencytext
+package main
 
 import (
 	"fmt"
 	"math"
-	"os"
 	"slices"
 	"strings"
 	"testing"
 
+	"lockcost/plots/latencytext"
 	"lockcost/plots/text"
 	"lockcost/results"
 	"lockcost/results/latency"
@@ -17,7 +17,7 @@ import (
 	"lockcost/results/units"
 )
 
-const readme = "../../README.md"
+const mainREADME = "../../../README.md"
 
 // readmeName returns what README's first table calls a path.
 func readmeName(plan latency.Plan, path string) string {
@@ -45,7 +45,7 @@ func stopsSecondCharge(t *testing.T, row safety.Row) string {
 		case cell.Has(safety.ChargedTwice):
 			answers = append(answers, "no, it stops only a second record in the database")
 		case cell.NoGrants || cell.NoReplica:
-			answers = append(answers, "with one replica, by granting no lock")
+			answers = append(answers, "yes with one replica, by granting no lock")
 		default:
 			answers = append(answers, "yes")
 		}
@@ -69,22 +69,21 @@ func hundredths(c latency.Cost) string {
 
 func TestREADME_CostTable(t *testing.T) {
 	record := resultstest.Reference[latency.Record](t, "charge/run.json")
-	matrix := resultstest.Reference[safety.Failover](t, "failover/matrix/failover.json")
-	forms := resultstest.Reference[safety.Failover](t, "failover/forms/failover.json")
+	failovers := referenceFailovers(t)
 	network := latency.Tables(record.Entries)[0]
 	var table string
 	for _, e := range network.Acquire.Subjects() {
 		synced := network.Synced.Find(e.Name())
-		job := fmt.Sprintf("(the job takes %s)", QuoteLatency(synced.Summary[latency.SpanJob][results.P50]))
+		job := fmt.Sprintf("(the job takes %s)", latencytext.QuoteLatency(synced.Summary[latency.SpanJob][results.P50]))
 		if synced.Cost != nil {
 			job = hundredths(synced.Cost[latency.SpanJob][results.P50])
 		}
 		acquire := e.Summary[latency.SpanAcquire]
 		table += fmt.Sprintf("| %s | %s | %s | %s | %s |\n", readmeName(record.Plan, e.Name()),
-			QuoteLatency(acquire[results.P50]), QuoteLatency(acquire[results.P99]), job,
-			stopsSecondCharge(t, safety.RowOf(e.Name(), matrix, forms)))
+			latencytext.QuoteLatency(acquire[results.P50]), latencytext.QuoteLatency(acquire[results.P99]), job,
+			stopsSecondCharge(t, safety.RowOf(e.Name(), failovers...)))
 	}
-	resultstest.Table(t, readme, table)
+	resultstest.Table(t, mainREADME, table)
 }
 
 func TestREADME_NumbersBesideTheCostTable(t *testing.T) {
@@ -100,20 +99,16 @@ func TestREADME_NumbersBesideTheCostTable(t *testing.T) {
 		higherNS = max(higherNS, p99.UnfilteredNS-p99.ValueNS)
 	}
 	remedies := latency.Tables(resultstest.Reference[latency.Record](t, "remedies/run.json").Entries)[0]
-	key := remedies.Synced.Find("conditional:provider-key=yes").Cost[latency.SpanJob][results.P50]
+	key := remedies.Synced.Find(recommended).Cost[latency.SpanJob][results.P50]
 
-	content, err := os.ReadFile(readme)
-	if err != nil {
-		t.Fatal(err)
-	}
-	doc := strings.Join(strings.Fields(string(content)), " ")
+	doc := strings.Join(strings.Fields(readDocs(t)[mainREADME]), " ")
 	for _, want := range []string{
 		fmt.Sprintf("acquire P99 at %.0f/s", network.Acquire.RatePerS),
 		fmt.Sprintf("with fsync at %.0f/s", network.Synced.RatePerS),
 		fmt.Sprintf("job also ran %.0f times a second without fsync", network.Job.RatePerS),
 		fmt.Sprintf("Up to %.0f %% of the samples are left out", math.Ceil(100*leftOut)),
 		fmt.Sprintf("no P99 in the table is more than %.2f ms higher", math.Ceil(float64(higherNS)/1e4)/100),
-		"the key together added " + Cost(key) + " to the job's P50 with fsync",
+		"key added [" + latencytext.Cost(key) + "](results/reference/remedies/summary.csv) to the job's P50 with fsync",
 	} {
 		if !strings.Contains(doc, want) {
 			t.Errorf("README does not say %q", want)
@@ -139,5 +134,5 @@ func TestREADME_ReconnectionTable(t *testing.T) {
 		}
 		table += " |\n"
 	}
-	resultstest.Table(t, readme, table)
+	resultstest.Table(t, mainREADME, table)
 }
