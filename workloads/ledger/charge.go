@@ -111,11 +111,7 @@ func (d *DB) write(ctx context.Context, conn *sql.Conn, c charge) error {
 		}
 	}
 	for _, u := range c.updates {
-		result, err := d.exec(ctx, conn, u.query, u.args...)
-		if err != nil {
-			return err
-		}
-		if n, err := result.RowsAffected(); err != nil || n == 0 {
+		if changed, err := d.updateRow(ctx, conn, u.query, u.args...); err != nil || !changed {
 			return cmp.Or(err, u.errNoMatch)
 		}
 	}

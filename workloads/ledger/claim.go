@@ -21,13 +21,13 @@ type claimGuard struct {
 // forever. The next job then pays again. A job whose payment fails leaves its claim to expire
 // too, because it cannot know whether the customer has paid.
 //
-// The claim takes no extra round trip, but a durable commit of its own.
+// Round trips: Read 2 (update, read), Charge 4. The update is a commit of its own.
 func (d *DB) Claim(ttl time.Duration) Guard { return claimGuard{guard{db: d, unpaid: true}, ttl} }
 
 func (g claimGuard) Read(ctx context.Context, order int64, _ uint64) (Order, error) {
 	o := Order{ID: order, attempt: newID()}
 	err := g.db.retryIdempotent(ctx, func(c *sql.Conn) error {
-		if err := g.claim(ctx, c, &o); err != nil || g.account == 0 {
+		if err := g.claim(ctx, c, &o); err != nil || o.Paid {
 			return err
 		}
 		return g.selectRow(ctx, c, &o, "")
@@ -39,16 +39,13 @@ func (g claimGuard) Read(ctx context.Context, order int64, _ uint64) (Order, err
 }
 
 // claim claims an unpaid order. If the UPDATE matches no row, a second query finds out why. The order may be paid,
-// or claimed by another job, or claimed by an earlier attempt of ours whose reply was lost.
+// or claimed by another job, or claimed by an earlier attempt of ours whose connection was lost.
 func (g claimGuard) claim(ctx context.Context, c *sql.Conn, o *Order) error {
 	d := g.db
-	result, err := c.ExecContext(ctx, fmt.Sprintf(
+	claimed, err := d.updateRow(ctx, c, fmt.Sprintf(
 		"UPDATE %s SET claimed_by = %d, claimed_until = %s + %d WHERE id = %d AND paid = 0 AND claimed_until < %[3]s",
 		d.tables.orders, o.attempt, d.dialect.nowMicros, g.ttl.Microseconds(), o.ID))
-	if err != nil {
-		return err
-	}
-	if n, err := result.RowsAffected(); err != nil || n > 0 {
+	if err != nil || claimed {
 		return err
 	}
 	var claimedBy uint64

@@ -153,6 +153,16 @@ func (d *DB) queryRow(ctx context.Context, c *sql.Conn, query string, args ...an
 	return c.QueryRowContext(ctx, d.dialect.bind(query), args...)
 }
 
+// updateRow runs an UPDATE with ? placeholders, and reports whether it has changed a row.
+func (d *DB) updateRow(ctx context.Context, c *sql.Conn, query string, args ...any) (bool, error) {
+	result, err := d.exec(ctx, c, query, args...)
+	if err != nil {
+		return false, err
+	}
+	n, err := result.RowsAffected()
+	return n > 0, err
+}
+
 // discard closes the connection under c instead of returning it to the pool.
 // The server then rolls back its transaction.
 func discard(c *sql.Conn) {

@@ -1,7 +1,6 @@
 package ledger
 
 import (
-	"cmp"
 	"context"
 	"database/sql"
 	"strconv"
@@ -20,10 +19,6 @@ type dialect struct {
 	nowMicros    string // the server's clock, in microseconds since 1970
 	serverName   string // identifies the server; its address alone may not be unique
 	warmUp       string // format that loads a table into a connection's caches; "" if not needed
-	// updateAndRead runs an UPDATE of one row, given as its SET and WHERE clauses, and returns the
-	// value of a non-negative column in the same round trip. The error is sql.ErrNoRows if the value
-	// is unknown, for example because no row matched. The commit need not be durable.
-	updateAndRead func(ctx context.Context, c *sql.Conn, table, column, set, where string) (int64, error)
 	// mint inserts a row into the table and returns its generated ID.
 	mint func(ctx context.Context, c *sql.Conn, table string) (int64, error)
 
@@ -41,20 +36,6 @@ var dialects = map[database.Engine]dialect{
 		insertIgnore: "INSERT IGNORE INTO %s",
 		nowMicros:    "TIMESTAMPDIFF(MICROSECOND, '1970-01-01', UTC_TIMESTAMP(6))",
 		serverName:   "CONCAT(@@hostname, ':', @@port, ' (server_id ', @@server_id, ')')",
-		// MySQL has no UPDATE … RETURNING, but its reply carries the argument of LAST_INSERT_ID. The reply has 0
-		// if no row matched, and also if the table has a trigger, so we pass the column's value plus one.
-		updateAndRead: func(ctx context.Context, c *sql.Conn, table, column, set, where string) (int64, error) {
-			result, err := c.ExecContext(ctx,
-				"UPDATE "+table+" SET "+set+", "+column+" = LAST_INSERT_ID("+column+" + 1) - 1 WHERE "+where)
-			if err != nil {
-				return 0, err
-			}
-			id, err := result.LastInsertId()
-			if id == 0 {
-				return 0, cmp.Or(err, sql.ErrNoRows)
-			}
-			return id - 1, nil
-		},
 		mint: func(ctx context.Context, c *sql.Conn, table string) (int64, error) {
 			result, err := c.ExecContext(ctx, "INSERT INTO "+table+" () VALUES ()")
 			if err != nil {
@@ -80,12 +61,6 @@ var dialects = map[database.Engine]dialect{
 		serverName: `concat(coalesce(host(inet_server_addr()), 'localhost'), ':', current_setting('port'),
 			to_char(pg_postmaster_start_time() AT TIME ZONE 'UTC', '" (started "HH24:MI:SS.MS")"'))`,
 		warmUp: "SELECT * FROM %s ORDER BY 1 LIMIT 1",
-		// Unlike MySQL, PostgreSQL can skip the fsync for one transaction.
-		updateAndRead: func(ctx context.Context, c *sql.Conn, table, column, set, where string) (n int64, err error) {
-			err = c.QueryRowContext(ctx, "UPDATE "+table+" SET "+set+" WHERE "+where+
-				" RETURNING "+column+", set_config('synchronous_commit', 'off', true)").Scan(&n, new(string))
-			return n, err
-		},
 		mint: func(ctx context.Context, c *sql.Conn, table string) (id int64, err error) {
 			err = c.QueryRowContext(ctx, "INSERT INTO "+table+" DEFAULT VALUES RETURNING id").Scan(&id)
 			return id, err

@@ -3,7 +3,6 @@ package ledger
 import (
 	"context"
 	"database/sql"
-	"errors"
 	"fmt"
 )
 
@@ -34,9 +33,11 @@ func (d *DB) Plain() Guard { return guard{db: d} }
 // with, and the reader's ID. Only a strictly greater token raises the fence, because a
 // failover can roll the counter back and issue a token twice.
 //
-// Read raises the fence, which takes no extra round trip but a commit of its own. If only
-// Charge raised it, a stale holder could charge between its successor's read and write. If a
-// crash undoes that commit, the successor's charge is Stale.
+// Read commits the new fence, as durably as the server's settings make any commit, and then reads
+// the order. If only Charge raised the fence, a stale holder could charge between its successor's
+// read and write.
+//
+// Round trips: Read 2 (update, read), Charge 4.
 func (d *DB) Token() Guard { return guard{db: d, fence: true} }
 
 // UniqueKey returns the guard that makes the charge idempotent: a unique index on the
@@ -64,15 +65,21 @@ func (d *DB) Version() Guard { return guard{db: d, version: true} }
 
 func (g guard) Read(ctx context.Context, order int64, token uint64) (Order, error) {
 	o := Order{ID: order, attempt: newID()}
-	read := func(c *sql.Conn) error { return g.selectRow(ctx, c, &o, "") }
 	if g.fence {
 		if token == 0 {
 			return Order{}, readError(order, ErrNoToken)
 		}
 		o.holder = newID()
-		read = func(c *sql.Conn) error { return g.raiseFence(ctx, c, &o, token) }
 	}
-	if err := g.db.retryIdempotent(ctx, read); err != nil {
+	err := g.db.retryIdempotent(ctx, func(c *sql.Conn) error {
+		if g.fence {
+			if err := g.raiseFence(ctx, c, o, token); err != nil {
+				return err
+			}
+		}
+		return g.selectRow(ctx, c, &o, "")
+	})
+	if err != nil {
 		return Order{}, readError(order, err)
 	}
 	return o, nil
@@ -92,30 +99,28 @@ func (g guard) selectRow(ctx context.Context, c *sql.Conn, o *Order, locking str
 	return orderError(row.Scan(&o.Paid, &o.version))
 }
 
-// raiseFence raises the row's fence to token and reads the row, in one round trip. If the UPDATE returns no value,
-// a second query finds out who has raised the fence. It may have been an earlier attempt of ours whose reply was
-// lost.
-func (g guard) raiseFence(ctx context.Context, c *sql.Conn, o *Order, token uint64) error {
+// raiseFence raises the row's fence to token. If the UPDATE matches no row, a second query finds out who has raised
+// the fence. It may have been an earlier attempt of ours whose connection was lost.
+func (g guard) raiseFence(ctx context.Context, c *sql.Conn, o Order, token uint64) error {
 	d := g.db
-	table, column, id := d.tables.orders, "paid", o.ID
+	table, id := d.tables.orders, o.ID
 	if g.account != 0 {
-		table, column, id = d.tables.accounts, "spent", g.account
+		table, id = d.tables.accounts, g.account
 	}
-	value, err := d.dialect.updateAndRead(ctx, c, table, column,
-		fmt.Sprintf("fence = %d, fence_holder = %d", token, o.holder), fmt.Sprintf("id = %d AND fence < %d", id, token))
-	if errors.Is(err, sql.ErrNoRows) {
-		var fence, holder uint64
-		row := d.queryRow(ctx, c, "SELECT "+column+", fence, fence_holder FROM "+table+" WHERE id = ?", id)
-		if err = orderError(row.Scan(&value, &fence, &holder)); err == nil && (fence != token || holder != o.holder) {
-			err = ErrStale
-		}
+	raised, err := d.updateRow(ctx, c, "UPDATE "+table+" SET fence = ?, fence_holder = ? WHERE id = ? AND fence < ?",
+		token, o.holder, id, token)
+	if err != nil || raised {
+		return err
 	}
-	if g.account != 0 {
-		o.spent = value
-	} else {
-		o.Paid = value != 0
+	var fence, holder uint64
+	row := d.queryRow(ctx, c, "SELECT fence, fence_holder FROM "+table+" WHERE id = ?", id)
+	if err := row.Scan(&fence, &holder); err != nil {
+		return orderError(err)
 	}
-	return err
+	if fence != token || holder != o.holder {
+		return ErrStale
+	}
+	return nil
 }
 
 func (g guard) Charge(ctx context.Context, o Order, token uint64) (Outcome, error) {

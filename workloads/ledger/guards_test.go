@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"context"
 	"database/sql"
 	"errors"
 	"fmt"
@@ -227,12 +228,42 @@ func concurrently(t *testing.T, n int, holder func(i int) (Outcome, error)) map[
 	return counts
 }
 
-// With a trigger, the reply to an UPDATE lacks the argument of LAST_INSERT_ID.
-func TestToken_TableWithTrigger(t *testing.T) {
-	f := newFixture(t, mysqlServer)
-	f.mustExec(t, "CREATE TRIGGER %saudit BEFORE UPDATE ON %s FOR EACH ROW SET @updated = 1", f.prefix, f.tables.orders)
-	mustCharge(t, f.Token(), mustRead(t, f.Token(), 1, 1), 1, Charged)
-	if o := mustRead(t, f.Token(), 1, 2); !o.Paid {
-		t.Error("got an unpaid order after the charge, want a paid one")
+// The commit before the payment is as durable as any other, so it waits for a synchronous standby that is absent.
+func TestGuards_FirstCommitWaitsForStandby(t *testing.T) {
+	for name, open := range map[string]func(*DB) Guard{
+		"token": (*DB).Token,
+		"claim": func(d *DB) Guard { return d.Claim(0) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := newFixture(t, postgresServer)
+			g := open(f.open(t, f.dsnWith("synchronous_commit=on"), 1)) // the other connections have it off
+			setStandbys := func(names string) {
+				f.mustExec(t, "ALTER SYSTEM SET synchronous_standby_names = '%s'", names)
+				f.mustExec(t, "SELECT pg_reload_conf()")
+			}
+			ctx, cancel := context.WithCancel(t.Context())
+			var reader sync.WaitGroup
+			defer reader.Wait()
+			defer cancel()
+			defer setStandbys("")
+			setStandbys("absent")
+
+			// The setting takes effect some time after the reload, so the first reads may not wait yet.
+			reader.Go(func() {
+				for token := uint64(1); ctx.Err() == nil; token++ {
+					if _, err := g.Read(ctx, 1, token); err != nil && ctx.Err() == nil {
+						t.Error(err)
+						return
+					}
+				}
+			})
+			envtest.Eventually(t, "the UPDATE of Read waits for the standby", func() error {
+				const waiting = "SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'SyncRep' AND query LIKE ?"
+				if f.count(t, waiting, "UPDATE "+f.tables.orders+"%") == 0 {
+					return errors.New("no commit is waiting")
+				}
+				return nil
+			})
+		})
 	}
 }

@@ -103,9 +103,9 @@ var guardCases = map[string]struct {
 	"conditional": {open: (*DB).Conditional, roundTrips: 1 + 4},
 	"unique key":  {open: (*DB).UniqueKey, roundTrips: 1 + 4, uniqueIndex: true},
 	"marker":      {open: (*DB).Marker, roundTrips: 1 + 5},
-	"claim":       {open: func(d *DB) Guard { return d.Claim(time.Hour) }, roundTrips: 1 + 4},
-	"token":       {open: (*DB).Token, roundTrips: 1 + 4, rejectsStale: true},
-	"combined":    {open: (*DB).Combined, roundTrips: 1 + 4, uniqueIndex: true, rejectsStale: true},
+	"claim":       {open: func(d *DB) Guard { return d.Claim(time.Hour) }, roundTrips: 2 + 4},
+	"token":       {open: (*DB).Token, roundTrips: 2 + 4, rejectsStale: true},
+	"combined":    {open: (*DB).Combined, roundTrips: 2 + 4, uniqueIndex: true, rejectsStale: true},
 	"version":     {open: (*DB).Version, roundTrips: 1 + 4, rejectsStale: true},
 	"row lock":    {open: (*DB).RowLock, roundTrips: 2 + 3},
 }
