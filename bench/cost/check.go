@@ -158,9 +158,9 @@ func (p Plan) checkNetworks() error {
 			experiment.ErrorIf(replica > 0 && ledger == 0 && !p.mayWait(),
 				"--replica-rtt %v: no path of --paths waits for replicas, so none depends on it", replica),
 			experiment.ErrorIf(ledger > 0 && !p.Ledger, "--ledger-rtt %v: there is no ledger", ledger),
-			experiment.ErrorIf(maxLedgerRoundTrips*ledger >= p.OpTimeout,
+			experiment.ErrorIf(p.ledgerRoundTrips()*ledger >= p.OpTimeout,
 				"--ledger-rtt %v: a job takes up to %d round trips, so raise --op-timeout %v",
-				ledger, maxLedgerRoundTrips, p.OpTimeout),
+				ledger, int(p.ledgerRoundTrips()), p.OpTimeout),
 		); err != nil {
 			return err
 		}

@@ -232,9 +232,6 @@ const (
 	// minSliceJobs is the minimum length of a slice, as a multiple of the duration of one job. It ensures that
 	// few operations overlap those of the previous path. It is also the minimum number of arrivals in a slice.
 	minSliceJobs = 10
-	// maxLedgerRoundTrips is the most round trips that one job makes to the ledger. A job needs that many if it
-	// writes a marker row or gets its fencing token from the ledger.
-	maxLedgerRoundTrips = 6
 )
 
 // hold returns how long a job pays. A sweep of the locks alone leaves that out if none of them does anything meanwhile,
@@ -256,7 +253,7 @@ func (p Plan) hold(c latency.Conditions) time.Duration {
 func (p Plan) jobTime(c latency.Conditions) time.Duration {
 	d := p.hold(c) + c.RTT(results.ReplicaRTT) + p.redisRoundTrips(p.Paths...)*c.RTT(results.ClientRTT)
 	if c.Effect == latency.EffectCharge {
-		d += maxLedgerRoundTrips * c.RTT(results.LedgerRTT)
+		d += p.ledgerRoundTrips() * c.RTT(results.LedgerRTT)
 	}
 	return d
 }
@@ -268,6 +265,15 @@ func (p Plan) redisRoundTrips(paths ...workloads.Path) time.Duration {
 		acquire = max(acquire, path.AcquireRoundTrips(workloads.Settings{Pool: p.Pool}))
 	}
 	return time.Duration(acquire + 1)
+}
+
+// ledgerRoundTrips returns how many round trips to the ledger to allow for one job. A job makes six if it writes a
+// marker row, a claim or a fencing token, and seven if that token comes from the ledger too.
+func (p Plan) ledgerRoundTrips() time.Duration {
+	if slices.ContainsFunc(p.Paths, func(path workloads.Path) bool { return path.Options()["token"] == "ledger" }) {
+		return 7
+	}
+	return 6
 }
 
 // slice returns the minimum length of a slice under the conditions.
@@ -362,7 +368,7 @@ func (p Plan) rateRange() (low, high float64) {
 	if p.Utilizations == nil {
 		return p.Rate, p.Rate
 	}
-	service := p.Hold + time.Millisecond + maxLedgerRoundTrips*slices.Max(append([]time.Duration{0}, p.LedgerRTTs...))
+	service := p.Hold + time.Millisecond + p.ledgerRoundTrips()*slices.Max(append([]time.Duration{0}, p.LedgerRTTs...))
 	return p.rateFor(slices.Min(p.Utilizations), service), p.rateFor(slices.Max(p.Utilizations), service)
 }
 

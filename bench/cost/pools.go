@@ -121,7 +121,7 @@ func (l poolLoad) redisDemand(c latency.Conditions, paths []workloads.Path) work
 
 func (l poolLoad) ledgerDemand(c latency.Conditions, paths []workloads.Path) workloads.Demand {
 	active := l.activeInLedger(c, paths)
-	busy := maxLedgerRoundTrips * (l.stack.Budgets[env.KindLedger].RTT + c.RTT(results.LedgerRTT))
+	busy := l.plan.ledgerRoundTrips() * (l.stack.Budgets[env.KindLedger].RTT + c.RTT(results.LedgerRTT))
 	if slices.ContainsFunc(paths, func(path workloads.Path) bool { return path.Guard().HoldsTransaction }) {
 		busy += l.plan.Hold * 3 / 2
 	}

@@ -274,3 +274,14 @@ func TestMeasure_OverloadedPoolKeepsItsConnections(t *testing.T) {
 		t.Errorf("got %d new connections and %d failures of %d, want hardly any and about half", got, failed, offered)
 	}
 }
+
+// The pool allows for the round trip that mints a token in the ledger, and only if a path makes it.
+func TestLedgerDemand_RoundTrips(t *testing.T) {
+	c := latency.Conditions{RatePerS: 1000, Network: results.Network{LedgerRTTNS: int64(10 * time.Millisecond)}}
+	for path, busy := range map[string]int{"insert-first": 60, "fencing": 60, "fencing:token=ledger": 70} {
+		plan := runPlan(t, "setnx", path)
+		if got := (poolLoad{plan: plan, stack: new(env.Stack)}).ledgerDemand(c, plan.Paths).Need; got != minSpare+busy {
+			t.Errorf("%s needs %d connections, want %d", path, got, minSpare+busy)
+		}
+	}
+}
