@@ -51,7 +51,8 @@ func (r review) cost() text.Section {
 		Notes: []string{
 			fmt.Sprintf("The latencies were measured at %s orders a second, without the provider and its payment "+
 				"intents. A range is the 95 %% confidence interval, and \"less than\" marks a difference that could not "+
-				"be told from zero. The database did not fsync, so add our disk's fsync time for each extra commit.",
+				"be told from zero. The database did not fsync, so add our own commit time for each extra commit. "+
+				"That is an fsync, plus a second one with a synced binary log and a round trip with a synchronous replica.",
 				units.Rate(r.CostRatePerS)),
 		},
 	}

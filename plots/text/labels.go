@@ -46,8 +46,8 @@ func LabelOf(name string, f results.Form, wait string) Label {
 	case setnx(results.NoWait, results.GuardToken):
 		return Label{
 			Name: "fencing token", article: "the ",
-			Code: "SET and INCR in one script; one UPDATE commits the token and reads the order; pay; " +
-				"record only if the token is the newest",
+			Code: "SET and INCR in one script; commit the token and read the order; " +
+				"stop if it had an equal or newer token; pay; record only if no newer one has come",
 		}
 	case setnx(results.NoWait, results.GuardMarker):
 		return Label{
@@ -64,7 +64,7 @@ func LabelOf(name string, f results.Form, wait string) Label {
 	case setnx(results.NoWait, results.GuardClaim):
 		return Label{
 			Name: "expiring claim on the order before the payment", article: "the ",
-			Code: "plain lock; commit a claim on the order; pay only if that worked",
+			Code: "plain lock; commit a claim and read the order; pay only if the claim worked",
 		}
 	case setnx(results.NoWait, results.GuardConditional):
 		return Label{Name: "conditional UPDATE", Code: "plain lock; read; pay; " + record, article: "the "}

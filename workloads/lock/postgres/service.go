@@ -10,7 +10,7 @@ import (
 // Service describes PostgreSQL's advisory locks as a lock service.
 var Service = &lock.Service{
 	ServerKind: Servers, Nodes: 1, Weight: 1. / 3,
-	Path: "postgres-advisory", Summary: "a session-level advisory lock in PostgreSQL",
+	Path: "postgres-advisory", Summary: "a session-level advisory lock in PostgreSQL, with idle_session_timeout as a TTL",
 	InMemory: true,
 	Open: func(ctx context.Context, access env.Access, o lock.Options) (lock.Client, error) {
 		return Open(ctx, access, o)
