@@ -224,7 +224,7 @@ func testRunExtraRoundTrips(t *testing.T, times *envtest.Times) {
 	}{
 		{"setnx-wait", "adds 1 replica round trip", 1},
 		{"setnx-wait:round-trips=2", "adds 1 Redis round trip and 1 replica round trip", 1}, // Redis is on loopback
-		{"fencing", "adds 1 commit", 0},
+		{"fencing", "adds 1 ledger round trip and 1 commit", 1},
 		{"idempotent", "", 0},
 		{"idempotent:key=marker", "adds 1 ledger round trip", 1},
 	}
