@@ -3,7 +3,9 @@ package main
 import (
 	"fmt"
 	"math"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -101,15 +103,21 @@ func TestREADME_NumbersBesideTheCostTable(t *testing.T) {
 	remedies := latency.Tables(resultstest.Reference[latency.Record](t, "remedies/run.json").Entries)[0]
 	key := remedies.Synced.Find(recommended).Cost[latency.SpanJob][results.P50]
 
-	doc := strings.Join(strings.Fields(readDocs(t)[mainREADME]), " ")
-	for _, want := range []string{
+	checkREADMESays(t,
 		fmt.Sprintf("acquire P99 at %.0f/s", network.Acquire.RatePerS),
 		fmt.Sprintf("with fsync at %.0f/s", network.Synced.RatePerS),
 		fmt.Sprintf("job also ran %.0f times a second without fsync", network.Job.RatePerS),
 		fmt.Sprintf("Up to %.0f %% of the samples are left out", math.Ceil(100*leftOut)),
 		fmt.Sprintf("no P99 in the table is more than %.2f ms higher", math.Ceil(float64(higherNS)/1e4)/100),
-		"key added [" + latencytext.Cost(key) + "](results/reference/remedies/summary.csv) to the job's P50 with fsync",
-	} {
+		"key added ["+latencytext.Cost(key)+"](results/reference/remedies/summary.csv) to the job's P50 with fsync",
+	)
+}
+
+// checkREADMESays requires each of the phrases, wherever README breaks its lines.
+func checkREADMESays(t *testing.T, phrases ...string) {
+	t.Helper()
+	doc := strings.Join(strings.Fields(readDocs(t)[mainREADME]), " ")
+	for _, want := range phrases {
 		if !strings.Contains(doc, want) {
 			t.Errorf("README does not say %q", want)
 		}
@@ -121,18 +129,31 @@ func TestREADME_ReconnectionTable(t *testing.T) {
 	for _, file := range []string{"shared/run.json", "reconnected/run.json"} {
 		states = append(states, latency.Tables(resultstest.Reference[latency.Record](t, file).Entries)[0].Acquire)
 	}
+	p99 := func(state int, path string) string {
+		return units.Millis(states[state].Find(path).Summary[latency.SpanAcquire][results.P99].ValueNS, 2) + " ms"
+	}
+	const before, after, shared = 0, 1, "setnx-then-wait:pool=shared"
 	var table string
 	for _, row := range []struct{ label, path string }{
 		{"after the reply, on a pool", "setnx-then-wait"},
 		{"in a pipeline, on a pool", "setnx-wait"},
-		{"after the reply, on two shared connections", "setnx-then-wait:pool=shared"},
+		{"after the reply, on two shared connections", shared},
 	} {
-		table += "| " + row.label
-		for _, state := range states {
-			p99 := state.Find(row.path).Summary[latency.SpanAcquire][results.P99]
-			table += fmt.Sprintf(" | %s ms", units.Millis(p99.ValueNS, 2))
-		}
-		table += " |\n"
+		table += fmt.Sprintf("| %s | %s | %s |\n", row.label, p99(before, row.path), p99(after, row.path))
 	}
 	resultstest.Table(t, mainREADME, table)
+	checkREADMESays(t,
+		fmt.Sprintf("the P99 is %s, or %s in a pipeline", p99(after, "setnx-then-wait"), p99(after, "setnx-wait")),
+		fmt.Sprintf("the P99 is %s before a reconnection, and %s after it", p99(before, shared), p99(after, shared)),
+	)
+}
+
+func TestREADME_ConnectionsOfTheInsert(t *testing.T) {
+	sheet, _ := callDone(t, "plot", referenceDir+"capacity", "--out", t.TempDir())
+	totals := regexp.MustCompile(`(?m)^  database connections\b.* (\d+)$`).FindAllStringSubmatch(sheet, -1)
+	if len(totals) != 2 {
+		t.Fatalf("got\n%s\nwant two rows of database connections", sheet)
+	}
+	plain, held := must(strconv.Atoi(totals[0][1]))(t), must(strconv.Atoi(totals[1][1]))(t)
+	checkREADMESays(t, fmt.Sprintf("needs %d more database connections there, %d in place of %d", held-plain, held, plain))
 }
