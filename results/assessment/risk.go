@@ -119,7 +119,8 @@ type orderKind struct {
 	repeats []time.Duration // when the later requests come, from the first, unless the order is finished by then
 }
 
-// ledgerRoundTrips are those of a job: the read, and a transaction with two statements.
+// ledgerRoundTrips are those of a job: the read, and a transaction with two statements. The estimate
+// leaves out the one that a marker row, a claim or a fencing token adds.
 const ledgerRoundTrips = 5
 
 func orderKinds(t safety.Application) (kinds []orderKind) {

@@ -3,9 +3,7 @@ package main
 import (
 	"fmt"
 	"math"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 
@@ -106,7 +104,7 @@ func TestREADME_NumbersBesideTheCostTable(t *testing.T) {
 	checkREADMESays(t,
 		fmt.Sprintf("acquire P99 at %.0f/s", network.Acquire.RatePerS),
 		fmt.Sprintf("with fsync at %.0f/s", network.Synced.RatePerS),
-		fmt.Sprintf("job also ran %.0f times a second without fsync", network.Job.RatePerS),
+		fmt.Sprintf("Without fsync, the job ran %.0f times a second", network.Job.RatePerS),
 		fmt.Sprintf("Up to %.0f %% of the samples are left out", math.Ceil(100*leftOut)),
 		fmt.Sprintf("no P99 in the table is more than %.2f ms higher", math.Ceil(float64(higherNS)/1e4)/100),
 		"key added ["+latencytext.Cost(key)+"](results/reference/remedies/summary.csv) to the job's P50 with fsync",
@@ -144,16 +142,16 @@ func TestREADME_ReconnectionTable(t *testing.T) {
 	resultstest.Table(t, mainREADME, table)
 	checkREADMESays(t,
 		fmt.Sprintf("the P99 is %s, or %s in a pipeline", p99(after, "setnx-then-wait"), p99(after, "setnx-wait")),
-		fmt.Sprintf("the P99 is %s before a reconnection, and %s after it", p99(before, shared), p99(after, shared)),
+		fmt.Sprintf("it is %s before a reconnection, and %s after it", p99(before, shared), p99(after, shared)),
 	)
 }
 
 func TestREADME_ConnectionsOfTheInsert(t *testing.T) {
-	sheet, _ := callDone(t, "plot", referenceDir+"capacity", "--out", t.TempDir())
-	totals := regexp.MustCompile(`(?m)^  database connections\b.* (\d+)$`).FindAllStringSubmatch(sheet, -1)
-	if len(totals) != 2 {
-		t.Fatalf("got\n%s\nwant two rows of database connections", sheet)
+	record := resultstest.Reference[latency.Record](t, "capacity/run.json")
+	pools := map[string]int{}
+	for _, c := range record.Capacity {
+		pools[c.Name] = c.LedgerPool.Size
 	}
-	plain, held := must(strconv.Atoi(totals[0][1]))(t), must(strconv.Atoi(totals[1][1]))(t)
-	checkREADMESays(t, fmt.Sprintf("needs %d more database connections there, %d in place of %d", held-plain, held, plain))
+	more := (pools["insert-first"] - pools["setnx"]) * record.Plan.Instances
+	checkREADMESays(t, fmt.Sprintf("needs %d more database connections there than the plain lock", more))
 }
