@@ -40,11 +40,8 @@ func TestLibraries_AcquireAndLoss(t *testing.T) {
 		t.Run(spec, func(t *testing.T) {
 			path := mustFind(t, spec)
 			session := mustOpen(t, path, stack, settings)
-			_, held := testExclusion(t, path, stack, settings)
-			if err := held.Unlock(t.Context()); err != nil {
-				t.Error(err)
-			}
-			testBlocking(t, path, stack, settings)
+			testAcquire(t, path, stack, settings)
+			testBlocking(t, session, settings)
 			if path.Service() != Redis {
 				return
 			}
@@ -75,30 +72,24 @@ func TestLibraries_AcquireAndLoss(t *testing.T) {
 
 // testBlocking checks that a library's blocking call gives up after its timeout, and gets a lock
 // that is released meanwhile.
-func testBlocking(t *testing.T, p Path, stack *env.Stack, s Settings) {
+func testBlocking(t *testing.T, session *Session, s Settings) {
 	const timeout = 600 * time.Millisecond
-	session := mustOpen(t, p, stack, s)
-	s.AcquireTimeout = timeout
-	impatient := mustOpen(t, p, stack, s)
-	s.AcquireTimeout = s.TTL / 2
-	patient := mustOpen(t, p, stack, s)
-
 	key := s.Prefix + "blocking"
 	first, err := session.Locker.TryLock(t.Context(), key, s.TTL)
 	if err != nil {
 		t.Fatal(err)
 	}
 	began := time.Now()
-	_, err = impatient.Locker.TryLock(t.Context(), key, s.TTL)
+	_, err = session.adapter.Blocking(timeout).TryLock(t.Context(), key, s.TTL)
 	if took := time.Since(began); !errors.Is(err, lock.ErrHeld) || took < timeout/3 {
 		t.Errorf("waiting for a held lock: got %v after %v, want ErrHeld after about %v", err, took, timeout)
 	}
 	if err := first.Unlock(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	// rueidislock 1.0.80 has a race that makes a waiter miss the release, about once in 1000 times on a busy machine.
-	// Its method try starts the goroutine that cleans up before it counts the failure, so that goroutine can take a
-	// failed attempt for a released lock, and unregister the waiter.
+	// On a busy machine, a waiter of rueidislock 1.0.80 misses about one release in 1000. The library starts its cleanup
+	// goroutine before it counts a failed attempt, so that goroutine can mistake the attempt for a released lock and
+	// unregister the waiter.
 	envtest.Retry(t, func(t *testing.T, times *envtest.Times) {
 		key := key + rand.Text()
 		first, err := session.Locker.TryLock(t.Context(), key, s.TTL)
@@ -107,7 +98,7 @@ func testBlocking(t *testing.T, p Path, stack *env.Stack, s Settings) {
 		}
 		released := make(chan error, 1)
 		time.AfterFunc(timeout/2, func() { released <- first.Unlock(t.Context()) })
-		second, err := patient.Locker.TryLock(t.Context(), key, s.TTL)
+		second, err := session.adapter.Blocking(s.TTL/2).TryLock(t.Context(), key, s.TTL)
 		if err == nil {
 			err = second.Unlock(t.Context())
 		} else if errors.Is(err, lock.ErrHeld) {
