@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"lockcost/bench/cost/internal/awake"
 	"lockcost/bench/internal/experiment"
 	"lockcost/bench/load"
 	"lockcost/env"
@@ -62,6 +63,12 @@ func Run(
 		return previous, fmt.Errorf("cannot resume %s: the ledger now has connections for other paths", dir.Name())
 	}
 	t.Driver = record.Driver // a resumed record keeps its choice between spinning and sleeping
+	if t.keepsCPUAwake() {
+		if loop, err := awake.Keep(ctx, stack.Pinned[0]); err == nil { // without it, the latencies only vary more
+			defer loop.Close()
+			record.Environment.Placement.KeptAwake = true
+		}
+	}
 
 	save := func() error {
 		record.EndedAt = time.Now().UTC()
@@ -88,6 +95,15 @@ func (p Plan) needsAllCPUs(stack *env.Stack) bool {
 	p.Rate = max(p.Rate, p.MaxRate)
 	schedule := p.load(Schedule{Conditions: p.Conditions(results.Network{})})
 	return p.Share.Count > 0 || !stack.Owned && !stack.SharesDriverCPUs() && !load.Spins(schedule)
+}
+
+// keepsCPUAwake reports whether the servers share one CPU that is not to halt. That takes as much CPU time as the
+// driver's polling, and so has the same conditions. On a larger machine it would slow down SMT siblings. It also lowers
+// the CPU time that the servers are charged, from which a sweep says what to provision.
+func (t *Testbed) keepsCPUAwake() bool {
+	notChild := func(n env.Node) bool { return n.PID == 0 }
+	return t.stack.Owned && len(t.stack.Pinned) == 1 && !slices.ContainsFunc(t.stack.Nodes, notChild) &&
+		t.Driver.Spins && load.Spins(load.Plan{}) && !t.plan.sweeps()
 }
 
 // resumeConflict describes the change of plan or environment that prevents resuming a

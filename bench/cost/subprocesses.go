@@ -1,6 +1,7 @@
 package cost
 
 import (
+	"lockcost/bench/cost/internal/awake"
 	"lockcost/bench/cost/internal/delayserver"
 	"lockcost/bench/cost/internal/noise"
 	"lockcost/env/proxy"
@@ -11,5 +12,5 @@ import (
 // Subprocesses returns the helper processes of a run. A program that calls Run must first pass
 // them to reexec.Main.
 func Subprocesses() []reexec.Worker {
-	return []reexec.Worker{delayserver.Worker(), noise.Worker(), proxy.Worker(), provider.Worker()}
+	return []reexec.Worker{awake.Worker(), delayserver.Worker(), noise.Worker(), proxy.Worker(), provider.Worker()}
 }
