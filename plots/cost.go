@@ -67,7 +67,7 @@ func (s *runPlotter) cost() (all []chart.Page) {
 // slide returns a page that has its title above the body, and two lines below it.
 func (s *runPlotter) slide(title, network string, body chart.Body) chart.Page {
 	page := s.page(title, "", body)
-	servers, note := latencytext.Headline(s.record), ""
+	servers, note := s.headline(), ""
 	if s.hasJob() {
 		note = "A job acquires the lock, charges an order in a SQL ledger, and unlocks."
 	}

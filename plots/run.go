@@ -30,7 +30,7 @@ func runFigures(r *latency.Record) []figure {
 // page returns a page with the text that all figures of a run share.
 func (s *runPlotter) page(title, caption string, body chart.Body) chart.Page {
 	banner := text.JoinNonEmpty(". ", latencytext.Anomalies(s.record.Anomalies), interrupted(s.record.Interrupted))
-	page := chart.Page{Title: title, Warning: banner, Caption: []string{latencytext.Headline(s.record)}, Body: body}
+	page := chart.Page{Title: title, Warning: banner, Caption: []string{s.headline()}, Body: body}
 	if note := latencytext.Noise(s.record); note != "" {
 		page.Notes = []string{note}
 	}
@@ -38,6 +38,11 @@ func (s *runPlotter) page(title, caption string, body chart.Body) chart.Page {
 		page.Caption = append(page.Caption, text.JoinNonEmpty(" ", latencytext.SimulatedNagle(s.record.Plan), caption))
 	}
 	return page
+}
+
+// headline names the conditions that all figures of a run share.
+func (s *runPlotter) headline() string {
+	return text.JoinNonEmpty(" · ", latencytext.Headline(s.record), latencytext.NoDelayLabel(s.record))
 }
 
 // hasJob reports whether the run measured the whole job, not only the lock.

@@ -31,7 +31,7 @@ type action struct {
 //  1. Each path runs alone, and the rate of the job is halved until it is not too high for any of them. That decides
 //     the entries (see chooseEntries). A resumed record has them already.
 //  2. The comparisons get their rounds one after the other (see analysis.RoundsLeft).
-//  3. If jobs queue in those rounds after all, a comparison at half the rate is inserted.
+//  3. If jobs queue in those rounds after all, they are measured again (see afterQueue).
 func (p planner) next(entries []latency.Entry, solos soloRounds) action {
 	entries = slices.Clone(entries)
 	if len(entries) == 0 {
@@ -46,39 +46,18 @@ func (p planner) next(entries []latency.Entry, solos soloRounds) action {
 		left = append(left, p.roundsLeft(c))
 	}
 	for i, c := range comparisons {
-		switch {
-		case p.tooHighInRounds(c) && (left[i] == 0 || showsOnlyQueue(c)):
-			return p.next(withHalfRate(entries, c), solos)
-		case left[i] > 0:
+		if changed := p.afterQueue(entries, c, left[i]); changed != nil {
+			return p.next(changed, solos)
+		}
+		if left[i] > 0 {
 			return action{round: &c, entries: entries, left: left}
 		}
 	}
 	return action{entries: entries, left: left}
 }
 
-// showsOnlyQueue reports whether further rounds of a comparison whose jobs queue would show nothing but that queue.
-func showsOnlyQueue(c latency.Comparison) bool {
-	const enoughRounds = 4 // one slow round of four is not yet a queue
-	return c.Rounds() >= enoughRounds && !c.Entries[0].Disturbed(latency.SpanJob) && !measuresAcquire(c)
-}
-
 func measuresAcquire(c latency.Comparison) bool {
 	return slices.ContainsFunc(c.Entries, func(e *latency.Entry) bool { return e.Measures(latency.SpanAcquire) })
-}
-
-// withHalfRate returns the entries with new ones after those of c, which measure its job at half the rate. It marks
-// those of c, which then count only for the acquire.
-func withHalfRate(entries []latency.Entry, c latency.Comparison) []latency.Entry {
-	var lowered []latency.Entry
-	for _, e := range c.Entries {
-		entry := *e
-		entry.RatePerS /= 2
-		entry.JobOnly, entry.Rounds = !c.LedgerSync, []latency.Round{}
-		lowered = append(lowered, entry)
-		e.JobQueued = true
-	}
-	first := slices.IndexFunc(entries, func(e latency.Entry) bool { return e.Conditions == c.Conditions })
-	return slices.Insert(entries, first+len(c.Entries), lowered...)
 }
 
 // roundsLeft returns how many more rounds a comparison needs.

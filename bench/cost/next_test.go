@@ -10,6 +10,7 @@ import (
 
 	"lockcost/results"
 	"lockcost/results/latency"
+	"lockcost/results/latency/analysis"
 	"lockcost/results/resultstest"
 )
 
@@ -30,8 +31,8 @@ func testPlanner(t *testing.T, paths ...string) planner {
 }
 
 // outcome returns a run whose jobs take 1 ms at the ledger. A letter says what else happens: "D" the machine is
-// busy throughout, "q" jobs queue, "Q" both, "d" the disk takes 3 ms, "s" the ledger is saturated, "l" the lock is,
-// and "." nothing.
+// busy throughout, "q" jobs wait 4 ms, "Q" both, "w" they wait 16 ms, "W" 64 ms, "d" the disk takes 3 ms, "s" the ledger
+// is saturated, "S" on a busy machine, "l" the lock is, "i" the round is invalid, and "." nothing.
 func outcome(number int, letter byte) latency.Round {
 	const ms = int64(time.Millisecond)
 	round := latency.Round{
@@ -40,17 +41,19 @@ func outcome(number int, letter byte) latency.Round {
 	}
 	effect := resultstest.SpanOf(ms)
 	switch letter {
-	case 'q', 'Q':
-		effect = resultstest.SpanOf(5 * ms)
+	case 'q', 'Q', 'w', 'W':
+		effect = resultstest.SpanOf(ms + map[byte]int64{'q': 4, 'Q': 4, 'w': 16, 'W': 64}[letter]*ms)
 		effect.MinNS = ms
 	case 'd':
 		effect = resultstest.SpanOf(3 * ms)
-	case 's':
+	case 's', 'S':
 		round.Verdict = latency.Saturated
 	case 'l':
 		round.Verdict, round.AcquireVerdict = latency.Saturated, latency.Saturated
+	case 'i':
+		round.Verdict, round.AcquireVerdict = latency.Invalid, latency.Invalid
 	}
-	if letter == 'D' || letter == 'Q' {
+	if letter == 'D' || letter == 'Q' || letter == 'S' {
 		round.Noise = latency.Noise{WindowNS: 1e9, CPUs: 2, StealRatio: 0.1, DisturbedRatio: 1}
 		round.Disturbance = latency.Steal
 	}
@@ -72,14 +75,16 @@ func describe(e latency.Entry) string {
 	case e.JobOnly:
 		kind = "job"
 	}
+	if e.SecondAttempt {
+		kind = "again"
+	}
 	return fmt.Sprintf("%s@%v", kind, e.RatePerS)
 }
 
 // play follows a planner to the end of a run. The i-th letters of solos and rounds are the outcomes of the i-th solo
-// run and round, and the remaining ones are ".". It returns the rates of the solo rounds, and the rounds.
-func play(t *testing.T, p planner, solos, rounds string) (gotSolos, gotRounds []string) {
+// run and round, and the remaining ones are ".". It returns the rates of the solo rounds, the rounds, and the entries.
+func play(t *testing.T, p planner, solos, rounds string) (gotSolos, gotRounds []string, entries []latency.Entry) {
 	letter := func(letters string, i int) byte { return (letters + ".")[min(i, len(letters))] }
-	var entries []latency.Entry
 	var done soloRounds
 	for range 100 {
 		before := slices.Clone(entries)
@@ -90,6 +95,7 @@ func play(t *testing.T, p planner, solos, rounds string) (gotSolos, gotRounds []
 		switch entries = s.entries; {
 		case s.solo != nil:
 			round := outcome(0, letter(solos, len(done)))
+			round.RatePerS = s.solo.RatePerS
 			s.solo.Solo = &round
 			done, gotSolos = append(done, *s.solo), append(gotSolos, fmt.Sprint(s.solo.RatePerS))
 		case s.round != nil:
@@ -98,11 +104,11 @@ func play(t *testing.T, p planner, solos, rounds string) (gotSolos, gotRounds []
 			}
 			gotRounds = append(gotRounds, describe(*s.round.Entries[0]))
 		default:
-			return gotSolos, gotRounds
+			return gotSolos, gotRounds, entries
 		}
 	}
 	t.Fatal("the run does not end")
-	return nil, nil
+	return nil, nil, nil
 }
 
 // summarize joins words, and writes n equal ones in a row as word*n.
@@ -140,25 +146,29 @@ func TestPlanner_Next(t *testing.T) {
 		{name: "no ledger", change: func(p *planner) { p.Ledger = false }, solos: "sss",
 			wantSolos: "1000*3", wantRounds: "acquire@1000*6"},
 
-		{name: "two failed attempts", solos: "qq", wantSolos: "1000*3", wantRounds: "both@1000*6"},
-		{name: "three failed attempts", solos: "qqq", wantSolos: "1000*3 500 1000", wantRounds: lowered},
-		{name: "disturbed attempts", solos: "QQQQ", wantSolos: "1000*5", wantRounds: "both@1000*6"},
-		{name: "always disturbed", solos: "QQQQQQQQQQQ", wantSolos: "1000*11 500 1000", wantRounds: lowered},
-		{name: "the first slow path ends a rate", paths: []string{"setnx", "fencing", "idempotent"}, solos: ".qqq",
+		{name: "a wait in the solo round", solos: "WWW", wantSolos: "1000", wantRounds: "both@1000*6"},
+		{name: "two failed attempts", solos: "ss", wantSolos: "1000*3", wantRounds: "both@1000*6"},
+		{name: "three failed attempts", solos: "sss", wantSolos: "1000*3 500 1000", wantRounds: lowered},
+		{name: "disturbed attempts", solos: "SSSS", wantSolos: "1000*5", wantRounds: "both@1000*6"},
+		{name: "always disturbed", solos: "SSSSSSSSSSS", wantSolos: "1000*11 500 1000", wantRounds: lowered},
+		{name: "the first slow path ends a rate", paths: []string{"setnx", "fencing", "idempotent"}, solos: ".sss",
 			wantSolos: "1000*4 500*3 1000*3", wantRounds: lowered},
-		{name: "a queue at every rate", solos: "qqqqqqq",
-			wantSolos: "1000*3 500*3 250 1000", wantRounds: "acquire@1000*6 job@250*6"},
+		{name: "the driver fails at every rate", solos: "iiiiiiiii",
+			wantSolos: "1000*3 500*3 250*3 1000", wantRounds: "acquire@1000*6 job@250*6"},
 		{name: "saturated at every rate", solos: strings.Repeat("s", 21),
 			wantSolos:  "1000*3 500*3 250*3 125*3 62.5*3 31.25*3 15.625*3 1000",
 			wantRounds: "acquire@1000*6 job@15.625*6"},
 
 		{name: "too few calm rounds", rounds: ".D", wantSolos: "1000", wantRounds: "both@1000*7"},
 		{name: "a queue in one round", rounds: "q", wantSolos: "1000", wantRounds: "both@1000*6"},
-		{name: "a queue in the rounds", rounds: "qqqqqq", wantSolos: "1000", wantRounds: "both@1000*6 job@500*6"},
-		{name: "a queue in rounds without an acquire", change: oneCPU, rounds: "......qqqq",
-			wantSolos: "1000", wantRounds: "acquire@1000*6 job@1000*4 job@500*6"},
-		{name: "a queue in all rounds", rounds: strings.Repeat("q", 30),
-			wantSolos: "1000", wantRounds: "both@1000*6 job@500*4 job@250*4 job@125*6"},
+		{name: "an invalid round", rounds: ".i", wantSolos: "1000", wantRounds: "both@1000*7"},
+		{name: "a passing queue", rounds: "qqqqqq", wantSolos: "1000", wantRounds: "both@1000*6 again@1000*6"},
+		{name: "a queue in both attempts", change: oneCPU, rounds: "......qqqqqqqq",
+			wantSolos: "1000", wantRounds: "acquire@1000*6 job@1000*4 again@1000*4 job@500*6"},
+		{name: "a queue that shrinks with the rate", rounds: "WWWWWWWWWWwwwwqqqq",
+			wantSolos: "1000", wantRounds: "both@1000*6 again@1000*4 job@500*4 job@250*4 job@125*6"},
+		{name: "the same wait at half the rate", rounds: strings.Repeat("q", 30),
+			wantSolos: "1000", wantRounds: "both@1000*6 again@1000*4 job@500*4 again@1000*2"},
 
 		{name: "a queue on the user's servers", change: users, solos: "q", rounds: "qqqqqq",
 			wantSolos: "1000", wantRounds: "both@1000*6"},
@@ -167,12 +177,14 @@ func TestPlanner_Next(t *testing.T) {
 			wantSolos: "1000*3 500 1000", wantRounds: lowered},
 
 		{name: "synced commits", change: synced, wantSolos: "1000 250", wantRounds: "both@1000*6 synced@250*6"},
+		{name: "a wait with synced commits", change: synced, rounds: "......WWWWWW",
+			wantSolos: "1000 250", wantRounds: "both@1000*6 synced@250*6"},
 		{name: "a slow disk", change: synced, solos: ".dddd",
 			wantSolos: "1000 250*3 125", wantRounds: "both@1000*6 synced@125*6"},
 
-		{name: "a given rate of the job", change: func(p *planner) { p.JobRate = 500 }, solos: "qqq", rounds: "......qqqqqq",
+		{name: "a given rate of the job", change: func(p *planner) { p.JobRate = 500 }, solos: "sss", rounds: "......qqqqqq",
 			wantSolos: "500*3 1000", wantRounds: lowered},
-		{name: "one rate", change: func(p *planner) { p.OneRate = true }, solos: "qqq",
+		{name: "one rate", change: func(p *planner) { p.OneRate = true }, solos: "sss",
 			wantSolos: "1000*3 500", wantRounds: "both@500*6"},
 		{name: "several drivers", change: func(p *planner) { p.Share.Count = 2 }, rounds: "DDqqqq",
 			wantRounds: "both@1000*6"},
@@ -188,12 +200,51 @@ func TestPlanner_Next(t *testing.T) {
 			if c.change != nil {
 				c.change(&p)
 			}
-			solos, rounds := play(t, p, c.solos, c.rounds)
+			solos, rounds, _ := play(t, p, c.solos, c.rounds)
 			if got := summarize(solos); got != c.wantSolos {
 				t.Errorf("solo rounds at %q, want %q", got, c.wantSolos)
 			}
 			if got := summarize(rounds); got != c.wantRounds {
 				t.Errorf("rounds %q, want %q", got, c.wantRounds)
+			}
+		})
+	}
+}
+
+// The record alone has to show which rounds count, and why their rate is lower than planned.
+func TestPlanner_RecordsWhyItLowersTheRate(t *testing.T) {
+	for _, c := range []struct {
+		name          string
+		synced        bool
+		solos, rounds string // see outcome
+		wantRate      float64
+		want          analysis.ProblemKind
+	}{
+		{name: "not lowered", wantRate: 1000},
+		{name: "saturated twice", solos: "ssssss", wantRate: 250, want: analysis.Overloaded},
+		{name: "the driver", solos: "iii", wantRate: 500, want: analysis.InvalidRounds},
+		{name: "the disk", synced: true, solos: ".dddd", wantRate: 125, want: analysis.BusyDisk},
+		{name: "a queue", rounds: "qqqqqqqqqq", wantRate: 500, want: analysis.NoHeadroom},
+		{name: "the driver and then a queue", solos: "iii", rounds: "......qqqqqqqq", wantRate: 250,
+			want: analysis.NoHeadroom},
+		{name: "a passing queue", rounds: "qqqqqq", wantRate: 1000},
+		{name: "a longer wait at half the rate", rounds: "qqqqqqqqqqwwwwqq", wantRate: 1000},
+		{name: "a queue above a constant wait", rounds: "wwwwwwwwwwqqqqqqqqqq", wantRate: 500, want: analysis.NoHeadroom},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			p := testPlanner(t, "setnx")
+			p.LedgerSync = c.synced
+			_, _, entries := play(t, p, c.solos, c.rounds)
+			job := latency.Tables(entries)[0].Job
+			if c.synced {
+				job = latency.Tables(entries)[0].Synced
+			}
+			if e := job.Baseline(); e.RatePerS != c.wantRate || len(e.Rounds) != p.Rounds || analysis.Queued(*e) {
+				t.Errorf("got %d rounds at %v/s, want all at %v/s and no queue", len(e.Rounds), e.RatePerS, c.wantRate)
+			}
+			got := analysis.WhyLowered(entries, job)
+			if got == nil && c.want != "" || got != nil && (got.Kind != c.want || got.Entry.RatePerS != 2*c.wantRate) {
+				t.Errorf("got the reason %+v, want %q at twice the rate", got, c.want)
 			}
 		})
 	}

@@ -12,7 +12,7 @@
 //   - Run (run.go) creates a record, or resumes one.
 //   - A runner (rounds.go) asks what is measured next, measures it and records it, until nothing is left.
 //   - The answer comes from planner.next (next.go), a pure function of the plan and of what has been measured. It
-//     chooses the rates (rates.go). For a sweep (sweep.go), it comes from the functions in ladder.go.
+//     chooses the rates (rates.go, queue.go). For a sweep (sweep.go), it comes from the functions in ladder.go.
 //   - A Testbed (testbed.go) holds the prepared servers. Its Measure method runs one Schedule (measurement.go).
 //     It also calibrates the driver (pacing.go) and warms up servers and lock libraries (warmup.go), and
 //     skips the jobs for whose payments the ledger has too few connections (payment.go).
@@ -20,7 +20,8 @@
 //     services.go works out how durable a lock is.
 //   - A Plan (plan.go, check.go, network.go, distributed.go, convert.go) says what to measure.
 //   - The internal packages do not depend on Plan. Package job times one job, dataset provides its keys and
-//     orders, monitor watches the servers, noise watches the machine, and intervallog writes the logs.
+//     orders, monitor watches the servers, noise watches the machine, awake keeps their CPU from halting, and
+//     intervallog writes the logs.
 package cost
 
 import (

@@ -97,13 +97,18 @@ func (p planner) jobEntries(c latency.Conditions, solos soloRounds) []latency.En
 		c.RatePerS = p.JobRate
 	}
 	tooHigh := func(e latency.Entry) bool { return p.decidesRate(e) && tooHighAlone(e) }
+	entries := p.entries(c, solos)
 	for range maxHalvings {
-		if !p.mayHalve(c) || !slices.ContainsFunc(p.entries(c, solos), tooHigh) {
+		i := slices.IndexFunc(entries, tooHigh)
+		if i < 0 || !p.mayHalve(c) {
 			break
 		}
+		failed := entries[i].Solo
 		c.RatePerS /= 2
+		entries = p.entries(c, solos)
+		entries[i].FailedSolo = failed
 	}
-	return p.entries(c, solos)
+	return entries
 }
 
 // acquireEntries returns entries that measure only the acquire, at the planned rate and without the ledger, and marks
@@ -193,21 +198,9 @@ func tooHighAlone(e latency.Entry) bool {
 			e.Solo.Spans[latency.SpanEffect].MeanNS > e.Solo.Spans[latency.SpanAcquireService].MeanNS
 	case e.Solo == nil || !e.NeedsHeadroom:
 		return false
-	// The disk of a synced ledger has to be idle half of the time. Its queue says little, because group commit
-	// keeps that short even if the disk is never idle.
-	case e.LedgerSync:
-		return e.RatePerS/2 >= minSyncedRate && e.RatePerS*analysis.ServiceTime(e).Seconds() > 0.5
+	case analysis.DiskTooBusy(e):
+		return e.RatePerS/2 >= minSyncedRate
 	}
-	return e.RatePerS/2 >= LowRate && analysis.NearLimit(e)
-}
-
-// tooHighInRounds reports whether the job of a comparison has to be measured again at a lower rate, because this
-// machine has become slower since the solo rounds.
-func (p planner) tooHighInRounds(c latency.Comparison) bool {
-	lowest := LowRate / 2.0 // a VM that loses much of its time to steal can queue even at LowRate
-	if c.LedgerSync {
-		lowest = minSyncedRate
-	}
-	return p.mayHalve(c.Conditions) && c.RatePerS/2 >= lowest && !c.Entries[0].JobQueued &&
-		slices.ContainsFunc(c.Subjects(), func(e *latency.Entry) bool { return p.decidesRate(*e) && analysis.Queued(*e) })
+	// A round that the driver has spoiled cannot show that the path keeps up.
+	return e.RatePerS/2 >= LowRate && e.Solo.Verdict == latency.Invalid
 }

@@ -41,7 +41,8 @@ func TestRun_JobAtLowerRate(t *testing.T) {
 	}
 	var summary strings.Builder
 	noError(t, latencytext.WriteSummary(&summary, record))
-	noted := strings.Contains(summary.String(), "(jobs queued at 300/s)")
+	noted := strings.Contains(summary.String(), "(lowered from 300/s)") &&
+		strings.Contains(strings.Join(latencytext.Notes(record), " "), "/s was too much: ")
 	if job.RatePerS > 150 || job.Measures(latency.SpanAcquire) || !noted {
 		t.Errorf("job: %+v, want it alone at half the rate or less, and a note", job.Conditions)
 	}
@@ -88,64 +89,52 @@ func crowdOut(t *testing.T, stack *env.Stack, on *atomic.Bool) {
 	})
 }
 
-// The ledger is slow until the rounds begin.
-func TestRun_QueueBeforeRoundsLowersTheRate(t *testing.T) {
+// The ledger is slow from the start until some rounds are done. Each attempt has two.
+func TestRun_WaitAtTheLedger(t *testing.T) {
 	envtest.Long(t)
 	envtest.Idle(t)
-	envtest.Retry(t, func(t *testing.T, times *envtest.Times) {
-		plan, stack := queuePlan(t)
-		var busy atomic.Bool
-		busy.Store(true)
-		crowdOut(t, stack, &busy)
-		record, err := Run(t.Context(), plan, stack, newRunDir(t), nil, func(p experiment.Progress) {
-			busy.Store(p.Unit != "rounds")
+	for _, c := range []struct {
+		name       string
+		slowRounds int
+		wantRate   float64
+		wantNote   string // "" if the rounds that count are the first ones
+	}{
+		{"only in the solo rounds", 0, 400, ""},
+		{"in the first attempt", 2, 400, "was measured a second time"},
+		{"at the planned rate", 4, 200, "400/s was too much: the median job waited"},
+		{"at every rate", 100, 400, "no queue"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			envtest.Retry(t, func(t *testing.T, times *envtest.Times) {
+				plan := runPlan(t, "setnx", "setnx-wait")
+				plan.Rate, plan.Rounds, plan.Duration, plan.Ledger = 400, 2, 500*time.Millisecond, true
+				plan.LedgerRTTs = []time.Duration{time.Millisecond} // so that most jobs meet a pause
+				stack := processtest.Start(t, plan.Spec())
+				var busy atomic.Bool
+				busy.Store(true)
+				crowdOut(t, stack, &busy)
+				record, err := Run(t.Context(), plan, stack, newRunDir(t), nil, func(p experiment.Progress) {
+					if p.Unit == "rounds" {
+						busy.Store(p.Done < c.slowRounds)
+					}
+				})
+				if err != nil {
+					t.Fatal(err)
+				}
+				table, notes := latency.Tables(record.Entries)[0], strings.Join(latencytext.Notes(record), " ")
+				acquire, job := table.Acquire.Find("setnx-wait"), table.Job.Find("setnx-wait")
+				if acquire.RatePerS != plan.Rate || acquire.JobQueued && acquire.Cost[latency.SpanJob] != nil {
+					t.Errorf("got %v at %v/s, want the acquire at %v/s, and no cost of a job that was given up",
+						acquire.Cost, acquire.RatePerS, plan.Rate)
+				}
+				if job.RatePerS != c.wantRate || job.Cost[latency.SpanJob][results.P50].Rounds == 0 ||
+					acquire.JobQueued != (c.wantNote != "") || !strings.Contains(notes, c.wantNote) {
+					times.Errorf("job at %v/s costs %v, with the notes %q; want a cost at %v/s and %q",
+						job.RatePerS, job.Cost, notes, c.wantRate, c.wantNote)
+				}
+			})
 		})
-		if err != nil {
-			t.Fatal(err)
-		}
-		table := latency.Tables(record.Entries)[0]
-		if table.Acquire.RatePerS != plan.Rate {
-			t.Errorf("acquire at %v/s, want %v/s", table.Acquire.RatePerS, plan.Rate)
-		}
-		if table.Job.RatePerS >= plan.Rate || table.Acquire.Baseline().JobQueued {
-			times.Errorf("job at %v/s, want a lower rate from the first round on", table.Job.RatePerS)
-		}
-	})
-}
-
-func queuePlan(t *testing.T) (Plan, *env.Stack) {
-	plan := runPlan(t, "setnx", "setnx-wait")
-	plan.Rate, plan.Rounds, plan.Duration, plan.Ledger = 400, 2, 250*time.Millisecond, true
-	plan.LedgerRTTs = []time.Duration{time.Millisecond} // so that most jobs meet a pause
-	return plan, processtest.Start(t, plan.Spec())
-}
-
-// The ledger is slow only in the rounds at the planned rate.
-func TestRun_QueueInRoundsLowersTheRate(t *testing.T) {
-	envtest.Long(t)
-	envtest.Idle(t)
-	envtest.Retry(t, func(t *testing.T, times *envtest.Times) {
-		plan, stack := queuePlan(t)
-		plan.Rate = 380 // half of it is below LowRate, so a slow machine does not lower it in the solo rounds
-		var busy atomic.Bool
-		crowdOut(t, stack, &busy)
-		record, err := Run(t.Context(), plan, stack, newRunDir(t), nil, func(p experiment.Progress) {
-			busy.Store(p.Unit == "rounds" && p.Done < plan.Rounds)
-		})
-		if err != nil {
-			t.Fatal(err)
-		}
-		table := latency.Tables(record.Entries)[0]
-		acquire, job := table.Acquire.Find("setnx-wait"), table.Job.Find("setnx-wait")
-		if !acquire.JobQueued || job.Cost[latency.SpanJob][results.P50].Rounds == 0 {
-			times.Errorf("job at %v/s costs %v, want a queue at first and a cost afterwards", job.RatePerS, job.Cost)
-			return
-		}
-		if acquire.RatePerS != 380 || acquire.Cost[latency.SpanJob] != nil || job.RatePerS != 190 ||
-			job.Measures(latency.SpanAcquire) {
-			t.Errorf("got %v and %v, want only the acquire at 380/s and only the job at 190/s", acquire.Cost, job.Cost)
-		}
-	})
+	}
 }
 
 func TestPlan_Duration(t *testing.T) {

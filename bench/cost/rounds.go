@@ -220,7 +220,7 @@ func (r *runner) progress(left []int) experiment.Progress {
 			pace := float64(time.Since(r.start)) / float64(r.expected)
 			p.Remaining += time.Duration(pace * float64(left[i]) * float64(r.testbed.plan.roundLength(c)))
 		}
-		if !c.Entries[0].JobQueued { // otherwise the next comparison takes its place
+		if !c.Entries[0].JobQueued { // otherwise another comparison takes its place
 			planned += r.testbed.plan.Rounds
 		}
 	}

@@ -128,6 +128,9 @@ func Conditions(plan latency.Plan, c latency.Conditions) string {
 	if c.LedgerSync {
 		text += ", commits synced"
 	}
+	if c.SecondAttempt {
+		text += ", second attempt"
+	}
 	return text
 }
 

@@ -10,7 +10,6 @@ import (
 	"lockcost/results"
 	"lockcost/results/latency"
 	"lockcost/results/latency/analysis"
-	"lockcost/results/stats"
 	"lockcost/results/units"
 )
 
@@ -70,19 +69,15 @@ func explainProblem(p *analysis.Problem) string {
 	case analysis.Unaudited:
 		return p.Round.AuditFailure
 	case analysis.NoHeadroom:
-		return explainQueue(p.Entry)
+		return explainWait(p.Entry)
+	case analysis.BusyDisk:
+		return explainDisk(p.Entry)
 	case analysis.InvalidRounds:
 		return explainVerdict(p.Round, p.Metric)
 	case analysis.TooFewSamples:
 		return fmt.Sprintf("a %s needs %d samples, so raise --duration", p.Needed.Title(), results.MinSamples(p.Needed))
 	}
 	return "it was not measured"
-}
-
-func explainQueue(e latency.Entry) string {
-	waits := analysis.QueueWaits(e)
-	return fmt.Sprintf("this machine was so busy that jobs queued at the ledger for about %s in %d of %s",
-		units.Duration(int64(stats.Median(waits))), len(waits), units.Count(len(e.Usable()), "round"))
 }
 
 func explainOverload(p *analysis.Problem) string {

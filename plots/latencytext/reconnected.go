@@ -9,7 +9,6 @@ import (
 	"github.com/dustin/go-humanize/english"
 
 	"lockcost/plots/text"
-	"lockcost/results"
 	"lockcost/results/latency"
 	"lockcost/results/latency/analysis"
 	"lockcost/results/units"
@@ -17,14 +16,6 @@ import (
 
 // afterReconnection names the state of latency.SeriesNagle by its usual cause.
 const afterReconnection = "after the replica has reconnected"
-
-// SimulatedNagle returns a sentence about a run with --replica-nagle, and "" for any other.
-func SimulatedNagle(plan latency.Plan) string {
-	if !slices.ContainsFunc(plan.Networks, func(n results.Network) bool { return n.ReplicaNagle }) {
-		return ""
-	}
-	return "This simulates a replica that has reconnected and uses Nagle's algorithm, with no other writers."
-}
 
 // reconnected returns the paths that have an outcome in latency.SeriesNagle.
 func (s Sweep) reconnected(outcome latency.SLOOutcome) []latency.Capacity {

@@ -152,13 +152,16 @@ func notes(r *latency.Record) (notes []string) {
 		if o.Errors > 0 {
 			notes = append(notes, fmt.Sprintf("Errors of %s: %s.", e.Label(), o.Kinds()))
 		}
-		if e.JobQueued && analysis.Queued(e) {
+		if e.JobQueued && analysis.Waited(e) {
 			notes = append(notes, fmt.Sprintf("The job of %s at %s/s is not shown, because %s.",
-				e.Label(), units.Rate(e.RatePerS), explainQueue(e)))
+				e.Label(), units.Rate(e.RatePerS), explainWait(e)))
 		}
 	}
 	notes = append(notes, "“Intended start” measures from the time at which a job was due, as wrk2 does. It "+
 		"includes the load generator's lag and stalls, and the disturbed moments of the rounds that count.")
+	if r.Environment.Placement.KeptAwake {
+		notes = append(notes, "A loop at idle priority kept the servers' CPU from halting.")
+	}
 	return append(append(notes, text.SingleHostNote(r.Plan.Env)...), r.Environment.Notes...)
 }
 

@@ -143,7 +143,7 @@ func (g metricGroup) heading(plan latency.Plan) string {
 	if g.LedgerSync {
 		heading += ", commits synced"
 	} else if g.RatePerS < plan.RatePerS {
-		heading += fmt.Sprintf(" (jobs queued at %s/s)", units.Rate(plan.RatePerS))
+		heading += fmt.Sprintf(" (lowered from %s/s)", units.Rate(plan.RatePerS))
 	}
 	return heading
 }

@@ -51,6 +51,17 @@ func stallRound(r *latency.Record, noise latency.Noise) {
 	})
 }
 
+// waitAtLedger makes the median job of every round take ns longer at the ledger than the fastest.
+func waitAtLedger(r *latency.Record, ns int64) {
+	effect := resultstest.SpanOf(500e3 + ns)
+	effect.MinNS = 500e3
+	eachPath(r, func(e *latency.Entry) {
+		for _, round := range e.Rounds {
+			round.Spans[latency.SpanEffect] = effect
+		}
+	})
+}
+
 func TestDetails_Bursts(t *testing.T) {
 	r := fourPaths()
 	r.Entries = r.Entries[:2]
@@ -78,9 +89,36 @@ func TestSummary_Golden(t *testing.T) {
 		},
 		"job-queued": func(r *latency.Record) {
 			jobs := fourPaths()
+			waitAtLedger(r, 4e6)
 			eachPath(r, func(e *latency.Entry) { e.JobQueued = true })
 			eachPath(jobs, func(e *latency.Entry) { e.RatePerS, e.JobOnly = 500, true })
 			r.Entries = append(r.Entries, jobs.Entries...)
+		},
+		"no-queue": func(r *latency.Record) {
+			jobs := fourPaths()
+			waitAtLedger(r, 2e6)
+			waitAtLedger(jobs, 3e6)
+			eachPath(jobs, func(e *latency.Entry) { e.RatePerS, e.JobOnly, e.JobQueued = 500, true, true })
+			r.Entries = append(r.Entries, jobs.Entries...)
+		},
+		"busy-disk": func(r *latency.Record) {
+			synced := fourPaths()
+			eachPath(synced, func(e *latency.Entry) { e.LedgerSync, e.RatePerS = true, 125 })
+			solo := resultstest.Round(0, 4e6)
+			solo.RatePerS, solo.Spans[latency.SpanEffect] = 250, resultstest.SpanOf(3e6)
+			synced.Entries[2].FailedSolo, r.Plan.LedgerSync = &solo, true
+			r.Entries = append(r.Entries, synced.Entries...)
+		},
+		"saturated-alone": func(r *latency.Record) {
+			solo := resultstest.Round(0, 4e6)
+			solo.Verdict, solo.Reasons = latency.Saturated, []latency.Reason{latency.ReasonBacklog}
+			solo.RatePerS, solo.ServerCPUs, solo.CPUNS = 2000, 1, map[string]float64{"ledger": 600e3}
+			r.Plan.RatePerS, r.Entries[2].FailedSolo = 2000, &solo
+		},
+		"distant-replica-on-valkey": func(r *latency.Record) {
+			r.Environment.Servers = []results.Server{{Name: "primary", Kind: "Valkey", Version: "8.1.1"}}
+			r.Plan.Replicas = new(1)
+			eachPath(r, func(e *latency.Entry) { e.ReplicaRTTNS = 1e6 })
 		},
 		"wrong-data": func(r *latency.Record) {
 			r.Entries[0].Rounds[0].Errors = map[string]int64{"lost": 300}

@@ -26,11 +26,11 @@ func Warnings(r *latency.Record) []string {
 		stalls = stallNote(r)
 	}
 	return text.NonEmpty([]string{
-		errorNote(entries), abortedNote(r), failoverNote(r), lowerRateNote(r),
+		errorNote(entries), abortedNote(r), failoverNote(r), rateNote(r),
 		utilizationNote(r, entries), rttNote(entries), stalls, heldUpNote(r),
 		disturbed(r), leftOutOfSummary(r.Entries),
 		SkippedJobs(r), notRunNote(r.Plan), unavailableNote(r.Environment), releaseNote(r),
-		SimulatedNagle(r.Plan), strings.Join(serverNotes(r.Environment), " "),
+		linkNote(r), strings.Join(serverNotes(r.Environment), " "),
 	})
 }
 
@@ -66,23 +66,6 @@ func failoverNote(r *latency.Record) string {
 				return fmt.Sprintf("Failover in round %d: %s.", round.Number+1, round.Failovers[0])
 			}
 		}
-	}
-	return ""
-}
-
-// LowerRate says why the job was measured below the planned rate on the user's servers, or returns "". On servers that
-// lockcost has started, a lower rate only reflects this machine.
-func LowerRate(r *latency.Record) string {
-	lowered := func(e latency.Entry) bool { return e.RatePerS < r.Plan.RatePerS && !e.Control }
-	if !r.Plan.External() || !slices.ContainsFunc(r.Entries, lowered) {
-		return ""
-	}
-	return fmt.Sprintf("the ledger did not sustain %s jobs/s", units.Rate(r.Plan.RatePerS))
-}
-
-func lowerRateNote(r *latency.Record) string {
-	if reason := LowerRate(r); reason != "" {
-		return "The job was measured at a lower rate because " + reason + "."
 	}
 	return ""
 }

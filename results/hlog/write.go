@@ -69,6 +69,9 @@ func conditionsTag(c latency.Conditions) string {
 	if c.LedgerSync {
 		tag += ";ledger-sync=true"
 	}
+	if c.SecondAttempt {
+		tag += ";second-attempt=true"
+	}
 	return tag
 }
 

@@ -16,6 +16,8 @@ type Conditions struct {
 	// LedgerSync is set if the paths were measured a second time on the same network, with a ledger that syncs
 	// each commit to disk. That measurement has its own rate, and reports only the latency of the whole job.
 	LedgerSync bool `json:"ledger_sync,omitempty"`
+	// SecondAttempt is set if the job was measured again under the same other conditions (see Entry.JobQueued).
+	SecondAttempt bool `json:"second_attempt,omitempty"`
 }
 
 // suffix returns the end of a label, such as @ledger=1ms,synced.
@@ -71,7 +73,7 @@ func (c Comparison) Subjects() []*Entry {
 	return slices.DeleteFunc(slices.Clone(c.Entries), func(e *Entry) bool { return e.Control })
 }
 
-// Superseded reports whether a later comparison replaces all results of this one (see Entry.JobQueued).
+// Superseded reports whether another comparison replaces all results of this one (see Entry.JobQueued).
 func (c Comparison) Superseded() bool {
 	return c.Entries[0].JobQueued && !slices.ContainsFunc(c.Entries, func(e *Entry) bool {
 		return e.Measures(SpanAcquire)

@@ -3,6 +3,7 @@ package latency
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"lockcost/results"
 )
@@ -22,13 +23,13 @@ type Entry struct {
 	Kind    results.Kind `json:"kind"`
 	// NeedsHeadroom is set if the result is valid only as long as jobs do not queue at the ledger, because such a
 	// queue would be an artifact of running all servers on one machine. It is not set in a sweep, with hot keys or
-	// on the user's servers, where a queue is part of the result.
+	// on the user's servers, where a queue is part of the result, or once the jobs' wait has proved to be no queue.
 	NeedsHeadroom bool `json:"needs_headroom,omitempty"`
 	// JobOnly is set if another Entry in the record has the latency of the acquire, at the planned rate. Either the job
 	// had to be measured at a lower rate, or the ledger would have delayed the acquire on a CPU that they share.
 	JobOnly bool `json:"job_only,omitempty"`
-	// JobQueued is set if jobs queued at the ledger during the rounds, so that their latency is not reported. A
-	// later Entry in the record has the job at a lower rate.
+	// JobQueued is set if jobs waited too long at the ledger during the rounds, so that their latency is not reported.
+	// Another Entry in the record has the job.
 	JobQueued bool `json:"job_queued,omitempty"`
 	// HeldNS is the time of the payment if the job holds a connection to the ledger meanwhile, and 0 otherwise.
 	HeldNS int64 `json:"held_ns,omitempty"`
@@ -40,6 +41,8 @@ type Entry struct {
 	// rate.
 	Solo   *Round  `json:"solo,omitempty"`
 	Rounds []Round `json:"runs"` // one for each round
+	// FailedSolo is the solo round at twice the rate, if this path is the one for which the rate was lowered.
+	FailedSolo *Round `json:"failed_solo,omitempty"`
 	// IdleStalls are those of Redis without any load, right after a step in most of whose rounds it has stalled.
 	IdleStalls ServerStalls `json:"idle_stalls,omitzero"`
 	// Summary holds the percentiles of the Usable rounds, for each of PooledSpans.
@@ -93,6 +96,11 @@ func (e Entry) Measures(span SpanName) bool {
 		return e.Effect == EffectCharge && !e.JobQueued
 	}
 	return true
+}
+
+// SyncsLedger reports whether each commit of the path's jobs waits for the disk.
+func (e Entry) SyncsLedger() bool {
+	return e.LedgerSync || e.Durability != nil && strings.HasPrefix(e.Durability.Ledger, "synced")
 }
 
 // Lockless reports whether the path takes no lock, so that its acquire does nothing.

@@ -5,7 +5,8 @@ import (
 )
 
 // Table holds the results for one network as the reports show them, with a row for each path. It joins
-// up to three comparisons, which may differ in their rates. If the job was measured again, it has the last result.
+// up to three comparisons, which may differ in their rates. If the job was measured again, it has the result that
+// counts.
 type Table struct {
 	// Acquire and Job are the same comparison, unless they were measured separately (see Entry.JobOnly).
 	Acquire, Job Comparison
@@ -19,6 +20,7 @@ func Tables(entries []Entry) (tables []Table) {
 		switch {
 		case i < 0:
 			tables = append(tables, Table{Acquire: c, Job: c})
+		case c.Superseded():
 		case c.LedgerSync:
 			tables[i].Synced = c
 		default:

@@ -2,6 +2,7 @@ package analysis
 
 import (
 	"math"
+	"slices"
 	"time"
 
 	"lockcost/results"
@@ -13,32 +14,21 @@ import (
 // the disk, and a remedy that needs a little more of either seems to cost milliseconds. The functions in this file
 // detect that.
 //
-// They look at how long jobs wait, because CPU utilization does not reveal waiting for the disk, the driver or
-// other guests of a hypervisor. A path's fastest job is assumed not to have queued, so its time at the ledger,
-// without the injected RTTs, is the service time. Whatever the median job takes beyond that is queueing. A short
-// stall does not move the median, so it is not mistaken for a queue and still shows in the P99.
+// A path's fastest job is assumed not to have waited, so its time at the ledger, without the injected RTTs, is the
+// service time. Whatever the median job takes beyond that is its wait. A short stall does not move the median, and
+// still shows in the P99. Not every wait is a queue: a halted virtual CPU is slow to come back, and the more so the
+// lower the rate is.
 
-// The longest time that the median job may spend in a queue, as a multiple of the service time. The limit is lower
-// for the solo round than for the rounds that follow it, so that a rate that passed the solo round still passes if the
-// machine becomes a little slower.
+// The median job has waited too long beyond maxWait times the service time, or minWait if that is more. With random
+// arrivals, the fastest job follows another on a CPU that is awake, and the median job has taken up to 1.2 ms longer
+// even at rates that leave the ledger idle.
 const (
-	maxSoloWait  = 1
-	maxRoundWait = 2
+	maxWait = 2
+	minWait = 1500 * time.Microsecond
 )
 
-// minServiceTime keeps the wake-up latency of an idle machine from being mistaken for a queue.
+// minServiceTime is less than any ledger takes for a job.
 const minServiceTime = 300 * time.Microsecond
-
-// minRoundWait does the same for the rounds. With random arrivals, the fastest job follows another on a CPU that is
-// awake, and the median job has taken up to 1.2 ms longer even at rates that leave the ledger idle.
-const minRoundWait = 1500 * time.Microsecond
-
-// NearLimit reports whether the jobs of a path's solo round queued, so that its rate is too high to
-// measure a cost. It also reports true for a run that driver stalls have spoiled, which cannot show
-// that there is headroom.
-func NearLimit(e latency.Entry) bool {
-	return e.Solo != nil && (e.Solo.Verdict == latency.Invalid || queueing(e, *e.Solo) > maxSoloWait*ServiceTime(e))
-}
 
 // Saturated reports whether the path failed to sustain the rate in its solo round. That includes an invalid solo round
 // in which operations timed out or never started, because such an overload can also swamp the driver.
@@ -47,21 +37,48 @@ func Saturated(e latency.Entry) bool {
 		e.Solo.Censored() > 0)
 }
 
-// Queued reports whether the latencies of a path's jobs mainly reflect queueing on this machine. It tolerates
-// queueing in as many rounds as the trimmed mean of a cost ignores.
-func Queued(e latency.Entry) bool {
-	return e.NeedsHeadroom && len(QueueWaits(e)) > stats.TrimCount(len(e.Usable()))
+// DiskTooBusy reports whether a path can keep a ledger that syncs busy for more than half of the time. The wait says
+// little there, because group commit keeps it short even if the disk is never idle.
+func DiskTooBusy(e latency.Entry) bool {
+	return e.SyncsLedger() && e.RatePerS*ServiceTime(e).Seconds() > 0.5
 }
 
-// QueueWaits returns how long the median job queued at the ledger, for each round in which that was too long.
-func QueueWaits(e latency.Entry) (waits []time.Duration) {
-	service := ServiceTime(e)
+// Queued reports whether the latencies of a path's jobs mainly reflect queueing for a CPU of this machine.
+func Queued(e latency.Entry) bool { return e.NeedsHeadroom && !e.SyncsLedger() && Waited(e) }
+
+// Waited reports whether a path has LongWaits in more rounds than the trimmed mean of a cost ignores.
+func Waited(e latency.Entry) bool { return len(LongWaits(e)) > stats.TrimCount(len(e.Usable())) }
+
+// LongWaits returns how long the median job waited at the ledger, for each round in which that was too long.
+func LongWaits(e latency.Entry) (waits []time.Duration) {
+	limit := max(maxWait*ServiceTime(e), minWait)
 	for _, round := range e.Usable() {
-		if wait := queueing(e, round); wait > max(maxRoundWait*service, minRoundWait) {
+		if wait := ledgerWait(e, round); wait > limit {
 			waits = append(waits, wait)
 		}
 	}
 	return waits
+}
+
+// TypicalWait returns the median of the LongWaits of a comparison's paths that have Waited, or 0 if none has.
+func TypicalWait(c latency.Comparison) time.Duration {
+	var waits []time.Duration
+	for _, e := range c.Subjects() {
+		if Waited(*e) {
+			waits = append(waits, LongWaits(*e)...)
+		}
+	}
+	if waits == nil {
+		return 0
+	}
+	return stats.Median(waits)
+}
+
+// NoQueue reports whether jobs have waited about as long at half the rate, so that their load was not the cause. A
+// queue would have shrunk by half or more, unless the ledger cannot keep up at all.
+func NoQueue(full, half latency.Comparison) bool {
+	behind := func(e *latency.Entry) bool { return overload(*e, latency.SpanJob) != nil }
+	return 4*TypicalWait(half) > 3*TypicalWait(full) && !slices.ContainsFunc(full.Subjects(), behind)
 }
 
 // ServiceTime returns how long the ledger takes for one job of a path if there is no queue,
@@ -78,8 +95,8 @@ func ServiceTime(e latency.Entry) time.Duration {
 	return max(fastest, minServiceTime)
 }
 
-// queueing returns how much longer the median job of a round was at the ledger than the path's fastest.
-func queueing(e latency.Entry, round latency.Round) time.Duration {
+// ledgerWait returns how much longer the median job of a round was at the ledger than the path's fastest.
+func ledgerWait(e latency.Entry, round latency.Round) time.Duration {
 	median, ok := medianEffect(round)
 	fastest := fastestAtLedger(e)
 	if !ok || fastest == 0 {

@@ -74,14 +74,39 @@ func TestQueued(t *testing.T) {
 	}
 }
 
-// The injected RTTs are most of a job's time at the ledger, and must not hide a queue.
-func TestNearLimit(t *testing.T) {
-	for wait, want := range map[int64]bool{300: false, 700: true} {
-		e := ledgerPath("setnx", wait)
-		e.Solo, e.Rounds = &e.Rounds[0], nil
-		if got := NearLimit(e); got != want {
-			t.Errorf("a wait of %d µs for a service time of %v: NearLimit = %v, want %v", wait, ServiceTime(e), got, want)
+func TestQueued_NotWithSyncedCommits(t *testing.T) {
+	for name, sync := range map[string]func(*latency.Entry){
+		"--ledger-sync":       func(e *latency.Entry) { e.LedgerSync = true },
+		"--durability strict": func(e *latency.Entry) { e.Durability = &latency.Durability{Ledger: "synced"} },
+	} {
+		e := ledgerPath("fencing", slices.Repeat([]int64{3200}, 7)...)
+		before := Queued(e)
+		if sync(&e); !before || Queued(e) {
+			t.Errorf("%s: a wait is a queue without it = %t, and with it = %t", name, before, Queued(e))
 		}
+		for rate, want := range map[float64]bool{900: false, 1100: true} { // the injected RTTs do not count
+			if e.RatePerS = rate; DiskTooBusy(e) != want {
+				t.Errorf("%s: %v/s × %v is too much for the disk = %t, want %t", name, rate, ServiceTime(e), !want, want)
+			}
+		}
+	}
+}
+
+func TestNoQueue(t *testing.T) {
+	waiting := func(us int64) []latency.Entry {
+		return []latency.Entry{ledgerPath("setnx", 300, 300, 300, 300), ledgerPath("fencing", us, us, us, us)}
+	}
+	for half, want := range map[int64]bool{300: false, 2000: false, 3800: true, 4000: true, 6000: true} {
+		if got := NoQueue(latency.Comparisons(waiting(4000))[0], latency.Comparisons(waiting(half))[0]); got != want {
+			t.Errorf("a wait of 4000 µs, and of %d at half the rate: got %t, want %t", half, got, want)
+		}
+	}
+	behind := waiting(4000)
+	for i := range behind[1].Rounds {
+		behind[1].Rounds[i].Verdict, behind[1].Rounds[i].Reasons = latency.Saturated, []latency.Reason{latency.ReasonBacklog}
+	}
+	if NoQueue(latency.Comparisons(behind)[0], latency.Comparisons(waiting(4000))[0]) {
+		t.Error("a ledger that did not keep up is said to have had no queue")
 	}
 }
 

@@ -26,6 +26,7 @@ const (
 	Overloaded    ProblemKind = "overloaded"                  // the path did not keep up, or too many operations failed
 	Unaudited     ProblemKind = "ledger not audited"          // see latency.Round.AuditFailure
 	NoHeadroom    ProblemKind = "no headroom on this machine" // see Queued
+	BusyDisk      ProblemKind = "busy disk"                   // see DiskTooBusy; only from WhyLowered
 	InvalidRounds ProblemKind = "invalid rounds"              // the driver or a proxy spoiled too many samples
 	TooFewSamples ProblemKind = "too few samples"
 )

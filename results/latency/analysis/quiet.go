@@ -76,19 +76,29 @@ func selection(rounds []*latency.Round, metrics []latency.SpanName, busy bool) l
 // rounds in which one did not.
 func calmRounds(c latency.Comparison) (calm int, busy map[int]bool) {
 	busy = map[int]bool{}
-	complete := map[int]int{}
 	for _, e := range c.Entries {
 		for _, round := range e.Rounds {
 			if Busy(round.Noise) || stalledByNoise(round) {
 				busy[round.Number] = true
-			} else if !round.Interrupted {
-				if complete[round.Number]++; complete[round.Number] == len(c.Entries) {
-					calm++
+			}
+		}
+	}
+	return completeRounds(c, busy), busy
+}
+
+// completeRounds counts the rounds that every path has completed, without those that have certain numbers.
+func completeRounds(c latency.Comparison, without map[int]bool) (n int) {
+	paths := map[int]int{}
+	for _, e := range c.Entries {
+		for _, round := range e.Rounds {
+			if !round.Interrupted && !without[round.Number] {
+				if paths[round.Number]++; paths[round.Number] == len(c.Entries) {
+					n++
 				}
 			}
 		}
 	}
-	return calm, busy
+	return n
 }
 
 // Busy reports whether hardly a moment of a round is known to have been quiet.
@@ -126,14 +136,25 @@ func enoughQuiet(e latency.Entry, metric latency.SpanName, busy map[int]bool) bo
 }
 
 // RoundsLeft returns how many more rounds a comparison needs. After the planned ones, it gets up to stats.MinRounds
-// more if busy rounds have left it too few for a confidence interval, unless the machine was busy in all.
+// more if busy or invalid rounds have left it too few for a confidence interval, unless that was so of all.
 func RoundsLeft(c latency.Comparison, planned int) int {
-	done := c.Rounds()
-	calm, _ := calmRounds(c)
-	if planned < stats.MinRounds || calm == 0 || done-calm > planned {
-		return max(planned-done, 0)
+	_, spoiled := calmRounds(c)
+	invalid := map[int]bool{}
+	for _, e := range c.Entries {
+		for _, round := range e.Rounds {
+			if round.Verdict == latency.Invalid {
+				invalid[round.Number], spoiled[round.Number] = true, true
+			}
+		}
 	}
-	return max(planned-done, stats.MinRounds-calm, 0)
+	done := c.Rounds()
+	left := max(planned-done, 0)
+	for _, without := range []map[int]bool{spoiled, invalid} { // if the machine stays busy, the busy rounds count
+		if good := completeRounds(c, without); planned >= stats.MinRounds && good > 0 && done-good <= planned {
+			left = max(left, stats.MinRounds-good)
+		}
+	}
+	return left
 }
 
 // leftOut returns how many samples of a span are missing from a path's Selected rounds.

@@ -38,6 +38,11 @@ func roundsOf(t *testing.T, letters string) []latency.Entry {
 			round.Spans[latency.SpanAcquire] = resultstest.Round(i, 200e3).Spans[latency.SpanAcquire]
 			round.Driver.Excluded = 499
 			SetVerdicts(&round, entries[0], latency.Plan{})
+		case 'i', 'I': // invalid, on a quiet or a busy machine
+			round = resultstest.WithNoise(i, repeat(500, 200e3), nil)
+			if round.Verdict = latency.Invalid; letter == 'I' {
+				round.DisturbedRatio = 1
+			}
 		case 'u': // steal at unknown times
 			round = resultstest.WithNoise(i, slices.Concat(repeat(400, 200e3), repeat(100, 8e6)), nil)
 			round.StealRatio, round.Disturbance = 0.1, latency.Steal
@@ -117,6 +122,7 @@ func TestSummarize_NoiseIsLeftOutOfAllPathsAlike(t *testing.T) {
 func TestRoundsLeft(t *testing.T) {
 	for rounds, want := range map[string]int{
 		"": 8, "bbb": 5, "bbbbbbbb": 0, "..BB....": 0, "..BBB...": 1, "BBBBBBB.": 5, "BBBBBBBB": 0, ".BBBBBBBBB": 0,
+		"..ii....": 0, "..iii...": 1, "..iBB...": 1, "IIIBBBBB": 1, "iiiiiiii": 0, ".iiiiiiiii": 0,
 	} {
 		if got := RoundsLeft(latency.Comparisons(roundsOf(t, rounds))[0], 8); got != want {
 			t.Errorf("after %q, %d of 8 rounds are left, want %d", rounds, got, want)

@@ -130,8 +130,7 @@ func (s subject) doubtOfPass(c latency.SLOCheck) latency.Doubt {
 	switch behind := overload(s.Entry, c.Span); {
 	case lacksHeadroom(s.Entry, c):
 		return latency.DoubtHeadroom
-	case behind != nil && behind.Bottleneck.Local(),
-		CountOutcomes(&s.Entry).Excluded > 0 && (c.ValueNS == 0 || above(c, counted(s.Entry), withExcluded)):
+	case behind != nil && behind.Bottleneck.Local(), s.passDependsOnDriver(c):
 		return noiseOrDriver(s.Entry, c, behind)
 	case c.ValueNS == 0:
 		return latency.DoubtSamples
@@ -149,6 +148,22 @@ func (s subject) doubtOfPass(c latency.SLOCheck) latency.Doubt {
 		return latency.DoubtRate
 	}
 	return latency.NoDoubt
+}
+
+// passDependsOnDriver reports whether a check could fail with the operations that the driver has spoiled.
+//
+// A run replaces an invalid round (see RoundsLeft), so the driver's lag in it is no evidence. What the servers did in it
+// still is. If such rounds are the majority, the others may be the lucky ones. A sweep looks for the driver's limit too.
+func (s subject) passDependsOnDriver(c latency.SLOCheck) bool {
+	rounds, valid := counted(s.Entry), len(s.Usable())
+	replaced := s.Series == "" && (2*valid >= len(rounds) || valid < stats.MinRounds)
+	samples := func(round latency.Round, span latency.SpanName) []stats.Bucket {
+		if replaced && round.Verdict == latency.Invalid {
+			return withoutNoise(round, span)
+		}
+		return withExcluded(round, span)
+	}
+	return CountOutcomes(&s.Entry).Excluded > 0 && (c.ValueNS == 0 || above(c, rounds, samples))
 }
 
 // overloaded reports whether most rounds of a sweep's step fell behind. The acquire can be fast at such a rate.

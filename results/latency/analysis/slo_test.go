@@ -40,6 +40,19 @@ func TestCheckSLOs(t *testing.T) {
 		return rounds(10, func(r *latency.Round) { r.Noise, r.Disturbance = n, latency.OtherProcesses })
 	}
 	rejections := rounds(9, func(r *latency.Round) { r.Errors = map[string]int64{"redis-oom": 5} })
+	// The driver starts the operations of a spoiled round late. Those that it has not excluded take ns.
+	spoiled := func(n int, ns int64) edit {
+		return rounds(n, func(r *latency.Round) {
+			*r = resultstest.Round(r.Number, repeat(200, ns)...)
+			r.Verdict, r.Offered, r.Driver.Excluded = latency.Invalid, 500, 300
+			r.Spans[latency.SpanAcquireIntended] = resultstest.Round(0, repeat(500, 90e6)...).Spans[latency.SpanAcquire]
+		})
+	}
+	moreRounds := func(r *latency.Record) {
+		for i := range 4 {
+			r.Entries[0].Rounds = append(r.Entries[0].Rounds, resultstest.Round(10+i, repeat(500, 1e6)...))
+		}
+	}
 	lowerRate := func(r *latency.Record) { r.Entries[0].RatePerS = 500 }
 	const met, missed, open = latency.SLOMet, latency.SLOMissed, latency.SLOInconclusive
 	for _, c := range []struct {
@@ -93,6 +106,13 @@ func TestCheckSLOs(t *testing.T) {
 			r.Driver.Excluded = 35
 			r.Spans[latency.SpanAcquireIntended] = noisyRound(0, 9e6, latency.Noise{}).Spans[latency.SpanAcquire]
 		})}, open, latency.DoubtDriver},
+		{"an invalid round", "p99=10ms", []edit{spoiled(1, 1e6)}, met, ""},
+		{"in which Redis stalled", "p99=10ms", []edit{spoiled(1, 80e6)}, open, latency.DoubtDriver},
+		{"in which operations failed", "p99=10ms", []edit{spoiled(1, 1e6), rounds(1, func(r *latency.Round) {
+			r.Errors = map[string]int64{"redis-oom": 100}
+		})}, open, latency.DoubtDriver},
+		{"too few valid rounds", "p99=10ms", []edit{spoiled(5, 1e6)}, open, latency.DoubtRounds},
+		{"mostly invalid rounds", "p99=10ms", []edit{moreRounds, spoiled(8, 1e6)}, open, latency.DoubtDriver},
 		{"no valid round", "p99=1s", []edit{rounds(10, func(r *latency.Round) {
 			r.Verdict = latency.Invalid
 		})}, open, latency.DoubtDriver},

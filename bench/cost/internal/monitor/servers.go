@@ -115,10 +115,8 @@ func (s redisState) report(at time.Time, before redisState) results.ServerReport
 
 // nagleCause returns why the replicas may lack TCP_NODELAY, or "". It assumes that they have the primary's version.
 func (s redisState) nagleCause() results.NagleCause {
-	var major, minor int
-	_, _ = fmt.Sscanf(s.info["valkey_version"], "%d.%d", &major, &minor) // Redis has no such field
 	switch {
-	case major > 8 || major == 8 && minor >= 1:
+	case results.AlwaysNagle(s.info["valkey_version"]): // Redis has no such field
 		return results.NagleInVersion
 	case s.number("sync_partial_ok") > 0:
 		return results.NagleAfterResync
