@@ -11,7 +11,6 @@ import (
 	"os"
 	"os/exec"
 	"regexp"
-	"runtime"
 	"slices"
 	"strconv"
 	"strings"
@@ -75,30 +74,18 @@ func TestMain(m *testing.M) {
 }
 
 // BenchmarkAcquire reports how long it takes to acquire a lock, at 1000 acquisitions a second.
-func BenchmarkAcquire(b *testing.B) { benchmark(b, latency.SpanAcquire, cost.DefaultPlan().Rate) }
+func BenchmarkAcquire(b *testing.B) { benchmark(b, latency.SpanAcquire) }
 
-// BenchmarkCharge reports how long the whole job takes.
-func BenchmarkCharge(b *testing.B) { benchmark(b, latency.SpanJob, jobRate(b)) }
-
-// jobRate returns the jobs per second of BenchmarkCharge. It is part of the benchmark's name, by which benchstat pairs
-// two runs, so it must not depend on anything that is measured.
-func jobRate(b *testing.B) float64 {
-	const minCPUs = 4 // with fewer, jobs queue at a ledger on this machine
-	rate := cost.DefaultPlan().Rate
-	local := usersServers(b) == nil || os.Getenv(serverCPUsVariable) != ""
-	if local && placement.Current().CPUs() < minCPUs {
-		return rate / 2
-	}
-	return rate
-}
+// BenchmarkCharge reports how long the whole job takes, at 1000 jobs a second.
+func BenchmarkCharge(b *testing.B) { benchmark(b, latency.SpanJob) }
 
 // notes has what is to be said about the results, such as the share of the samples that was left out.
 var notes []string
 
 // benchmark measures all paths interleaved, once for each repetition of -count, and has a sub-benchmark report each
 // path's share. If they ran one after the other, they would differ more by the machine's drift than by their paths.
-func benchmark(b *testing.B, metric latency.SpanName, rate float64) {
-	plan := benchPlan(b, metric, rate)
+func benchmark(b *testing.B, metric latency.SpanName) {
+	plan := benchPlan(b, metric)
 	if len(plan.Paths) == 0 { // testing would report the time of this function
 		b.Skip("none of the paths has this metric; with your own servers, the job needs $LOCKCOST_LEDGER")
 	}
@@ -143,9 +130,9 @@ func entryOf(plan cost.Plan, path workloads.Path) latency.Entry {
 }
 
 // benchPlan returns a plan for the paths that have a metric, with as many jobs of each as -benchtime has iterations.
-func benchPlan(b testing.TB, metric latency.SpanName, rate float64) cost.Plan {
+func benchPlan(b testing.TB, metric latency.SpanName) cost.Plan {
 	plan := cost.DefaultPlan()
-	plan.Rate, plan.JobRate, plan.OneRate = rate, rate, true
+	plan.JobRate, plan.OneRate = plan.Rate, true // benchstat pairs two runs by their names, which include the rate
 	plan.RelaxedLedger, plan.SkipUnsupported = true, true
 	servers := usersServers(b)
 	plan.Ledger = servers == nil || servers.Ledger != ""
@@ -165,7 +152,7 @@ func benchPlan(b testing.TB, metric latency.SpanName, rate float64) cost.Plan {
 		plan.Arrivals = load.Constant
 	}
 	jobs, _ := strconv.Atoi(strings.TrimSuffix(flag.Lookup("test.benchtime").Value.String(), "x"))
-	total := time.Duration(float64(jobs) / rate * float64(time.Second))
+	total := time.Duration(float64(jobs) / plan.Rate * float64(time.Second))
 	plan.Rounds = max(1, int(total/plan.DefaultDuration()))
 	plan.Duration = total / time.Duration(plan.Rounds)
 	return plan
@@ -256,12 +243,8 @@ func TestBenchmarks_EachRepetitionIsMeasured(t *testing.T) {
 	}
 	var got, want []string
 	for _, name := range []string{"Acquire", "Charge"} {
-		rate := 1000
-		if name == "Charge" && runtime.NumCPU() < 4 {
-			rate = 500
-		}
 		for _, path := range []string{"setnx", "setnx-then-wait", "setnx-wait", "fencing", "insert-first", "idempotent"} {
-			want = append(want, slices.Repeat([]string{fmt.Sprintf("Benchmark%s/path=%s/rate=%d", name, path, rate)}, 2)...)
+			want = append(want, slices.Repeat([]string{fmt.Sprintf("Benchmark%s/path=%s/rate=1000", name, path)}, 2)...)
 		}
 	}
 	if !strings.Contains(string(out), "arrivals: constant\n") || !strings.Contains(string(out), "in a pipeline") {
@@ -283,11 +266,9 @@ func TestBenchmarks_EachRepetitionIsMeasured(t *testing.T) {
 
 func TestBenchPlan_IterationIsAJob(t *testing.T) {
 	iterations := flag.Lookup("test.benchtime").Value.String()
-	for _, rate := range []float64{500, 1000} {
-		plan := benchPlan(t, latency.SpanJob, rate)
-		if jobs := fmt.Sprintf("%.0fx", float64(plan.Rounds)*plan.Duration.Seconds()*plan.JobRate); jobs != iterations {
-			t.Errorf("at %v a second: got %s jobs, want %s", rate, jobs, iterations)
-		}
+	plan := benchPlan(t, latency.SpanJob)
+	if jobs := fmt.Sprintf("%.0fx", float64(plan.Rounds)*plan.Duration.Seconds()*plan.JobRate); jobs != iterations {
+		t.Errorf("got %s jobs, want %s", jobs, iterations)
 	}
 }
 
