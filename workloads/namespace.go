@@ -77,6 +77,11 @@ func (n *Namespace) CreateTables(ctx context.Context, shared bool) (err error) {
 			return err
 		}
 	}
+	if !n.stack.Owned {
+		if err := ledger.CheckDemotion(ctx, n.stack.Ledger); err != nil {
+			return err
+		}
+	}
 	create := ledger.CreateTables
 	if shared {
 		create = ledger.ShareTables

@@ -118,7 +118,9 @@ func execLedger(t *testing.T, dsn string, statements ...string) {
 func TestReports_SemiSync(t *testing.T) {
 	envtest.Long(t)
 	s := processtest.Start(t, env.Spec{Ledger: true, LedgerReplica: true, RelaxedLedger: true})
-	testbed := usersTestbed(t, "setnx", s.Redis.Primary, s.Ledger)
+	execLedger(t, s.Ledger, "CREATE USER shop IDENTIFIED BY 'p'", "GRANT ALL ON lockcost.* TO shop")
+	_, server, _ := strings.Cut(s.Ledger, "@")
+	testbed := usersTestbed(t, "setnx", s.Redis.Primary, "shop:p@"+server)
 	checkHeadline(t, reportOf(t, testbed, func() {}), ", not waiting for a replica")
 
 	source, replica := "SET GLOBAL rpl_semi_sync_master_", "SET GLOBAL rpl_semi_sync_slave_"
