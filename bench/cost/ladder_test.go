@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"lockcost/bench/load"
+	"lockcost/env"
 	"lockcost/env/envtest"
 	"lockcost/results/latency"
 	"lockcost/results/latency/analysis"
@@ -45,6 +47,27 @@ func TestNextRate(t *testing.T) {
 	} {
 		if !slices.Equal(c.got, c.want) {
 			t.Errorf("limit %s: tried %v, want %v", name, c.got, c.want)
+		}
+	}
+}
+
+func TestMaxRate(t *testing.T) {
+	for _, c := range []struct {
+		peak, given float64
+		owned       bool
+		want        float64
+	}{
+		{3000, 0, false, 6000},
+		{3000, 4000, false, 4000},
+		{3000, 20_000, false, 20_000},
+		{load.MaxRate, 0, false, load.MaxRate},
+		{3000, 0, true, DefaultMaxRate},
+		{100_000, 0, true, 100_000},
+		{3000, 4000, true, 4000},
+	} {
+		plan := Plan{MaxRate: c.given}.AsSweep([]float64{c.peak, 200})
+		if got := plan.maxRate(&env.Stack{Owned: c.owned}); got != c.want {
+			t.Errorf("%+v: got %v", c, got)
 		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 
 	"lockcost/bench/internal/experiment"
 	"lockcost/bench/load"
+	"lockcost/env"
 	"lockcost/env/poll"
 	"lockcost/results"
 	"lockcost/results/latency"
@@ -19,7 +20,7 @@ import (
 	"lockcost/workloads"
 )
 
-// DefaultMaxRate is the default of Plan.MaxRate, per second.
+// DefaultMaxRate is the default of Plan.MaxRate on the servers that lockcost starts, per second.
 const DefaultMaxRate = 64_000
 
 // DefaultSLO is the SLO of a sweep or a review unless the user names another.
@@ -28,8 +29,20 @@ var DefaultSLO = latency.SLO{Span: latency.SpanAcquire, Percentile: results.P99,
 // AsSweep returns the plan as a sweep that begins with the given rates, of which there must be at least one.
 func (p Plan) AsSweep(rates []float64) Plan {
 	p.Rates = slices.Compact(slices.Sorted(slices.Values(rates)))
-	p.Rate, p.MaxRate = p.Rates[0], cmp.Or(p.MaxRate, max(DefaultMaxRate, slices.Max(rates)))
+	p.Rate = p.Rates[0]
 	return p
+}
+
+// maxRate returns the highest rate that a sweep tries, per second. The user's servers have other clients, so unless the
+// user asks for more, they get only enough to show that the user's rates leave room.
+func (p Plan) maxRate(stack *env.Stack) float64 {
+	switch {
+	case p.MaxRate > 0 || !p.sweeps():
+		return p.MaxRate
+	case stack.Owned:
+		return max(DefaultMaxRate, slices.Max(p.Rates))
+	}
+	return min(2*slices.Max(p.Rates), load.MaxRate)
 }
 
 func (p Plan) sweeps() bool { return p.Rates != nil }
@@ -69,7 +82,7 @@ func (p Plan) checkSweep() error {
 	err := cmp.Or(
 		experiment.ErrorIf(!(p.Rate > 0 && peak <= load.MaxRate),
 			"--rate: each must be above 0 and at most %d", load.MaxRate),
-		experiment.ErrorIf(!(p.MaxRate >= peak && p.MaxRate <= load.MaxRate),
+		experiment.ErrorIf(p.MaxRate != 0 && !(p.MaxRate >= peak && p.MaxRate <= load.MaxRate),
 			"--max-rate %v: must be from --rate %v to %d per second", p.MaxRate, peak, load.MaxRate),
 		experiment.ErrorIf(p.Rounds < stats.MinRounds,
 			"--rounds %d: an SLO needs at least %d for a confidence interval", p.Rounds, stats.MinRounds),
@@ -154,7 +167,7 @@ func (t *Testbed) sweepPlan() *latency.Sweep {
 	if !t.plan.sweeps() {
 		return nil
 	}
-	sweep := &latency.Sweep{RatesPerS: t.plan.Rates, MaxRatePerS: t.plan.MaxRate, SLOs: t.plan.SLOs}
+	sweep := &latency.Sweep{RatesPerS: t.plan.Rates, MaxRatePerS: t.plan.maxRate(t.stack), SLOs: t.plan.SLOs}
 	for _, path := range t.Paths {
 		swept := latency.SweptPath{
 			Name: path.Label(), WaitsForReplicas: path.WaitsForReplicas(), WaitTimeoutNS: int64(t.plan.waitTimeout(path)),

@@ -15,20 +15,28 @@ type Limit struct {
 	Text    string  // completes the words "meets the SLO up to"
 	MetPerS float64 // the highest rate that has met the SLO, or 0
 	// NotFound means that the SLO was met as far as the test could go. That rate is the test machine's and would
-	// suggest a ranking, so Text has it only beside the limit of another path, which would otherwise look worse.
+	// suggest a ranking, so Text has it only beside the rate of another path, which would otherwise look worse.
 	NotFound bool
 
-	when string       // the rates that are beyond the limit, or "" if nothing is known about them
-	end  latency.Step // the step whose bottleneck has ended the ladder, if any
+	capped bool         // the ladder has ended at the highest rate that the sweep was allowed to try
+	when   string       // the rates that are beyond the limit, or "" if nothing is known about them
+	end    latency.Step // the step whose bottleneck has ended the ladder, if any
 }
 
 // Limit returns the limit of one of the sweep's ladders of rates.
 func (s Sweep) Limit(ladder latency.Ladder) Limit {
 	l := s.limitAlone(ladder)
-	if found, _ := s.limits(); l.NotFound && len(found) == 0 {
+	if found, _ := s.limits(); l.NotFound && len(found) == 0 && !s.capped() {
 		l.Text = "no limit found"
 	}
 	return l
+}
+
+// capped reports whether the sweep's highest allowed rate has kept it from finding some limit.
+func (s Sweep) capped() bool {
+	return slices.ContainsFunc(s.Series(), func(series latency.Series) bool {
+		return len(s.where(func(c latency.Capacity) bool { return s.limitAlone(c.Ladder(series)).capped })) > 0
+	})
 }
 
 // limitAlone is Limit without regard to the other ladders.
@@ -50,6 +58,7 @@ func (s Sweep) limitAlone(ladder latency.Ladder) Limit {
 		l.Text = text.Absent
 	case !found && l.MetPerS >= s.Plan.Sweep.Peak():
 		l.when, l.NotFound = "above "+low, true
+		l.capped = beyond == len(ladder) && ladder[beyond-1].RatePerS >= s.Plan.Sweep.MaxRatePerS
 	case found && l.end.Transient:
 		l.when = "now and then, at any rate"
 	case !found, met < 0 && l.end.Outcome != latency.SLOMissed: // nothing is known about higher rates
@@ -78,14 +87,15 @@ type sharedLimit struct {
 	paths []latency.Capacity
 }
 
-// limits returns the limits that were found, the lowest first, and the lowest of those that are NotFound, if any.
+// limits returns the limits that were found, the lowest first, and the lowest of those that are NotFound for another
+// reason than the cap, if any.
 func (s Sweep) limits() (found []sharedLimit, untested Limit) {
 	for _, series := range s.Series() {
 		for _, c := range s.Capacity {
 			limit := s.limitAlone(c.Ladder(series))
 			same := func(l sharedLimit) bool { return l.when == limit.when && cause(l.end) == cause(limit.end) }
 			switch i := slices.IndexFunc(found, same); {
-			case limit.NotFound && (!untested.NotFound || limit.MetPerS < untested.MetPerS):
+			case limit.NotFound && !limit.capped && (!untested.NotFound || limit.MetPerS < untested.MetPerS):
 				untested = limit
 			case limit.NotFound, limit.when == "":
 			case i < 0:
@@ -126,6 +136,13 @@ func (s Sweep) breaksFirst() text.Section {
 	if untested.NotFound {
 		reason := text.JoinNonEmpty(", because of ", "not every remedy was tested", cause(untested.end))
 		rows = append(rows, []string{untested.when, reason})
+	}
+	if s.capped() {
+		reason := "not tested; a higher --max-rate would go on"
+		if s.Review {
+			reason = "not tested"
+		}
+		rows = append(rows, []string{"above " + perSecond(s.Plan.Sweep.MaxRatePerS), reason})
 	}
 	commits := largest(s.Capacity, func(c latency.Capacity) float64 { return c.CommitsPerS })
 	if commits > 0 && !s.Plan.External() {

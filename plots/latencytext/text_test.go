@@ -135,6 +135,33 @@ func TestSweep_Limit(t *testing.T) {
 	}
 }
 
+func TestSweep_EndsAtMaxRate(t *testing.T) {
+	met := step(3000, latency.SLOMet, "")
+	machine := latency.Ladder{met, step(6000, latency.SLOInconclusive, latency.BottleneckMachine)}
+	for outcome, want := range map[latency.SLOOutcome]string{
+		latency.SLOMet: "at least 6,000/s", latency.SLOInconclusive: "at least 3,000/s",
+	} {
+		s := Sweep{Record: resultstest.Sweep()}
+		s.Plan.Sweep.MaxRatePerS = 6000
+		s.Capacity = []latency.Capacity{{Lock: latency.Ladder{met, step(6000, outcome, "")}}, {Lock: machine}}
+		if got := s.Limit(s.Capacity[0].Lock).Text; got != want {
+			t.Errorf("%s at the highest rate: got %q, want %q", outcome, got, want)
+		}
+		if got := s.Limit(machine).Text; got != "at least 3,000/s" { // "no limit found" would look better
+			t.Errorf("beside that: got %q, want at least 3,000/s", got)
+		}
+		for review, reason := range map[bool]string{false: "not tested; a higher --max-rate would go on", true: "not tested"} {
+			s.Review = review
+			want := [][]string{
+				{"above 3,000/s", "not every remedy was tested, because of the test machine"}, {"above 6,000/s", reason},
+			}
+			if got := s.breaksFirst().Rows[1:]; !cmp.Equal(got, want) {
+				t.Errorf("got %q, want %q", got, want)
+			}
+		}
+	}
+}
+
 func TestSweep_Affordable(t *testing.T) {
 	for outcomes, want := range map[string]string{
 		"met":               "a meets the lock's SLO up to 3,000/s.",

@@ -28,8 +28,8 @@ func newSweep() *cobra.Command {
 		Short: "Find the highest rate that meets an SLO, and what to provision",
 		Long: `Sweep measures each path at your rates, and then at higher ones until it misses the SLO. It reports
 what limits the path, and the CPU, connections and commits that it needs at your highest rate. On
-servers that it starts, it also delays the replica until WAIT fails. On yours, it also finds the
-limit of the whole job. It overloads them for seconds at a time, unless --max-rate stops it.`,
+servers that it starts, it also delays the replica until WAIT fails. On yours, it also measures
+the whole job, and it stops at twice your highest rate unless --max-rate allows more.`,
 		Example: `  lockcost sweep --rate 1000,2000 --instances 6 --pool 10 --hold 40ms --slo p99=10ms \
     --client-rtt 500us --replica-rtt 1.5ms
   lockcost sweep --rate 1000 --instances 2 --pool shared --client-rtt 1ms --replica-rtt 1ms
@@ -41,7 +41,8 @@ limit of the whole job. It overloads them for seconds at a time, unless --max-ra
 	f.output.flags(c)
 	group(c, groupCommon, func(set *pflag.FlagSet) {
 		set.Var(&f.rates, "rate", "`list` of your rates in jobs per second, such as today's and next year's")
-		set.Float64Var(&p.MaxRate, "max-rate", 0, fmt.Sprintf("highest rate to try (default %d)", cost.DefaultMaxRate))
+		set.Float64Var(&p.MaxRate, "max-rate", 0, fmt.Sprintf("highest rate to try (default twice the highest --rate on "+
+			"your servers, and %d on those that lockcost starts)", cost.DefaultMaxRate))
 		set.IntVar(&p.Rounds, "rounds", stats.MinRounds,
 			"number of rounds at each rate; up to three times as many if the verdict is then open")
 	})

@@ -3,6 +3,7 @@ package main
 import (
 	"bytes"
 	"context"
+	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -11,7 +12,10 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"lockcost/env"
 	"lockcost/env/envtest"
+	"lockcost/env/process/processtest"
+	"lockcost/results/latency"
 	"lockcost/results/latency/runstore"
 )
 
@@ -43,6 +47,28 @@ func TestSweep_SavedResults(t *testing.T) {
 	page := t.TempDir()
 	call(t, "plot", referenceDir+"review", "--sweep", dir, "--out", page)
 	checkSays(t, string(must(os.ReadFile(filepath.Join(page, "review.md")))(t)), "P50 at 200/s")
+}
+
+func TestSweep_HighestRateOnTheUsersServers(t *testing.T) {
+	envtest.Long(t)
+	t.Parallel()
+	for flags, highest := range map[string]float64{"--rate=50,100": 200, "--rate=100 --max-rate=300": 300} {
+		s, dir := processtest.Start(t, env.Spec{Ledger: true, RelaxedLedger: true}), t.TempDir()
+		stdout, _ := callDone(t, append(strings.Fields("sweep --quiet --paths=setnx --duration=100ms --warmup=100ms "+
+			"--slo=p50=900ms "+flags), "--redis", s.Redis.Primary, "--ledger", s.Ledger, "--out", dir)...)
+		record := must(runstore.Runs.Load(dir))(t)
+		if got := record.Plan.Sweep.MaxRatePerS; got != highest {
+			t.Errorf("%s: the sweep may go to %v/s, want %v/s", flags, got, highest)
+		}
+		for _, e := range record.Entries {
+			if e.RatePerS > highest {
+				t.Errorf("%s: the %s was measured at %v/s, want at most %v/s", flags, e.Series, e.RatePerS, highest)
+			}
+		}
+		if lock := record.Capacity[0].Lock; lock.At(highest).Outcome == latency.SLOMet { // unless the machine gave out
+			checkSays(t, stdout, fmt.Sprintf("at least %v/s .* above %[1]v/s not tested; a higher --max-rate", highest))
+		}
+	}
 }
 
 // A sweep resumes from its directory alone, after SIGINT and after SIGKILL.
