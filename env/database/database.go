@@ -43,7 +43,7 @@ type Connector interface {
 	Credentials() (user, password string)
 	// WithAddr returns a DSN that reaches the database through the proxy at host:port.
 	WithAddr(proxy string) string
-	// WithCA returns a DSN that verifies the server against the CAs in a PEM file.
+	// WithCA returns a DSN that verifies the server against the CAs in a PEM file, unless it names its own.
 	WithCA(file string) (string, error)
 }
 

@@ -34,7 +34,7 @@ func parseURL(dsn string) (Address, error) {
 	if _, ok := errors.AsType[url.EscapeError](err); ok {
 		return Address{}, errEscaping
 	}
-	if err != nil {
+	if err != nil || u.Fragment != "" {
 		return Address{}, errMalformed
 	}
 	switch u.Scheme {

@@ -66,6 +66,9 @@ func (p postgresConnector) WithAddr(proxy string) string {
 
 func (p postgresConnector) WithCA(file string) (string, error) {
 	u := p.url
+	if u.Query().Has("sslrootcert") {
+		return u.String(), nil
+	}
 	escaped := strings.ReplaceAll(url.QueryEscape(file), "+", "%20") // libpq takes + literally
 	u.RawQuery = strings.TrimPrefix(u.RawQuery+"&sslrootcert="+escaped, "&")
 	_, err := parsePostgres(&u)

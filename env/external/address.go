@@ -35,6 +35,7 @@ type endpoint struct {
 	addr               string // host:port, or the path of a Unix socket
 	username, password string
 	db                 int
+	hasDB              bool // the address names its database, which may be 0
 	tls, plain         bool // from the URL; both false for host:port
 }
 
@@ -68,7 +69,7 @@ func (f addressFormat) parse(s string) (e endpoint, err error) {
 		return e, errors.New("parameters are not supported: remove the ? and what follows it; for TLS, see --tls-ca")
 	}
 	u, err := url.Parse("x://" + rest)
-	if err != nil || u.Hostname() == "" {
+	if err != nil || u.Hostname() == "" || u.Fragment != "" {
 		return e, want
 	}
 	e = endpoint{username: u.User.Username(), tls: scheme == f.tlsScheme, plain: scheme == f.scheme}
@@ -79,6 +80,7 @@ func (f addressFormat) parse(s string) (e endpoint, err error) {
 		if e.db, err = strconv.Atoi(path); err != nil || e.db < 0 || !f.databases {
 			return e, want
 		}
+		e.hasDB = true
 	}
 	e.addr, err = withPort(u.Host, f.port)
 	return e, err
@@ -100,6 +102,7 @@ func (f addressFormat) parseSocket(s string) (e endpoint, err error) {
 		if e.db, err = strconv.Atoi(number); err != nil || !found || e.db < 0 {
 			return endpoint{}, want
 		}
+		e.hasDB = true
 	}
 	e.password, err = f.password(u.User, "unix://%s@/path")
 	return e, err
@@ -147,6 +150,7 @@ func withPort(addr, defaultPort string) (string, error) {
 type group struct {
 	env.Access
 	db        int
+	dbKnown   bool        // set once the database is decided
 	tlsConfig *tls.Config // becomes Access.TLS if the addresses ask for TLS
 	tlsKnown  bool        // set once the first address has decided whether TLS is used
 }
@@ -182,8 +186,11 @@ func (g *group) add(f addressFormat, s string) error {
 		}
 		g.Username, g.Password = e.username, e.password
 	}
-	if len(g.Addrs) == 0 {
-		g.db = e.db
+	if e.hasDB {
+		if g.dbKnown && e.db != g.db {
+			return fmt.Errorf("all Redis servers share one database number, but it has %d and another has %d", e.db, g.db)
+		}
+		g.db, g.dbKnown = e.db, true
 	}
 	g.Addrs = append(g.Addrs, e.addr)
 	return nil

@@ -29,7 +29,7 @@ type Backend struct {
 	// the credentials, and may be "".
 	Redis string
 	// Sentinels monitor the primary. If they need a password, give it in their
-	// URLs.
+	// URLs. A database number there is that of the primary.
 	Sentinels []string
 	// RedlockNodes are standalone Redis servers. They share the credentials and TLS settings
 	// of the primary or, without one, of the first node.
@@ -260,10 +260,12 @@ func (p Backend) redis(tlsConfig *tls.Config) (r env.Redis, redlockNodes []strin
 	}
 	password := data.Password
 	sentinels.TLS, sentinels.tlsKnown = data.TLS, data.tlsKnown
+	sentinels.db, sentinels.dbKnown = data.db, data.dbKnown // a Sentinel has no databases, so it means the primary's
 	if r.Sentinels, err = sentinels.addAll("Sentinel", sentinelFormat, p.Sentinels); err != nil {
 		return r, nil, err
 	}
 	data.TLS, data.tlsKnown = sentinels.TLS, sentinels.tlsKnown
+	data.db, data.dbKnown = sentinels.db, p.Redis != "" || len(p.Sentinels) > 0 // a Redlock node must not change it
 	if redlockNodes, err = data.addAll("Redlock node", format, p.RedlockNodes); err != nil {
 		return r, nil, err
 	}
