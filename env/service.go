@@ -46,6 +46,9 @@ type ServerKind struct {
 	Script string
 	// Inherits names the environment variables that a server process needs besides the usual ones, such as PATH.
 	Inherits []string
+	// Isolate, if set, is called before a server is started. It keeps the user's settings for other servers away from
+	// the clients of this one.
+	Isolate func()
 	// QuitSignal is the signal on which a server exits at once and removes its shared
 	// memory, which would stay after SIGKILL. 0 if it has none.
 	QuitSignal syscall.Signal

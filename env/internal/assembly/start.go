@@ -44,6 +44,11 @@ func start(ctx context.Context, spec env.Spec, parent string, newHost func(strin
 	if err := b.allocateAll(); err != nil {
 		return nil, err
 	}
+	for _, srv := range b.servers {
+		if srv.service != nil && srv.service.Isolate != nil {
+			srv.service.Isolate()
+		}
+	}
 	if err := b.startNetwork(ctx); err != nil {
 		return nil, err
 	}

@@ -6,7 +6,9 @@ import (
 	"encoding/binary"
 	"fmt"
 	"net"
+	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -36,13 +38,30 @@ var Servers = &env.ServerKind{
 	User:      user,
 	Config:    config, Ready: ready, Status: memberStatus,
 	Health:  func(context.Context, env.Access, string) error { return nil }, // covered by memberStatus
-	Inspect: inspect, Limit: limit,
+	Inspect: inspect, Limit: limit, Isolate: unsetClientVariables,
 	Hints: map[string]string{
 		"password authentication failed": "rejected the username or password",
 		"no password":                    "requires authentication: use postgres://user:password@host:port",
 		"server refused TLS connection":  "does not use TLS: use postgres://",
 		"pg_hba.conf":                    "has no pg_hba.conf entry for this user and host",
 	},
+}
+
+// clientVariable matches the variables of libpq, such as PGOPTIONS.
+var clientVariable = regexp.MustCompile(`^PG[A-Z]+$`)
+
+// unsetClientVariables removes libpq's variables from this process, and thus from those that it starts. pgx cannot be
+// told to ignore them, and an address cannot override them all.
+func unsetClientVariables() {
+	named := os.Getenv("PGHOST")+os.Getenv("PGHOSTADDR")+os.Getenv("PGSERVICE") != ""
+	for _, variable := range os.Environ() {
+		if name, _, _ := strings.Cut(variable, "="); clientVariable.MatchString(name) {
+			_ = os.Unsetenv(name)
+		}
+	}
+	if named { // a command that relied on them must not fall back to the default server
+		_ = os.Setenv("PGHOST", "/nonexistent")
+	}
 }
 
 // message formats a message of PostgreSQL's protocol: a type (except for the
@@ -67,8 +86,7 @@ func config(v env.Instance, c env.Ensemble) string {
 	}, "\n") + "\n"
 }
 
-// dsn contains everything that the driver would otherwise look up in files and
-// in variables such as PGHOST.
+// dsn overrides the variables that would lead the driver to another server or database, such as PGHOST.
 func dsn(addr string) string {
 	return "postgres://" + addr + "/postgres?sslmode=disable&connect_timeout=5"
 }
