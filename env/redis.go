@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
+	"errors"
 	"fmt"
+	"io/fs"
 	"net"
 	"os"
 	"strings"
@@ -70,6 +72,9 @@ func (r Redis) Credentials(context.Context) (username, password string, err erro
 		return r.Username, r.Password, nil
 	}
 	data, err := os.ReadFile(r.PasswordFile)
+	if unreadable, ok := errors.AsType[*fs.PathError](err); ok {
+		err = unreadable.Err // the name may be the password itself
+	}
 	password = strings.TrimRight(string(data), "\r\n")
 	if err != nil || password == "" {
 		err = cmp.Or(err, fmt.Errorf("%s is empty or a pipe", r.PasswordFile))

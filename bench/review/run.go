@@ -12,6 +12,7 @@ import (
 	"lockcost/bench/safety/failover"
 	"lockcost/env"
 	"lockcost/env/placement"
+	"lockcost/results"
 	"lockcost/results/assessment"
 	"lockcost/results/latency"
 	"lockcost/results/latency/runstore"
@@ -20,8 +21,12 @@ import (
 	"lockcost/workloads"
 )
 
-// matrixDir is the subdirectory for the trials that Plan.matrix plans.
-const matrixDir = "matrix"
+// The subdirectories of the stages that are needed by name. A review begins with one of the first two.
+const (
+	sweepDir     = "sweep"
+	screeningDir = "screening"
+	matrixDir    = "matrix"
+)
 
 // review holds the state of one call of Run.
 type review struct {
@@ -63,8 +68,8 @@ func Run(
 	if err := env.RequireLinux("a review, which injects faults,"); err != nil {
 		return nil, err
 	}
-	if previous != nil && previous.Service.ClientConfigSHA256 != plan.ClientConfigSHA256 {
-		return nil, fmt.Errorf("cannot resume %s: %s has changed", dir.Name(), plan.ClientConfig)
+	if previous == nil && Measured(dir.Name()) {
+		return nil, fmt.Errorf("%s holds the measurements of another review: choose another directory", dir.Name())
 	}
 	sameRemedy := func(r assessment.Remedy, path workloads.Path) bool { return r.Path == path.Label() }
 	if previous != nil && !slices.EqualFunc(previous.Remedies, plan.remedies(), sameRemedy) {
@@ -107,7 +112,7 @@ func Run(
 func newRecord(plan Plan) *assessment.Review {
 	r := &assessment.Review{
 		Schema: assessment.ReviewSchema, StartedAt: time.Now().UTC(), Interrupted: true, Service: plan.Application,
-		Drill: plan.Drill,
+		Drill: plan.Drill, Environment: results.Environment{Lockcost: experiment.Build()},
 	}
 	design := func(path workloads.Path) *assessment.Design {
 		return &assessment.Design{
@@ -165,35 +170,15 @@ func (r *review) progress(p experiment.Progress) {
 	}
 }
 
-// measure returns the results that are stored in the directory name. If they are missing or incomplete, it
-// first calls run to produce or resume them. It fails if ctx ends first.
-func measure[R any](
-	ctx context.Context, kind store.Kind[R], name string, run func(*store.Dir[R], *R) (*R, error),
-) (record *R, err error) {
-	var dir *store.Dir[R]
-	if kind.ExistsIn(name) {
-		dir, record, err = kind.Resume(name, true)
-	} else {
-		dir, err = kind.Create(name)
-	}
-	if err != nil {
-		return nil, err
-	}
-	if record == nil || kind.Interrupted(record) {
-		record, err = run(dir, record)
-	}
-	return record, errors.Join(err, context.Cause(ctx), dir.Close())
-}
-
 func (r *review) trials(ctx context.Context, name string, plan failover.Plan) (*safety.Failover, error) {
-	return measure(ctx, safety.Failovers, r.dir.Path(name),
+	return measure(ctx, safety.Failovers, (*safety.Failover).Count, r.dir.Path(name),
 		func(dir *store.Dir[safety.Failover], previous *safety.Failover) (*safety.Failover, error) {
 			return failover.Run(ctx, plan, r.servers, dir, previous, r.progress)
 		})
 }
 
 func (r *review) run(ctx context.Context, name string, plan cost.Plan) (*latency.Record, error) {
-	return measure(ctx, runstore.Runs, r.dir.Path(name),
+	return measure(ctx, runstore.Runs, (*latency.Record).Count, r.dir.Path(name),
 		func(dir *store.Dir[latency.Record], previous *latency.Record) (*latency.Record, error) {
 			stack, err := r.servers.Start(ctx, r.plan.spec(plan))
 			if err != nil {
@@ -217,7 +202,7 @@ func (r *review) measureHotKeys(ctx context.Context) error {
 // measureCapacity comes first, because it is the only stage that needs the driver to have CPUs of its own.
 func (r *review) measureCapacity(ctx context.Context) error {
 	defer placement.Unpin()
-	sweep, err := r.run(ctx, "sweep", r.plan.capacity())
+	sweep, err := r.run(ctx, sweepDir, r.plan.capacity())
 	if err == nil {
 		r.record.SetSweep(*sweep, false)
 	}
@@ -239,7 +224,7 @@ func (r *review) measureCost(ctx context.Context) error {
 }
 
 func (r *review) screen(ctx context.Context) error {
-	f, err := r.trials(ctx, "screening", r.plan.screening())
+	f, err := r.trials(ctx, screeningDir, r.plan.screening())
 	if err != nil {
 		return err
 	}

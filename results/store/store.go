@@ -2,11 +2,14 @@
 package store
 
 import (
+	"bytes"
+	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -148,16 +151,45 @@ func (f *Dir[R]) Save(r *R) error {
 	return nil
 }
 
+// Clear removes the record and all that belongs to it, so that a measurement can start afresh.
+func (f *Dir[R]) Clear() error {
+	f.Arguments = nil
+	return errors.Join(os.Truncate(f.Path(f.kind.File), 0), f.remove(results.HistoryDir+"/*"))
+}
+
 // Discard removes a directory in which nothing was measured. It keeps the directory if
 // other files are in it.
 func (f *Dir[R]) Discard() error {
-	err := os.RemoveAll(f.Path(f.kind.File)) // unlike Remove, it accepts a missing file
-	for name := range f.kind.Views {
-		err = errors.Join(err, os.RemoveAll(f.Path(name)))
-	}
+	err := f.remove(f.kind.File)
 	_ = os.Remove(filepath.Join(f.dir, f.kind.Subdir)) // fails if the directory has other files
 	_ = os.Remove(f.dir)
 	return err
+}
+
+// remove removes the files beside the record, and those that match a pattern. Create has made sure that the logs and
+// the histories are ours.
+func (f *Dir[R]) remove(pattern string) (err error) {
+	for _, pattern := range append(slices.Collect(maps.Keys(f.kind.Views)), pattern, "*"+results.LogExtension, inputFile) {
+		found, _ := fs.Glob(os.DirFS(f.dir), pattern)
+		for _, name := range found {
+			err = errors.Join(err, os.Remove(f.Path(name)))
+		}
+	}
+	return err
+}
+
+// inputFile has the hash that SameInput saves.
+const inputFile = "input.sha256"
+
+// SameInput reports whether a file on which the measurement depends has the content that it had at the first call for
+// this directory. It saves only a hash, because the file may contain passwords.
+func (f *Dir[R]) SameInput(content []byte) (bool, error) {
+	hash := fmt.Appendf(nil, "%x\n", sha256.Sum256(content))
+	saved, err := os.ReadFile(f.Path(inputFile))
+	if errors.Is(err, fs.ErrNotExist) {
+		return true, disk.WriteFile(f.Path(inputFile), hash)
+	}
+	return bytes.Equal(saved, hash), err
 }
 
 // Interrupted reports whether a record is unfinished and can be resumed.

@@ -2,6 +2,7 @@ package store_test
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -191,4 +192,28 @@ func TestResume(t *testing.T) {
 	if _, _, err := runstore.Runs.Resume(dir, false); err == nil || !strings.Contains(err.Error(), "finished") {
 		t.Errorf("got %v, want an already-finished error", err)
 	}
+}
+
+func TestSameInput_UntilCleared(t *testing.T) {
+	f, err := runstore.Runs.Create(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer f.Close()
+	check := func(content string, want bool) {
+		t.Helper()
+		if same, err := f.SameInput([]byte(content)); err != nil || same != want {
+			t.Errorf("SameInput(%q) = %v, %v; want %v", content, same, err, want)
+		}
+	}
+	check("a", true)
+	check("b", false)
+	check("a", true)
+	if err := errors.Join(os.WriteFile(f.Path("setnx.hlog"), nil, 0o644), f.Clear()); err != nil {
+		t.Fatal(err)
+	}
+	if files, _ := os.ReadDir(f.Name()); len(files) != 1 {
+		t.Errorf("got %v after Clear, want only the empty record", files)
+	}
+	check("b", true)
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/pflag"
 	"go.yaml.in/yaml/v3"
 
+	"lockcost/bench/internal/redact"
 	"lockcost/env"
 	"lockcost/plots/text"
 	"lockcost/results"
@@ -77,7 +78,7 @@ func applySettings(c *cobra.Command, settings []setting) error {
 func readVariables(flags *pflag.FlagSet) (settings []setting) {
 	flags.VisitAll(func(flag *pflag.Flag) {
 		name := annotation(flag, keyVariable)
-		if value := os.Getenv(name); value != "" {
+		if value, set := os.LookupEnv(name); set {
 			settings = append(settings, setting{flag, []string{value}, "$" + name})
 		}
 	})
@@ -107,12 +108,13 @@ func readConfig(c *cobra.Command, path string) (used []setting, ignored []string
 		position := fmt.Sprintf("%s:%d", path, pair[0].Line)
 		flag := c.Flags().Lookup(key)
 		values, ok := scalars(pair[1])
+		hideInMessages(c, key, strings.Join(values, ","))
 		switch {
 		case flag == nil && sharesKey(c, key):
 			ignored = append(ignored, key)
 			continue
 		case flag == nil || key == "config" || strings.HasPrefix(key, "help"):
-			return nil, nil, fmt.Errorf("%s: unknown key %q for lockcost %s", position, redact(key), c.Name())
+			return nil, nil, fmt.Errorf("%s: unknown key %q for lockcost %s", position, redact.Address(key), c.Name())
 		case slices.ContainsFunc(settings, func(s setting) bool { return s.flag == flag }):
 			return nil, nil, fmt.Errorf("%s: duplicate key %q", position, key)
 		case !ok:
@@ -182,6 +184,12 @@ func scalars(node *yaml.Node) (values []string, ok bool) {
 	if node.Decode(&value) == nil {
 		return []string{value}, node.ShortTag() != "!!null"
 	}
-	err := node.Decode(&values)
-	return values, err == nil && len(values) > 0
+	var items []*string // as a string, an item without a value would be left out
+	if node.Decode(&items) != nil || slices.Contains(items, nil) {
+		return nil, false
+	}
+	for _, item := range items {
+		values = append(values, *item)
+	}
+	return values, len(values) > 0
 }

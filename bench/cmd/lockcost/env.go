@@ -20,6 +20,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"lockcost/bench/internal/experiment"
+	"lockcost/bench/internal/redact"
 	"lockcost/env"
 	"lockcost/env/child"
 	"lockcost/env/placement"
@@ -117,7 +118,7 @@ func (f *envFlags) run(c *cobra.Command, command []string) error {
 		return err
 	}
 	if len(command) > 0 {
-		status, err := runWithServers(stack, command, c.OutOrStdout(), stderr)
+		status, err := runWithServers(stack, command, c.OutOrStdout(), redact.Unwrap(stderr))
 		if err = errors.Join(err, stack.Close()); status == exitOK && err == nil {
 			return nil
 		}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,6 +13,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"lockcost/bench/internal/experiment"
+	"lockcost/bench/internal/redact"
 	"lockcost/plots/text"
 	"lockcost/results"
 	"lockcost/workloads"
@@ -58,71 +58,14 @@ func checkChoices(c *cobra.Command) (err error) {
 // in the configuration file, or the flag itself.
 func origin(flag *pflag.Flag) string { return cmp.Or(annotation(flag, keyOrigin), "--"+flag.Name) }
 
-// markSecret keeps a flag's value, such as a shell command, out of records and errors.
-func markSecret(flag *pflag.Flag) { annotate(flag, keySecret, "true") }
-
-// sensitive reports whether a flag's value may contain a password.
-func sensitive(flag *pflag.Flag) bool {
-	return annotation(flag, keySecret) != "" || annotation(flag, keyVariable) != ""
-}
-
-// redacted is the text that replaces secrets, as in url.URL.Redacted.
-const redacted = "xxxxx"
-
-// safeValues returns the values of a flag with secrets redacted.
-func safeValues(flag *pflag.Flag) []string {
-	if annotation(flag, keySecret) != "" {
-		return []string{redacted}
-	}
-	values := []string{flag.Value.String()}
-	if list, ok := flag.Value.(pflag.SliceValue); ok {
-		values = slices.Clone(list.GetSlice())
-	}
-	if sensitive(flag) {
-		for i, value := range values {
-			values[i] = redact(value)
-		}
-	}
-	return values
-}
-
-var urlScheme = regexp.MustCompile(`^\w+://`)
-
-// redact hides the credentials and the parameters of a URL or a MySQL DSN. It does not
-// use net/url, because a DSN is not a URL and its password is not escaped.
-func redact(address string) string {
-	prefix := urlScheme.FindString(address)
-	rest := address[len(prefix):]
-	if at := strings.LastIndex(rest, "@"); at >= 0 {
-		if strings.Contains(rest[:at], "?") {
-			return prefix + redacted // the @ may be part of a password parameter
-		}
-		rest = redacted + rest[at:]
-	}
-	if base, _, found := strings.Cut(rest, "?"); found {
-		rest = base + "?" + redacted
-	}
-	return prefix + rest
-}
-
-var credentials = regexp.MustCompile(`://[^/]*:.*@`)
-
-// redactArguments hides the credentials of any URL from args that appears in an error message. That happens, for
-// example, if the user forgot the flag before the URL. A script may have taken the URL from a secret variable.
-func redactArguments(message string, args []string) string {
-	for _, arg := range args {
-		if found := credentials.FindString(arg); found != "" {
-			message = strings.ReplaceAll(message, found, "://"+redacted+"@")
-		}
-	}
-	return message
-}
-
 // flagError turns an error from parsing a flag into a usage error. If the flag's value may contain a password,
 // the message leaves it out.
 func flagError(c *cobra.Command, err error) error {
 	if invalid, ok := errors.AsType[*pflag.InvalidValueError](err); ok && sensitive(invalid.GetFlag()) {
 		err = fmt.Errorf("invalid value for --%s: %w", invalid.GetFlag().Name, invalid.Unwrap())
+	}
+	if unknown, ok := errors.AsType[*pflag.NotExistError](err); ok && unknown.GetSpecifiedShortnames() != "" {
+		err = fmt.Errorf("unknown flag: -%s; flags begin with --", unknown.GetSpecifiedName()) // as in mysql -pPASSWORD
 	}
 	if empty, ok := errors.AsType[*pflag.ValueRequiredError](err); ok {
 		if choices := empty.GetFlag().Annotations[keyChoices]; choices != nil {
@@ -179,7 +122,7 @@ func (r *rateList) Set(s string) error {
 	for _, text := range splitList(s) {
 		rate, err := strconv.ParseFloat(text, 64)
 		thousands := len(*r) > 0 && len(text) == 3 && (text[0] == '0' || rate >= 20*(*r)[0]) // as in 1,500
-		if err != nil || thousands || len(*r) > 0 && !(rate > 0) {
+		if err != nil || thousands || len(*r) > 0 && !(min(rate, (*r)[0]) > 0) {
 			return errors.New("want numbers without a thousands separator, such as 1000 or 1000,3000")
 		}
 		*r = append(*r, rate)
@@ -272,7 +215,8 @@ func noArguments(c *cobra.Command, args []string) error {
 		return nil
 	}
 	// A flag without its value takes the next flag instead, whose own value is then left over.
-	return usage(cmp.Or(checkChoices(c), fmt.Errorf("%s takes no argument, got %q", c.CommandPath(), args[0])))
+	stray := fmt.Errorf("%s takes no argument, got %q", c.CommandPath(), redact.Address(args[0]))
+	return usage(cmp.Or(checkChoices(c), stray))
 }
 
 // percentage is a flag for a share, written as 2%. Its value is from 0 to 1.

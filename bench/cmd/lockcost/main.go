@@ -24,6 +24,7 @@ import (
 
 	"lockcost/bench/cost"
 	"lockcost/bench/internal/experiment"
+	"lockcost/bench/internal/redact"
 	"lockcost/bench/load"
 	"lockcost/bench/review"
 	"lockcost/bench/safety/failover"
@@ -82,6 +83,9 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 
 // execute runs a command, prints its error, and returns the exit status.
 func execute(ctx context.Context, root *cobra.Command, args []string, stdout, stderr io.Writer) int {
+	secrets := redact.FromEnvironment()
+	secrets.Find(args...)
+	stderr = redact.Writer{Secrets: secrets, Out: stderr}
 	root.SetArgs(args)
 	root.SetOut(stdout)
 	root.SetErr(stderr)
@@ -93,13 +97,14 @@ func execute(ctx context.Context, root *cobra.Command, args []string, stdout, st
 	if !errors.As(err, &status) && ctx.Err() != nil {
 		status = &statusError{exitInterrupted, fmt.Errorf("interrupted: %w", err)}
 	}
-	if status.error != nil {
-		fmt.Fprintf(stderr, "lockcost: %s\n", asInvoked(root, redactArguments(oneLine(status.error), args)))
+	if status.error == nil { // the status is that of the command that `lockcost env` ran, even if it is 2
+		return status.status
 	}
-	// Without an error, the status is that of the command that `lockcost env` ran, and not a usage error of ours.
-	if status.status == exitUsage && status.error != nil {
-		fmt.Fprintf(stderr, "See %s --help.\n", command.CommandPath())
+	message := oneLine(status.error)
+	if status.status == exitUsage {
+		message = fmt.Sprintf("%s\nSee %s --help.", safeUsageError(command, secrets, message), command.CommandPath())
 	}
+	fmt.Fprintf(stderr, "lockcost: %s\n", asInvoked(root, message))
 	return status.status
 }
 

@@ -8,7 +8,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
 	"time"
 
 	"al.essio.dev/pkg/shellescape"
@@ -38,12 +37,8 @@ func begin[R any](c *cobra.Command, o *output, kind store.Kind[R],
 	m := &measurement[R]{kind: kind, command: c, output: o}
 	var err error
 	if o.out != "" && kind.ExistsIn(o.out) {
-		extend := slices.ContainsFunc(storedFlags(c), adjustable)
-		if m.dir, m.previous, err = kind.Resume(o.out, extend); err != nil {
-			return nil, usage(err)
-		}
-		if err := resume(c, m.dir.Arguments, m.previous != nil); err != nil {
-			return nil, usage(errors.Join(fmt.Errorf("cannot resume: %w", err), m.dir.Close()))
+		if err := m.reopen(); err != nil {
+			return nil, usage(errors.Join(err, m.dir.Close()))
 		}
 	}
 	arguments := storedArgs(c)
@@ -59,6 +54,9 @@ func begin[R any](c *cobra.Command, o *output, kind store.Kind[R],
 		if m.dir, err = kind.Create(o.out); err != nil {
 			return nil, usage(err)
 		}
+	}
+	if err := m.checkClientConfig(); err != nil {
+		return nil, usage(errors.Join(err, m.dir.Close()))
 	}
 	m.dir.Arguments = arguments
 	m.progress = newProgress(c.ErrOrStderr(), o.quiet)

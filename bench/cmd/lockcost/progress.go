@@ -11,6 +11,7 @@ import (
 	"golang.org/x/term"
 
 	"lockcost/bench/internal/experiment"
+	"lockcost/bench/internal/redact"
 	"lockcost/results/units"
 )
 
@@ -27,9 +28,9 @@ type progress struct {
 
 func newProgress(out io.Writer, quiet bool) *progress {
 	p := &progress{out: out, quiet: quiet}
-	if f, ok := out.(*os.File); ok && !quiet && term.IsTerminal(int(f.Fd())) {
+	if f, ok := redact.Unwrap(out).(*os.File); ok && !quiet && term.IsTerminal(int(f.Fd())) {
 		p.bar = progressbar.NewOptions(1,
-			progressbar.OptionSetWriter(out), progressbar.OptionSetWidth(20),
+			progressbar.OptionSetWriter(f), progressbar.OptionSetWidth(20),
 			progressbar.OptionSetPredictTime(false), progressbar.OptionClearOnFinish())
 	}
 	return p

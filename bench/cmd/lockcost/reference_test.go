@@ -53,7 +53,8 @@ func TestReference_Table(t *testing.T) {
 			t.Errorf("%s: the table has the date %s, and the record %s", name, date, want)
 		}
 		// A record that was not made by make reference may lack its commit.
-		if want := record.Environment.Lockcost; want != "(devel)" && !strings.HasPrefix(want, commit) {
+		if want := record.Environment.Lockcost; !strings.HasPrefix(want, "(devel)") &&
+			!strings.HasPrefix(want, commit) {
 			t.Errorf("%s: the table has the commit %s, and the record %s", name, commit, want)
 		}
 	}

@@ -4,12 +4,20 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 
 	"al.essio.dev/pkg/shellescape"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"lockcost/bench/internal/experiment"
+	"lockcost/bench/internal/redact"
+	"lockcost/bench/review"
+	"lockcost/results/assessment"
+	"lockcost/results/latency"
+	"lockcost/results/safety"
 )
 
 // transientFlags do not affect the measurement, so they may change on resume.
@@ -37,11 +45,65 @@ func storedArgs(c *cobra.Command) (args []string) {
 	return args
 }
 
+// reopen opens a directory that already has a record, and restores its flags. It sets m.previous if that record has
+// results, and otherwise clears the directory.
+func (m *measurement[R]) reopen() (err error) {
+	c, out := m.command, m.output.out
+	var record *R
+	if m.dir, record, err = m.kind.Resume(out, slices.ContainsFunc(storedFlags(c), adjustable)); err != nil {
+		return err
+	}
+	build, measured := "", false
+	if record != nil {
+		build, measured = savedState(record, out)
+	}
+	if measured && build != experiment.Build() {
+		return fmt.Errorf("cannot resume: %s was measured by lockcost %s, and this is %s: "+
+			"use the lockcost that wrote it, or choose another directory", out, build, experiment.Build())
+	}
+	if err := resume(c, m.dir.Arguments, measured); err != nil {
+		return fmt.Errorf("cannot resume: %w", err)
+	}
+	if !measured {
+		return m.dir.Clear()
+	}
+	m.previous = record
+	return nil
+}
+
+// savedState returns the experiment.Build that has written the record in dir, and whether it has any results.
+func savedState(record any, dir string) (build string, measured bool) {
+	switch r := record.(type) {
+	case *latency.Record:
+		return r.Environment.Lockcost, !r.Interrupted || r.Count() > 0
+	case *safety.Failover:
+		return r.Environment.Lockcost, !r.Interrupted || r.Count() > 0
+	case *assessment.Review:
+		return r.Environment.Lockcost, !r.Interrupted || review.Measured(dir)
+	}
+	return "", true
+}
+
+// checkClientConfig returns an error if the file of --client-config has changed since the measurement began.
+func (m *measurement[R]) checkClientConfig() error {
+	name := m.command.Flag("client-config").Value.String()
+	if name == "" {
+		return nil
+	}
+	content, err := os.ReadFile(name)
+	if err != nil {
+		return fmt.Errorf("--client-config: %w", err)
+	}
+	same, err := m.dir.SameInput(content)
+	return cmp.Or(err, experiment.ErrorIf(!same, "cannot resume: %s has changed", name))
+}
+
 // resume restores the flags of an interrupted measurement from its storedArgs. Once something was
-// measured, the user may repeat flags, but may change only the adjustable ones.
+// measured, the user may repeat flags, but may change only the adjustable ones. With --config it restores
+// none, because a flag that is missing may be a key that was deleted.
 func resume(c *cobra.Command, args []string, measured bool) error {
-	current := storedFlags(c)
-	if !measured && len(current) > 0 {
+	current, configured := storedFlags(c), c.Flags().Changed("config")
+	if !measured && (len(current) > 0 || configured) {
 		return nil
 	}
 	stored := map[*pflag.Flag][]string{}
@@ -52,9 +114,12 @@ func resume(c *cobra.Command, args []string, measured bool) error {
 		switch flag := c.Flags().Lookup(name); {
 		case flag == nil:
 			return fmt.Errorf("this version of lockcost has no --%s", name)
-		case flag.Changed:
+		case flag.Changed, configured:
+			if !slices.Contains(current, flag) {
+				current = append(current, flag)
+			}
 			stored[flag] = append(stored[flag], value)
-		case sensitive(flag) && strings.Contains(value, redacted):
+		case sensitive(flag) && strings.Contains(value, redact.Mask):
 			missingSecret = errors.Join(missingSecret, fmt.Errorf("set --%s again: secrets are not saved", name))
 		default:
 			omitted = append(omitted, arg)
@@ -74,9 +139,14 @@ func checkUnchanged(flag *pflag.Flag, stored []string) error {
 	was := cmp.Or(strings.Join(stored, ","), "not set")
 	now := safeValues(flag)
 	switch {
-	case adjustable(flag), slices.Equal(stored, now), stored == nil && flag.Value.String() == flag.DefValue:
+	case adjustable(flag), flag.Name == "max-connections": // a sweep may have stopped for lack of connections
 		return nil
-	case flag.Name == "max-connections": // a sweep may have stopped for lack of connections
+	case !flag.Changed:
+		return fmt.Errorf("--%s was %s, now not set", flag.Name, was)
+	case slices.Equal(stored, now):
+		return nil
+	// It may have to override a variable now. Other flags can change the plan by being set at all.
+	case flag.Name == "env" && stored == nil && flag.Value.String() == flag.DefValue:
 		return nil
 	case sensitive(flag): // omit the new value: it is not validated yet, so redact could miss a password
 		return fmt.Errorf("%s has changed: it was %s", origin(flag), was)
@@ -95,7 +165,7 @@ func resumeCommand(c *cobra.Command, dir string) string {
 	for _, flag := range storedFlags(c) {
 		switch value := strings.Join(safeValues(flag), ","); {
 		case annotation(flag, keyOrigin) != "":
-		case strings.Contains(value, redacted):
+		case strings.Contains(value, redact.Mask):
 			command += " --" + flag.Name + " ..."
 		case configured, flag.Name == "env", sensitive(flag): // repeat it, since it may override a file or a variable
 			command += " --" + flag.Name + "=" + shellescape.Quote(value)

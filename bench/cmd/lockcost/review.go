@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"lockcost/bench/internal/experiment"
+	"lockcost/bench/internal/serverflags"
 	"lockcost/bench/review"
 	"lockcost/env"
 	"lockcost/plots/latencytext"
@@ -75,6 +76,7 @@ func (f *reviewFlags) flags(c *cobra.Command) {
 		oneOf(set, "effect", "payment", "database")
 		set.Var((*rateList)(&p.Rates), "rate", "`list` of orders per second: today's, and then any that you plan for")
 		set.StringSliceVar(&f.sloArgs, "slo", []string{p.SLOs[0].String()}, "`SLO` of the time to acquire the lock")
+		serverflags.RefuseEmpty(set.Lookup("slo"))
 		poolFlags(set, &p.Instances, &p.Pool)
 		leaseFlags(set, (*time.Duration)(&p.HoldNS), (*time.Duration)(&p.TTLNS))
 		set.Var((*percentage)(&p.SlowRatio), "slow-payments", "share of payments that take --slow-hold")
@@ -278,7 +280,12 @@ func (f *reviewFlags) run(c *cobra.Command, _ []string) error {
 		m.next, err = "", nil
 	}
 	return m.end(record, err, summarizer[assessment.Review]{
-		count:     func(r *assessment.Review) int { return len(r.Designs()) },
+		count: func(r *assessment.Review) int {
+			if _, measured := savedState(r, f.out); !measured {
+				return 0
+			}
+			return len(r.Designs())
+		},
 		write:     page.WriteText,
 		anomalies: func(r *assessment.Review) string { return latencytext.Anomalies(r.AllAnomalies()) },
 		problems:  func(r *assessment.Review) string { return strings.Join(r.Problems(), "; ") },

@@ -15,21 +15,6 @@ func TestOneLine(t *testing.T) {
 	}
 }
 
-func TestRedact(t *testing.T) {
-	for address, want := range map[string]string{
-		"host:6379":                            "host:6379",
-		"rediss://user:secret@host/1":          "rediss://xxxxx@host/1",
-		"redis://secret@host":                  "redis://xxxxx@host",
-		"user:se@c://ret@tcp(host)/db":         "xxxxx@tcp(host)/db",
-		"postgres://host/db?password=secret":   "postgres://host/db?xxxxx",
-		"postgres://host/db?password=a@secret": "postgres://xxxxx",
-	} {
-		if got := redact(address); got != want {
-			t.Errorf("redact(%q) = %q, want %q", address, got, want)
-		}
-	}
-}
-
 func TestTuned_FlagsBeforeCommand(t *testing.T) {
 	for line, want := range map[string]bool{
 		"run": true, "--config f.yaml run": true, "drill --config f.yaml": false, "--config f.yaml drill": false,

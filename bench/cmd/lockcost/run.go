@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"lockcost/bench/cost"
+	"lockcost/bench/internal/serverflags"
 	"lockcost/plots/latencytext"
 	"lockcost/results"
 	"lockcost/results/latency"
@@ -65,7 +66,7 @@ With its own servers, it leaves out what other work disturbed, unless LOCKCOST_N
 	}
 	f.output.flags(c)
 	group(c, groupCommon, func(set *pflag.FlagSet) {
-		set.Var(&f.rates, "rate", "`number` of jobs per second")
+		set.Var(&f.rates, "rate", "`number` of jobs per second, or a list, of which the highest counts")
 		qualify(set, "rate", fmt.Sprintf("; the default is %d with lock libraries or --client", clientsRate))
 		set.IntVar(&plan.Rounds, "rounds", plan.Rounds, "number of rounds; a confidence interval needs at least 6")
 	})
@@ -98,6 +99,7 @@ func (f *runFlags) flags(c *cobra.Command) {
 		qualify(set, "paths", "; the first is the baseline")
 		set.StringSliceVar(&f.sloArgs, "slo", f.sloArgs,
 			"exit with status 4 if a path misses this `SLO`: p99=5ms, job:p99=20ms")
+		serverflags.RefuseEmpty(set.Lookup("slo"))
 		poolFlags(set, &p.Instances, &p.Pool)
 		f.outFlag(set)
 	})
@@ -177,11 +179,11 @@ func (f *runFlags) checkLoad(c *cobra.Command) error {
 		slices.ContainsFunc(p.Paths, func(path workloads.Path) bool { return path.Client() != nil }) {
 		f.rates = rateList{clientsRate}
 	}
-	switch p.Rate = f.rates[0]; {
+	switch p.Rate = slices.Max(f.rates); {
 	case f.sweep:
 		*p = p.AsSweep(f.rates)
 	case len(f.rates) > 1:
-		fmt.Fprintf(c.ErrOrStderr(), "Measuring only the first rate of %s. lockcost sweep measures all of them.\n", &f.rates)
+		fmt.Fprintf(c.ErrOrStderr(), "Measuring the highest rate of %s. lockcost sweep measures all of them.\n", &f.rates)
 	}
 	return checkInstances(c)
 }

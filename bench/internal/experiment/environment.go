@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"runtime"
-	"runtime/debug"
 	"slices"
 	"strings"
 
@@ -25,7 +24,7 @@ import (
 // measurement.
 func Describe(ctx context.Context, stack *env.Stack) (results.Environment, error) {
 	e := results.Environment{
-		OS: runtime.GOOS, Arch: runtime.GOARCH, Go: runtime.Version(), Lockcost: Revision(),
+		OS: runtime.GOOS, Arch: runtime.GOARCH, Go: runtime.Version(), Lockcost: Build(),
 		ClockSource: firstLine("/sys/devices/system/clocksource/clocksource0/current_clocksource", "unknown"),
 	}
 	describeMachine(ctx, &e)
@@ -87,33 +86,6 @@ func firstLine(path, fallback string) string {
 		return fallback
 	}
 	return line
-}
-
-// commit is set by "make reference", with -ldflags -X. The VCS information that Go embeds will not do there: it
-// is missing in a linked Git worktree, and says "modified" as soon as the first reference result has been
-// rewritten.
-var commit string
-
-// Revision returns the commit that this program was built from, or "unknown".
-func Revision() string {
-	if commit != "" {
-		return commit
-	}
-	info, ok := debug.ReadBuildInfo()
-	if !ok {
-		return "unknown"
-	}
-	revision := info.Main.Version
-	modified := ""
-	for _, s := range info.Settings {
-		switch {
-		case s.Key == "vcs.revision":
-			revision = s.Value
-		case s.Key == "vcs.modified" && s.Value == "true":
-			modified = "+modified"
-		}
-	}
-	return revision + modified
 }
 
 // topology describes the servers in one line, for the subtitles of figures.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"lockcost/bench/internal/redact"
 	"lockcost/env"
 	"lockcost/env/database"
 	"lockcost/env/external"
@@ -49,7 +50,10 @@ func Define(set *pflag.FlagSet) *Flags {
 	for _, service := range workloads.Services() {
 		f.services[service.ServerKind] = set.StringSlice(service.Name, nil, "`list` of "+service.Title+" addresses")
 	}
-	set.VisitAll(func(flag *pflag.Flag) { flag.Usage += " [$" + Variable(flag) + "]" })
+	set.VisitAll(func(flag *pflag.Flag) {
+		flag.Usage += " [$" + Variable(flag) + "]"
+		RefuseEmpty(flag)
+	})
 	return f
 }
 
@@ -98,8 +102,13 @@ func (f *Flags) Backend(origin func(*pflag.Flag) string) (external.Backend, erro
 func FromEnvironment() (_ *external.Backend, err error) {
 	f := Define(pflag.NewFlagSet("", pflag.ContinueOnError))
 	f.Set.VisitAll(func(flag *pflag.Flag) {
-		if value := os.Getenv(Variable(flag)); value != "" && f.Set.Set(flag.Name, value) != nil {
-			err = fmt.Errorf("$%s: not a valid %s", Variable(flag), flag.Value.Type()) // the value may be secret
+		if value, set := os.LookupEnv(Variable(flag)); set {
+			switch invalid := f.Set.Set(flag.Name, value); {
+			case errors.Is(invalid, errEmpty):
+				err = fmt.Errorf("$%s: %w", Variable(flag), errEmpty)
+			case invalid != nil:
+				err = fmt.Errorf("$%s: not a valid %s", Variable(flag), flag.Value.Type()) // the value may be secret
+			}
 		}
 	})
 	if err != nil || f.Named() == nil {
@@ -111,10 +120,10 @@ func FromEnvironment() (_ *external.Backend, err error) {
 
 var flagName = regexp.MustCompile(`--[\w-]+`)
 
-// InVariables replaces the names of the flags in a message with those of their variables.
+// InVariables replaces the names of the flags in a message with those of their variables, and hides their passwords.
 func InVariables(message string) string {
 	set := Define(pflag.NewFlagSet("", pflag.ContinueOnError)).Set
-	return flagName.ReplaceAllStringFunc(message, func(name string) string {
+	return flagName.ReplaceAllStringFunc(redact.FromEnvironment().Hide(message), func(name string) string {
 		if flag := set.Lookup(name[2:]); flag != nil {
 			return "$" + Variable(flag)
 		}

@@ -1,6 +1,7 @@
 package serverflags
 
 import (
+	"os"
 	"strings"
 	"testing"
 
@@ -8,14 +9,21 @@ import (
 )
 
 func TestFromEnvironment(t *testing.T) {
-	Define(pflag.NewFlagSet("", 0)).Set.VisitAll(func(flag *pflag.Flag) { t.Setenv(Variable(flag), "") })
+	Define(pflag.NewFlagSet("", 0)).Set.VisitAll(func(flag *pflag.Flag) {
+		t.Setenv(Variable(flag), "") // to restore it afterwards
+		_ = os.Unsetenv(Variable(flag))
+	})
 	if p, err := FromEnvironment(); p != nil || err != nil {
 		t.Errorf("without variables: got %+v, %v; want no backend", p, err)
 	}
 	// Each step adds a variable to those before it.
 	for _, step := range []struct{ variable, value, wantError string }{
+		{"LOCKCOST_KEY_PREFIX", "", "$LOCKCOST_KEY_PREFIX: it is empty"},
 		{"LOCKCOST_KEY_PREFIX", "{team}", "$LOCKCOST_KEY_PREFIX is set, but there is no Redis address"},
 		{"LOCKCOST_SENTINEL", "a:1,b:2", `$LOCKCOST_KEY_PREFIX "{team}": want letters`},
+		{"LOCKCOST_KEY_PREFIX", "redis://:secret@a", `$LOCKCOST_KEY_PREFIX "redis://xxxxx@a": want letters`},
+		{"LOCKCOST_SENTINEL", "", "$LOCKCOST_SENTINEL: it is empty"},
+		{"LOCKCOST_SENTINEL", "a:1,b:2", "want letters"},
 		{"LOCKCOST_MAX_CONNECTIONS", "many", "$LOCKCOST_MAX_CONNECTIONS: not a valid int"},
 	} {
 		t.Setenv(step.variable, step.value)
