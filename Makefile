@@ -90,9 +90,13 @@ capacity: build ## limits and needs of each path, with figures (5 min; CAPACITY_
 		(exit $$status) $(OR_INCONCLUSIVE)
 	@echo "Figures saved to $(PLOTS)"
 
+# The benchmarks have no --env, so the variables that name servers are unset. The help lists them as [$LOCKCOST_REDIS].
+SERVER_VARIABLES = $$($(BIN) run --help-all | grep -o '\[$$LOCKCOST_[A-Z_]*' | cut -c 3-)
+
 bench: servers ## go test -bench, summarized by benchstat
 	@mkdir -p $(RUN)
-	set -o pipefail; go test -bench . -count 6 ./bench | tee $(RUN)/bench.txt
+	@set -e -o pipefail; names=$(SERVER_VARIABLES); unset $$names; \
+		go test -bench . -count 6 ./bench | tee $(RUN)/bench.txt
 	$(TOOL) benchstat -col /path $(RUN)/bench.txt
 
 reference: ## measure a published reference again (NAME=charge; without NAME, list them)

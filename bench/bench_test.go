@@ -9,8 +9,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
-	"os/exec"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -28,7 +26,6 @@ import (
 	"lockcost/env/external"
 	"lockcost/env/placement"
 	"lockcost/env/process"
-	"lockcost/env/process/processtest"
 	"lockcost/env/reexec"
 	"lockcost/plots/latencytext"
 	"lockcost/plots/text"
@@ -36,7 +33,6 @@ import (
 	"lockcost/results/latency"
 	"lockcost/results/latency/runstore"
 	"lockcost/workloads"
-	"lockcost/workloads/lock/postgres"
 )
 
 var benchPaths = flag.String("paths", strings.Join(workloads.Remedies(0), ","), "comma-separated paths to benchmark")
@@ -50,7 +46,7 @@ func TestMain(m *testing.M) {
 	flag.Parse()
 	if flag.Lookup("test.bench").Value.String() != "" {
 		if flag.Lookup("test.run").Value.String() == "" {
-			_ = flag.Set("test.run", "^$") // the test below would run the benchmarks again
+			_ = flag.Set("test.run", "^$") // the tests would run the benchmarks again
 		}
 		if d, err := time.ParseDuration(flag.Lookup("test.benchtime").Value.String()); err == nil {
 			_ = flag.Set("test.benchtime", fmt.Sprintf("%.0fx", max(1, d.Seconds()*cost.DefaultPlan().Rate)))
@@ -91,6 +87,17 @@ func benchmark(b *testing.B, metric latency.SpanName) {
 	}
 	fmt.Println("arrivals:", plan.Arrivals) // as in the bench.txt of a run
 	var records []*latency.Record
+	var said []string
+	say := func(message string) {
+		if message = serverflags.InVariables(message); slices.Contains(said, message) {
+			return
+		}
+		if said = append(said, message); records == nil {
+			fmt.Fprintln(os.Stderr, message)
+		} else { // from the second repetition on, testing has begun a line of results
+			notes = append(notes, message)
+		}
+	}
 	printed := map[string]bool{} // -bench can select fewer paths than were measured
 	for _, path := range plan.Paths {
 		repetition := 0
@@ -98,7 +105,7 @@ func benchmark(b *testing.B, metric latency.SpanName) {
 			for b.Loop() { // only sets b.N, and makes testing call this function once per repetition
 			}
 			if repetition == len(records) {
-				records = append(records, measure(b, plan))
+				records = append(records, measure(b, plan, say))
 			}
 			report(b, records[repetition], path.Label(), metric)
 			printed[path.Label()] = true
@@ -134,8 +141,7 @@ func benchPlan(b testing.TB, metric latency.SpanName) cost.Plan {
 	plan := cost.DefaultPlan()
 	plan.JobRate, plan.OneRate = plan.Rate, true // benchstat pairs two runs by their names, which include the rate
 	plan.RelaxedLedger, plan.SkipUnsupported = true, true
-	servers := usersServers(b)
-	plan.Ledger = servers == nil || servers.Ledger != ""
+	plan.Ledger = hasLedger(b)
 	for name := range strings.SplitSeq(*benchPaths, ",") {
 		path, err := workloads.Find(name)
 		failOn(b, err)
@@ -158,8 +164,8 @@ func benchPlan(b testing.TB, metric latency.SpanName) cost.Plan {
 	return plan
 }
 
-// measure runs the plan on fresh servers, as lockcost run does.
-func measure(b *testing.B, plan cost.Plan) *latency.Record {
+// measure runs the plan on fresh servers, as lockcost run does, and passes what that would tell the user to say.
+func measure(b *testing.B, plan cost.Plan, say func(string)) *latency.Record {
 	plan.Seed = rand.Uint64()
 	failOn(b, plan.Check())
 	dir, err := runstore.Runs.Create(b.TempDir())
@@ -167,9 +173,18 @@ func measure(b *testing.B, plan cost.Plan) *latency.Record {
 		b.Fatal(err)
 	}
 	defer dir.Close()
-	stack, err := startBenchStack(b, plan)
+	stack, err := startBenchStack(b, plan, say)
 	failOn(b, err)
-	record, err := cost.Run(b.Context(), plan, stack, dir, nil, func(experiment.Progress) {})
+	given := plan
+	given.Ledger = hasLedger(b) // BenchmarkAcquire may leave it unused, which is no reason for a warning
+	for _, warning := range given.Warnings(stack) {
+		say("Warning: " + warning)
+	}
+	record, err := cost.Run(b.Context(), plan, stack, dir, nil, func(now experiment.Progress) {
+		if now.Warning != "" {
+			say("Warning: " + now.Warning)
+		}
+	})
 	failOn(b, errors.Join(err, stack.Close()))
 	if anomalies := latencytext.Anomalies(record.Anomalies); anomalies != "" {
 		b.Fatal(anomalies)
@@ -217,10 +232,17 @@ func usersServers(b testing.TB) *external.Backend {
 	return servers
 }
 
-// startBenchStack connects to the user's servers, or else starts those that the plan needs.
-func startBenchStack(b *testing.B, plan cost.Plan) (*env.Stack, error) {
+// hasLedger reports whether the user has named a ledger, or the benchmarks can start one.
+func hasLedger(b testing.TB) bool {
+	servers := usersServers(b)
+	return servers == nil || servers.Ledger != ""
+}
+
+// startBenchStack names the user's servers and connects to them, or else starts those that the plan needs.
+func startBenchStack(b *testing.B, plan cost.Plan, say func(string)) (*env.Stack, error) {
 	ctx := b.Context()
 	if backend := usersServers(b); backend != nil {
+		say(serverflags.Using(*backend, func(flag string) string { return "--" + flag }))
 		stack, err := backend.Start(ctx, plan.Spec())
 		if err == nil {
 			stack.Pinned, err = placement.Parse(os.Getenv(serverCPUsVariable))
@@ -233,87 +255,4 @@ func startBenchStack(b *testing.B, plan cost.Plan) (*env.Stack, error) {
 	}
 	spec.Pin = placement.Current().Pin()
 	return process.Backend{}.Start(ctx, spec)
-}
-
-func TestBenchmarks_EachRepetitionIsMeasured(t *testing.T) {
-	envtest.Long(t)
-	out, err := exec.Command(os.Args[0], "-test.bench=.", "-test.benchtime=100ms", "-test.count=2").CombinedOutput()
-	if err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
-	var got, want []string
-	for _, name := range []string{"Acquire", "Charge"} {
-		for _, path := range []string{"setnx", "setnx-then-wait", "setnx-wait", "fencing", "insert-first", "idempotent"} {
-			want = append(want, slices.Repeat([]string{fmt.Sprintf("Benchmark%s/path=%s/rate=1000", name, path)}, 2)...)
-		}
-	}
-	if !strings.Contains(string(out), "arrivals: constant\n") || !strings.Contains(string(out), "in a pipeline") {
-		t.Errorf("got\n%s\nwant it to name the arrivals and the forms of the remedies", out)
-	}
-	if regexp.MustCompile(`(?m)^Benchmark\w+[:,]`).Match(out) {
-		t.Errorf("got\n%s\nwant no note that benchstat takes for a result", out)
-	}
-	var p50s [2][]string
-	result := regexp.MustCompile(`(?m)^(Benchmark\S+/rate=\d+)\S*\s+100\s+(\d+) p50-ns`)
-	for i, line := range result.FindAllStringSubmatch(string(out), -1) {
-		got, p50s[i%2] = append(got, line[1]), append(p50s[i%2], line[2])
-	}
-	if !slices.Equal(got, want) || slices.Equal(p50s[0], p50s[1]) {
-		t.Errorf("got\n%s\nwant %q, each with 100 iterations and the P50 first, and with new values in the second repetition",
-			out, want)
-	}
-}
-
-func TestBenchPlan_IterationIsAJob(t *testing.T) {
-	iterations := flag.Lookup("test.benchtime").Value.String()
-	plan := benchPlan(t, latency.SpanJob)
-	if jobs := fmt.Sprintf("%.0fx", float64(plan.Rounds)*plan.Duration.Seconds()*plan.JobRate); jobs != iterations {
-		t.Errorf("got %s jobs, want %s", jobs, iterations)
-	}
-}
-
-func TestBenchmarks_OneArrival(t *testing.T) {
-	envtest.Long(t)
-	out, err := exec.Command(os.Args[0], "-test.bench=Acquire", "-test.benchtime=1x", "-test.benchmem").CombinedOutput()
-	if text := string(out); err != nil || !strings.Contains(text, "raise -benchtime") || strings.Contains(text, "allocs") {
-		t.Errorf("got %v and\n%s\nwant the advice to raise -benchtime, and no allocations", err, out)
-	}
-}
-
-// One arrival is too few for a P99, so there is something to say about every path.
-func TestBenchmarks_NotesNameOnlyPrintedPaths(t *testing.T) {
-	envtest.Long(t)
-	out, err := exec.Command(os.Args[0], "-test.bench=Acquire/path=insert-first$", "-test.benchtime=1x").CombinedOutput()
-	others := regexp.MustCompile(`setnx|fencing|idempotent`).Find(out)
-	if text := string(out); err != nil || others != nil || !strings.Contains(text, "insert-first is “insert before") ||
-		!strings.Contains(text, "The acquire of insert-first is inconclusive") {
-		t.Errorf("got %v and\n%s\nwant notes about insert-first, and about no other path", err, out)
-	}
-}
-
-func TestBenchmarks_NoResultWithoutAPath(t *testing.T) {
-	envtest.Long(t)
-	out, err := exec.Command(os.Args[0], "-test.bench=Acquire", "-paths=row-lock").CombinedOutput()
-	if err != nil || strings.Contains(string(out), "ns/op") {
-		t.Errorf("got %v and\n%s\nwant no result, because a row lock has no acquire", err, out)
-	}
-}
-
-func TestBenchmarks_RefuseALedgerThatTheyWouldHarm(t *testing.T) {
-	envtest.Long(t)
-	for _, c := range []struct {
-		engine      *env.ServerKind
-		setup, want string
-	}{
-		{nil, "SET GLOBAL read_only = 1", "connect to the primary"},
-		{postgres.Servers, "CREATE PUBLICATION everything FOR ALL TABLES", `publication "everything"`},
-	} {
-		s := processtest.Start(t, env.Spec{Ledger: true, LedgerService: c.engine, RelaxedLedger: true})
-		failOn(t, env.ExecLedger(t.Context(), s.Ledger, c.setup))
-		command := exec.Command(os.Args[0], "-test.bench=Charge", "-test.benchtime=1x", "-paths=setnx")
-		command.Env = append(os.Environ(), "LOCKCOST_REDIS="+s.Redis.Primary, "LOCKCOST_LEDGER="+s.Ledger)
-		if out, err := command.CombinedOutput(); err == nil || !strings.Contains(string(out), c.want) {
-			t.Errorf("got %v and\n%s\nwant a failure that says %q", err, out, c.want)
-		}
-	}
 }

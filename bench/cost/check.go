@@ -63,6 +63,14 @@ func (p Plan) Check() error {
 		p.Rate, p.Duration)
 }
 
+// Warnings returns what the user should know before the plan puts any load on the servers.
+func (p Plan) Warnings(stack *env.Stack) []string {
+	if note := p.UnguardedNote(); note != "" {
+		return append(slices.Clone(stack.Warnings), note)
+	}
+	return stack.Warnings
+}
+
 func isSubject(path workloads.Path) bool { return !path.Control }
 
 func (p Plan) checkPathNeeds() error {

@@ -2,14 +2,12 @@ package main
 
 import (
 	"fmt"
-	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"lockcost/bench/internal/serverflags"
 	"lockcost/env/external"
-	"lockcost/workloads"
 )
 
 // redisAddressFlags together locate one replicated Redis. They are treated as a unit, so that the
@@ -42,19 +40,7 @@ func (f *externalFlags) backend() (external.Backend, error) { return f.Backend(o
 // variable or a file, it does so even when quiet: the user may have forgotten that setting.
 func (f *externalFlags) announce(c *cobra.Command, quiet bool) {
 	f.Set.VisitAll(func(flag *pflag.Flag) { quiet = quiet && annotation(flag, keyOrigin) == "" })
-	if quiet {
-		return
+	if servers, err := f.backend(); err == nil && !quiet { // the caller reports an error
+		fmt.Fprintln(c.ErrOrStderr(), serverflags.Using(servers, func(flag string) string { return origin(c.Flag(flag)) }))
 	}
-	names := []string{"redis", "sentinel", "ledger", "redlock"}
-	for _, service := range workloads.Services() {
-		names = append(names, service.Name)
-	}
-	var servers []string
-	for _, name := range names {
-		flag := f.Set.Lookup(name)
-		if value := strings.Join(safeValues(flag), ","); value != "" {
-			servers = append(servers, fmt.Sprintf("%s (%s)", value, origin(flag)))
-		}
-	}
-	fmt.Fprintln(c.ErrOrStderr(), "Using", strings.Join(servers, ", "))
 }

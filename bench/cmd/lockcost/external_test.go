@@ -13,8 +13,10 @@ import (
 	"time"
 
 	"github.com/redis/go-redis/v9"
+	"github.com/spf13/pflag"
 
 	"lockcost/bench/internal/experiment"
+	"lockcost/bench/internal/serverflags"
 	"lockcost/env"
 	"lockcost/env/envtest"
 	"lockcost/env/process/processtest"
@@ -60,6 +62,24 @@ func TestRun_PasswordsNotExposed(t *testing.T) {
 	first := "Using redis://xxxxx@" + stack.Redis.Primary
 	if !bytes.HasPrefix(output, []byte(first)) || passwords.Match(output) || savedRuns(dir) == 0 {
 		t.Errorf("want saved results, no password, and output that starts with %q; got:\n%s", first, output)
+	}
+}
+
+// In place of the benchmarks, a script named go prints the variables that they would see.
+func TestMakeBench_KeepsOffTheUsersServers(t *testing.T) {
+	envtest.Long(t)
+	t.Parallel()
+	dir := t.TempDir()
+	must(0, os.WriteFile(filepath.Join(dir, "go"), []byte("#!/bin/sh\n[ $1 != test ] || env\n"), 0o755))(t)
+	c := exec.Command("make", "-C", "../../..", "-o", "servers", "bench", "BIN="+build(t), "RUN="+dir)
+	c.Env = []string{"PATH=" + dir + ":" + os.Getenv("PATH"), "LOCKCOST_PIN=off"}
+	serverflags.Define(pflag.NewFlagSet("", pflag.ContinueOnError)).Set.VisitAll(func(flag *pflag.Flag) {
+		c.Env = append(c.Env, serverflags.Variable(flag)+"=1")
+	})
+	out, err := c.CombinedOutput()
+	got := regexp.MustCompile(`(?m)^LOCKCOST_\w+`).FindAllString(string(out), -1)
+	if err != nil || !slices.Equal(got, []string{"LOCKCOST_PIN"}) {
+		t.Errorf("got %v and\n%s\nwant only LOCKCOST_PIN, which names no server", err, out)
 	}
 }
 
