@@ -85,7 +85,7 @@ func Run(
 // needsAllCPUs reports whether the driver should give up its pinning. That keeps it apart from servers on this machine,
 // and lets it spin at low rates. Several drivers on one machine would all choose the same CPUs.
 func (p Plan) needsAllCPUs(stack *env.Stack) bool {
-	p.Rate = max(p.Rate, p.MaxRate)
+	p.Rate = max(p.Rate, p.maxRate(stack))
 	schedule := p.load(Schedule{Conditions: p.Conditions(results.Network{})})
 	return p.Share.Count > 0 || !stack.Owned && !stack.SharesDriverCPUs() && !load.Spins(schedule)
 }

@@ -155,10 +155,8 @@ func (f *runFlags) start(c *cobra.Command, need env.Spec,
 	if err := f.clients.checkServers(stack.Redis); err != nil {
 		return nil, errors.Join(err, stack.Close())
 	}
-	for _, warning := range append(stack.Warnings, f.plan.UnguardedNote()) {
-		if warning != "" {
-			show(experiment.Progress{Warning: warning})
-		}
+	for _, warning := range f.plan.Warnings(stack) {
+		show(experiment.Progress{Warning: warning})
 	}
 	return stack, nil
 }
