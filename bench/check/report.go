@@ -23,8 +23,8 @@ func (s *search) report(complete bool) *report.Report {
 		})
 	}
 	r.Inferred, r.Serial = profile.Sentences(), s.serialRun()
-	r.DirectCalls, r.Restarts = s.directCalls, s.runner.Deaths
-	r.UncountedCalls = profile.UncountedCalls()
+	r.DirectCalls, r.Restarts = s.runner.Service.DirectCalls(), s.runner.Deaths
+	r.UncountedCalls, r.NoPayment = profile.UncountedCalls(), !s.sawPayment()
 	if profile.Locks != nil {
 		lock := profile.Locks[max(0, slices.IndexFunc(profile.Locks, func(l verdict.Lock) bool { return l.Released }))]
 		r.Lock = &report.Lock{Key: lock.Pattern, DB: lock.DB, LeaseNS: int64(verdict.RoundLease(lock.Lease))}
@@ -43,6 +43,12 @@ func (s *search) report(complete bool) *report.Report {
 		}
 	}
 	return r
+}
+
+// sawPayment reports whether a request has moved or held money, in a serial run or in a schedule.
+func (s *search) sawPayment() bool {
+	return slices.ContainsFunc(s.runner.Profile.Serial, verdict.Serial.MovedMoney) ||
+		slices.ContainsFunc(s.results, func(r plan.Result) bool { return verdict.SerialOf(r.Run).MovedMoney() })
 }
 
 // serialRun returns the outcome of a new thing, and those of the two requests that follow.
@@ -179,7 +185,21 @@ func (s *search) changes() []report.Change {
 			}
 		}
 	}
+	for i, c := range changes {
+		changes[i].Worst = s.worst(simplest[c.Name], slices.DeleteFunc(slices.Clone(failures), func(r plan.Result) bool {
+			return r.Remedy.Name != c.Name || accepted(r) != c.Accepted
+		}))
+	}
 	return changes
+}
+
+// worst returns the first of the failures with the worst harm, or nil if the simplest one does as much harm.
+func (s *search) worst(simplest plan.Result, failures []plan.Result) *report.Failure {
+	r := slices.MaxFunc(failures, func(a, b plan.Result) int { return verdict.CompareHarms(a.Harm, b.Harm) })
+	if verdict.CompareHarms(r.Harm, simplest.Harm) <= 0 {
+		return nil
+	}
+	return &report.Failure{Harm: r.Reason, Fault: r.Fault, Timeline: s.runner.Profile.Timeline(r.Run)}
 }
 
 func addOnce(list *[]string, item string) {

@@ -43,6 +43,9 @@ func Run(
 	}
 	defer svc.Close()
 
+	if notice := svc.HiddenNotice(); notice != "" {
+		progress(experiment.Progress{Notice: notice})
+	}
 	if plan.Setup != "" {
 		progress(experiment.Progress{Step: "running the setup command"})
 	}
@@ -58,7 +61,9 @@ func Run(
 		return nil, preferCause(ctx, svc.NameExits(err))
 	}
 	s.runner.Profile.SetSchema(schema)
-	s.directCalls = svc.DirectCalls()
+	if err = svc.RefuseBypass(); err != nil {
+		return s.report(false), err
+	}
 	if err = s.run(ctx); err == nil {
 		err = play.Recheck(ctx, s.runner, s.results)
 	}
@@ -79,8 +84,7 @@ type search struct {
 	runner   *trial.Runner
 	progress func(experiment.Progress)
 
-	serial      learn.SerialRuns
-	directCalls []string // after the serial runs
+	serial learn.SerialRuns
 
 	deadline time.Time
 	results  []plan.Result

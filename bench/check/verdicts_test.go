@@ -190,3 +190,27 @@ func TestRun_Changes(t *testing.T) {
 		})
 	}
 }
+
+// With a key made of the order, a stored error only keeps the customer waiting, but an expired key charges twice.
+func TestRun_WorstHarm(t *testing.T) {
+	envtest.Long(t)
+	t.Parallel()
+	for accept, want := range map[string]string{
+		"": "1. Charged twice.", "keys-expired/charged-twice": "1. Paid, but not recorded.",
+	} {
+		t.Run(want, func(t *testing.T) {
+			t.Parallel()
+			p := shop(t, "conditional order-key", "provider-error", "keys-expired")
+			p.Accept = strings.Fields(accept)
+			result, err := run(t.Context(), t, p, silent)
+			if err != nil {
+				t.Fatal(err)
+			}
+			var output strings.Builder
+			_ = report.WriteText(&output, result, false)
+			if len(result.Changes) != 1 || !strings.Contains(output.String(), want) {
+				t.Errorf("want one change with the heading %q:\n%s", want, &output)
+			}
+		})
+	}
+}

@@ -19,6 +19,7 @@ type (
 		Errors   int         `xml:"errors,attr"`
 		Skipped  int         `xml:"skipped,attr"`
 		Cases    []junitCase `xml:"testcase"`
+		Output   string      `xml:"system-out,omitempty"`
 	}
 	junitCase struct {
 		Name    string        `xml:"name,attr"`
@@ -41,6 +42,9 @@ type (
 func WriteJUnit(w io.Writer, r *Report, aborted error) error {
 	const name = "lockcost check"
 	suite := junitSuite{Name: name}
+	if unlessPaid(r) != "" {
+		suite.Output = "Note that " + noPayment + "."
+	}
 	for _, c := range r.Checks {
 		findings := slices.DeleteFunc(slices.Clone(r.Findings), func(f Finding) bool {
 			return !slices.Contains(c.Findings, f.Name)

@@ -25,7 +25,7 @@ func WriteMarkdown(w io.Writer, r *Report, aborted error) error {
 		blocks = append(blocks, fmt.Sprintf("### %d. %s", i+1, literal(changeHeading(c))),
 			"**What to change:** "+literal(c.Advice), literal(occurrence(c)))
 		if !c.Accepted {
-			blocks = append(blocks, sequenceDiagram(c.Timeline))
+			blocks = append(blocks, sequenceDiagram(c.shown().Timeline))
 		}
 		blocks = append(blocks, "To replay it with `--only`, or to tolerate it with `accept`, name `"+
 			strings.Join(c.Findings, "`, `")+"`.")

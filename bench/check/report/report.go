@@ -16,11 +16,14 @@ type Report struct {
 	Asynchronous bool `json:"asynchronous"`
 	// StateCompared is false if the user gave no command for the state, so that only payments were compared.
 	StateCompared bool `json:"state_compared"`
+	// NoPayment reports that no request was seen to move or hold money, so that the result says nothing about payments.
+	NoPayment bool `json:"no_payment,omitempty"`
 	// UncountedCalls lists the writes to the user's stubs if none of them counts as a payment, as "METHOD host/path".
 	UncountedCalls []string `json:"uncounted_calls,omitempty"`
 	// RefusedHosts lists the hosts that the service has tried to call, and that are neither the provider nor a stub.
 	RefusedHosts []string `json:"refused_hosts,omitempty"`
 	// DirectCalls lists the addresses of other machines to which the service was seen to connect without the proxy.
+	// If there are any, no fault was tried.
 	DirectCalls []string `json:"direct_calls,omitempty"`
 	// Restarts says, for each time that an instance has died by itself and was started again, how it has died.
 	Restarts []string  `json:"restarts,omitempty"`
@@ -102,6 +105,8 @@ type Change struct {
 	// Harm and Timeline belong to the simplest schedule that fails.
 	Harm     string `json:"harm"`
 	Timeline []Line `json:"timeline"`
+	// Worst is nil unless another schedule does worse harm. An accepted harm counts only if all are accepted.
+	Worst *Failure `json:"worst,omitempty"`
 	// Mistakes describes, in a sentence each, the mistakes in the lock code that have led to the failures.
 	Mistakes []string `json:"mistakes,omitempty"`
 	// WithoutFault lists the checks that have shown the harm although nothing has failed, and Faults lists the others.
@@ -109,6 +114,21 @@ type Change struct {
 	Faults       []string `json:"faults,omitempty"`
 	Findings     []string `json:"findings"`           // their names
 	Accepted     bool     `json:"accepted,omitempty"` // all of them are
+}
+
+// Failure is a schedule that has failed.
+type Failure struct {
+	Harm     string `json:"harm"`
+	Fault    string `json:"fault"`
+	Timeline []Line `json:"timeline"`
+}
+
+// shown returns the failure that heads a change.
+func (c Change) shown() Failure {
+	if c.Worst != nil {
+		return *c.Worst
+	}
+	return Failure{Harm: c.Harm, Timeline: c.Timeline}
 }
 
 // Verdict is the conclusion from one or more schedules.

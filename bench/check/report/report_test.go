@@ -143,3 +143,18 @@ func TestWriteJUnit_Golden(t *testing.T) {
 	}
 	resultstest.Golden(t, "check.xml", out.String())
 }
+
+func TestWrite_NoPayment(t *testing.T) {
+	for _, noPayment := range []bool{false, true} {
+		r := &Report{Checks: checkReport().Checks[:1], StateCompared: true, NoPayment: noPayment}
+		var text, junit strings.Builder
+		if err := errors.Join(WriteText(&text, r, false), WriteJUnit(&junit, r, nil)); err != nil {
+			t.Fatal(err)
+		}
+		for _, output := range []string{text.String(), junit.String(), checkMarkdown(t, r)} {
+			if strings.Contains(output, "no payment was seen") != noPayment {
+				t.Errorf("with NoPayment %t, got:\n%s", noPayment, output)
+			}
+		}
+	}
+}

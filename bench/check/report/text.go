@@ -92,9 +92,19 @@ func checkVerdict(r *Report) string {
 	case r.Doubts() != nil:
 		return "The result is inconclusive."
 	case len(r.Changes) > 0:
-		return "Only accepted failures were found."
+		return "Only accepted failures were found" + unlessPaid(r) + "."
 	}
-	return "No harm was found."
+	return "No harm was found" + unlessPaid(r) + "."
+}
+
+const noPayment = "no payment was seen during a request"
+
+// unlessPaid returns the clause that limits a good result if it says nothing about payments, and otherwise "".
+func unlessPaid(r *Report) string {
+	if r.NoPayment && r.Failures() == nil {
+		return ", but " + noPayment
+	}
+	return ""
 }
 
 func changeLines(r *Report) (lines []string) {
@@ -105,7 +115,7 @@ func changeLines(r *Report) (lines []string) {
 		lines = slices.Concat(lines, []string{""}, labeled(fmt.Sprintf("%4d.", i+1), len(checkIndent), changeHeading(c)),
 			text.Wrap(checkIndent, checkIndent, c.Advice), text.Wrap(checkIndent, checkIndent, occurrence(c)))
 		if !c.Accepted {
-			lines = append(lines, timelineLines(checkIndent, abridge(c.Timeline))...)
+			lines = append(lines, timelineLines(checkIndent, abridge(c.shown().Timeline))...)
 		}
 		lines = append(lines, text.Wrap(checkIndent, checkIndent,
 			"For --only and accept: "+strings.Join(c.Findings, ", "))...)
@@ -114,15 +124,20 @@ func changeLines(r *Report) (lines []string) {
 }
 
 func changeHeading(c Change) string {
-	return strings.ToUpper(c.Harm[:1]) + c.Harm[1:] + accepted(c.Accepted) + "."
+	harm := c.shown().Harm
+	return strings.ToUpper(harm[:1]) + harm[1:] + accepted(c.Accepted) + "."
 }
 
 // occurrence says when the failures of a change happen, and which mistakes have led to them.
 func occurrence(c Change) string {
 	faults := text.List(c.Faults, "or") + "."
-	sentence := "It happens only after a fault: " + faults
+	subject := "It"
+	if c.Worst != nil { // not all of the faults need to do that much harm
+		subject = "This harm was seen in " + c.Worst.Fault + ". The simplest failure does less: " + c.Harm + ". A failure"
+	}
+	sentence := subject + " happens only after a fault: " + faults
 	if c.WithoutFault != nil {
-		sentence = "It needs no fault (" + strings.Join(c.WithoutFault, ", ") + "), so it can happen today."
+		sentence = subject + " needs no fault (" + strings.Join(c.WithoutFault, ", ") + "), so it can happen today."
 		if c.Faults != nil {
 			sentence += " It also happens after " + faults
 		}
@@ -343,7 +358,7 @@ func checkNotes(r *Report) (notes []string) {
 	if doubts > 0 {
 		tally += fmt.Sprintf(", %d gave no result", doubts)
 	}
-	notes = []string{tally + ". Each had at most two requests at a time and one fault."}
+	notes = []string{tally + unlessPaid(r) + ". Each had at most two requests at a time and one fault."}
 	omitted := slices.DeleteFunc(slices.Clone(r.Steps), func(s Step) bool { return !s.Omitted })
 	if len(omitted) > 0 {
 		notes = append(notes, fmt.Sprintf("Of a step that is repeated many times, only the first and the last were tried. "+
@@ -363,10 +378,6 @@ func checkNotes(r *Report) (notes []string) {
 	if r.RefusedHosts != nil {
 		notes = append(notes, "The service's calls to "+text.List(r.RefusedHosts, "and")+" were refused. "+
 			"If they matter, give a --stub for each host.")
-	}
-	if r.DirectCalls != nil {
-		notes = append(notes, "The service has bypassed $HTTPS_PROXY, and has called "+text.List(r.DirectCalls, "and")+
-			" itself. If that is your provider, its payments were not counted.")
 	}
 	if r.Restarts != nil {
 		notes = append(notes, "lockcost restarted an instance "+units.Count(len(r.Restarts), "time")+

@@ -1,4 +1,4 @@
-// Package httpsproxy receives the HTTPS calls that an unchanged program makes to fixed addresses, such as
+// Package httpsproxy receives the HTTP and HTTPS calls that an unchanged program makes to fixed addresses, such as
 // api.stripe.com. It answers them itself or refuses them, and never connects to another machine.
 //
 // Environment variables send a program's calls to the proxy, and make it trust a throwaway certificate authority. They
@@ -13,6 +13,7 @@ import (
 	"log"
 	"net"
 	"net/http"
+	"net/url"
 	"os"
 	"strings"
 )
@@ -53,27 +54,31 @@ func Start(a *Authority, handler http.Handler, reporter Reporter) (_ *Server, er
 // URL returns the address at which a program can also call the handler directly.
 func (s *Server) URL() string { return "http://" + s.plain.Addr().String() }
 
-// Variables returns the environment variables that make a program use the proxy. Those that hold options keep the
-// value that they have in this process.
-func (s *Server) Variables() map[string]string {
-	const local = "localhost,127.0.0.1,0.0.0.0,::1"
+// Variables returns the environment variables that make a program use the proxy for every other machine but the
+// exempt hosts. Those that hold options keep the value that they have in this process.
+func (s *Server) Variables(exempt ...string) map[string]string {
+	direct := append([]string{"localhost", "127.0.0.1", "0.0.0.0", "::1"}, exempt...)
 	a, ca := s.authority, s.authority.file(certificateFile)
 	extend := func(name, separator, value string) string {
 		return strings.TrimSuffix(value+separator+os.Getenv(name), separator)
 	}
 	return map[string]string{
-		"HTTPS_PROXY": s.URL(), "https_proxy": s.URL(), "NO_PROXY": local, "no_proxy": local,
+		"HTTP_PROXY": s.URL(), "http_proxy": s.URL(), "HTTPS_PROXY": s.URL(), "https_proxy": s.URL(),
+		"NO_PROXY": strings.Join(direct, ","), "no_proxy": strings.Join(direct, ","),
 		"SSL_CERT_FILE": ca, "CURL_CA_BUNDLE": ca, "REQUESTS_CA_BUNDLE": ca, "NODE_EXTRA_CA_CERTS": ca,
-		"LOCKCOST_TLS_PORT": port(s.secure),
-		"NODE_OPTIONS":      extend("NODE_OPTIONS", " ", fmt.Sprintf("--require %q", a.file("preload.cjs"))),
-		"PYTHONPATH":        extend("PYTHONPATH", ":", a.Dir),
-		"RUBYOPT":           extend("RUBYOPT", " ", "-r"+a.file("preload.rb")),
+		"LOCKCOST_HTTP_PORT": port(s.plain),
+		"LOCKCOST_TLS_PORT":  port(s.secure),
+		"NODE_OPTIONS":       extend("NODE_OPTIONS", " ", fmt.Sprintf("--require %q", a.file("preload.cjs"))),
+		"PYTHONPATH":         extend("PYTHONPATH", ":", a.Dir),
+		"RUBYOPT":            extend("RUBYOPT", " ", "-r"+a.file("preload.rb")),
 		// An empty entry stands for PHP's own directory.
 		"PHP_INI_SCAN_DIR": os.Getenv("PHP_INI_SCAN_DIR") + ":" + a.Dir,
 		// The last option of the JVM wins.
 		"JAVA_TOOL_OPTIONS": strings.TrimSpace(fmt.Sprintf(
-			"%s -Dhttps.proxyHost=127.0.0.1 -Dhttps.proxyPort=%s -Djavax.net.ssl.trustStore=%q",
-			os.Getenv("JAVA_TOOL_OPTIONS"), port(s.plain), a.file(trustStoreFile))),
+			"%s -Dhttp.proxyHost=127.0.0.1 -Dhttp.proxyPort=%s -Dhttps.proxyHost=127.0.0.1 -Dhttps.proxyPort=%[2]s "+
+				"-Dhttp.nonProxyHosts=%s -Djavax.net.ssl.trustStore=%q",
+			os.Getenv("JAVA_TOOL_OPTIONS"), port(s.plain), strings.Join(append([]string{"localhost"}, exempt...), "|"),
+			a.file(trustStoreFile))),
 	}
 }
 
@@ -96,8 +101,11 @@ func (s *Server) watch(conn net.Conn, state http.ConnState) {
 }
 
 func (s *Server) serve(w http.ResponseWriter, r *http.Request) {
-	switch host := r.URL.Hostname(); { // it is "" unless the client addresses a proxy
-	case host != "" && !s.authority.covers(host) && r.URL.Host != s.plain.Addr().String():
+	host := (&url.URL{Host: r.Host}).Hostname()
+	// A client whose connection was redirected does not know of the proxy, and names its host only in the header.
+	local := r.URL.Host == "" && (host == "" || host == "localhost" || net.ParseIP(host).IsLoopback())
+	switch {
+	case !local && !s.authority.covers(host) && r.Host != s.plain.Addr().String():
 		s.reporter.Refused(host)
 		http.Error(w, "lockcost check forwards no call to "+host, http.StatusForbidden)
 	case r.Method == http.MethodConnect:

@@ -9,6 +9,7 @@ import (
 	"net/url"
 	"os"
 	"os/exec"
+	"strings"
 	"testing"
 
 	"lockcost/env"
@@ -92,6 +93,41 @@ func TestServer_Preloads(t *testing.T) {
 			cmd.Env = env.WithVariables(os.Environ(), start(t, make(reports, 1)).Variables())
 			if output, err := cmd.CombinedOutput(); err != nil || string(output) != "pay.example" {
 				t.Errorf("got %q and %v, want the reply of the proxy", output, err)
+			}
+		})
+	}
+}
+
+// Each client gets the URL as its last argument. Most of them ignore HTTP_PROXY.
+func TestServer_PlainHTTP(t *testing.T) {
+	envtest.Long(t)
+	for name, command := range map[string][]string{
+		"curl":       {"curl", "-s"},
+		"java":       {"java", "testdata/Get.java"},
+		"node http":  {"node", "-e", `require("http").get(process.argv[1], (r) => r.pipe(process.stdout))`},
+		"node fetch": {"node", "-e", `fetch(process.argv[1]).then((r) => r.text()).then(console.log)`},
+		"php":        {"php", "-r", `curl_exec(curl_init($argv[1]));`},
+		"ruby":       {"ruby", "-e", `require "net/http"; print Net::HTTP.new(ARGV[0][7..], 80, nil).get("/").body`},
+		"python": {"python3", "-c", `import http.client, sys; c = http.client.HTTPConnection(sys.argv[1][7:]); ` +
+			`c.request("GET", "/"); print(c.getresponse().read().decode())`},
+	} {
+		t.Run(name, func(t *testing.T) {
+			if _, err := exec.LookPath(command[0]); err != nil {
+				envtest.Missing(t, command[0]+" is not installed: run make check-deps")
+			}
+			reported := make(reports, 1)
+			variables := start(t, reported).Variables("exempt.example")
+			get := func(url string) string {
+				cmd := exec.CommandContext(t.Context(), command[0], append(command[1:], url)...)
+				cmd.Env = env.WithVariables(os.Environ(), variables)
+				output, _ := cmd.Output() // some clients fail after a refusal
+				return strings.TrimSpace(string(output))
+			}
+			if got := get("http://pay.example"); got != "pay.example" {
+				t.Errorf("got %q, want the reply of the proxy", got)
+			}
+			if got := get("http://mail.example"); len(reported) == 0 || <-reported != "refused mail.example" {
+				t.Errorf("got %q, want a refusal", got)
 			}
 		})
 	}

@@ -1,12 +1,12 @@
 # Ruby's Net::HTTP ignores HTTPS_PROXY, and Stripe's library brings its own list of authorities. This file sends each
-# HTTPS call to another machine through lockcost's proxy instead.
+# call to another machine through lockcost's proxy instead, unless its host is in NO_PROXY.
 module LockcostProxy
-  LOCAL = /\A(localhost|127\.\d+\.\d+\.\d+|0\.0\.0\.0|::1)\z/
+  LOCAL = /\A((.*\.)?localhost|127\.\d+\.\d+\.\d+|0\.0\.0\.0|::1)\z/
 
   private
 
   def connect
-    if use_ssl? && address !~ LOCAL
+    if address !~ LOCAL && !ENV.fetch("NO_PROXY", "").split(",").include?(address)
       @proxy_from_env = false
       @proxy_address = "127.0.0.1"
       @proxy_port = Integer(ENV.fetch("HTTPS_PROXY")[/\d+\z/])

@@ -1,7 +1,7 @@
 """Makes Python use lockcost's proxy, and trust its certificate authority.
 
 The usual environment variables are not enough. Stripe's library brings its own list of authorities, and clients such as
-aiohttp and http.client ignore HTTPS_PROXY.
+aiohttp and http.client ignore HTTP_PROXY and HTTPS_PROXY.
 """
 
 import os
@@ -12,6 +12,8 @@ import sys
 _here = os.path.dirname(os.path.abspath(__file__))
 _load = ssl.SSLContext.load_verify_locations
 _resolve = socket.getaddrinfo
+_proxy_ports = {"80": "LOCKCOST_HTTP_PORT", "443": "LOCKCOST_TLS_PORT"}
+_direct = (None, "", "localhost", "127.0.0.1", "0.0.0.0", "::1", *os.environ.get("NO_PROXY", "").split(","))
 
 
 def _load_with_ours(self, *args, **kwargs):
@@ -20,8 +22,8 @@ def _load_with_ours(self, *args, **kwargs):
 
 
 def _resolve_to_proxy(host, port, *args, **kwargs):
-    if str(port) == "443" and host not in (None, "", "localhost", "127.0.0.1", "0.0.0.0", "::1"):
-        host, port = "127.0.0.1", int(os.environ["LOCKCOST_TLS_PORT"])
+    if str(port) in _proxy_ports and host not in _direct:
+        host, port = "127.0.0.1", int(os.environ[_proxy_ports[str(port)]])
     return _resolve(host, port, *args, **kwargs)
 
 

@@ -45,15 +45,15 @@ func (s *Deployment) CallProblems() (sentences string) {
 	}
 	if refused := s.RefusedHosts(); refused != nil {
 		sentences += ". Calls to " + strings.Join(refused, ", ") + " were refused; give a --stub for a provider, and " +
-			"download what the service needs in --setup"
+			"download what the service needs in --setup. If a host may get repeated calls, " + allowAdvice
 	}
 	if distrusted := s.failedCalls.distrusted.sorted(); distrusted != nil {
 		sentences += ". A client did not trust lockcost's certificate for " + strings.Join(distrusted, ", ") +
 			"; keep the values of $JAVA_TOOL_OPTIONS, $NODE_OPTIONS, $PHP_INI_SCAN_DIR, $PYTHONPATH and $RUBYOPT, or have " +
 			"it trust $SSL_CERT_FILE, as with Stripe::setCABundlePath in PHP"
 	}
-	if direct := s.DirectCalls(); direct != nil {
-		sentences += ". The service has bypassed $HTTPS_PROXY, and has called " + strings.Join(direct, ", ") + " itself"
+	if direct := s.DirectCalls(); len(direct) > 0 {
+		sentences += ". Note that " + describeBypass(direct)
 	}
 	return sentences
 }

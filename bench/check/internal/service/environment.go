@@ -29,13 +29,16 @@ func (s *Deployment) variables(n *network, in *Instance, id string) map[string]s
 // containerVariables returns the variables that an instance needs even in a container.
 func (s *Deployment) containerVariables(n *network, in *Instance, id string) map[string]string {
 	all := s.variables(n, in, id)
-	maps.Copy(all, n.https.Variables())
+	for name, value := range n.https.Variables(s.allowedHosts()...) {
+		all[name] = hideAddress(name, value) // some of them extend the shell's options
+	}
 	return all
 }
 
 // environ returns the whole environment of a command, given lockcost's variables and its Compose project.
 func (s *Deployment) environ(variables map[string]string, p project) []string {
 	all := s.shared()
+	delete(all, allowVariable) // it is part of the proxy's variables
 	all["PATH"] = cmp.Or(all["PATH"], s.path)
 	for name := range all {
 		if _, reserved := variables[name]; reserved {
@@ -46,7 +49,7 @@ func (s *Deployment) environ(variables map[string]string, p project) []string {
 	all["LOCKCOST_ENV_FILE"] = filepath.Join(s.private, sharedFile)
 	all["LOCKCOST_COMPOSE_FILE"] = filepath.Join(s.private, composeFile)
 	all["COMPOSE_PROJECT_NAME"] = p.name
-	return env.WithVariables(os.Environ(), all)
+	return env.WithVariables(env.WithVariables(os.Environ(), s.hidden), all)
 }
 
 var assignment = regexp.MustCompile(`^([A-Za-z_]\w*)=(.*)$`)

@@ -34,6 +34,7 @@ type Instance struct {
 	tag       *child.Tag     // marks the processes of the start command
 	project   project
 	connected atomic.Bool
+	started   atomic.Pointer[process] // the latest process, for the goroutines of the requests
 
 	parts       parts // nil until it is ready
 	fewestParts int
@@ -97,6 +98,7 @@ func (in *Instance) Start() (err error) {
 		in.process = nil
 		return fmt.Errorf("--start: %w", err)
 	}
+	in.started.Store(in.process)
 	in.startup = new(startup)
 	go in.startup.watch(in.process)
 	return nil
@@ -152,13 +154,16 @@ func (in *Instance) Listens() bool {
 // request was done.
 func (in *Instance) Send(ctx context.Context, c Command, id string) (stdout string, err error) {
 	s := in.service
+	command := s.tag.Apply(failingPipelines(c.Text))
 	switch {
 	case c.IsWebhook():
 		return "", in.deliver(ctx, c)
 	case s.Start != "" && c != s.Reconciliation():
-		return runCommand(ctx, c.Flag, s.tag.Apply(failingPipelines(c.Text)), s.Dir, in.environ(s.outside, id))
+		watch := func(p *process) { s.watchConnections(p, in.started.Load()) }
+		return runCommand(ctx, c.Flag, command, s.Dir, in.environ(s.outside, id), watch)
 	}
-	stdout, err = runCommand(ctx, c.Flag, s.tag.Apply(failingPipelines(c.Text)), s.Dir, in.environ(in.network, id))
+	watch := func(p *process) { s.watchConnections(p, p) }
+	stdout, err = runCommand(ctx, c.Flag, command, s.Dir, in.environ(in.network, id), watch)
 	if in.log != nil {
 		output := stdout
 		if failed, ok := errors.AsType[*OutputError](err); ok {

@@ -4,11 +4,8 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"maps"
-	"net"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -114,24 +111,4 @@ func (in *Instance) Death() string {
 		return fmt.Sprintf("a process of instance %s has exited (%s)", in.Name, in.lost)
 	}
 	return fmt.Sprintf("instance %s has exited (%v)", in.Name, in.process.cmd.ProcessState)
-}
-
-// DirectCalls returns the addresses of other machines to which the instances have an HTTPS connection. Such a call has
-// bypassed the proxy. One whose connection is already closed is not seen.
-func (s *Deployment) DirectCalls() []string {
-	addresses := map[string]bool{}
-	for _, in := range []*Instance{s.A, s.B} {
-		if !in.process.running() {
-			continue
-		}
-		for part := range in.process.parts() {
-			connections, _ := part.Connections()
-			for _, c := range connections {
-				if c.Raddr.Port == 443 && !net.ParseIP(c.Raddr.IP).IsLoopback() {
-					addresses[net.JoinHostPort(c.Raddr.IP, strconv.Itoa(443))] = true
-				}
-			}
-		}
-	}
-	return slices.Sorted(maps.Keys(addresses))
 }

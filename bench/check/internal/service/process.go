@@ -145,13 +145,18 @@ func (h *head) Write(p []byte) (int, error) {
 }
 
 // runCommand runs a shell command until it exits or ctx ends, and returns its standard output.
-// flag names the command in errors.
-func runCommand(ctx context.Context, flag, command, dir string, environ []string) (string, error) {
+// flag names the command in errors. Each watcher runs beside the command.
+func runCommand(
+	ctx context.Context, flag, command, dir string, environ []string, watchers ...func(*process),
+) (string, error) {
 	var stdout head
 	output := &child.Tail{Size: tailSize}
 	p, err := startProcess(command, dir, environ, io.MultiWriter(&stdout, output), output)
 	if err != nil {
 		return "", fmt.Errorf("%s: %w", flag, err)
+	}
+	for _, watch := range watchers {
+		go watch(p)
 	}
 	failed := p.wait(ctx, flag)
 	p.kill()

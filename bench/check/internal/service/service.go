@@ -44,26 +44,29 @@ type Deployment struct {
 	Redis   *replicaset.Set
 	Gateway *provider.Gateway
 
-	outside      *network       // for the commands that are not part of an instance
-	networks     []*network     // all three
-	tag          *child.Tag     // marks the processes of those commands
-	project      project        // of the setup command
-	setup        *process       // nil without that command
-	path         string         // the PATH of the commands
-	private      string         // a temporary directory
-	remover      *child.Cleanup // of that directory
-	authority    *httpsproxy.Authority
-	failedCalls  failedCalls
-	observer     atomic.Pointer[Observer]
-	fail         func(error)
-	outsideSteps atomic.Int64
-	things       int // how often Create was called
+	outside       *network          // for the commands that are not part of an instance
+	networks      []*network        // all three
+	tag           *child.Tag        // marks the processes of those commands
+	project       project           // of the setup command
+	setup         *process          // nil without that command
+	path          string            // the PATH of the commands
+	hidden        map[string]string // see hiddenVariables
+	private       string            // a temporary directory
+	remover       *child.Cleanup    // of that directory
+	authority     *httpsproxy.Authority
+	failedCalls   failedCalls
+	direct        hosts       // the addresses to which the service has connected without a proxy
+	bypassChecked atomic.Bool // direct is final
+	observer      atomic.Pointer[Observer]
+	fail          func(error)
+	outsideSteps  atomic.Int64
+	things        int // how often Create was called
 }
 
 // New sets up everything that the instances talk to, but does not start them. It calls fail if the service sends
 // something that lockcost does not understand.
 func New(d Description, stack *env.Stack, fail func(error)) (_ *Deployment, err error) {
-	s := &Deployment{Description: d, path: programs.Path(), fail: fail}
+	s := &Deployment{Description: d, path: programs.Path(), hidden: hiddenVariables(os.Environ()), fail: fail}
 	s.Redis = replicaset.New(stack, s.expired, s.redirect)
 	defer func() {
 		if err != nil {
@@ -160,7 +163,7 @@ func (s *Deployment) SetUp(ctx context.Context) error {
 	return nil
 }
 
-// runSetup does not send the command's HTTPS calls to the proxy, because it may have to download something.
+// runSetup does not send the command's calls to the proxy, because it may have to download something.
 func (s *Deployment) runSetup(ctx context.Context) error {
 	ctx, cancel := withTimeout(ctx, "--start-timeout", s.StartTimeout)
 	defer cancel()

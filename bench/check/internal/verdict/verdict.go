@@ -35,6 +35,9 @@ func SerialOf(run trace.Run) Serial {
 	return s
 }
 
+// MovedMoney reports whether the requests have paid, refunded, held or released anything.
+func (s Serial) MovedMoney() bool { return s.Payments+s.Refunds > 0 || s.Money != provider.Money{} }
+
 // Verdict is the conclusion from one run of a schedule.
 type Verdict struct {
 	Result report.Verdict
@@ -66,10 +69,19 @@ const (
 	wrongState    = "wrong-state" // followed by a checksum of the state
 )
 
-var harmName = regexp.MustCompile("^(" + strings.Join([]string{
-	chargedTwice, refundedTwice, wrongAmount, holdLeftOpen, notRefunded, doneTwice, bothSucceeded, notRecorded, notPaid,
-	notDone, stuck, wrongState, failedButDone,
-}, "|") + ")(-[0-9a-f]{4})?$")
+// harms begins with the worst: too much has happened, then the records are wrong, and last a caller is only refused.
+var harms = []string{
+	chargedTwice, refundedTwice, wrongAmount, doneTwice, bothSucceeded, notPaid, notRefunded, notRecorded, wrongState,
+	notDone, holdLeftOpen, failedButDone, stuck,
+}
+
+var harmName = regexp.MustCompile("^(" + strings.Join(harms, "|") + ")(-[0-9a-f]{4})?$")
+
+// CompareHarms returns a positive number if harm a is worse than b, a negative one if b is worse, and otherwise 0.
+func CompareHarms(a, b string) int {
+	rank := func(harm string) int { return slices.Index(harms, harmName.ReplaceAllString(harm, "$1")) }
+	return rank(b) - rank(a)
+}
 
 // IsHarm reports whether name is that of a harm, with or without a checksum.
 func IsHarm(name string) bool { return harmName.MatchString(name) }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/json"
@@ -25,7 +26,7 @@ func call(ctx context.Context, method, path, key, form string) (object, error) {
 	if has("other-provider") {
 		host = "https://pay.example"
 	}
-	request := must(http.NewRequestWithContext(ctx, method, host+path, strings.NewReader(form)))
+	request := must(http.NewRequestWithContext(ctx, method, cmp.Or(os.Getenv("PROVIDER"), host)+path, strings.NewReader(form)))
 	request.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 	request.Header.Set("Authorization", "Bearer "+os.Getenv("API_KEY"))
 	if key != "" {
