@@ -79,6 +79,9 @@ func (s *runPlotter) slide(title, network string, body chart.Body) chart.Page {
 		text.JoinNonEmpty(" ", "Lines are 95 % confidence intervals.", cmp.Or(strings.Join(page.Notes, " "), note)),
 		text.JoinNonEmpty(" · ", network, servers),
 	}
+	if intent := latencytext.IntentNote(s.record); intent != "" {
+		page.Notes = slices.Insert(page.Notes, 1, intent)
+	}
 	return page
 }
 

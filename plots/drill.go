@@ -2,6 +2,7 @@ package plots
 
 import (
 	"fmt"
+	"strings"
 
 	"lockcost/plots/internal/chart"
 	"lockcost/plots/safetytext"
@@ -17,13 +18,7 @@ func drillFigures(d *safety.Drill) []figure {
 	marks := drillMarks(d)
 	var panels chart.Panels
 	for i, p := range d.Paths {
-		panel := chart.Panel{
-			Title: p.Path, MinHeight: 62,
-			Detail: fmt.Sprintf("%d lost, %d at risk", p.Events[safety.LostGrant], p.AtRisk),
-		}
-		if p.Unverified > 0 {
-			panel.Detail += fmt.Sprintf(", %d unverified", p.Unverified)
-		}
+		panel := chart.Panel{Title: p.Path, MinHeight: 62, Detail: drillOutcome(p)}
 		for _, mark := range marks {
 			if i > 0 {
 				mark.Name = "" // the top panel has the labels
@@ -43,6 +38,21 @@ func drillFigures(d *safety.Drill) []figure {
 		page.Notes = []string{safetytext.DrillVerdict(d)}
 	}
 	return pages("timeline", page)
+}
+
+// drillOutcome begins with the harm, because a remedy may lose as many locks as the plain lock does.
+func drillOutcome(p safety.DrillPath) string {
+	var parts []string
+	for _, harm := range []safety.Event{safety.ChargedTwice, safety.RecordedTwice} {
+		if n, checked := p.Events[harm]; checked {
+			parts = append(parts, fmt.Sprintf("%d %s", n, harm.Title()))
+		}
+	}
+	locks := fmt.Sprintf("%s lost, %d at risk", units.Count(int(p.Events[safety.LostGrant]), "lock"), p.AtRisk)
+	if p.Unverified > 0 {
+		locks += fmt.Sprintf(", %d unverified", p.Unverified)
+	}
+	return text.JoinNonEmpty(" · ", strings.Join(parts, ", "), locks)
 }
 
 func drillMarks(d *safety.Drill) []chart.Mark {

@@ -9,7 +9,8 @@ type Form struct {
 	Lock        string
 	Wait        Wait
 	Guard       string // the name of the ledger's check, or "" if there is none
-	ProviderKey bool   // the payment has an idempotency key
+	ProviderKey bool   // the payment, or its intent, has an idempotency key
+	Intent      bool   // the job stores a payment intent, and confirms that
 	Pool        string // the value of the option pool, or "" if the path has the service's connections
 	Options     string // the remaining options, each after a colon
 }
@@ -47,6 +48,7 @@ var namedForms = map[string]Form{
 	"insert-first":    {Lock: SetNX, Guard: GuardMarker},
 	"idempotent":      {Lock: SetNX, Guard: GuardUnique},
 	"conditional":     {Lock: SetNX, Guard: GuardConditional},
+	"intent":          {Lock: SetNX, Guard: GuardConditional, ProviderKey: true, Intent: true},
 	"combined":        {Lock: SetNX, Wait: WaitInPipeline, Guard: "token+unique"},
 	"optimistic":      {Guard: GuardVersion},
 	"row-lock":        {Guard: "row-lock"},
@@ -67,7 +69,7 @@ func FormOf(name string, shared bool) Form {
 		case key == "guard", option == "key=marker":
 			f.Guard = value
 		case key == "provider-key":
-			f.ProviderKey = value == "yes"
+			f.ProviderKey, f.Intent = value != "no", value == "intent"
 		case key == "pool":
 			f.Pool = value
 		case key == "round-trips":

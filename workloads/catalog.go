@@ -25,11 +25,14 @@ func Catalog() []Path {
 	key := option{
 		name: "key", values: []string{"charge", "marker"}, help: "the unique key is on the charge, or on a marker row",
 	}
+	intent := providerKeyOption
+	intent.values = []string{"intent"}
 	return append(all,
 		pair("fencing", setnx, "token", tokenOption(), releaseOption, poolOption, pollOption),
 		pair("insert-first", setnx, "marker", releaseOption, poolOption, pollOption),
 		pair("idempotent", setnx, "unique", key, releaseOption, poolOption, pollOption),
 		pair("conditional", setnx, "conditional", releaseOption, poolOption, pollOption),
+		pair("intent", setnx, "conditional", releaseOption, poolOption, pollOption, intent).withPayment(),
 		pair("combined", find("setnx-wait"), "token+unique",
 			tokenOption(), roundTripsOption, releaseOption, poolOption, pollOption),
 		pair("optimistic", none, "version"),
@@ -190,7 +193,7 @@ func Find(spec string, custom ...clients.Client) (Path, error) {
 	if !p.named && !p.Control {
 		p.options = append(p.options, guardOption(), tokenOption())
 	}
-	if !p.Control {
+	if !p.Control && !p.StoresIntent() {
 		p.options = append(p.options, providerKeyOption)
 	}
 	if rest != "" {
@@ -207,8 +210,19 @@ func Find(spec string, custom ...clients.Client) (Path, error) {
 	case p.chosen["guard"] != "":
 		p.setGuard(p.chosen["guard"])
 	}
-	if p.SendsProviderKey() {
+	if p.chosen[providerKeyOption.name] != "" && name != "intent" {
+		p = p.withPayment()
+	}
+	return p, cmp.Or(p.checkTokens(), p.checkIntent())
+}
+
+// withPayment adds to the path's summary how it pays.
+func (p Path) withPayment() Path {
+	switch {
+	case p.StoresIntent():
+		p.Summary += "; the job creates a payment intent with an idempotency key, stores it, and confirms the stored one"
+	case p.SendsProviderKey():
 		p.Summary += "; the payment has an idempotency key"
 	}
-	return p, p.checkTokens()
+	return p
 }

@@ -93,7 +93,3 @@ func tokenOption() option {
 	}
 	return o
 }
-
-var providerKeyOption = option{
-	name: "provider-key", values: []string{"no", "yes"}, help: "send the payment provider an idempotency key",
-}

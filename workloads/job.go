@@ -10,13 +10,23 @@ import (
 )
 
 // Job charges an order under a lock. Every experiment runs this code, and observes it by
-// wrapping the Locker and the Guard.
+// wrapping its parts.
 type Job struct {
 	Locker lock.Locker
 	Guard  ledger.Guard
+	// Intents, unless it is nil, gives each order a payment intent before it is paid.
+	Intents Intents
 	// Pay calls the payment provider: see Session.Pay. If it fails, no charge is recorded.
-	Pay func(context.Context) error
+	Pay func(context.Context, ledger.Order) error
 	TTL time.Duration
+}
+
+// Intents gives orders their payment intents. The provider pays an intent at most once, however late it is confirmed.
+type Intents interface {
+	// CreateIntent asks the provider for an intent, which moves no money.
+	CreateIntent(ctx context.Context, order int64) (intent string, err error)
+	// StoreIntent commits an intent with an order, unless that has one, and returns the order's intent.
+	StoreIntent(ctx context.Context, order int64, intent string) (stored string, err error)
 }
 
 // Do locks key, charges the order if it is unpaid, and releases the lock. It returns nil if the
@@ -38,7 +48,17 @@ func (j Job) Do(ctx context.Context, key string, orderID int64) (err error) {
 	if err != nil || order.Paid {
 		return err
 	}
-	if err := j.Pay(held); err != nil {
+	if j.Intents != nil && order.Intent == "" {
+		created, err := j.Intents.CreateIntent(held, orderID)
+		if err != nil {
+			return err
+		}
+		// Another holder may have stored another intent, and only that one may be paid.
+		if order.Intent, err = j.Intents.StoreIntent(held, orderID, created); err != nil {
+			return err
+		}
+	}
+	if err := j.Pay(held, order); err != nil {
 		return err
 	}
 	outcome, err := j.Guard.Charge(held, order, lease.Token())

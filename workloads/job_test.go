@@ -33,9 +33,9 @@ func TestJob_EachGuardAfterLostLock(t *testing.T) {
 		defer session.Close()
 		second := Job{Locker: session.Locker, Guard: session.Guard, TTL: time.Minute}
 		secondPaid, secondDone := make(chan bool, 1), make(chan error, 1)
-		second.Pay = func(context.Context) error { secondPaid <- true; return nil }
+		second.Pay = func(context.Context, ledger.Order) error { secondPaid <- true; return nil }
 		first := second
-		first.Pay = func(ctx context.Context) error {
+		first.Pay = func(ctx context.Context, _ ledger.Order) error {
 			_, err := session.redis.Remove(ctx, []string{key})
 			go func() { secondDone <- second.Do(t.Context(), key, order) }()
 			if guard.HoldsTransaction {

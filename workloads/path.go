@@ -78,8 +78,12 @@ func (p *Path) set(setting string) error {
 	i := slices.IndexFunc(p.options, func(o option) bool { return o.name == name })
 	switch {
 	case name == "guard" && p.named && p.lock != "":
-		return fmt.Errorf("path %s is %s:guard=%s: for another guard, write %[2]s:%[4]s",
-			p.Name, p.lock, p.guard.Name, setting)
+		rest := ""
+		if p.StoresIntent() {
+			rest = ":provider-key=intent"
+		}
+		return fmt.Errorf("path %s is %s:guard=%s%s: for another guard, write %[2]s:%[5]s%[4]s",
+			p.Name, p.lock, p.guard.Name, rest, setting)
 	case name == "guard" && i < 0:
 		return fmt.Errorf("path %s takes no guard: name a lock, as in setnx:%s", p.Name, setting)
 	case i < 0 && len(p.options) == 0:
@@ -159,9 +163,6 @@ func (p Path) PollInterval() (shortest, longest time.Duration) {
 // Guarded reports whether the ledger checks anything.
 func (p Path) Guarded() bool { return p.Guard().Name != "none" }
 
-// SendsProviderKey reports whether the path's payments have an idempotency key.
-func (p Path) SendsProviderKey() bool { return p.value(providerKeyOption.name) == "yes" }
-
 // Renews reports whether the path keeps its lock beyond the TTL by renewing a lease or a session.
 func (p Path) Renews() bool {
 	return p.renews || p.service != nil && p.service.Sessions
@@ -227,6 +228,9 @@ func (p Path) Commits() int {
 		n++
 	}
 	if p.value("token") == "ledger" {
+		n++
+	}
+	if p.StoresIntent() {
 		n++
 	}
 	return n

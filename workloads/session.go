@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"iter"
-	"strconv"
 	"time"
 
 	"lockcost/env"
@@ -18,8 +17,9 @@ import (
 
 // Session is a path with established connections to a stack.
 type Session struct {
-	Locker lock.Locker
-	Guard  ledger.Guard // ledger.Absent without a ledger
+	Locker  lock.Locker
+	Guard   ledger.Guard // ledger.Absent without a ledger
+	Intents Intents      // nil unless the path stores intents, and the session has a ledger and a provider
 	// PoolSize and LedgerPoolSize are the numbers of connections of all instances. They are 0 if
 	// there are none, or if all operations share one.
 	PoolSize       int
@@ -83,6 +83,9 @@ func (p Path) open(ctx context.Context, stack *env.Stack, s Settings, session *S
 		}
 		session.LedgerPoolSize = session.db.PoolSize()
 		session.Guard = p.Guard().open(session.db, s)
+		if p.StoresIntent() && session.provider != nil {
+			session.Guard, session.Intents = ledger.ReadingIntents(session.Guard), intents{session.db, session.provider}
+		}
 	}
 	if p.client != nil {
 		session.PoolSize = 0 // the client has its own pool
@@ -149,20 +152,6 @@ func (s *Session) Optimistic() bool { return s.lockless == "version" }
 
 // WaitsInLedger reports whether a row lock is the only lock.
 func (s *Session) WaitsInLedger() bool { return s.lockless == "row-lock" }
-
-// HasProvider reports whether the session can Pay.
-func (s *Session) HasProvider() bool { return s.provider != nil }
-
-// Pay pays an order at the provider of Settings.Provider, which takes latency to answer. If the path sends an
-// idempotency key, the key is derived from the order's ID, so IDs must never be reused. A random key would have to
-// be stored, and could be lost with the ledger's last commits.
-func (s *Session) Pay(ctx context.Context, order int64, latency time.Duration) error {
-	r := provider.Request{Order: order, Latency: latency}
-	if s.providerKey {
-		r.IdempotencyKey = "order-" + strconv.FormatInt(order, 10)
-	}
-	return s.provider.Pay(ctx, r)
-}
 
 // readMargin is added to the longest expected wait to get the socket read timeout.
 const readMargin = time.Second
@@ -278,9 +267,10 @@ func (s *Session) PoolWaits() (lock, ledger time.Duration) {
 
 // RoundTrips counts the round trips that a session has made.
 type RoundTrips struct {
-	Redis  *int64 // nil if the lock also uses connections that are not counted
-	Lock   *int64 // set if Redis is nil, as the sum over all lock servers; nil for a lock library
-	Ledger *int64 // nil without a ledger; includes those of sessions that share the pool
+	Redis    *int64 // nil if the lock also uses connections that are not counted
+	Lock     *int64 // set if Redis is nil, as the sum over all lock servers; nil for a lock library
+	Ledger   *int64 // nil without a ledger; includes those of sessions that share the pool
+	Provider *int64 // nil without a provider
 }
 
 // RoundTrips returns the round trips so far.
@@ -301,6 +291,9 @@ func (s *Session) RoundTrips() (r RoundTrips) {
 	}
 	if s.db != nil {
 		r.Ledger = new(s.db.RoundTrips())
+	}
+	if s.provider != nil {
+		r.Provider = new(s.provider.Calls())
 	}
 	return r
 }

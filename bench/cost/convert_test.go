@@ -15,6 +15,7 @@ func TestFormOf_MatchesCatalog(t *testing.T) {
 		"setnx-wait:round-trips=1", "setnx-wait:round-trips=2", "setnx-wait:pool=shared", "setnx-wait:pool=4",
 		"setnx-wait:pool=shared:round-trips=1", "setnx-then-wait:guard=claim:provider-key=yes", "combined:round-trips=2",
 		"idempotent:key=marker", "idempotent:key=charge", "setnx:guard=none", "setnx:guard=marker:provider-key=no",
+		"conditional:provider-key=intent", "intent:provider-key=intent",
 	} {
 		paths = append(paths, mustFind(t, name))
 	}
@@ -29,7 +30,8 @@ func TestFormOf_MatchesCatalog(t *testing.T) {
 			}
 			got := results.FormOf(path.Label(), pool == workloads.SharedPool)
 			if lockless := path.Service() == nil && !path.Control; (got.Lock == "") != lockless || got.Wait != wait ||
-				cmp.Or(got.Guard, "none") != path.Guard().Name || got.ProviderKey != path.SendsProviderKey() {
+				cmp.Or(got.Guard, "none") != path.Guard().Name || got.ProviderKey != path.SendsProviderKey() ||
+				got.Intent != path.StoresIntent() {
 				t.Errorf("%s with the pool %d: got %+v, which is not what the path does", path.Label(), pool, got)
 			}
 		}

@@ -269,12 +269,13 @@ func (p Plan) redisRoundTrips(paths ...workloads.Path) time.Duration {
 }
 
 // ledgerRoundTrips returns how many round trips to the ledger to allow for one job. A job makes six if it writes a
-// marker row, a claim or a fencing token, and seven if that token comes from the ledger too.
+// marker row, a claim, a fencing token or an intent. Each further commit takes one more.
 func (p Plan) ledgerRoundTrips() time.Duration {
-	if slices.ContainsFunc(p.Paths, func(path workloads.Path) bool { return path.Options()["token"] == "ledger" }) {
-		return 7
+	n := 6
+	for _, path := range p.Paths {
+		n = max(n, 4+path.Commits())
 	}
-	return 6
+	return time.Duration(n)
 }
 
 // slice returns the minimum length of a slice under the conditions.
@@ -328,7 +329,7 @@ func (p Plan) measured() []workloads.Path {
 func (p Plan) UnguardedNote() string {
 	var labels []string
 	for _, path := range p.Paths {
-		if path.Guarded() && !p.Ledger {
+		if (path.Guarded() || path.StoresIntent()) && !p.Ledger {
 			labels = append(labels, path.Label())
 		}
 	}

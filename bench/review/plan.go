@@ -61,44 +61,50 @@ func DefaultPlan() Plan {
 	return p
 }
 
-// Designs returns the labels of up to three paths to test. The first is what the service uses today. The
-// second keeps that lock and adds the safeguards, which are a check in the database and, unless
-// s.DatabaseOnly is set, an idempotency key for the provider. It is left out if it equals the first. The
-// third is the optimistic path, which takes no lock, with the same use of the key.
+// Designs returns the labels of up to three paths to test. The first is what the service uses today, with its value
+// of the option provider-key. The second keeps that lock and adds the safeguards, which are a check in the database
+// and, unless s.DatabaseOnly is set, a payment intent that is created with an idempotency key. It is left out if it
+// equals the first. The third is the optimistic path, which takes no lock, and pays in the same way.
 //
 // The choice does not depend on the traffic. If the provider has no idempotency keys, no safeguard stops a
 // second payment, so only the first path is returned.
-func Designs(lock, guard string, providerKey bool, s safety.Application) []string {
-	label := func(lock, guard string, key bool) string {
+func Designs(lock, guard, providerKey string, s safety.Application) []string {
+	label := func(lock, guard, key string) string {
 		if guard != "none" {
 			lock += ":guard=" + guard
 		}
-		if key {
-			lock += ":provider-key=yes"
+		if key != "no" {
+			lock += ":provider-key=" + key
 		}
 		return lock
 	}
-	today := label(lock, guard, providerKey)
 	if s.NoProviderKeys {
-		return []string{today}
+		return []string{label(lock, guard, "no")}
 	}
-	if guard != results.GuardUnique && guard != results.GuardMarker { // these already reject a second record
+	today, key := label(lock, guard, providerKey), "intent"
+	if s.DatabaseOnly {
+		key = "no"
+	}
+	// These already reject a second record, but an intent cannot be committed within the marker's transaction.
+	if guard != results.GuardUnique && (guard != results.GuardMarker || key == "intent") {
 		guard = results.GuardConditional
 	}
-	key := !s.DatabaseOnly
 	return slices.Compact([]string{today, label(lock, guard, key), label("optimistic", "none", key)})
 }
 
-// remedies returns the paths whose costs are compared, beginning with a plain lock. They do not use the
-// service's lock library, because the latency that a remedy adds does not depend on it. If keys is set, the two
-// paths that a review may recommend also send the provider an idempotency key, which only adds a header to the
-// request.
-func remedies(keys bool) []workloads.Path {
-	key := ""
-	if keys {
-		key = ":provider-key=yes"
+// recommendable returns the labels of the two paths that a review may recommend, with a plain lock and without any.
+func (p Plan) recommendable() (locked, unlocked string) {
+	if p.DatabaseOnly || p.NoProviderKeys {
+		return "conditional", "optimistic"
 	}
-	return builtIn(append(workloads.Remedies(0), "setnx:guard=claim", "conditional"+key, "optimistic"+key)...)
+	return "intent", "optimistic:provider-key=intent"
+}
+
+// remedies returns the paths whose costs are compared, beginning with a plain lock. They do not use the
+// service's lock library, because the latency that a remedy adds does not depend on it.
+func (p Plan) remedies() []workloads.Path {
+	locked, unlocked := p.recommendable()
+	return builtIn(append(workloads.Remedies(0), "setnx:guard=claim", locked, unlocked)...)
 }
 
 func builtIn(labels ...string) (paths []workloads.Path) {
@@ -221,19 +227,19 @@ func (p Plan) run(paths []workloads.Path, rate float64) cost.Plan {
 	return c
 }
 
-// cost returns the plan for comparing the latencies of the remedies. Its jobs make no payment, whose duration
+// cost returns the plan for comparing the latencies of the remedies. Its payments take no time, which
 // would hide the differences. The rate is the same for every service, because a higher one would only measure
 // queues on this machine, which say nothing about the service.
 func (p Plan) cost() cost.Plan {
 	const rate = 500
-	c := p.run(remedies(false), rate)
+	c := p.run(p.remedies(), rate)
 	c.AcquireTimeout, c.Rounds = 0, p.Rounds // nobody waits: every order has its own lock
 	c.Duration = 600 * time.Millisecond
 	return c
 }
 
 // swept returns the paths whose capacity is measured: the remedies, and the service's own way of sending WAIT. The
-// conditional UPDATE takes the place of the insert after the payment, which needs the same and stops no more.
+// recommended design takes the place of the insert after the payment, which needs what the plain lock does.
 func (p Plan) swept() []workloads.Path {
 	form := func(name string) results.Form { return results.FormOf(name, p.Pool == workloads.SharedPool) }
 	names := slices.DeleteFunc(workloads.Remedies(p.Pool), func(name string) bool {
@@ -245,7 +251,8 @@ func (p Plan) swept() []workloads.Path {
 		maps.DeleteFunc(options, func(name, _ string) bool { return name != "round-trips" && name != "pool" })
 		names = slices.Insert(names, 1, results.PathName(p.Paths[0].Name, options))
 	}
-	return builtIn(append(names, "conditional")...)
+	recommended, _ := p.recommendable()
+	return builtIn(append(names, recommended)...)
 }
 
 // capacity returns the plan for the sweep. Its jobs pay only where that affects WAIT, because the page computes which
@@ -294,8 +301,6 @@ func (p Plan) matrix(paths []workloads.Path) failover.Plan {
 	})
 	return f
 }
-
-func (p Plan) remedies() []workloads.Path { return remedies(!p.DatabaseOnly && !p.NoProviderKeys) }
 
 // screening returns the plan for testing the remedies against a few short faults, which show whether each stops a
 // second payment.

@@ -10,28 +10,31 @@ import (
 )
 
 func TestDesigns(t *testing.T) {
-	const unlocked = "optimistic:provider-key=yes"
+	const unlocked = "optimistic:provider-key=intent"
 	var payment safety.Application
 	for name, c := range map[string]struct{ got, want []string }{
-		"payment": {Designs("redisson", "none", false, payment), []string{
-			"redisson", "redisson:guard=conditional:provider-key=yes", unlocked,
+		"payment": {Designs("redisson", "none", "no", payment), []string{
+			"redisson", "redisson:guard=conditional:provider-key=intent", unlocked,
 		}},
-		"database": {Designs("setnx", "none", false, safety.Application{DatabaseOnly: true}), []string{
+		"database": {Designs("setnx", "none", "no", safety.Application{DatabaseOnly: true}), []string{
 			"setnx", "setnx:guard=conditional", "optimistic",
 		}},
-		"guarded today": {Designs("spring", "unique", false, payment), []string{
-			"spring:guard=unique", "spring:guard=unique:provider-key=yes", unlocked,
+		"guarded today": {Designs("spring", "unique", "no", payment), []string{
+			"spring:guard=unique", "spring:guard=unique:provider-key=intent", unlocked,
 		}},
-		"insert before the payment": {Designs("setnx", "marker", false, payment), []string{
-			"setnx:guard=marker", "setnx:guard=marker:provider-key=yes", unlocked,
+		"insert before the payment": {Designs("setnx", "marker", "no", payment), []string{
+			"setnx:guard=marker", "setnx:guard=conditional:provider-key=intent", unlocked,
 		}},
-		"tokens from the ledger": {Designs("spring", "token:token=ledger", false, payment), []string{
-			"spring:guard=token:token=ledger", "spring:guard=conditional:provider-key=yes", unlocked,
+		"tokens from the ledger": {Designs("spring", "token:token=ledger", "no", payment), []string{
+			"spring:guard=token:token=ledger", "spring:guard=conditional:provider-key=intent", unlocked,
 		}},
-		"safe today": {Designs("spring", "conditional", true, payment), []string{
-			"spring:guard=conditional:provider-key=yes", unlocked,
+		"safe today": {Designs("spring", "conditional", "intent", payment), []string{
+			"spring:guard=conditional:provider-key=intent", unlocked,
 		}},
-		"no keys": {Designs("setnx", "none", false, safety.Application{NoProviderKeys: true}), []string{"setnx"}},
+		"a key without an intent": {Designs("setnx", "conditional", "yes", payment), []string{
+			"setnx:guard=conditional:provider-key=yes", "setnx:guard=conditional:provider-key=intent", unlocked,
+		}},
+		"no keys": {Designs("setnx", "none", "no", safety.Application{NoProviderKeys: true}), []string{"setnx"}},
 	} {
 		if !slices.Equal(c.got, c.want) {
 			t.Errorf("%s: got %q, want %q", name, c.got, c.want)
@@ -40,7 +43,7 @@ func TestDesigns(t *testing.T) {
 }
 
 func TestPlan_SweepHasTheServicesForm(t *testing.T) {
-	const rest = " fencing insert-first conditional"
+	const rest = " fencing insert-first intent"
 	for _, c := range []struct {
 		lock string
 		pool int

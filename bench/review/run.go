@@ -71,11 +71,6 @@ func Run(
 	if previous == nil && Measured(dir.Name()) {
 		return nil, fmt.Errorf("%s holds the measurements of another review: choose another directory", dir.Name())
 	}
-	sameRemedy := func(r assessment.Remedy, path workloads.Path) bool { return r.Path == path.Label() }
-	if previous != nil && !slices.EqualFunc(previous.Remedies, plan.remedies(), sameRemedy) {
-		return nil, fmt.Errorf("cannot resume %s: the lockcost that wrote it compared other remedies; "+
-			"lockcost plot still reads it", dir.Name())
-	}
 	watch(experiment.Progress{Step: "checking the lock and its settings"})
 	if err := plan.observe(ctx, servers); err != nil {
 		return nil, err
@@ -116,7 +111,7 @@ func newRecord(plan Plan) *assessment.Review {
 	}
 	design := func(path workloads.Path) *assessment.Design {
 		return &assessment.Design{
-			Path: path.Label(), Guard: path.Guard().Name, ProviderKey: path.SendsProviderKey(),
+			Path: path.Label(), Guard: path.Guard().Name, ProviderKey: path.SendsProviderKey(), Intent: path.StoresIntent(),
 			Locks: path.Service() != nil, Renews: path.Renews(), LeaseNS: int64(path.Lease(time.Duration(plan.TTLNS))),
 		}
 	}
@@ -248,7 +243,8 @@ func (r *review) testSafety(ctx context.Context) (err error) {
 	for _, d := range record.Designs() {
 		d.Safety = safety.RowOf(d.Path, r.matrix)
 	}
-	if record.Passes(&record.Today) {
+	// No trial lasts until the provider has forgotten a key, so passing them all does not replace the intent.
+	if record.Passes(&record.Today) && !record.AddsIntent() {
 		record.Changed = nil
 	}
 	return nil

@@ -17,7 +17,7 @@ func (s Sweep) Caveats() []string {
 		notes = append(notes, s.CutShort+".")
 	}
 	return text.NonEmpty(slices.Concat(notes, s.jobNotes(),
-		[]string{s.stalls(), s.slowServer(), s.failures(), s.Noise()},
+		[]string{IntentNote(r), s.stalls(), s.slowServer(), s.failures(), s.Noise()},
 		serverNotes(s.Environment), text.Clients(s.Environment),
 		[]string{
 			s.rttNote(), abortedNote(r), failoverNote(r), heldUpNote(r), notRunNote(r.Plan), unavailableNote(r.Environment),

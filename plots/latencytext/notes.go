@@ -18,11 +18,11 @@ import (
 func Notes(r *latency.Record) []string {
 	if r.Plan.Keys > 0 {
 		return text.NonEmpty(slices.Concat(problemNotes(r), sloNotes(r), Warnings(r), text.Clients(r.Environment),
-			hotKeyNotes(r)))
+			hotKeyNotes(r), []string{IntentNote(r)}))
 	}
 	return text.NonEmpty(slices.Concat(problemNotes(r), []string{answer(r)}, sloNotes(r), Warnings(r),
 		text.Clients(r.Environment),
-		[]string{Forms(r), text.JoinNonEmpty(" ", extraWork(r), ledgerHint(r), legend(r))}))
+		[]string{Forms(r), text.JoinNonEmpty(" ", extraWork(r), IntentNote(r), ledgerHint(r), legend(r))}))
 }
 
 // Forms returns a sentence that says which form of its remedy each measured path is; see text.Forms.
@@ -31,6 +31,15 @@ func Forms(r *latency.Record) string {
 		return !slices.ContainsFunc(r.Entries, func(e latency.Entry) bool { return e.Name() == name })
 	})
 	return text.Forms(measured, r.Plan.SharedConnection, r.Plan.Wait())
+}
+
+// IntentNote returns text.IntentCaveat if the jobs of some path store payment intents, and otherwise "".
+func IntentNote(r *latency.Record) string {
+	stores := func(path string) bool { return r.Plan.Form(path).Intent }
+	if r.Plan.CallsProvider && slices.ContainsFunc(r.Plan.Paths, stores) {
+		return text.IntentCaveat
+	}
+	return ""
 }
 
 // ledgerHint says which cost is hidden because there was no ledger, or because it did not sync.
@@ -44,8 +53,8 @@ func ledgerHint(r *latency.Record) string {
 	return "Use --ledger-sync to include fsync."
 }
 
-// extraWork returns a sentence that lists the round trips and commits that each path adds to the baseline. They
-// are the same on every network, and unlike the latencies they carry over to any other system.
+// extraWork returns a sentence that lists the round trips, commits and calls that each path adds to the baseline.
+// They are the same on every network, and unlike the latencies they carry over to any other system.
 func extraWork(r *latency.Record) string {
 	tables := latency.Tables(r.Entries)
 	if len(tables) == 0 {
@@ -68,8 +77,8 @@ func extraWork(r *latency.Record) string {
 	return sentence
 }
 
-// ExtraWork describes the round trips and commits by which a job of e differs from one of base, such as "adds 1
-// ledger round trip and 1 commit". It returns "" if no difference was counted.
+// ExtraWork describes the round trips, commits and calls by which a job of e differs from one of base, such as
+// "adds 1 ledger round trip and 1 commit". It returns "" if no difference was counted.
 func ExtraWork(e, base latency.Entry) string {
 	var more, fewer []string
 	add := func(noun string, n, baseline *float64) {
@@ -87,6 +96,7 @@ func ExtraWork(e, base latency.Entry) string {
 	add("replica round trip", a.ReplicaRoundTrips, b.ReplicaRoundTrips)
 	add("ledger round trip", a.LedgerRoundTrips, b.LedgerRoundTrips)
 	add("commit", a.Commits, b.Commits)
+	add("provider call", a.ProviderCalls, b.ProviderCalls)
 	return text.JoinNonEmpty(" but ", clause("adds", more), clause("saves", fewer))
 }
 

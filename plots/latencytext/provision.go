@@ -37,8 +37,12 @@ func (s Sweep) provision() text.Section {
 	addPools(s.lockPoolName, lockPool)
 	addPools(s.ledgerPoolName, func(c latency.Capacity) int { return c.LedgerPool.Size })
 	addPools(s.heldPoolName, heldPool)
-	addTotals(qualified(s, "commits a second", s.committer, func(c latency.Capacity) int { return c.Commits }),
+	addTotals(qualified(s, "commits a second", s.Name, func(c latency.Capacity) int { return c.Commits }),
 		func(c latency.Capacity) float64 { return c.CommitsPerS }, units.Rate)
+	if s.Plan.CallsProvider {
+		addTotals(qualified(s, "provider calls a second", s.Name, func(c latency.Capacity) bool { return s.Form(c).Intent }),
+			s.providerCalls, units.Rate)
+	}
 	addTotals(qualified(s, "Redis CPU, of one core", s.Name, func(c latency.Capacity) results.Role { return c.Redis }),
 		func(c latency.Capacity) float64 { return c.RedisCPURatio }, cpu)
 	if instances == 1 {
@@ -54,6 +58,14 @@ func (s Sweep) provision() text.Section {
 }
 
 const provisionTitle = "What must we provision?"
+
+// providerCalls returns how often a second a path calls the provider at the highest of the user's rates.
+func (s Sweep) providerCalls(c latency.Capacity) float64 {
+	if s.Form(c).Intent {
+		return 2 * s.Plan.Sweep.Peak()
+	}
+	return s.Plan.Sweep.Peak()
+}
 
 func lockPool(c latency.Capacity) int { return c.LockPool.Size }
 func heldPool(c latency.Capacity) int { return c.HeldLedgerPool.Size }
@@ -88,14 +100,6 @@ func qualified[T comparable](s Sweep, name string, nameOf func(latency.Capacity)
 		}
 		return name + " with " + text.List(alike, "or")
 	}
-}
-
-// committer names a path in a row of commits, and explains the commit that its name does not.
-func (s Sweep) committer(c latency.Capacity) string {
-	if s.Intent && s.Form(c).ProviderKey {
-		return s.Name(c) + " (to store the payment intent)"
-	}
-	return s.Name(c)
 }
 
 func (s Sweep) lockPoolName(c latency.Capacity) string {

@@ -122,7 +122,7 @@ func outcomes(c latency.Comparison) text.Section {
 	return text.Section{Title: "Outcomes", Rows: rows}
 }
 
-// work lists the round trips and commits of each path's job. The network does not change them, so
+// work lists the round trips, commits and calls of each path's job. The network does not change them, so
 // each path has one row.
 func work(r *latency.Record) text.Section {
 	count := func(n *float64) string {
@@ -131,7 +131,9 @@ func work(r *latency.Record) text.Section {
 		}
 		return fmt.Sprintf("%.0f", *n)
 	}
-	rows := [][]string{{"path", "lock is in", "Redis round trips", "replica round trips", "ledger round trips", "commits"}}
+	rows := [][]string{{
+		"path", "lock is in", "Redis round trips", "replica round trips", "ledger round trips", "commits", "provider calls",
+	}}
 	for _, e := range r.Entries {
 		listed := slices.ContainsFunc(rows, func(row []string) bool { return row[0] == e.Name() })
 		if listed || e.Control || e.Effect != r.Plan.Effect {
@@ -139,7 +141,12 @@ func work(r *latency.Record) text.Section {
 		}
 		w := analysis.WorkOf(e)
 		rows = append(rows, []string{e.Name(), e.Durability.String(), count(w.RedisRoundTrips), count(w.ReplicaRoundTrips),
-			count(w.LedgerRoundTrips), count(w.Commits)})
+			count(w.LedgerRoundTrips), count(w.Commits), count(w.ProviderCalls)})
+	}
+	if !r.Plan.CallsProvider {
+		for i, row := range rows {
+			rows[i] = row[:len(row)-1]
+		}
 	}
 	return text.Section{Title: "Work per operation", Rows: rows}
 }

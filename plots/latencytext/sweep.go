@@ -22,7 +22,6 @@ type Sweep struct {
 
 	Review      bool       // the readers know neither lockcost's names nor its flags
 	ProviderKey bool       // the conditional UPDATE also stands for an idempotency key, which is only a header
-	Intent      bool       // with that key, a further commit stores a payment intent
 	Work        string     // what the service does under the lock, unless that is a payment
 	Library     bool       // the service uses a lock library, for which nothing about a missing replica was measured
 	Faults      [][]string // further rows of the table of limits, each with a fault and what happens in it

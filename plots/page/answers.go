@@ -230,6 +230,9 @@ func (r review) whatToChange() string {
 	if best == r.Changed {
 		change = "Add " + r.changeTo(best)
 	}
+	if r.AddsIntent() && r.Today.ProviderKey {
+		change += ", because the provider forgets a key, typically after 24 hours"
+	}
 	result := fmt.Sprintf("%s. No order was %[3]s in the %[2]d kinds of fault tested",
 		change, len(r.classes())-len(r.Untestable), r.twice())
 	if forgets := best.Safety.With(safety.PaidNotRecorded); forgets != nil {
@@ -328,23 +331,36 @@ func (r review) outlastLock() string {
 		advice, reason, amount(r.leftByKill()), orders)
 }
 
-// storesIntent reports whether the change adds a payment intent, whose ID has to be stored.
-func (r review) storesIntent() bool {
-	return r.Changed != nil && r.Changed.ProviderKey && !r.Today.ProviderKey
+// intentUntested reports whether the change has an idempotency key but not the intent that it needs, as in the stored
+// reviews that were made without one.
+func (r review) intentUntested() bool {
+	return r.Changed != nil && r.Changed.ProviderKey && !r.Changed.Intent
 }
 
-// whatItCosts begins with the second call to the provider, which takes far longer than all that was measured.
-func (r review) whatItCosts() string {
-	if !r.storesIntent() {
-		return r.costOfSafeguards("It")
+// afterChange returns a design with the risks that remain once the whole recommendation is followed. They differ from
+// its own only for the changed design, if that also needs longer retries.
+func (r review) afterChange(d *assessment.Design) *assessment.Design {
+	if d != r.Changed || r.leftByKill() == 0 {
+		return d
 	}
-	return "We send the key when we create a payment intent. That is a second call to the provider, and storing the " +
-		"intent is a second commit for each order. " + r.costOfSafeguards("The rest")
+	changed := *d
+	changed.Risks = assessment.RisksWithLongerRetries(r.Service, changed, r.Times)
+	return &changed
 }
 
-// costOfSafeguards returns what was measured, as a sentence that begins with the subject.
-func (r review) costOfSafeguards(subject string) string {
-	form := results.Form{Lock: results.SetNX, Guard: results.GuardConditional, ProviderKey: !r.Service.DatabaseOnly}
+func (r review) whatItCosts() string {
+	switch {
+	case r.AddsIntent():
+		return r.costOfSafeguards() + " " + text.IntentCaveat
+	case r.intentUntested():
+		return r.costOfSafeguards() + " That leaves out the payment intent, which was not measured."
+	}
+	return r.costOfSafeguards()
+}
+
+// costOfSafeguards returns what was measured, as a sentence.
+func (r review) costOfSafeguards() string {
+	form := results.Form{Lock: results.SetNX, Guard: results.GuardConditional}
 	switch {
 	case r.Service.NoProviderKeys && r.Today.Guard == "claim":
 		return "Nothing, since we already commit a claim."
@@ -352,14 +368,19 @@ func (r review) costOfSafeguards(subject string) string {
 		form = results.Form{Lock: results.SetNX, Guard: results.GuardClaim}
 	case r.Changed == nil:
 		return "There is no change to measure."
-	case r.Changed.Guard == r.Today.Guard:
-		return "An idempotency key is only a header: it takes no extra command, commit or connection."
+	default:
+		form.ProviderKey, form.Intent = r.Changed.ProviderKey, r.Changed.Intent
 	}
 	remedy, _ := r.remedy(form)
-	work := subject + " takes no extra round trip or commit"
-	if roundTrips, commits := r.extraWork(remedy); roundTrips != 0 || commits != 0 {
-		work = fmt.Sprintf("%s takes %s and %s for each order", subject,
-			units.Count(int(roundTrips), "extra round trip"), units.Count(int(commits), "extra commit"))
+	work := "It takes no extra round trip or commit"
+	if extra := r.extraWork(remedy); extra != (extraWork{}) {
+		counts := []string{
+			units.Count(int(extra.roundTrips), "extra round trip"), units.Count(int(extra.commits), "extra commit"),
+		}
+		if extra.calls != 0 {
+			counts = append(counts, units.Count(int(extra.calls), "extra call")+" to the provider")
+		}
+		work = "It takes " + text.List(counts, "and") + " for each order"
 	}
 	if !r.conclusive(remedy) {
 		return work + "; its latency is inconclusive."
@@ -370,9 +391,12 @@ func (r review) costOfSafeguards(subject string) string {
 		}
 		return r.difference(remedy, at)
 	}
-	caveat := ""
+	caveat := r.atLowerRate()
 	if remedy.Disturbed {
-		caveat = ", as measured on a busy machine"
+		caveat = text.JoinNonEmpty(" ", caveat, "on a busy machine")
+	}
+	if caveat != "" {
+		caveat = ", as measured " + caveat
 	}
 	return fmt.Sprintf("%s, and adds %s to an order at P50 and %s at P99%s.",
 		work, added(results.P50), added(results.P99), caveat)

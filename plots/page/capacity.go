@@ -24,19 +24,15 @@ func (r review) sweep() latencytext.Sweep {
 	record := *r.Sweep
 	record.Capacity = slices.Clone(record.Capacity)
 	plan := record.Plan
+	_, keyAlone := r.remedy(results.FormOf("conditional:provider-key=yes", false))
 	s := latencytext.Sweep{
-		Record: &record, Review: true, ProviderKey: !r.Service.DatabaseOnly && !r.Service.NoProviderKeys,
-		Library: r.library() != "", Faults: r.lostRecords(), Intent: r.storesIntent(),
+		Record: &record, Review: true, ProviderKey: keyAlone, Library: r.library() != "", Faults: r.lostRecords(),
 	}
 	if r.Service.DatabaseOnly {
 		s.Work = "job"
 	}
 	for i := range record.Capacity {
-		c := &record.Capacity[i]
-		if s.Form(*c).ProviderKey && r.storesIntent() && c.CommitsPerS > 0 {
-			c.Commits, c.CommitsPerS = c.Commits+1, c.CommitsPerS+plan.Sweep.Peak()
-		}
-		analysis.ProvisionLedger(c, plan, r.meanPayment())
+		analysis.ProvisionLedger(&record.Capacity[i], plan, r.meanPayment())
 	}
 	record.Plan.HoldNS = int64(r.meanPayment())
 	return s
@@ -139,8 +135,8 @@ func (r review) recommendation() string {
 // furtherChanges says what the safest design needs besides its safeguards, or returns "".
 func (r review) furtherChanges() string {
 	intent := ""
-	if r.storesIntent() {
-		intent = "store a payment intent for each order (a second, unmeasured call to the provider)"
+	if r.intentUntested() {
+		intent = "store a payment intent for each order, which this review has neither measured nor tested"
 	}
 	retry, _ := r.retryAdvice()
 	if all := text.JoinNonEmpty(", and ", intent, retry); all != "" {
@@ -151,19 +147,22 @@ func (r review) furtherChanges() string {
 
 // shortfall warns if the lock or the guard of the safest design has not met the SLO in the sweep, or returns "".
 func (r review) shortfall() string {
-	s, guard := r.sweep(), r.safest().Guard
-	if guard != results.GuardUnique && guard != results.GuardMarker {
-		guard = results.GuardConditional
+	s, form := r.sweep(), results.Form{Lock: results.SetNX, Guard: r.safest().Guard, Intent: r.safest().Intent}
+	if form.Intent || form.Guard != results.GuardUnique && form.Guard != results.GuardMarker {
+		form.Guard = results.GuardConditional
 	}
 	paths := []latency.Capacity{r.sweptLock()}
 	if slices.Contains(s.Series(), latency.SeriesJob) { // a guard has no part in the lock alone
-		paths = append(paths, r.swept(results.Form{Lock: results.SetNX, Guard: guard}))
+		paths = append(paths, r.swept(form))
 	}
 	if predicate := s.Shortfall(paths); predicate != "" {
 		return "This design " + predicate + "."
 	}
 	if s.Plan.Sweep.Peak() < r.Service.RatePerS {
 		return "The tables below are for less than our rate."
+	}
+	if form.Intent && r.swept(form).Name == "" {
+		return "The tables below lack the payment intent."
 	}
 	return ""
 }
@@ -175,7 +174,7 @@ func (r review) ownLock() results.Form { return r.Sweep.Plan.Form(r.Service.Path
 func (r review) sweptLock() latency.Capacity {
 	plain := results.Form{Lock: results.SetNX}
 	today := r.Sweep.Plan.Form(r.Service.Path)
-	today.ProviderKey = false
+	today.ProviderKey, today.Intent = false, false
 	switch own := r.swept(today, r.ownLock()); {
 	case own.Name != "", r.ownLock() != plain && r.library() == "":
 		return own
@@ -183,6 +182,7 @@ func (r review) sweptLock() latency.Capacity {
 		return r.sweptWait()
 	}
 	return latency.Capacity{Lock: r.swept(plain, results.Form{Lock: results.SetNX, Guard: results.GuardConditional},
+		results.Form{Lock: results.SetNX, Guard: results.GuardConditional, Intent: true},
 		results.Form{Lock: results.SetNX, Guard: results.GuardMarker},
 		results.Form{Lock: results.SetNX, Guard: results.GuardUnique}).Lock} // they all take the plain lock
 }

@@ -191,7 +191,7 @@ func (r review) remainder() text.Section {
 	for _, today := range r.Today.Risks {
 		row := []string{r.causeName(today.Cause)}
 		for _, d := range r.Designs() {
-			risk := risk(d, today.Cause)
+			risk := risk(r.afterChange(d), today.Cause)
 			cell := r.harm(risk)
 			if risk.Cause.Continuous() && risk.Orders() > 0 {
 				cell += " a day"
@@ -203,6 +203,9 @@ func (r review) remainder() text.Section {
 	if !r.Service.DatabaseOnly {
 		s.Lead = []string{"These numbers assume that instances restart at once, and that a lost reply fails the call at " +
 			"once. If the call waits for a timeout instead, the lock stays held, and our retries must outlast that too."}
+	}
+	if advice, _ := r.retryAdvice(); advice != "" && r.Changed != nil {
+		s.Lead = append(s.Lead, "After the change, we "+advice+". The other columns have today's retries.")
 	}
 	if !r.lockIsOptional() {
 		switch {

@@ -43,17 +43,16 @@ func (r review) remedyName(remedy assessment.Remedy) string {
 func (r review) cost() text.Section {
 	s := r.Service
 	network := results.Network{ClientRTTNS: s.ClientRTTNS, ReplicaRTTNS: s.ReplicaRTTNS, LedgerRTTNS: s.LedgerRTTNS}
+	rate := " at " + units.Rate(r.CostRatePerS) + "/s"
 	section := text.Section{
 		Title: "What each remedy costs",
 		Lead: []string{fmt.Sprintf("The table shows what each remedy adds to a plain SET NX lock, %s. "+
-			"Round trips and commits are for each order.", r.injected(network))},
-		Rows: [][]string{{"remedy", "still " + r.twice() + "?", "at P50", "at P99", "round trips", "commits"}},
+			"The counts are for each order.", r.injected(network))},
+		Rows: [][]string{{"remedy", "still " + r.twice() + "?", "P50" + rate, "P99" + rate, "round trips", "commits"}},
 		Notes: []string{
-			fmt.Sprintf("The latencies were measured at %s orders a second, without the provider and its payment "+
-				"intents. A range is the 95 %% confidence interval, and \"less than\" marks a difference that could not "+
-				"be told from zero. The database did not fsync, so add our own commit time for each extra commit. "+
+			"A payment took no time. A range is the 95 % confidence interval, and \"less than\" marks a difference that " +
+				"could not be told from zero. The database did not fsync, so add our own commit time for each extra commit. " +
 				"That is an fsync, plus a second one with a synced binary log and a round trip with a synchronous replica.",
-				units.Rate(r.CostRatePerS)),
 		},
 	}
 	if slices.ContainsFunc(r.Remedies, func(remedy assessment.Remedy) bool { return remedy.Disturbed }) {
@@ -62,16 +61,21 @@ func (r review) cost() text.Section {
 		section.Notes = append(section.Notes, "The costs leave out "+units.Percent(plain.LeftOutRatio)+
 			" of the samples, which were taken while the test machine was disturbed.")
 	}
+	counted := r.Remedies[0].Work.ProviderCalls != nil
+	if counted {
+		section.Rows[0] = append(section.Rows[0], "provider calls")
+		section.Notes = append(section.Notes, text.IntentCaveat)
+	}
 	for _, remedy := range r.Remedies[1:] {
-		name := r.remedyName(remedy)
-		roundTrips, commits := r.extraWork(remedy)
-		if formOf(remedy).ProviderKey && r.storesIntent() {
-			commits++
-		}
-		section.Rows = append(section.Rows, []string{
+		name, extra := r.remedyName(remedy), r.extraWork(remedy)
+		row := []string{
 			name, r.verdict(remedy), r.difference(remedy, results.P50), r.difference(remedy, results.P99),
-			signed(roundTrips), signed(commits),
-		})
+			signed(extra.roundTrips), signed(extra.commits),
+		}
+		if counted {
+			row = append(row, signed(extra.calls))
+		}
+		section.Rows = append(section.Rows, row)
 		if remedy.Problem != "" {
 			section.Notes = append(section.Notes, name+": "+string(remedy.Problem)+".")
 		}
@@ -91,8 +95,19 @@ func (r review) verdict(remedy assessment.Remedy) string {
 	return "no"
 }
 
-// extraWork returns the round trips, to any server, and the commits that a remedy adds to each order.
-func (r review) extraWork(remedy assessment.Remedy) (roundTrips, commits float64) {
+// atLowerRate names the rate at which the costs were measured if that is below the service's, and is otherwise "".
+func (r review) atLowerRate() string {
+	if r.CostRatePerS >= max(r.Service.RatePerS, r.Sweep.Plan.Sweep.Peak()) {
+		return ""
+	}
+	return "at only " + units.Rate(r.CostRatePerS) + " orders a second"
+}
+
+// extraWork is what a remedy adds to each order: round trips to Redis, its replica or the database, commits, and calls
+// to the provider.
+type extraWork struct{ roundTrips, commits, calls float64 }
+
+func (r review) extraWork(remedy assessment.Remedy) extraWork {
 	extra := func(count func(latency.Work) *float64) (perOrder float64) {
 		if n := count(remedy.Work); n != nil {
 			perOrder = math.Round(*n)
@@ -102,10 +117,13 @@ func (r review) extraWork(remedy assessment.Remedy) (roundTrips, commits float64
 		}
 		return perOrder
 	}
-	roundTrips = extra(func(w latency.Work) *float64 { return w.RedisRoundTrips }) +
-		extra(func(w latency.Work) *float64 { return w.ReplicaRoundTrips }) +
-		extra(func(w latency.Work) *float64 { return w.LedgerRoundTrips })
-	return roundTrips, extra(func(w latency.Work) *float64 { return w.Commits })
+	return extraWork{
+		roundTrips: extra(func(w latency.Work) *float64 { return w.RedisRoundTrips }) +
+			extra(func(w latency.Work) *float64 { return w.ReplicaRoundTrips }) +
+			extra(func(w latency.Work) *float64 { return w.LedgerRoundTrips }),
+		commits: extra(func(w latency.Work) *float64 { return w.Commits }),
+		calls:   extra(func(w latency.Work) *float64 { return w.ProviderCalls }),
+	}
 }
 
 func (r review) conclusive(remedy assessment.Remedy) bool {

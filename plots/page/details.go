@@ -52,7 +52,7 @@ func (r review) change() text.Section {
 		"If our provider has no payment intents, put an attempt number into the key, and increment it only when that "+
 			"attempt was declined. A key that contains only the order's ID would block the customer's second card.",
 		"Providers forget a key, typically after 24 hours. The stored intent protects a later retry, unless a "+
-			"database failover has lost it, so reconcile with the provider after a failover.")
+			"database failover has lost it, so reconcile with the provider after a failover, before the keys expire.")
 	return s
 }
 
@@ -105,9 +105,9 @@ func (r review) outcome(d *assessment.Design, class safety.FaultClass) string {
 	var interrupted assessment.Risk
 	switch class {
 	case safety.ClassHolderDies:
-		interrupted = risk(d, assessment.CauseKill)
+		interrupted = risk(r.afterChange(d), assessment.CauseKill)
 	case safety.ClassReplyLost:
-		interrupted = risk(d, assessment.CauseReplyLost)
+		interrupted = risk(r.afterChange(d), assessment.CauseReplyLost)
 	}
 	switch {
 	case slices.Contains(r.Untestable, class):

@@ -265,7 +265,7 @@ func TestCost_RoundTripsOfEachForm(t *testing.T) {
 	r := review{reference(t)}
 	for name, want := range map[string]float64{"setnx-then-wait": 2, "setnx-wait": 1, "insert-first": 1, "idempotent": 0} {
 		remedy, found := r.remedy(results.FormOf(name, false))
-		if got, _ := r.extraWork(remedy); !found || got != want {
+		if got := r.extraWork(remedy).roundTrips; !found || got != want {
 			t.Errorf("%s: got %v extra round trips (found %v), want %v", name, got, found, want)
 		}
 	}

@@ -44,6 +44,9 @@ func additions(c, base assessment.Design) (parts []string) {
 	if c.ProviderKey && !base.ProviderKey {
 		parts = append(parts, "an idempotency key for the payment provider")
 	}
+	if c.Intent && !base.Intent {
+		parts = append(parts, "a stored payment intent")
+	}
 	return parts
 }
 

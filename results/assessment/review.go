@@ -28,8 +28,9 @@ type Review struct {
 	Service     safety.Application  `json:"service"`
 
 	Today Design `json:"today"`
-	// Changed is today's lock plus the safeguards that it lacks. It is nil if today's design passes every fault.
-	// It is also nil if the provider has no idempotency keys, because no design can pass then.
+	// Changed is today's lock plus the safeguards that it lacks. It is nil if today's design passes every fault
+	// and lacks no payment intent. It is also nil if the provider has no idempotency keys, because no design can pass
+	// then.
 	Changed *Design `json:"changed,omitempty"`
 	// Unlocked has those safeguards, and no lock. It is nil if the provider has no idempotency keys.
 	Unlocked *Design `json:"unlocked,omitempty"`
@@ -74,6 +75,9 @@ func (r *Review) AllAnomalies() []latency.Anomaly {
 func (r *Review) Designs() []*Design {
 	return slices.DeleteFunc([]*Design{&r.Today, r.Changed, r.Unlocked}, func(d *Design) bool { return d == nil })
 }
+
+// AddsIntent reports whether the change adds a stored payment intent.
+func (r *Review) AddsIntent() bool { return r.Changed != nil && r.Changed.Intent && !r.Today.Intent }
 
 // Passes reports whether a design did no harm in any fault that can be tested, and left no retried order
 // stuck.
@@ -142,6 +146,7 @@ type Design struct {
 	Path        string `json:"path"`
 	Guard       string `json:"guard"`
 	ProviderKey bool   `json:"provider_key"`
+	Intent      bool   `json:"intent,omitempty"` // whether it stores a payment intent
 	Locks       bool   `json:"locks"`
 	Renews      bool   `json:"renews"`   // whether the client renews its lease
 	LeaseNS     int64  `json:"lease_ns"` // as its client sets it; 0 if its locks never expire
@@ -154,7 +159,7 @@ type Design struct {
 type Remedy struct {
 	Path string       `json:"path"`
 	Work latency.Work `json:"work_per_job"`
-	// Cost is the latency that the remedy adds to a job that does not call the payment provider.
+	// Cost is the latency that the remedy adds to a job whose payment takes no time.
 	Cost    map[results.Percentile]latency.Cost `json:"cost,omitempty"`
 	Problem analysis.ProblemKind                `json:"problem,omitempty"` // why Cost is inconclusive
 	// Disturbed is set if Cost is probably too high (see latency.Entry.Disturbed). LeftOutRatio is the share of the

@@ -120,7 +120,7 @@ type orderKind struct {
 }
 
 // ledgerRoundTrips are those of a job: the read, and a transaction with two statements. The estimate
-// leaves out the one that a marker row, a claim or a fencing token adds.
+// leaves out the one that a marker row, a claim, a fencing token or an intent adds.
 const ledgerRoundTrips = 5
 
 func orderKinds(t safety.Application) (kinds []orderKind) {
@@ -184,6 +184,16 @@ func RisksOf(s safety.Application, d Design, times FailoverTimes) []Risk {
 		return []Risk{m.plannedFailover(), m.crash(), m.shortLease()}
 	}
 	return []Risk{m.kill(), m.reset(), m.plannedFailover(), m.crash(), m.shortLease(), m.lostReply()}
+}
+
+// RisksWithLongerRetries is like RisksOf for a service whose retries come from a durable queue, and outlast its slowest
+// payment and the lease. A lock that never expires gets a lease that outlasts that payment.
+func RisksWithLongerRetries(s safety.Application, d Design, times FailoverTimes) []Risk {
+	slowest := s.LongestHold() + time.Duration(ledgerRoundTrips*s.LedgerRTTNS)
+	d.LeaseNS = cmp.Or(d.LeaseNS, int64(slowest+time.Second))
+	s.InProcessRetries, s.Retries = false, max(s.Retries, 1)
+	s.RetryDelayNS = max(s.RetryDelayNS, (int64(slowest)+d.LeaseNS)/int64(s.Retries)+1)
+	return RisksOf(s, d, times)
 }
 
 // kill interrupts every payment that is under way, and leaves its lock until the lease ends.

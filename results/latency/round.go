@@ -84,7 +84,7 @@ type Usage struct {
 	ServerCPUs int                `json:"server_cpus,omitempty"` // how many the servers shared; 0 if unknown
 }
 
-// Work is the mean number of round trips and commits of an operation. A count is nil if it
+// Work is the mean number of round trips, commits and calls of an operation. A count is nil if it
 // is unknown.
 type Work struct {
 	RedisRoundTrips *float64 `json:"redis_round_trips"` // counted by the client
@@ -94,6 +94,8 @@ type Work struct {
 	ReplicaRoundTrips *float64 `json:"replica_round_trips"` // calls of WAIT or WAITAOF, counted by the primaries
 	LedgerRoundTrips  *float64 `json:"ledger_round_trips"`  // counted by the client
 	Commits           *float64 `json:"commits"`             // counted by the ledger, if lockcost started it
+	// ProviderCalls is counted by the client. It is nil if a payment is only a pause.
+	ProviderCalls *float64 `json:"provider_calls,omitempty"`
 }
 
 // SpanName names a measured part of an operation.

@@ -5,7 +5,7 @@
 
 MEASURE = @./measure.sh
 SERVERS = $${XDG_CACHE_HOME:-$$HOME/.cache}/lockcost/servers
-FIX     = conditional:provider-key=yes
+KEYED   = conditional:provider-key=yes
 
 ##@ These measure times, so the machine must be idle
 
@@ -27,10 +27,10 @@ shared: ## WAIT on a pool and on a shared connection (4 min)
 reconnected: ## the same after the replica has reconnected (4 min)
 	$(MEASURE) reconnected $(WAITS) --replica-nagle
 
-remedies: ## the cost of claims and idempotency keys (3 min)
+remedies: ## the cost of the payment intent, of idempotency keys and of claims (3 min)
 	$(MEASURE) remedies run --env process --client-rtt 1ms --replica-rtt 1ms --ledger-rtt 1ms --ledger-sync \
-		--rate 500 --rounds 8 \
-		--paths setnx,conditional,$(FIX),idempotent:provider-key=yes,setnx:guard=claim,optimistic:provider-key=yes
+		--rounds 12 \
+		--paths setnx,intent,conditional,$(KEYED),idempotent:provider-key=yes,setnx:guard=claim,optimistic:provider-key=yes
 
 hot-key: need-deps need-clients ## the wait for six locks on one key (6 min)
 	$(MEASURE) hot-key run --env process --keys 1 --hold 10ms --utilization 35%,55%,75% --acquire-timeout 3s \
@@ -49,10 +49,10 @@ UNTIMED = failover --untimed --parallel 12
 CORE    = --scenario core --trials 1
 
 matrix: ## most of the table of faults in the main README (3 min)
-	$(MEASURE) failover/matrix $(UNTIMED) --trials 2 --paths setnx,setnx-wait,fencing,idempotent,$(FIX)
+	$(MEASURE) failover/matrix $(UNTIMED) --trials 2 --paths setnx,setnx-wait,fencing,idempotent,intent
 
-forms: ## the rest of that table: WAIT after the reply, and the insert before the payment (2 min)
-	$(MEASURE) failover/forms $(UNTIMED) --trials 2 --paths setnx-then-wait,insert-first
+forms: ## the rest of that table: WAIT after the reply and the insert before the payment; also the key alone (2 min)
+	$(MEASURE) failover/forms $(UNTIMED) --trials 2 --paths setnx-then-wait,insert-first,$(KEYED)
 
 GUARDS = conditional,setnx:guard=claim,idempotent:key=marker,combined,watchdog,optimistic,row-lock
 KEYS   = setnx:provider-key=yes,idempotent:provider-key=yes,optimistic:provider-key=yes
@@ -72,10 +72,10 @@ endpoint: need-clients ## Redisson on a Redis behind one address (2 min)
 		--paths redisson --client-config redisson.yaml
 
 cluster: ## Redis Cluster (3 min)
-	$(MEASURE) failover/cluster $(UNTIMED) --trials 1 --topology cluster --paths setnx,setnx-wait,$(FIX)
+	$(MEASURE) failover/cluster $(UNTIMED) --trials 1 --topology cluster --paths setnx,setnx-wait,$(KEYED)
 
 two-replicas: ## Sentinel with two replicas (1 min)
-	$(MEASURE) failover/two-replicas $(UNTIMED) --trials 2 --replicas 2 --paths setnx,setnx-wait,$(FIX) \
+	$(MEASURE) failover/two-replicas $(UNTIMED) --trials 2 --replicas 2 --paths setnx,setnx-wait,$(KEYED) \
 		--scenario crash-steady,crash-unreplicated,partition,planned-failover,wait-residual
 
 valkey-9: need-versions ## plain and coordinated failovers of Valkey 9 (20 s)

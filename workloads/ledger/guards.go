@@ -18,6 +18,7 @@ type guard struct {
 	marker bool // Charge first inserts a marker row
 	unique bool // the charge goes into the table with a unique key on the order
 
+	intent  bool  // see ReadingIntents
 	account int64 // see OnAccount; 0 for none
 }
 
@@ -88,12 +89,19 @@ func (g guard) Read(ctx context.Context, order int64, token uint64) (Order, erro
 func readError(order int64, err error) error { return fmt.Errorf("reading order %d: %w", order, err) }
 
 // selectRow reads the order, or the account that pays for it. An order with an account is assumed to
-// be unpaid.
+// be unpaid, and to have no intent.
 func (g guard) selectRow(ctx context.Context, c *sql.Conn, o *Order, locking string) error {
 	d := g.db
 	if g.account != 0 {
 		row := d.queryRow(ctx, c, "SELECT spent FROM "+d.tables.accounts+" WHERE id = ?"+locking, g.account)
 		return orderError(row.Scan(&o.spent))
+	}
+	if g.intent {
+		var intent sql.NullString
+		row := d.queryRow(ctx, c, "SELECT paid, version, intent FROM "+d.tables.orders+" WHERE id = ?"+locking, o.ID)
+		err := row.Scan(&o.Paid, &o.version, &intent)
+		o.Intent = intent.String
+		return orderError(err)
 	}
 	row := d.queryRow(ctx, c, "SELECT paid, version FROM "+d.tables.orders+" WHERE id = ?"+locking, o.ID)
 	return orderError(row.Scan(&o.Paid, &o.version))

@@ -66,6 +66,7 @@ var ErrNoToken = errors.New("guard requires a fencing token, but the lock has no
 type Order struct {
 	ID      int64
 	Paid    bool
+	Intent  string  // the ID of its payment intent, or "": see ReadingIntents
 	version int64   // the number of its charges; see DB.Version
 	spent   int64   // what the order's account has spent; see OnAccount
 	holder  uint64  // identifies the Read that raised the fence

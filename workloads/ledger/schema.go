@@ -71,7 +71,8 @@ func (n tableNames) create() []string {
 			fence BIGINT UNSIGNED NOT NULL DEFAULT 0,
 			fence_holder BIGINT UNSIGNED NOT NULL DEFAULT 0,
 			claimed_by BIGINT UNSIGNED NOT NULL DEFAULT 0,
-			claimed_until BIGINT NOT NULL DEFAULT 0
+			claimed_until BIGINT NOT NULL DEFAULT 0,
+			intent VARCHAR(64)
 		) ENGINE=InnoDB`,
 		`CREATE TABLE ` + n.charges + ` (` + charge + `) ENGINE=InnoDB`,
 		`CREATE TABLE ` + n.uniqueCharges + ` (` + charge + `, UNIQUE (order_id)) ENGINE=InnoDB`,

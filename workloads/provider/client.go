@@ -7,22 +7,24 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"sync/atomic"
 	"time"
 )
 
-// ErrInProgress means that another request with the same idempotency key is still running.
-var ErrInProgress = errors.New("a payment with this idempotency key is in progress")
+// ErrInProgress means that another request with the same idempotency key or intent is still running.
+var ErrInProgress = errors.New("a payment with this idempotency key or intent is in progress")
 
 // Client calls a provider. It never repeats a request that may have arrived, and is safe for
 // concurrent use.
 type Client struct {
 	url       string
 	transport *http.Transport
+	calls     atomic.Int64
 }
 
 // NewClient returns a client for the provider at host:port. It connects on first use.
 func NewClient(addr string) *Client {
-	return &Client{"http://" + addr + "/payments", &http.Transport{Protocols: protocols(), MaxConnsPerHost: 1}}
+	return &Client{url: "http://" + addr, transport: &http.Transport{Protocols: protocols(), MaxConnsPerHost: 1}}
 }
 
 // protocols selects HTTP/2 without TLS. With HTTP/1.1, each of thousands of payments in
@@ -42,29 +44,55 @@ type Request struct {
 
 // Pay charges the customer. After an error, the customer may have been charged all the same.
 func (c *Client) Pay(ctx context.Context, r Request) error {
-	query := fmt.Sprintf("?order=%d&latency=%dns", r.Order, r.Latency)
-	if _, err := c.call(ctx, http.MethodPost, query, r.IdempotencyKey); err != nil {
+	target := fmt.Sprintf("/payments?order=%d&latency=%dns", r.Order, r.Latency)
+	if _, err := c.call(ctx, http.MethodPost, target, r.IdempotencyKey); err != nil {
 		return fmt.Errorf("paying order %d: %w", r.Order, err)
 	}
 	return nil
 }
 
+// CreateIntent returns the ID of a new payment intent for an order, or of the one that has the same idempotency key.
+func (c *Client) CreateIntent(ctx context.Context, order int64, key string) (id string, err error) {
+	var reply intentReply
+	body, err := c.call(ctx, http.MethodPost, fmt.Sprintf("/intents?order=%d", order), key)
+	if err == nil {
+		err = json.Unmarshal(body, &reply)
+	}
+	if err != nil {
+		return "", fmt.Errorf("creating an intent for order %d: %w", order, err)
+	}
+	return reply.ID, nil
+}
+
+// Confirm is like Pay for the order of an intent. It charges the customer only the first time.
+func (c *Client) Confirm(ctx context.Context, intent string, latency time.Duration) error {
+	target := fmt.Sprintf("/intents/%s/confirm?latency=%dns", intent, latency)
+	if _, err := c.call(ctx, http.MethodPost, target, ""); err != nil {
+		return fmt.Errorf("confirming intent %s: %w", intent, err)
+	}
+	return nil
+}
+
+// Calls returns how many requests the client has made.
+func (c *Client) Calls() int64 { return c.calls.Load() }
+
 func (c *Client) payments(ctx context.Context, first, n int64) (counts map[int64]int64, err error) {
-	body, err := c.call(ctx, http.MethodGet, fmt.Sprintf("?first=%d&n=%d", first, n), "")
+	body, err := c.call(ctx, http.MethodGet, fmt.Sprintf("/payments?first=%d&n=%d", first, n), "")
 	if err != nil {
 		return nil, fmt.Errorf("reading the payment provider's log: %w", err)
 	}
 	return counts, json.Unmarshal(body, &counts)
 }
 
-func (c *Client) call(ctx context.Context, method, query, key string) (body []byte, err error) {
-	request, err := http.NewRequestWithContext(ctx, method, c.url+query, nil)
+func (c *Client) call(ctx context.Context, method, target, key string) (body []byte, err error) {
+	request, err := http.NewRequestWithContext(ctx, method, c.url+target, nil)
 	if err != nil {
 		return nil, err
 	}
 	if key != "" {
 		request.Header.Set(keyHeader, key)
 	}
+	c.calls.Add(1)
 	response, err := c.transport.RoundTrip(request)
 	if err != nil {
 		return nil, err
@@ -82,7 +110,7 @@ func (c *Client) call(ctx context.Context, method, query, key string) (body []by
 // Close closes the connection.
 func (c *Client) Close() { c.transport.CloseIdleConnections() }
 
-// Kind returns a stable label under which to count an error of Pay.
+// Kind returns a stable label under which to count an error of a Client.
 func Kind(err error) string {
 	switch {
 	case errors.Is(err, ErrInProgress):

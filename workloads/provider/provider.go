@@ -1,8 +1,10 @@
 // Package provider is the payment provider of lockcost's own jobs: an HTTP service that charges customers, and is
 // made for load. The provider, not the ledger, says what a customer has paid.
 //
-//	POST /payments?order=7&latency=40ms   charges an order, and answers after the latency
-//	GET  /payments?first=0&n=100          returns the number of payments by order, as JSON
+//	POST /payments?order=7&latency=40ms        charges an order, and answers after the latency
+//	GET  /payments?first=0&n=100               returns the number of payments by order, as JSON
+//	POST /intents?order=7                      creates a payment intent at once, and moves no money
+//	POST /intents/pi_0/confirm?latency=40ms    charges the intent's order, unless this intent has done so before
 //
 // It treats the Idempotency-Key header as Stripe and the IETF draft "The Idempotency-Key HTTP Header Field" do. A
 // repeat gets the response of the first request, or 409 while that is still running. A key that was used for something
@@ -39,13 +41,20 @@ type service struct {
 	mu   sync.Mutex
 	log  []payment      // the index is the payment's ID
 	keys map[string]int // IDs by idempotency key
+
+	intents, intentKeys map[string]*intent // by ID, and by idempotency key
 }
 
 func newHandler(keyTTL time.Duration) http.Handler {
-	s := &service{start: time.Now(), keyTTL: cmp.Or(keyTTL, DefaultKeyTTL), keys: map[string]int{}}
+	s := &service{
+		start: time.Now(), keyTTL: cmp.Or(keyTTL, DefaultKeyTTL), keys: map[string]int{},
+		intents: map[string]*intent{}, intentKeys: map[string]*intent{},
+	}
 	mux := http.NewServeMux()
 	mux.HandleFunc("POST /payments", s.pay)
 	mux.HandleFunc("GET /payments", s.list)
+	mux.HandleFunc("POST /intents", s.createIntent)
+	mux.HandleFunc("POST /intents/{id}/confirm", s.confirm)
 	return mux
 }
 
@@ -57,13 +66,18 @@ func (s *service) pay(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	id, done, status := s.charge(order, r.Header.Get(keyHeader), latency)
+	s.answer(w, r, map[string]int{"id": id}, done, status)
+}
+
+// answer sends the reply to a payment when that is done, and an error at once.
+func (s *service) answer(w http.ResponseWriter, r *http.Request, reply any, done time.Duration, status int) {
 	if status != http.StatusOK {
 		http.Error(w, http.StatusText(status), status)
 		return
 	}
 	select {
 	case <-time.After(done - time.Since(s.start)):
-		_ = json.NewEncoder(w).Encode(map[string]int{"id": id})
+		_ = json.NewEncoder(w).Encode(reply)
 	case <-r.Context().Done(): // the client has given up, but the payment stands
 	}
 }

@@ -33,9 +33,9 @@ func newList() *cobra.Command {
 scenarios that "lockcost failover --scenario" accepts.
 
 Options follow the name of a path, as in setnx:guard=conditional. Every lock accepts guard=NAME.
-Every path accepts provider-key=yes, which sends an idempotency key to the payment provider. A guard
-that checks fencing tokens gets them from the lock, unless the token option names another source:
-ledger, etcd or zookeeper.
+With provider-key=yes, a path sends an idempotency key to the payment provider, and with
+provider-key=intent it pays through a stored payment intent. A guard that checks fencing tokens gets
+them from the lock, unless the token option names another source: ledger, etcd or zookeeper.
 
 The scenarios marked as core are those needed for the table of what each fault can do.`,
 		Example: `  lockcost list paths

@@ -102,8 +102,9 @@ func (f *reviewFlags) flags(c *cobra.Command) {
 	})
 	group(c, groupLock, func(set *pflag.FlagSet) {
 		set.StringVar(&f.providerKey, "provider-key", "no",
-			"`whether` the service sends the provider an idempotency key: yes, no, or unsupported if the provider takes none")
-		oneOf(set, "provider-key", "yes", "no", "unsupported")
+			"`whether` the service sends the provider an idempotency key: yes, no, intent if it also stores a payment "+
+				"intent, or unsupported if the provider takes none")
+		oneOf(set, "provider-key", "yes", "no", "intent", "unsupported")
 		set.BoolVar(&p.InProcessRetries, "in-process-retries", false,
 			"an instance retries by itself after a failure, as with Spring Retry; otherwise a queue or a caller does")
 		acquireTimeoutFlag(set, (*time.Duration)(&p.AcquireTimeoutNS))
@@ -236,7 +237,7 @@ func (f *reviewFlags) paths() ([]workloads.Path, error) {
 	// The trials have pools, but must send WAIT as the service does.
 	roundTrips := locks[0].AcquireRoundTrips(workloads.Settings{Pool: f.plan.Pool})
 	lock := locks[0].WithRoundTrips(workloads.Settings{}, roundTrips).Label()
-	return parse("--guard", review.Designs(lock, f.guard, f.providerKey == "yes", f.plan.Application)...)
+	return parse("--guard", review.Designs(lock, f.guard, f.providerKey, f.plan.Application)...)
 }
 
 // assumptions lists the defaults on which the answers of a review depend, so that the user can correct them before it

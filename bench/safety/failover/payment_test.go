@@ -27,6 +27,7 @@ func TestRemedies_ChargedTwice(t *testing.T) {
 		{"reply-lost", keyed}:                  unharmed,
 		{"ledger-failover", "idempotent"}:      chargedTwiceOnly,
 		{"ledger-failover", keyed}:             forgotten,
+		{"ledger-failover", "intent"}:          forgotten,
 	}
 	var all []trialSpec
 	for w := range want {
@@ -40,17 +41,27 @@ func TestRemedies_ChargedTwice(t *testing.T) {
 	}
 }
 
-// The key protects only a retry that comes before the provider has forgotten it.
+// A key protects only a retry that comes before the provider has forgotten it. A stored intent protects any retry,
+// unless a failover of the ledger has lost it.
 func TestProviderKey_Expired(t *testing.T) {
 	envtest.Long(t)
-	t.Parallel()
-	common := newShared(t, "")
-	forgetful, err := provider.Start(t.Context(), provider.Options{KeyTTL: time.Millisecond})
-	if err != nil {
-		t.Fatal(err)
+	for trial, want := range map[trialSpec]events{
+		{"holder-killed", keyed}:      chargedTwiceOnly,
+		{"holder-killed", "intent"}:   unharmed,
+		{"reply-lost", "intent"}:      unharmed,
+		{"eviction", "intent"}:        unharmed,
+		{"ledger-failover", "intent"}: chargedTwiceOnly,
+	} {
+		t.Run(trial.scenario+" "+trial.path, func(t *testing.T) {
+			t.Parallel()
+			common := newShared(t, "")
+			forgetful, err := provider.Start(t.Context(), provider.Options{KeyTTL: time.Millisecond})
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer common.payments.Close()
+			common.payments = forgetful
+			mustRun(t, newCell(t, trial.scenario, trial.path), common).expect(t, want)
+		})
 	}
-	defer common.payments.Close()
-	common.payments = forgetful
-	o := mustRun(t, newCell(t, "holder-killed", keyed), common)
-	o.expect(t, chargedTwiceOnly)
 }

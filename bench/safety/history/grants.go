@@ -59,7 +59,7 @@ func (o *Op) guaranteedUntil() int64 {
 // holder that is notified of a lost lock leaves at that moment, or when the step in progress returns.
 func (o *Op) criticalSectionEnd() int64 {
 	last := o.Acquire.ReturnedNS
-	for _, step := range []*Step{o.Read, o.Pay, o.Charge} {
+	for _, step := range []*Step{o.Read, o.CreateIntent, o.StoreIntent, o.Pay, o.Charge} {
 		if step != nil && step.Result != Lost {
 			last = step.ReturnedNS
 		}

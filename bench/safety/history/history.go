@@ -43,6 +43,10 @@ type Op struct {
 	Pay     *Step `json:"pay,omitempty"`     // Paid, InProgress, Lost, or an error's kind
 	Charge  *Step `json:"charge,omitempty"`  // Charged, Duplicate, Stale, Lost, or an error's kind
 	Release *Step `json:"release,omitempty"` // Released, Lost, or an error's kind
+
+	// These come between Read and Pay, if the path stores intents and the order has none.
+	CreateIntent *Step `json:"create_intent,omitempty"` // Created, Lost, or an error's kind
+	StoreIntent  *Step `json:"store_intent,omitempty"`  // Stored, Lost, or an error's kind
 }
 
 // Step is one step of an operation.
@@ -66,7 +70,10 @@ const (
 	Stale   = "stale"
 	Claimed = "claimed" // another job has claimed the order
 
-	InProgress = "in-progress" // the provider is processing another payment with the same idempotency key
+	Created = "created"
+	Stored  = "stored" // the order has an intent, which may be that of another job
+
+	InProgress = "in-progress" // the provider is processing another payment with the same idempotency key or intent
 
 	Charged   = "charged"
 	Duplicate = "duplicate"

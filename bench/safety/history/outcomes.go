@@ -31,6 +31,8 @@ func Errors(ops []Op) map[string]int64 {
 		o := &ops[i]
 		count("", &o.Acquire, Granted, Held, Unreplicated)
 		count("read: ", o.Read, Unpaid, Paid, Stale, Claimed, Lost)
+		count("create intent: ", o.CreateIntent, Created, Lost)
+		count("store intent: ", o.StoreIntent, Stored, Lost)
 		count("pay: ", o.Pay, Paid, InProgress, Lost)
 		count("charge: ", o.Charge, Charged, Duplicate, Stale, Lost)
 		count("release: ", o.Release, Released, Lost)

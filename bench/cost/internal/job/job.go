@@ -93,7 +93,11 @@ func (c *jobTimer) do(ctx context.Context, o *load.Op) error {
 }
 
 func (c *jobTimer) attempt(ctx context.Context) error {
-	return workloads.Job{Locker: c, Guard: c, Pay: c.pay, TTL: c.TTL}.Do(ctx, c.Key(c.op.Slot), c.Order(c.op.Slot))
+	job := workloads.Job{Locker: c, Guard: c, Pay: c.pay, TTL: c.TTL}
+	if c.Session.Intents != nil {
+		job.Intents = c
+	}
+	return job.Do(ctx, c.Key(c.op.Slot), c.Order(c.op.Slot))
 }
 
 // contend runs one job of a schedule with hot keys, and records its times and result in c.Hot.Turns. An
@@ -174,14 +178,27 @@ func (c *jobTimer) lockRow(job context.Context, order int64) (ledger.Order, erro
 	return o, markLedgerError(job, err)
 }
 
-func (c *jobTimer) pay(ctx context.Context) error {
+func (c *jobTimer) CreateIntent(ctx context.Context, order int64) (intent string, err error) {
+	c.op.Outside(func() { intent, err = c.Session.Intents.CreateIntent(ctx, order) })
+	return intent, markProviderError(err)
+}
+
+func (c *jobTimer) StoreIntent(ctx context.Context, order int64, intent string) (string, error) {
+	stored, err := c.Session.Intents.StoreIntent(ctx, order, intent)
+	return stored, markLedgerError(ctx, err)
+}
+
+func (c *jobTimer) pay(ctx context.Context, order ledger.Order) (err error) {
 	c.payments++
 	if !c.Session.HasProvider() {
 		c.op.Sleep(c.Plan.Hold)
 		return nil
 	}
-	var err error
-	c.op.Outside(func() { err = c.Session.Pay(ctx, c.Order(c.op.Slot), c.Plan.Hold) })
+	c.op.Outside(func() { err = c.Session.Pay(ctx, order, c.Plan.Hold) })
+	return markProviderError(err)
+}
+
+func markProviderError(err error) error {
 	if err != nil {
 		return &providerError{err}
 	}
@@ -267,7 +284,8 @@ func Classify(err error) (load.Outcome, string) {
 // Plan.Hold.
 func (t *Task) RunOnce(ctx context.Context, slot int64) error {
 	job := workloads.Job{
-		Locker: t.Session.Locker, Guard: t.Session.Guard, TTL: t.TTL, Pay: func(context.Context) error { return nil },
+		Locker: t.Session.Locker, Guard: t.Session.Guard, TTL: t.TTL,
+		Pay: func(context.Context, ledger.Order) error { return nil },
 	}
 	return job.Do(ctx, t.Key(slot), t.Order(slot))
 }

@@ -19,7 +19,7 @@ type Point string
 // The points, in the order in which a job reaches them.
 const (
 	BeforeRead  Point = "before-read"
-	BeforePay   Point = "before-payment"
+	BeforePay   Point = "before-payment"         // after the intent is stored, if the path has one
 	BeforeWrite Point = "between-read-and-write" // after the payment, before the last check of the lease
 	AfterCheck  Point = "after-lease-check"      // after the last check of the lease, before the write
 	AfterWrite  Point = "after-write"            // before the release, also if nothing was written
@@ -52,6 +52,9 @@ var errAbandoned = errors.New("the job was abandoned")
 func (o *observer) run(ctx context.Context) {
 	s := o.client.Settings
 	job := workloads.Job{Locker: o, Guard: o, Pay: o.pay, TTL: s.TTL}
+	if o.client.Intents != nil {
+		job.Intents = o
+	}
 	_ = job.Do(ctx, Key(s.Prefix, o.Op.Order), o.Op.Order)
 }
 
@@ -91,12 +94,28 @@ func (o *observer) Read(ctx context.Context, id int64, token uint64) (order ledg
 	return order, err
 }
 
-func (o *observer) pay(ctx context.Context) (err error) {
+func (o *observer) CreateIntent(ctx context.Context, order int64) (intent string, err error) {
+	o.Op.CreateIntent, err = o.step(ctx, provider.Kind, func() (_ string, err error) {
+		intent, err = o.client.Intents.CreateIntent(ctx, order)
+		return history.Created, err
+	})
+	return intent, err
+}
+
+func (o *observer) StoreIntent(ctx context.Context, order int64, intent string) (stored string, err error) {
+	o.Op.StoreIntent, err = o.ledgerStep(ctx, func() (_ string, err error) {
+		stored, err = o.client.Intents.StoreIntent(ctx, order, intent)
+		return history.Stored, err
+	})
+	return stored, err
+}
+
+func (o *observer) pay(ctx context.Context, order ledger.Order) (err error) {
 	if !o.at(BeforePay) {
 		return errAbandoned
 	}
 	o.Op.Pay, err = o.step(ctx, provider.Kind, func() (string, error) {
-		return history.Paid, o.client.Pay(ctx, o.Op.Order, o.latency)
+		return history.Paid, o.client.Pay(ctx, order, o.latency)
 	})
 	if err == nil && !o.at(BeforeWrite) {
 		return errAbandoned

@@ -1,0 +1,63 @@
+package workloads
+
+import (
+	"context"
+	"fmt"
+	"strconv"
+	"time"
+
+	"lockcost/workloads/ledger"
+	"lockcost/workloads/provider"
+)
+
+// providerKeyOption says what keeps the provider from paying an order twice.
+var providerKeyOption = option{
+	name: "provider-key", values: []string{"no", "yes", "intent"},
+	help: "send the payment provider an idempotency key, or create a payment intent with it and store that",
+}
+
+// SendsProviderKey reports whether the path sends the provider an idempotency key, for its payment or its intent.
+func (p Path) SendsProviderKey() bool {
+	return p.value(providerKeyOption.name) == "yes" || p.StoresIntent()
+}
+
+// StoresIntent reports whether the path pays through a payment intent that it has stored with the order.
+func (p Path) StoresIntent() bool { return p.value(providerKeyOption.name) == "intent" }
+
+func (p Path) checkIntent() error {
+	if p.StoresIntent() && p.guard.HoldsTransaction {
+		return fmt.Errorf("path %s: an intent is committed before the payment, but this guard keeps its transaction "+
+			"open until after it: choose another guard, such as conditional", p.Label())
+	}
+	return nil
+}
+
+// HasProvider reports whether the session can Pay.
+func (s *Session) HasProvider() bool { return s.provider != nil }
+
+// Pay pays an order at the provider of Settings.Provider, which takes latency to answer. If the order has an intent,
+// it confirms that.
+func (s *Session) Pay(ctx context.Context, order ledger.Order, latency time.Duration) error {
+	if order.Intent != "" {
+		return s.provider.Confirm(ctx, order.Intent, latency)
+	}
+	r := provider.Request{Order: order.ID, Latency: latency}
+	if s.providerKey {
+		r.IdempotencyKey = idempotencyKey(order.ID)
+	}
+	return s.provider.Pay(ctx, r)
+}
+
+// idempotencyKey derives a key from an order's ID, so IDs must never be reused. A random key would have to be stored,
+// and could be lost with the ledger's last commits.
+func idempotencyKey(order int64) string { return "order-" + strconv.FormatInt(order, 10) }
+
+// intents implements Intents.
+type intents struct {
+	*ledger.DB
+	provider *provider.Client
+}
+
+func (i intents) CreateIntent(ctx context.Context, order int64) (string, error) {
+	return i.provider.CreateIntent(ctx, order, idempotencyKey(order))
+}

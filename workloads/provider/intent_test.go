@@ -1,0 +1,61 @@
+package provider
+
+import (
+	"errors"
+	"fmt"
+	"testing"
+	"time"
+
+	"lockcost/env/envtest"
+)
+
+func mustCreate(t *testing.T, c *Client, order int64, key string) string {
+	t.Helper()
+	intent, err := c.CreateIntent(t.Context(), order, key)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return intent
+}
+
+func TestIntent_OutlivesItsKey(t *testing.T) {
+	p, c := start(t, Options{KeyTTL: time.Nanosecond})
+	intent := mustCreate(t, c, 1, "k")
+	if again := mustCreate(t, c, 1, "k"); again == intent {
+		t.Errorf("got %s again after its key has expired", again)
+	}
+	checkLog(t, p, nil)
+	for range 2 {
+		if err := c.Confirm(t.Context(), intent, 0); err != nil {
+			t.Fatal(err)
+		}
+	}
+	checkLog(t, p, map[int64]int64{1: 1})
+	if c.Calls() != 4 {
+		t.Errorf("got %d calls, want 4", c.Calls())
+	}
+}
+
+func TestIntent_Refusals(t *testing.T) {
+	p, c := start(t, Options{})
+	intent := mustCreate(t, c, 1, "k")
+	if again := mustCreate(t, c, 1, "k"); again != intent {
+		t.Errorf("got %s and %s for one key", intent, again)
+	}
+	if _, err := c.CreateIntent(t.Context(), 2, "k"); err == nil {
+		t.Error("the key was accepted for another order")
+	}
+	if c.Confirm(t.Context(), "pi_unknown", 0) == nil {
+		t.Error("an unknown intent was confirmed")
+	}
+	go func() { _ = c.Confirm(t.Context(), intent, time.Hour) }()
+	envtest.Eventually(t, "the payment begins", func() error {
+		if got, err := p.Payments(t.Context(), 1, 1); got[1] != 1 {
+			return fmt.Errorf("got %v: %w", got, err)
+		}
+		return nil
+	})
+	if err := c.Confirm(t.Context(), intent, 0); !errors.Is(err, ErrInProgress) {
+		t.Errorf("got %v, want ErrInProgress", err)
+	}
+}
