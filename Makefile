@@ -35,9 +35,10 @@ help:
 
 ##@ Measure (QUICK=1 for a short version)
 
-# To $(if), 0 is true.
-override QUICK := $(filter-out 0,$(QUICK))
-override LONG  := $(filter-out 0,$(LONG))
+# To $(if), every word is true.
+NO := 0 n no off false N No NO Off OFF False FALSE
+override QUICK := $(filter-out $(NO),$(QUICK))
+override LONG  := $(filter-out $(NO),$(LONG))
 
 # --env process keeps these targets off the servers in the LOCKCOST_* variables.
 # Exit status 3 means saturated or inconclusive. The figures say so, and are still drawn.
@@ -47,10 +48,10 @@ OR_INCONCLUSIVE = || [ $$? -eq 3 ]
 # rounds are short, because a small machine measures the acquire and the job apart.
 RUN_FLAGS ?= --client-rtt 1ms,0 --replica-rtt 1ms,0 --ledger-rtt 1ms,0 --ledger-sync \
 	$(if $(LONG),$(LONG_ROUNDS),$(ROUNDS))
-ROUNDS      = --rounds $(if $(QUICK),6,7) --duration 400ms,job=200ms
+ROUNDS      = --rounds $(if $(QUICK),6,7) --duration 350ms,job=200ms
 LONG_ROUNDS = --rounds 16 --duration 1s,job=600ms
 
-plots: build ## latency of the six paths, with figures (3 min; LONG=1 for narrower intervals in 15 min)
+plots: build ## latency of the six paths, with figures (100 s; LONG=1 for narrower intervals in 8 min)
 	$(BIN) run --env process --out $(RUN) $(RUN_FLAGS) $(OR_INCONCLUSIVE)
 	@$(BIN) plot $(RUN) --out $(PLOTS) --quiet > /dev/null
 	@echo "Figures saved to $(PLOTS). Details: $(BIN) plot $(RUN) --details"

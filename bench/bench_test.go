@@ -4,6 +4,7 @@
 package bench
 
 import (
+	"cmp"
 	"errors"
 	"flag"
 	"fmt"
@@ -37,8 +38,8 @@ import (
 
 var benchPaths = flag.String("paths", strings.Join(workloads.Remedies(0), ","), "comma-separated paths to benchmark")
 
-// defaultBenchtime gives each path ten rounds, and enough arrivals for a P99.9.
-const defaultBenchtime = "5000x"
+// defaultBenchtime gives each path nine rounds, and enough arrivals for a P99.9.
+const defaultBenchtime = "4500x"
 
 func TestMain(m *testing.M) {
 	reexec.Main(cost.Subprocesses()...)
@@ -52,7 +53,7 @@ func TestMain(m *testing.M) {
 			_ = flag.Set("test.benchtime", fmt.Sprintf("%.0fx", max(1, d.Seconds()*cost.DefaultPlan().Rate)))
 		}
 		_ = flag.Set("test.benchmem", "false") // it would count the allocations of the empty loop
-		if err := placement.Enter(); err != nil {
+		if err := cmp.Or(cost.ReadSwitches(), placement.Enter()); err != nil {
 			fmt.Fprintln(os.Stderr, err)
 		}
 		awaitGoCommand()
@@ -105,7 +106,11 @@ func benchmark(b *testing.B, metric latency.SpanName) {
 			for b.Loop() { // only sets b.N, and makes testing call this function once per repetition
 			}
 			if repetition == len(records) {
-				records = append(records, measure(b, plan, say))
+				record := measure(b, plan, say)
+				records = append(records, record)
+				for _, reason := range record.Plan.NotRun { // b.Skip is silent without -v
+					say("Skipped " + reason)
+				}
 			}
 			report(b, records[repetition], path.Label(), metric)
 			printed[path.Label()] = true
@@ -167,6 +172,9 @@ func benchPlan(b testing.TB, metric latency.SpanName) cost.Plan {
 // measure runs the plan on fresh servers, as lockcost run does, and passes what that would tell the user to say.
 func measure(b *testing.B, plan cost.Plan, say func(string)) *latency.Record {
 	plan.Seed = rand.Uint64()
+	if servers := usersServers(b); servers != nil {
+		failOn(b, plan.AdaptTo(*servers))
+	}
 	failOn(b, plan.Check())
 	dir, err := runstore.Runs.Create(b.TempDir())
 	if err != nil {
@@ -212,6 +220,9 @@ func find(record *latency.Record, name string, metric latency.SpanName) *latency
 
 func report(b *testing.B, record *latency.Record, name string, metric latency.SpanName) {
 	entry := find(record, name, metric)
+	if entry == nil && record.Plan.External() { // as in lockcost run, also in the user's CI
+		b.Skip(serverflags.InVariables(strings.Join(record.Plan.NotRun, "; ")))
+	}
 	if entry == nil {
 		envtest.Missing(b, record.Plan.NotRun)
 		return
@@ -243,8 +254,9 @@ func startBenchStack(b *testing.B, plan cost.Plan, say func(string)) (*env.Stack
 	ctx := b.Context()
 	if backend := usersServers(b); backend != nil {
 		say(serverflags.Using(*backend, func(flag string) string { return "--" + flag }))
-		stack, err := backend.Start(ctx, plan.Spec())
+		stack, err := plan.Connect(ctx, *backend)
 		if err == nil {
+			say(plan.Announcement(stack))
 			stack.Pinned, err = placement.Parse(os.Getenv(serverCPUsVariable))
 		}
 		return stack, err

@@ -109,7 +109,7 @@ func TestBenchmarks_NameTheUsersServersFirst(t *testing.T) {
 	command.Env = append(os.Environ(), "LOCKCOST_REDIS=redis://:hunter2@"+addr)
 	out, err := command.CombinedOutput()
 	want := regexp.MustCompile(`^arrivals: constant\nUsing redis://xxxxx@` + addr + ` \(\$LOCKCOST_REDIS\)\n` +
-		`Warning: .* allkeys-lru.*\nWarning: There is no ledger.*\n(.*\n)*(BenchmarkAcquire\S+\s+100\s.*\n){2}`)
+		`Your servers will get .*\nWarning: .* allkeys-lru.*\nWarning: There is no ledger.*\n(.*\n)*(BenchmarkAcquire\S+\s+100\s.*\n){2}`)
 	if text := string(out); err != nil || !want.MatchString(text) || strings.Count(text, "Using ") != 1 {
 		t.Errorf("got %v and\n%s\nwant the server and its warnings once, and then two results", err, out)
 	}
@@ -122,6 +122,22 @@ func TestBenchmarks_RefuseAnEmptyAddress(t *testing.T) {
 		out, err := command.CombinedOutput()
 		if text := string(out); err == nil || !strings.Contains(text, "$"+name) || strings.Contains(text, "path=setnx") {
 			t.Errorf("got %v and\n%s\nwant a failure that names $%s, and no result", err, out, name)
+		}
+	}
+}
+
+// A CI job's service container has no replica.
+func TestBenchmarks_SkipWhatTheUsersRedisLacks(t *testing.T) {
+	envtest.Long(t)
+	command := exec.Command(os.Args[0], "-test.bench=Acquire", "-test.benchtime=100x", "-paths=setnx,setnx-wait,etcd")
+	command.Env = append(os.Environ(), "CI=true", "LOCKCOST_REDIS="+processtest.Redis(t))
+	out, err := command.CombinedOutput()
+	for _, want := range []string{
+		`Your servers will get 1,000 jobs a second for about \d seconds`, `path=setnx/rate=1000\S*\s+100\s`,
+		`Skipped path setnx-wait: .*replica`, `Skipped path etcd: no \$LOCKCOST_ETCD`,
+	} {
+		if err != nil || !regexp.MustCompile(want).Match(out) {
+			t.Errorf("got %v and\n%s\nwant it to match %q", err, out, want)
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package env
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"fmt"
@@ -48,18 +49,35 @@ func (r *LedgerReplica) primaryPosition(ctx context.Context) (p binlogPosition, 
 	if err := db.QueryRowContext(ctx, "SELECT VERSION()").Scan(&version); err != nil {
 		return p, err
 	}
-	columns := []any{&p.file, &p.offset, new(string), new(string)}
 	p.replicationSQL = mariaDBReplication
 	if !strings.Contains(version, "MariaDB") {
-		p.replicationSQL, columns = mySQLReplication, append(columns, new(string)) // the executed GTIDs
+		p.replicationSQL = mySQLReplication
 	}
 	if strings.HasPrefix(version, "8.0.") || strings.HasPrefix(version, "8.1.") { // MySQL 8.2 has renamed it
 		p.position = mariaDBReplication.position
 	}
-	if err := db.QueryRowContext(ctx, p.position).Scan(columns...); err != nil {
+	if err := p.read(ctx, db); err != nil {
 		return p, fmt.Errorf("%s: %w", p.position, err)
 	}
 	return p, nil
+}
+
+// read takes the first two columns of the server's reply. How many follow depends on its version.
+func (p *binlogPosition) read(ctx context.Context, db *Ledger) error {
+	rows, err := db.QueryContext(ctx, p.position)
+	if err != nil {
+		return err
+	}
+	defer rows.Close()
+	names, err := rows.Columns()
+	if err != nil || !rows.Next() {
+		return cmp.Or(err, rows.Err(), sql.ErrNoRows)
+	}
+	columns := []any{&p.file, &p.offset}
+	for len(columns) < len(names) {
+		columns = append(columns, new(any))
+	}
+	return rows.Scan(columns...)
 }
 
 // Follow starts the replication at the end of the primary's binary log, so both servers must

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"lockcost/env/spelling"
 	"lockcost/workloads/clients"
 	"lockcost/workloads/lock"
 	"lockcost/workloads/lock/redis"
@@ -181,12 +182,13 @@ func Find(spec string, custom ...clients.Client) (Path, error) {
 		all = append(all, clientPath(client))
 	}
 	all = append(all, Catalog()...)
-	i := slices.IndexFunc(all, func(p Path) bool { return p.Name == name })
+	names := make([]string, len(all))
+	for i, p := range all {
+		names[i] = p.Name
+	}
+	name = spelling.Choice(name, names)
+	i := slices.Index(names, name)
 	if i < 0 {
-		names := make([]string, len(all))
-		for i, p := range all {
-			names[i] = p.Name
-		}
 		return Path{}, fmt.Errorf("unknown path %q: the paths are %s", name, strings.Join(names, ", "))
 	}
 	p := all[i]

@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"lockcost/env/spelling"
 )
 
 // option is a setting of one path. It is written name:option=value.
@@ -28,7 +30,7 @@ func (o option) String() string {
 
 // check returns the canonical form of a valid value.
 func (o option) check(value string) (string, error) {
-	switch {
+	switch value = spelling.Choice(value, o.values); {
 	case o.parse != nil:
 		return o.parse(value)
 	case !slices.Contains(o.values, value):
@@ -45,7 +47,7 @@ const SharedPool = -1
 
 // ParsePool parses the size of a pool, which is a number from 1 to MaxPool or "shared".
 func ParsePool(value string) (int, error) {
-	if value == FormatPool(SharedPool) {
+	if strings.EqualFold(value, FormatPool(SharedPool)) {
 		return SharedPool, nil
 	}
 	n, err := strconv.Atoi(value)

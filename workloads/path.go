@@ -75,6 +75,7 @@ func (p Path) checkTokens() error {
 
 func (p *Path) set(setting string) error {
 	name, value, given := strings.Cut(setting, "=")
+	name = strings.ToLower(name)
 	i := slices.IndexFunc(p.options, func(o option) bool { return o.name == name })
 	switch {
 	case name == "guard" && p.named && p.lock != "":

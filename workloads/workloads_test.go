@@ -85,6 +85,7 @@ func TestPath_Needs(t *testing.T) {
 		"fencing:token=ledger":     {Ledger: true},
 		"idempotent":               {},
 		"conditional":              {},
+		"intent":                   {},
 		"optimistic":               {NoRedis: true, Ledger: true},
 		"row-lock":                 {NoRedis: true, Ledger: true},
 		"combined":                 {Replicas: 2},

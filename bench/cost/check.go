@@ -11,6 +11,7 @@ import (
 	"lockcost/bench/load"
 	"lockcost/env"
 	"lockcost/results"
+	"lockcost/results/disk"
 	"lockcost/results/units"
 	"lockcost/workloads"
 )
@@ -32,6 +33,9 @@ func (p Plan) Check() error {
 	err := cmp.Or(
 		experiment.CheckPaths(p.Paths),
 		experiment.ErrorIf(p.Rounds < 1, "--rounds %d: must be at least 1", p.Rounds),
+		experiment.ErrorIf(p.Rounds > p.maxRounds(),
+			"--rounds %d: the record would be too large to open; use at most %d, with a longer --duration",
+			p.Rounds, p.maxRounds()),
 		experiment.ErrorIf(p.TTL < time.Millisecond, "--ttl %v: must be at least 1ms, the resolution of PX", p.TTL),
 		p.checkHotKeys(),
 		experiment.ErrorIf(p.LedgerSync && !p.Ledger, "--ledger-sync: requires a ledger"),
@@ -61,6 +65,12 @@ func (p Plan) Check() error {
 	}
 	return experiment.ErrorIf(p.Rate*p.Duration.Seconds() < 1, "--rate %v --duration %v: no operation would be scheduled",
 		p.Rate, p.Duration)
+}
+
+// maxRounds returns how many rounds fit into a record, if the acquire and the job are measured apart.
+func (p Plan) maxRounds() int {
+	const bytesPerRound = 8 << 10 // of one path
+	return disk.MaxResultSize / bytesPerRound / (2 * (len(p.Paths) + 1) * max(len(p.Networks()), 1))
 }
 
 // Warnings returns what the user should know before the plan puts any load on the servers.

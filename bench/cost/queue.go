@@ -7,6 +7,9 @@ import (
 	"lockcost/results/latency/analysis"
 )
 
+// maxIdleRate is the highest rate, in jobs per second, at which an idle CPU was seen to look like a queue.
+const maxIdleRate = 1000
+
 // afterQueue returns the entries with which a run goes on if the jobs of a comparison seem to queue in its rounds, or
 // nil if it goes on as planned. left is how many more rounds the comparison needs.
 //
@@ -48,6 +51,7 @@ func replaceJob(entries []latency.Entry, c latency.Comparison, rate float64) []l
 	for _, e := range c.Entries {
 		entry := *e
 		entry.RatePerS, entry.SecondAttempt = rate, rate == c.RatePerS
+		entry.RarelyIdle = entry.RarelyIdle && rate > maxIdleRate
 		entry.JobOnly, entry.Rounds = true, []latency.Round{}
 		again = append(again, entry)
 		e.JobQueued = true

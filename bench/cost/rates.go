@@ -140,6 +140,7 @@ func (p planner) entries(c latency.Conditions, solos soloRounds) []latency.Entry
 	entries := p.newEntries(c)
 	for i, e := range entries {
 		entries[i].NeedsHeadroom = !e.Control && p.ownServers && p.Keys == 0 && c.Effect == latency.EffectCharge
+		entries[i].RarelyIdle = entries[i].NeedsHeadroom && c.RatePerS > maxIdleRate
 		entries[i].Solo = solos.find(e)
 	}
 	return entries

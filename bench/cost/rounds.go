@@ -11,7 +11,6 @@ import (
 	"strings"
 	"time"
 
-	"lockcost/bench/cost/internal/noise"
 	"lockcost/bench/internal/experiment"
 	"lockcost/results/latency"
 	"lockcost/results/latency/analysis"
@@ -19,10 +18,6 @@ import (
 	"lockcost/workloads"
 	"lockcost/workloads/lock"
 )
-
-// NoiseFilterEnv is the name of an environment variable. If its value is "off", every moment counts however much the
-// machine was disturbed.
-const NoiseFilterEnv = noise.FilterEnv
 
 // isolated reports whether a path must be measured alone, instead of taking turns with the others in short
 // slices. It then gets a schedule of its own in each round, which begins with a warm-up and lasts until all its

@@ -122,7 +122,7 @@ func builtIn(labels ...string) (paths []workloads.Path) {
 const (
 	maxTime      = 12 * time.Hour // a payment provider forgets an idempotency key after 24 hours
 	maxHotHold   = 30 * time.Second
-	maxDownAfter = 30 * time.Second
+	maxDownAfter = time.Minute
 	maxRetries   = 1000
 	maxRTT       = 200 * time.Millisecond
 )
@@ -139,7 +139,12 @@ func (p Plan) Validate() error {
 		experiment.ErrorIf(!(p.RatePerS >= 0.01 && p.RatePerS <= 1e6), "--rate %v: must be from 0.01 to 1000000", p.RatePerS),
 		within("hold", p.HoldNS, 0, maxTime), within("slow-hold", p.SlowHoldNS, 0, maxTime),
 		within("duplicate-gap", p.DuplicateGapNS, 0, maxTime), within("retry-delay", p.RetryDelayNS, 0, maxTime),
-		within("acquire-timeout", p.AcquireTimeoutNS, 0, maxTime), within("ttl", p.TTLNS, time.Second, time.Hour),
+		within("acquire-timeout", p.AcquireTimeoutNS, 0, maxTime), within("ttl", p.TTLNS, time.Second, 2*maxTime),
+		experiment.ErrorIf(time.Duration(p.DownAfterNS) > maxDownAfter, "--down-after %v: each trial of a crash would "+
+			"wait that long; enter %v, and add the difference to the outage on the page",
+			time.Duration(p.DownAfterNS), maxDownAfter),
+		experiment.ErrorIf(p.Replicas == 0, "--replicas 0: a review times failovers, which need a replica. For a single "+
+			"Redis, enter 1, leave out WAIT, and take the page's restart of Redis in place of its failovers"),
 		within("down-after", p.DownAfterNS, 100*time.Millisecond, maxDownAfter),
 		experiment.ErrorIf(p.Retries < 0 || p.Retries > maxRetries,
 			"--retries %d: must be from 0 to %d", p.Retries, maxRetries),
@@ -261,6 +266,9 @@ func (p Plan) capacity() cost.Plan {
 	c := p.run(p.swept(), p.RatePerS)
 	c.SLOs, c.Instances, c.Pool = analysis.SLOsOf(latency.SeriesLock, p.SLOs), p.Instances, p.Pool
 	c.AcquireTimeout, c.Rounds = 0, stats.MinRounds
+	for _, slo := range c.SLOs { // a timeout below the SLO would decide in its place
+		c.OpTimeout = max(c.OpTimeout, 2*time.Duration(slo.LimitNS))
+	}
 	c.NagleHold = time.Duration(p.HoldNS)
 	c.Duration /= 2 // a review has four more stages
 	var rates []float64

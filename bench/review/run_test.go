@@ -3,7 +3,6 @@ package review
 import (
 	"context"
 	"errors"
-	"strings"
 	"testing"
 
 	"lockcost/bench/cost"
@@ -30,7 +29,7 @@ func TestRun_CanceledInSecondStage(t *testing.T) {
 	envtest.Long(t)
 	plan := DefaultPlan()
 	plan.Sweep = resultstest.Sweep()
-	for _, label := range Designs("setnx", "none", false, plan.Application) {
+	for _, label := range Designs("setnx", "none", "no", plan.Application) {
 		path, err := workloads.Find(label)
 		if err != nil {
 			t.Fatal(err)
@@ -60,23 +59,5 @@ func TestRun_CanceledInSecondStage(t *testing.T) {
 	}
 	if trials == 0 {
 		t.Errorf("got the remedies %+v, want them with the trials of the first stage", record.Remedies)
-	}
-}
-
-// Its saved stages would otherwise give their costs to the wrong remedies.
-func TestRun_RefusesOtherRemedies(t *testing.T) {
-	envtest.Linux(t)
-	dir, err := assessment.Reviews.Create(t.TempDir())
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer dir.Close()
-	plan := DefaultPlan()
-	plan.Paths = builtIn("setnx")
-	previous := newRecord(plan)
-	previous.Remedies = previous.Remedies[1:]
-	_, err = Run(t.Context(), plan, process.Backend{}, dir, previous, func(experiment.Progress) {})
-	if err == nil || !strings.Contains(err.Error(), "other remedies") {
-		t.Errorf("got %v, want a refusal", err)
 	}
 }

@@ -48,11 +48,11 @@ func (e *MissingImageError) Error() string {
 func (p Backend) image(k env.Kind, service *env.ServerKind) string {
 	switch {
 	case service != nil:
-		return cmp.Or(p.ServiceImages[service.Name], os.Getenv(service.Variable("_IMAGE")), service.Image)
+		return mirrored(cmp.Or(p.ServiceImages[service.Name], os.Getenv(service.Variable("_IMAGE")), service.Image))
 	case k == env.KindLedger:
-		return cmp.Or(p.LedgerImage, os.Getenv(LedgerImageVariable), DefaultLedgerImage)
+		return mirrored(cmp.Or(p.LedgerImage, os.Getenv(LedgerImageVariable), DefaultLedgerImage))
 	}
-	return cmp.Or(p.RedisImage, os.Getenv(RedisImageVariable), DefaultRedisImage)
+	return mirrored(cmp.Or(p.RedisImage, os.Getenv(RedisImageVariable), DefaultRedisImage))
 }
 
 // images returns the images that spec needs, without duplicates.

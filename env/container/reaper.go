@@ -28,6 +28,7 @@ var reaperOnce sync.Once
 func configureReaper(ctx context.Context, cli *client.Client) {
 	reaperOnce.Do(func() {
 		log.SetDefault(nopLogger)
+		defer readConfigWithoutPrefix()
 		if os.Getenv(reaperDisabled) == "true" { // no other value disables it
 			return
 		}
@@ -35,7 +36,9 @@ func configureReaper(ctx context.Context, cli *client.Client) {
 		image := testcontainers.ReaperDefaultImage
 		ctx, cancel := context.WithTimeout(ctx, reaperPullTimeout)
 		defer cancel()
-		if _, err := cli.ImageInspect(ctx, image); err != nil && download(ctx, cli, image, "") != nil {
+		// A user with a mirror wants no pull from Docker Hub.
+		_, err := cli.ImageInspect(ctx, image)
+		if err != nil && (hubPrefix() != "" || download(ctx, cli, image, "") != nil) {
 			_ = os.Setenv(reaperDisabled, "true")
 		}
 	})

@@ -32,6 +32,8 @@ type Address struct {
 	TLS         *tls.Config // nil unless the DSN requires TLS
 	VerifiesTLS bool        // whether it also requires a valid server certificate
 	Connector
+
+	settings []string // the parameters that the driver does not know, and sends to the server
 }
 
 // Connector is the engine-specific part of an Address.

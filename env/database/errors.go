@@ -89,7 +89,7 @@ func (a Address) Explain(err error) error {
 	network, _ := errors.AsType[*net.OpError](err)
 	switch {
 	case class != "":
-		message += a.hint(class)
+		message += a.hint(class) + a.rejectedSetting(err)
 	case network != nil && network.Op == "dial":
 		message = "unreachable (" + network.Err.Error() + "): check the address and that it is running"
 	case errors.Is(err, context.DeadlineExceeded):
@@ -158,6 +158,7 @@ var mysqlErrors = map[uint16]Class{
 	1927: ConnectionLost,     // ER_CONNECTION_KILLED
 	3159: LoginFailed,        // ER_SECURE_TRANSPORT_REQUIRED
 	3169: ConnectionLost,     // ER_SESSION_WAS_KILLED
+	4031: ConnectionLost,     // ER_CLIENT_INTERACTION_TIMEOUT
 }
 
 // postgresErrors is keyed by SQLSTATE.
@@ -165,6 +166,7 @@ var postgresErrors = map[string]Class{
 	"23505": DuplicateKey,       // unique_violation
 	"25006": ReadOnly,           // read_only_sql_transaction
 	"25P03": ConnectionLost,     // idle_in_transaction_session_timeout
+	"25P04": ConnectionLost,     // transaction_timeout
 	"28000": LoginFailed,        // invalid_authorization_specification
 	"28P01": LoginFailed,        // invalid_password
 	"3D000": MissingDatabase,    // invalid_catalog_name

@@ -9,6 +9,7 @@ import (
 	"maps"
 	"net"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
@@ -32,9 +33,12 @@ func parseMySQLURL(u *url.URL) (Address, error) {
 	c.Passwd = cmp.Or(query.Get("password"), password)
 	query.Del("user") // the driver would send unknown parameters as SET statements
 	query.Del("password")
-	a, err := parseMySQL(c.FormatDSN() + "?" + query.Encode())
-	if errors.Is(err, errMalformed) {
-		return Address{}, errParameter
+	parse := func(query string) (Address, error) {
+		return parseMySQL(c.FormatDSN() + "?" + strings.ReplaceAll(query, "%2C", ",")) // it splits charset undecoded
+	}
+	a, err := parse(query.Encode())
+	if errors.Is(err, errMalformed) || errors.Is(err, errParameter) {
+		return Address{}, parameterAtFault(query, func(query string) bool { _, err := parse(query); return err == nil })
 	}
 	return a, err
 }
@@ -54,6 +58,7 @@ func parseMySQL(dsn string) (_ Address, err error) {
 		return Address{}, err
 	}
 	a := Address{Engine: MySQL, Addr: c.Addr, Database: c.DBName, Connector: mysqlConnector{c, ssl}}
+	a.settings = slices.Sorted(maps.Keys(c.Params))
 	if c.TLS != nil && !c.AllowFallbackToPlaintext {
 		a.TLS = c.TLS
 		a.VerifiesTLS = !c.TLS.InsecureSkipVerify || c.TLS.VerifyConnection != nil

@@ -7,6 +7,7 @@ import (
 	"database/sql"
 	"errors"
 	"io/fs"
+	"maps"
 	"net/url"
 	"slices"
 	"strings"
@@ -24,9 +25,17 @@ func parsePostgres(u *url.URL) (Address, error) {
 		return Address{}, file
 	}
 	if err != nil {
-		return Address{}, errParameter
+		return Address{}, parameterAtFault(u.Query(), func(query string) bool {
+			trial := *u
+			trial.RawQuery = query
+			_, err := pgx.ParseConfig(trial.String())
+			return err == nil
+		})
 	}
 	a := Address{Engine: Postgres, Database: c.Database, Connector: postgresConnector{*u, c}}
+	a.settings = slices.DeleteFunc(slices.Sorted(maps.Keys(c.RuntimeParams)), func(name string) bool {
+		return !u.Query().Has(name)
+	})
 	_, a.Addr = pgconn.NetworkAddress(c.Host, c.Port)
 	plaintext := func(f *pgconn.FallbackConfig) bool { return f.TLSConfig == nil }
 	if c.TLSConfig != nil && !slices.ContainsFunc(c.Fallbacks, plaintext) {

@@ -118,7 +118,12 @@ func (p Backend) parse() (s *env.Stack, err error) {
 // Start checks every server and returns the stack. spec lists the servers that must be
 // given, and how many replicas the primary must have online. Its server settings are
 // ignored.
-func (p Backend) Start(ctx context.Context, spec env.Spec) (*env.Stack, error) {
+func (p Backend) Start(ctx context.Context, spec env.Spec) (_ *env.Stack, err error) {
+	defer func() {
+		if err != nil {
+			err = errors.Join(err, p.Unexpanded())
+		}
+	}()
 	if err := p.checkRequired(spec); err != nil {
 		return nil, err
 	}

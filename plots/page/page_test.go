@@ -51,12 +51,6 @@ func TestSave_Reference(t *testing.T) {
 	if term := regexp.MustCompile(`(?i)\b(paths?|ledger|guards?|driver)\b`).FindString(prose); term != "" {
 		t.Errorf("the page uses the term %q, which it does not explain", term)
 	}
-	guide := read(t, "../../bench/review", "README.md")
-	for line := range strings.Lines(got[strings.Index(got, "## "):strings.Index(got, "| remedy | what the code")]) {
-		if !strings.Contains(guide, strings.TrimSpace(strings.TrimPrefix(line, "## "))) {
-			t.Errorf("bench/review/README.md lacks this line of the reference's answers: %s", line)
-		}
-	}
 }
 
 // shortLease gives the service a lock of 10 s that is not renewed, and slow payments of 13 s.

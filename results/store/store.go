@@ -209,7 +209,7 @@ func (k Kind[R]) Load(dir string) (*R, error) { return k.load(dir, k.Earlier) }
 
 func (k Kind[R]) load(dir string, earlier []string) (*R, error) {
 	path := filepath.Join(dir, k.File)
-	content, err := os.ReadFile(path)
+	content, err := disk.ReadFile(path, disk.MaxResultSize)
 	if errors.Is(err, fs.ErrNotExist) {
 		if _, err := os.Stat(dir); err != nil {
 			return nil, disk.WrapError("read the directory", dir, err)

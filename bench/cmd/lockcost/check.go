@@ -98,6 +98,11 @@ func (f *checkFlags) run(c *cobra.Command, _ []string) (err error) {
 		f.plan.Dir = filepath.Dir(c.Flag("config").Value.String())
 	}
 	f.plan.Topology = f.topology
+	for _, names := range [][]string{f.plan.Only, f.plan.Accept} {
+		for i, name := range names {
+			names[i] = strings.ToLower(name)
+		}
+	}
 	if err := f.plan.Validate(); err != nil {
 		return usage(err)
 	}

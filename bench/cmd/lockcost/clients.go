@@ -44,7 +44,7 @@ func (f *clientFlags) paths(list string) (paths []workloads.Path, all bool, err 
 		if !ok || name == "" || command == "" || strings.ContainsAny(name, ":, /") {
 			return nil, false, errors.New("--client: must be NAME=COMMAND")
 		}
-		if _, err := workloads.Find(name); err == nil {
+		if path, err := workloads.Find(name); err == nil && path.Name == name {
 			return nil, false, fmt.Errorf("--client %s: a built-in path has that name", name)
 		}
 		custom = append(custom, clients.Custom(name, command))
@@ -53,7 +53,7 @@ func (f *clientFlags) paths(list string) (paths []workloads.Path, all bool, err 
 		}
 	}
 	for _, name := range names {
-		if name == "all" {
+		if strings.EqualFold(name, "all") {
 			all = true
 			paths = append(paths, workloads.All()...)
 		} else if path, err := workloads.Find(name, custom...); err == nil {

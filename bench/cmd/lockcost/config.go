@@ -13,11 +13,10 @@ import (
 	"github.com/spf13/pflag"
 	"go.yaml.in/yaml/v3"
 
+	"lockcost/bench/internal/flagvalue"
 	"lockcost/bench/internal/redact"
-	"lockcost/env"
 	"lockcost/plots/text"
-	"lockcost/results"
-	"lockcost/workloads"
+	"lockcost/results/disk"
 )
 
 // A setting is a flag value from an environment variable or the configuration file.
@@ -60,15 +59,51 @@ func applySettings(c *cobra.Command, settings []setting) error {
 			otherRedis && slices.Contains(redisAddressFlags, s.flag.Name) {
 			continue
 		}
-		if _, repeatable := s.flag.Value.(pflag.SliceValue); !repeatable {
-			s.values = []string{strings.Join(s.values, ",")}
-		}
-		for _, value := range s.values {
-			if err := c.Flags().Set(s.flag.Name, value); err != nil {
-				return fmt.Errorf("%s: %w", s.origin, flagError(c, err))
-			}
+		if err := s.apply(c); err != nil {
+			return fmt.Errorf("%s: %w", s.origin, err)
 		}
 		annotate(s.flag, keyOrigin, s.origin)
+	}
+	return nil
+}
+
+// apply sets the flag.
+func (s setting) apply(c *cobra.Command) error {
+	values := s.values
+	_, repeatable := s.flag.Value.(pflag.SliceValue)
+	rates, isRates := flagvalue.Unwrap(s.flag).Value.(*rateList)
+	switch kind, _ := pflag.UnquoteUsage(s.flag); {
+	case repeatable, len(values) == 1:
+	case isRates: // joined, 20 and 500 would look like one number
+		if err := rates.setItems(values); err != nil {
+			return err
+		}
+		values = []string{rates.String()}
+	case kind == "command":
+		return errors.New("want one line of shell, and not a list")
+	default:
+		values = []string{strings.Join(values, ",")}
+	}
+	for _, value := range values {
+		if err := c.Flags().Set(s.flag.Name, value); err != nil {
+			return flagError(c, err)
+		}
+	}
+	return nil
+}
+
+// maxFileSize is the limit of the files that flags name, in bytes. Real ones have a few thousand.
+const maxFileSize = 1 << 20
+
+// checkFileSizes refuses a file that is too large for its flag, before a library reads all of it.
+func checkFileSizes(c *cobra.Command) error {
+	for _, name := range []string{"client-config", "redis-password-file", "tls-ca", "tls-cert", "tls-key"} {
+		if !c.Flags().Changed(name) {
+			continue
+		}
+		if info, err := os.Stat(c.Flag(name).Value.String()); err == nil && info.Size() > maxFileSize {
+			return fmt.Errorf("%s: the file is larger than the limit of %d MiB", origin(c.Flag(name)), maxFileSize>>20)
+		}
 	}
 	return nil
 }
@@ -88,7 +123,7 @@ func readVariables(flags *pflag.FlagSet) (settings []setting) {
 // readConfig reads a YAML mapping from flag names to scalars or lists of scalars. It also returns the keys that are
 // meant for another command, or for other servers.
 func readConfig(c *cobra.Command, path string) (used []setting, ignored []string, _ error) {
-	data, err := os.ReadFile(path)
+	data, err := disk.ReadFile(path, maxFileSize)
 	if err != nil {
 		return nil, nil, fmt.Errorf("--config: %w", err)
 	}
@@ -103,24 +138,33 @@ func readConfig(c *cobra.Command, path string) (used []setting, ignored []string
 		return nil, nil, fmt.Errorf(`%s: want one YAML mapping of flags, such as "rate: 500"`, path)
 	}
 	var settings []setting
+	var lock setting
 	for pair := range slices.Chunk(document.Content[0].Content, 2) {
-		key := pair[0].Value
+		key := strings.ToLower(pair[0].Value)
 		position := fmt.Sprintf("%s:%d", path, pair[0].Line)
 		flag := c.Flags().Lookup(key)
 		values, ok := scalars(pair[1])
-		hideInMessages(c, key, strings.Join(values, ","))
+		hideInMessages(c, pair[0].Value, strings.Join(values, ","))
 		switch {
 		case flag == nil && sharesKey(c, key):
 			ignored = append(ignored, key)
+			if key == "lock" && ok {
+				lock = setting{c.Flags().Lookup("paths"), values, key + " in " + position}
+			}
 			continue
 		case flag == nil || key == "config" || strings.HasPrefix(key, "help"):
-			return nil, nil, fmt.Errorf("%s: unknown key %q for lockcost %s", position, redact.Address(key), c.Name())
+			return nil, nil, fmt.Errorf("%s: unknown key %q for lockcost %s", position, redact.Address(pair[0].Value),
+				c.Name())
 		case slices.ContainsFunc(settings, func(s setting) bool { return s.flag == flag }):
 			return nil, nil, fmt.Errorf("%s: duplicate key %q", position, key)
 		case !ok:
 			return nil, nil, fmt.Errorf("%s: %s needs a value or a list of values", position, key)
 		}
 		settings = append(settings, setting{flag, values, key + " in " + position})
+	}
+	if c.Name() == "drill" && ignored != nil {
+		used, ignored = forDrill(c, settings, ignored, lock)
+		return used, ignored, nil
 	}
 	for _, s := range settings {
 		if (c.Name() == "run" || c.Name() == "sweep") && !appliesToRun(c, s, settings, ignored) {
@@ -130,47 +174,6 @@ func readConfig(c *cobra.Command, path string) (used []setting, ignored []string
 		}
 	}
 	return used, ignored, nil
-}
-
-// serviceCommands are the commands to which one file can describe a service. Each ignores the keys that only the others
-// know.
-var serviceCommands = []string{"run", "sweep", "review", "check"}
-
-func sharesKey(c *cobra.Command, name string) bool {
-	return slices.Contains(serviceCommands, c.Name()) &&
-		slices.ContainsFunc(c.Root().Commands(), func(o *cobra.Command) bool {
-			return slices.Contains(serviceCommands, o.Name()) && o.Flags().Lookup(name) != nil
-		})
-}
-
-// appliesToRun reports whether a run or a sweep can use a setting of a file that may also serve other commands.
-func appliesToRun(c *cobra.Command, s setting, file []setting, foreignKeys []string) bool {
-	given := func(name string) bool {
-		return c.Flags().Changed(name) || slices.ContainsFunc(file, func(o setting) bool { return o.flag.Name == name })
-	}
-	// The command line may ask for less than the file describes.
-	var paths []workloads.Path
-	if c.Flags().Changed("paths") {
-		paths, _, _ = new(clientFlags).paths(c.Flag("paths").Value.String()) // an error is reported later
-	}
-	switch name := s.flag.Name; {
-	case name == "instances", name == "pool":
-		return !slices.ContainsFunc(paths, workloads.Path.OwnsConnections)
-	case name == "ledger-rtt" && c.Flag("ledger-engine").Value.String() == noLedger,
-		(name == "replica-rtt" || name == "replica-nagle") && paths != nil &&
-			!slices.ContainsFunc(paths, workloads.Path.MayWait):
-		return false
-	case name == "start-timeout": // check has one for the service
-		return given("driver")
-	case name == "client-config": // it may belong to the lock of a review
-		return given("paths") || !slices.Contains(foreignKeys, "lock")
-	case name == "topology" && s.values[0] == string(env.TopologyEndpoint): // this matters only in a failover
-		return false
-	case name == "env", name == "ledger-engine" && s.values[0] == noLedger:
-		return true
-	}
-	simulated := annotation(s.flag, keyGroup) == groupStarted || slices.Contains(results.Hops, results.Hop(s.flag.Name))
-	return !simulated || startsServers(c) || !given("redis") && !given("sentinel")
 }
 
 // startsServers reports whether --env overrides any addresses of the user's servers.

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func TestConfig_DescribesOneServiceToFourCommands(t *testing.T) {
+func TestConfig_DescribesOneServiceToFiveCommands(t *testing.T) {
 	const service = "lock: redisson\nrequest: ./pay\nledger-engine: postgres\n"
 	for _, c := range []struct{ command, file, want string }{
 		{"review", service, "lock=redisson ledger-engine=postgres"},
@@ -18,7 +18,9 @@ func TestConfig_DescribesOneServiceToFourCommands(t *testing.T) {
 		{"run", service + "pool: 3\nstart-timeout: 1m\nclient-config: r.yaml", "ledger-engine=postgres pool=3"},
 		{"sweep", "replica-rtt: 1ms\ntopology: endpoint", "replica-rtt=1ms"},
 		{"sweep", service + "replica-rtt: 1ms\nledger-rtt: 1ms\nredis: h:1", "redis=h:1"},
-		{"drill", service, `:1: unknown key "lock" for lockcost drill`},
+		{"drill", service + "rate: [20, 500]\nhold: 40ms\nttl: 30s\ntimeout: 5s\nredis: h:1", "redis=h:1 paths=redisson"},
+		{"drill", service + "paths: setnx\ntrigger: ./fail", "paths=setnx trigger=./fail"},
+		{"drill", "rate: 50\nhold: 3s", "rate=50 hold=3s"},
 	} {
 		file := filepath.Join(t.TempDir(), "lockcost.yaml")
 		must(0, os.WriteFile(file, []byte(c.file), 0o600))(t)

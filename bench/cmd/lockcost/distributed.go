@@ -82,7 +82,7 @@ func (f *runFlags) runDriver(c *cobra.Command) error {
 	progress := newProgress(c.ErrOrStderr(), f.quiet)
 	var record *latency.Record
 	var last bool
-	stack, err := f.start(c, f.plan.Spec(), progress.show)
+	stack, err := f.start(c, progress.show)
 	if err == nil {
 		record, last, err = cost.RunDriver(c.Context(), *f.plan, stack, dir, progress.show)
 		err = errors.Join(err, stack.Close())

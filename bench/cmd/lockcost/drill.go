@@ -15,6 +15,7 @@ import (
 	"lockcost/plots"
 	"lockcost/plots/safetytext"
 	"lockcost/results/safety"
+	"lockcost/results/units"
 	"lockcost/workloads"
 )
 
@@ -151,6 +152,10 @@ func (f *drillFlags) drill(c *cobra.Command, m *measurement[safety.Drill]) (*saf
 	}
 	if err := f.clients.checkServers(stack.Redis); err != nil {
 		return nil, errors.Join(err, stack.Close())
+	}
+	if p := f.plan; !f.quiet {
+		fmt.Fprintf(c.ErrOrStderr(), "Your servers will get %s jobs a second until the failover is over, for at most %v.\n",
+			units.Rate(p.Rate*float64(len(p.Paths))), p.Baseline+p.Timeout)
 	}
 	ready := func() { // printed even with --quiet, because the user is waiting for it
 		fmt.Fprintf(c.ErrOrStderr(), "Ready: cause the failover now. The drill ends in %v at the latest.\n", f.plan.Timeout)

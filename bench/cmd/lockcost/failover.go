@@ -41,7 +41,7 @@ Every trial starts fresh servers. Failover never connects to yours, even if LOCK
   lockcost failover --scenario crash-unreplicated,partition:min-replicas --trials 20
   lockcost failover --out DIR --trials 3   # add trials to earlier results
 
-  # only the table of what each fault can do, for a conditional UPDATE and an idempotency key
+  # only the table of what each fault can do, for the recommended path
   lockcost failover --paths intent --scenario core --untimed --quick
 
   # the outage after a crash, with your load and settings

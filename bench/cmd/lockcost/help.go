@@ -7,6 +7,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"lockcost/bench/internal/flagvalue"
 )
 
 const helpWidth = 100
@@ -61,7 +63,7 @@ func flagHelp(c *cobra.Command) string {
 	if names := briefFlags[c.Name()]; names != nil && !c.Flag("help-all").Changed {
 		set := &pflag.FlagSet{}
 		for _, name := range append(names, "help-all") {
-			set.AddFlag(c.Flag(name))
+			set.AddFlag(flagvalue.Unwrap(c.Flag(name)))
 		}
 		return "\nFlags:\n" + set.FlagUsagesWrapped(helpWidth)
 	}
@@ -75,7 +77,7 @@ func flagHelp(c *cobra.Command) string {
 			groups[heading] = &pflag.FlagSet{}
 			headings = append(headings, heading)
 		}
-		groups[heading].AddFlag(flag)
+		groups[heading].AddFlag(flagvalue.Unwrap(flag))
 	})
 	var help strings.Builder
 	for _, heading := range append(headings, groupGeneral) {

@@ -24,12 +24,12 @@ import (
 
 	"lockcost/bench/cost"
 	"lockcost/bench/internal/experiment"
+	"lockcost/bench/internal/flagvalue"
 	"lockcost/bench/internal/redact"
 	"lockcost/bench/load"
 	"lockcost/bench/review"
 	"lockcost/bench/safety/failover"
 	"lockcost/env/placement"
-	"lockcost/env/programs"
 	"lockcost/env/reexec"
 )
 
@@ -48,7 +48,7 @@ func tuned(args []string) bool {
 
 func main() {
 	reexec.Main(subprocesses()...)
-	if tuned(os.Args[1:]) {
+	if cost.ReadSwitches() == nil && tuned(os.Args[1:]) { // the command reports the error
 		if err := placement.Enter(); err != nil {
 			fmt.Fprintf(os.Stderr, "lockcost: %v; continuing without CPU pinning\n", err)
 		}
@@ -102,7 +102,8 @@ func execute(ctx context.Context, root *cobra.Command, args []string, stdout, st
 	}
 	message := oneLine(status.error)
 	if status.status == exitUsage {
-		message = fmt.Sprintf("%s\nSee %s --help.", safeUsageError(command, secrets, message), command.CommandPath())
+		message = fmt.Sprintf("%s\nSee %s --help.", abridge(safeUsageError(command, secrets, message)),
+			command.CommandPath())
 	}
 	fmt.Fprintf(stderr, "lockcost: %s\n", asInvoked(root, message))
 	return status.status
@@ -128,6 +129,15 @@ func oneLine(err error) string {
 		}
 	}
 	return strings.ReplaceAll(strings.Join(lines, "; "), ":; ", ": ")
+}
+
+// abridge leaves out the middle of a message that quotes far more input than anybody would read.
+func abridge(message string) string {
+	const kept = 1000
+	if runes := []rune(message); len(runes) > 2*kept {
+		return string(runes[:kept/4]) + " … " + string(runes[len(runes)-kept/4:])
+	}
+	return message
 }
 
 // version is set by release builds: -ldflags "-X main.version=1.2.3".
@@ -164,12 +174,7 @@ system was overloaded; 4 wrong data, a lost lock or a missed SLO; 130 interrupte
 			if c.Flags().Changed("help-all") {
 				return pflag.ErrHelp
 			}
-			for _, name := range []string{placement.PinEnv, load.PollEnv, cost.NoiseFilterEnv, programs.FetchEnv} {
-				if v := os.Getenv(name); v != "" && v != "on" && v != "off" {
-					return usage(fmt.Errorf("%s=%s in the environment: must be on, off or unset", name, v))
-				}
-			}
-			return usage(cmp.Or(loadSettings(c), checkChoices(c)))
+			return usage(cmp.Or(cost.ReadSwitches(), loadSettings(c), checkChoices(c), checkFileSizes(c)))
 		},
 		RunE: func(c *cobra.Command, args []string) error {
 			if len(args) > 0 {
@@ -184,7 +189,8 @@ system was overloaded; 4 wrong data, a lost lock or a missed SLO; 130 interrupte
 	root.SetVersionTemplate("lockcost version {{.Version}}\n")
 	root.PersistentFlags().String("config", "", "YAML `file` of flag values; flags and environment variables override it")
 	root.PersistentFlags().Bool("help-all", false, "print this help with all flags")
-	root.AddCommand(
+	root.PersistentFlags().VisitAll(flagvalue.Wrap)
+	addCommands(root,
 		newRun(),
 		newFailover(),
 		newDrill(),
@@ -198,4 +204,11 @@ system was overloaded; 4 wrong data, a lost lock or a missed SLO; 130 interrupte
 		newClean(),
 	)
 	return root
+}
+
+func addCommands(root *cobra.Command, commands ...*cobra.Command) {
+	for _, c := range commands {
+		c.Flags().VisitAll(flagvalue.Wrap)
+		root.AddCommand(c)
+	}
 }

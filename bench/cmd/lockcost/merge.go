@@ -9,6 +9,7 @@ import (
 	"al.essio.dev/pkg/shellescape"
 	"github.com/spf13/cobra"
 
+	"lockcost/env/spelling"
 	"lockcost/plots/latencytext"
 	"lockcost/results/latency/merge"
 	"lockcost/results/latency/runstore"
@@ -34,7 +35,11 @@ the run ended early, it keeps the rounds that all drivers completed, and exits w
 			if len(args) != 1 {
 				return usage(errors.New("want one directory, the --out of the run"))
 			}
-			return mergeRun(c, &o, args[0], details)
+			dir, err := spelling.Path(args[0])
+			if err != nil {
+				return usage(err)
+			}
+			return mergeRun(c, &o, dir, details)
 		},
 	}
 	o.flags(c)

@@ -9,6 +9,7 @@ import (
 	"al.essio.dev/pkg/shellescape"
 	"github.com/spf13/cobra"
 
+	"lockcost/env/spelling"
 	"lockcost/plots"
 	"lockcost/plots/page"
 	"lockcost/plots/safetytext"
@@ -49,7 +50,10 @@ func (f *plotFlags) run(c *cobra.Command, args []string) error {
 	if len(args) != 1 {
 		return usage(fmt.Errorf("plot takes one results directory, got %d arguments", len(args)))
 	}
-	dir := args[0]
+	dir, err := spelling.Path(args[0])
+	if err != nil {
+		return usage(err)
+	}
 	switch {
 	case assessment.Reviews.ExistsIn(dir):
 		return f.writePage(c, dir)

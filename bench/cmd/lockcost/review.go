@@ -120,6 +120,8 @@ func (f *reviewFlags) flags(c *cobra.Command) {
 	group(c, groupStarted, func(set *pflag.FlagSet) {
 		f.envFlag(set)
 		f.topologyFlag(set, env.TopologySentinel, env.TopologyEndpoint)
+		annotate(set.Lookup("topology"), keyAdvice, "a review cannot model a Cluster, so enter sentinel, which fails over "+
+			"much as one shard does, and run lockcost failover --topology cluster")
 		downAfterFlag(set, (*time.Duration)(&p.DownAfterNS))
 		f.programFlags(set)
 	})
@@ -209,7 +211,18 @@ func (f *reviewFlags) check(c *cobra.Command) (err error) {
 	}
 	p.RatePerS = p.Rates[0]
 	p.Drill, err = loadDrill(f.drillDir)
-	return cmp.Or(err, checkInstances(c), f.serverFlags.check(), p.Validate())
+	if err := cmp.Or(err, checkInstances(c), f.serverFlags.check()); err != nil {
+		return err
+	}
+	return withPathsAs("--lock", p.Validate())
+}
+
+// withPathsAs returns the error of a plan with the flag of a review in place of --paths.
+func withPathsAs(flag string, err error) error {
+	if err == nil {
+		return nil
+	}
+	return errors.New(strings.ReplaceAll(err.Error(), "--paths", flag))
 }
 
 // paths parses --lock and --guard, and returns the paths of review.Designs.
@@ -218,7 +231,7 @@ func (f *reviewFlags) paths() ([]workloads.Path, error) {
 		paths, _, err := f.clients.paths(strings.Join(labels, ","))
 		switch {
 		case err != nil:
-			return nil, errors.New(strings.ReplaceAll(err.Error(), "--paths", flag))
+			return nil, withPathsAs(flag, err)
 		case len(paths) != len(labels):
 			return nil, fmt.Errorf("--lock %s: name one lock; with --client, that client", f.lock)
 		}
@@ -237,7 +250,7 @@ func (f *reviewFlags) paths() ([]workloads.Path, error) {
 	// The trials have pools, but must send WAIT as the service does.
 	roundTrips := locks[0].AcquireRoundTrips(workloads.Settings{Pool: f.plan.Pool})
 	lock := locks[0].WithRoundTrips(workloads.Settings{}, roundTrips).Label()
-	return parse("--guard", review.Designs(lock, f.guard, f.providerKey, f.plan.Application)...)
+	return parse("--guard", review.Designs(lock, strings.ToLower(f.guard), f.providerKey, f.plan.Application)...)
 }
 
 // assumptions lists the defaults on which the answers of a review depend, so that the user can correct them before it

@@ -232,7 +232,7 @@ func (f *runFlags) run(c *cobra.Command, _ []string) error {
 		return err
 	}
 	var record *latency.Record
-	stack, err := f.start(c, f.plan.Spec(), m.show)
+	stack, err := f.start(c, m.show)
 	if err == nil {
 		record, err = cost.Run(c.Context(), *f.plan, stack, m.dir, m.previous, m.show)
 		err = errors.Join(err, stack.Close())

@@ -13,7 +13,6 @@ import (
 	"lockcost/env/placement"
 	"lockcost/env/programs"
 	"lockcost/workloads"
-	"lockcost/workloads/lock"
 )
 
 // checkServers decides between the user's servers and ones that lockcost starts, and
@@ -39,7 +38,7 @@ func (f *runFlags) checkServers(c *cobra.Command) error {
 	p := f.plan
 	p.Ledger = f.ledgerEngine != noLedger
 	f.explicitTopology = c.Flags().Changed("replicas") || f.sentinelsGiven
-	if err := f.skipUnsupported(nil); err != nil {
+	if err := p.SkipPaths(nil); err != nil {
 		return err
 	}
 	need := p.Spec().Replicas
@@ -84,68 +83,20 @@ func (f *runFlags) checkExternal(c *cobra.Command) error {
 		return fmt.Errorf("--%s applies only to servers that lockcost starts (--env process), but %s is set",
 			name, f.external.named())
 	}
-	f.plan.Ledger = servers.Ledger != ""
 	f.plan.SkipUnsupported = f.plan.SkipUnsupported || !c.Flags().Changed("paths")
-	missing := map[*lock.Service]string{}
-	if n := len(servers.RedlockNodes); n > 0 {
-		f.plan.Nodes = map[string]int{workloads.RedlockNodes.Name: n}
-	} else {
-		missing[workloads.RedlockNodes] = "--redlock"
-	}
-	for _, s := range workloads.Services() {
-		if servers.Services[s.ServerKind] == nil {
-			missing[s] = "--" + s.Name
-		}
-	}
-	return f.skipUnsupported(missing)
+	return f.plan.AdaptTo(servers)
 }
 
-// skipUnsupported drops the paths that the servers cannot run, if the plan allows that.
-// missing maps each service without an address to its flag.
-func (f *runFlags) skipUnsupported(missing map[*lock.Service]string) error {
-	p, supported := f.plan, []workloads.Path{}
-	for _, path := range p.Paths {
-		reason := ""
-		if path.NeedsLedger() && !p.Ledger {
-			reason = "needs a ledger"
-		}
-		if path.Synced() && p.Durability == env.Relaxed {
-			reason = fmt.Sprintf("needs fsync, which --durability %s disables", env.Relaxed)
-		}
-		for _, service := range path.Services() {
-			if flag := missing[service]; flag != "" {
-				reason = fmt.Sprintf("no %s was given", flag)
-				if !p.SkipUnsupported {
-					return fmt.Errorf("--paths %s: needs the addresses of its servers in %s", path.Label(), flag)
-				}
-			}
-		}
-		if reason != "" && p.SkipUnsupported {
-			p.Skipped = append(p.Skipped, fmt.Sprintf("path %s: %s", path.Label(), reason))
-		} else {
-			supported = append(supported, path) // if it is unsupported, Plan.Check reports why
-		}
-	}
-	p.Paths = supported
-	return nil
-}
-
-// start starts the servers that need describes, or connects to the user's.
-func (f *runFlags) start(c *cobra.Command, need env.Spec,
-	show func(experiment.Progress)) (stack *env.Stack, err error) {
-	backend := f.backend(show)
+// start starts the servers that the plan needs, or connects to the user's.
+func (f *runFlags) start(c *cobra.Command, show func(experiment.Progress)) (stack *env.Stack, err error) {
 	if f.env == envExternal {
-		servers, err := f.external.backend()
-		if err != nil {
-			return nil, err
-		}
-		servers.Drivers = f.plan.Share.Count
-		backend = servers
+		servers, _ := f.external.backend() // checkExternal has validated it
 		f.external.announce(c, f.quiet)
+		stack, err = f.plan.Connect(c.Context(), servers)
 	} else {
 		show(experiment.Progress{Step: "starting the servers"})
+		stack, err = f.backend(show).Start(c.Context(), f.stackSpec(f.plan.Spec()))
 	}
-	stack, err = backend.Start(c.Context(), f.stackSpec(need))
 	if _, missing := errors.AsType[*programs.MissingError](err); missing {
 		return nil, fmt.Errorf("%w; or use --env container, or your own servers with --redis", err)
 	}
@@ -158,15 +109,14 @@ func (f *runFlags) start(c *cobra.Command, need env.Spec,
 	for _, warning := range f.plan.Warnings(stack) {
 		show(experiment.Progress{Warning: warning})
 	}
+	if !stack.Owned && !f.quiet {
+		show(experiment.Progress{Notice: f.plan.Announcement(stack)})
+	}
 	return stack, nil
 }
 
 // stackSpec adds the servers that the flags request to those that the paths need.
 func (f *runFlags) stackSpec(need env.Spec) env.Spec {
-	if f.env == envExternal {
-		need.Replicas = 0 // each path checks for the replicas that it needs
-		return need
-	}
 	if f.plan.Uses(workloads.Redis) || f.explicitTopology { // otherwise only ping uses Redis
 		need.Replicas = max(need.Replicas, f.replicas)
 		need.Sentinels = f.sentinels

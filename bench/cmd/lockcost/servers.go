@@ -124,7 +124,7 @@ func (s *serverFlags) nodesFlag(set *pflag.FlagSet) {
 // programFlags defines --redis-server and --ledger-engine, which accepts mysql, postgres, and the values in more.
 func (s *serverFlags) programFlags(set *pflag.FlagSet, more ...string) {
 	set.StringVar(&s.processes.RedisServer, "redis-server", "",
-		"`path` of the Redis or Valkey binary (default redis-server, or else valkey-server)")
+		"Redis or Valkey `program` to start (default redis-server, or else valkey-server)")
 	engines := append(slices.Sorted(maps.Keys(ledgerEngines)), more...)
 	set.StringVar(&s.ledgerEngine, "ledger-engine", "mysql", "`database` to start: "+text.List(engines, "or"))
 	oneOf(set, "ledger-engine", engines...)

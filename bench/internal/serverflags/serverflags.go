@@ -3,6 +3,7 @@
 package serverflags
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"lockcost/bench/internal/flagvalue"
 	"lockcost/bench/internal/redact"
 	"lockcost/env"
 	"lockcost/env/database"
@@ -78,7 +80,7 @@ func (f *Flags) Backend(origin func(*pflag.Flag) string) (external.Backend, erro
 	p := f.servers
 	if p.Ledger != "" {
 		if _, err := database.Parse(p.Ledger); err != nil {
-			return p, fmt.Errorf("%s: %w", origin(f.Set.Lookup("ledger")), err)
+			return p, cmp.Or(p.Unexpanded(), fmt.Errorf("%s: %w", origin(f.Set.Lookup("ledger")), err))
 		}
 	}
 	if p.Redis == "" && len(p.Sentinels) == 0 {
@@ -94,7 +96,10 @@ func (f *Flags) Backend(origin func(*pflag.Flag) string) (external.Backend, erro
 			p.Services[service] = *addrs
 		}
 	}
-	return p, p.Check()
+	if err := p.Check(); err != nil {
+		return p, cmp.Or(p.Unexpanded(), err)
+	}
+	return p, nil
 }
 
 // FromEnvironment returns the backend that the environment variables describe, for a program that has no such flags.
@@ -102,6 +107,7 @@ func (f *Flags) Backend(origin func(*pflag.Flag) string) (external.Backend, erro
 func FromEnvironment() (_ *external.Backend, err error) {
 	f := Define(pflag.NewFlagSet("", pflag.ContinueOnError))
 	f.Set.VisitAll(func(flag *pflag.Flag) {
+		flagvalue.Wrap(flag)
 		if value, set := os.LookupEnv(Variable(flag)); set {
 			switch invalid := f.Set.Set(flag.Name, value); {
 			case errors.Is(invalid, errEmpty):

@@ -39,7 +39,7 @@ func Find(name string, paths []workloads.Path) ([]Scenario, error) {
 	var found []Scenario
 	var labels, supported []string
 	for _, s := range Catalog() {
-		if s.Name == name || s.Label() == name {
+		if strings.EqualFold(s.Name, name) || strings.EqualFold(s.Label(), name) {
 			found = append(found, s)
 		}
 		labels = append(labels, s.Label())

@@ -21,7 +21,7 @@ import (
 
 // The median job has waited too long beyond maxWait times the service time, or minWait if that is more. With random
 // arrivals, the fastest job follows another on a CPU that is awake, and the median job has taken up to 1.2 ms longer
-// even at rates that leave the ledger idle.
+// even at rates that leave the ledger idle. If the ledger is RarelyIdle, the limit is the service time itself.
 const (
 	maxWait = 2
 	minWait = 1500 * time.Microsecond
@@ -52,6 +52,9 @@ func Waited(e latency.Entry) bool { return len(LongWaits(e)) > stats.TrimCount(l
 // LongWaits returns how long the median job waited at the ledger, for each round in which that was too long.
 func LongWaits(e latency.Entry) (waits []time.Duration) {
 	limit := max(maxWait*ServiceTime(e), minWait)
+	if e.RarelyIdle {
+		limit = ServiceTime(e)
+	}
 	for _, round := range e.Usable() {
 		if wait := ledgerWait(e, round); wait > limit {
 			waits = append(waits, wait)

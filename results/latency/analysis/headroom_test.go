@@ -42,6 +42,8 @@ func TestQueued(t *testing.T) {
 			t.Errorf("after %d µs in the queue of a slow ledger: got %t, want %t", waitMicros, got, want)
 		}
 	}
+	rarelyIdle := ledgerPath("setnx-wait", slices.Repeat([]int64{1200}, 8)...)
+	rarelyIdle.RarelyIdle = true
 	for name, c := range map[string]struct {
 		base, remedy latency.Entry
 		withheld     bool
@@ -49,6 +51,7 @@ func TestQueued(t *testing.T) {
 		"calm":                 {calm, ledgerPath("setnx-wait", 700, 700, 700, 700, 700, 700, 700, 700), false},
 		"slow to wake up":      {calm, ledgerPath("setnx-wait", slices.Repeat([]int64{1200}, 8)...), false},
 		"stalls in two rounds": {calm, ledgerPath("setnx-wait", 300, 300e3, 300, 300e3, 300, 300, 300, 300), false},
+		"too busy to sleep":    {calm, rarelyIdle, true},
 		"remedy queues":        {calm, busy, true},
 		"baseline queues":      {busy, calm, true},
 		"the user's servers":   {calm, usersServers, false},

@@ -19,8 +19,8 @@ type Imitation struct{ safety.Traffic }
 // Orders returns how many orders the load can use.
 func (s *Imitation) Orders() int64 { return int64(s.RatePerS*maxServiceDuration.Seconds()) + 2 }
 
-// maxServiceDuration is how long an Imitation can run. It is long enough for a failover with Sentinel's
-// default down-after of 30 s.
+// maxServiceDuration is how long an Imitation can run. It is long enough for a failover with a
+// down-after of a minute.
 const maxServiceDuration = 2 * time.Minute
 
 // among selects the given share of all orders, and reports whether the n-th order is one of them. step must be

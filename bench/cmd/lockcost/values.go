@@ -1,0 +1,150 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/pflag"
+
+	"lockcost/bench/internal/experiment"
+	"lockcost/workloads"
+)
+
+// This file has the types of flags that pflag lacks.
+
+// rateList is a flag for one or more rates, such as 1000,3000.
+type rateList []float64
+
+func (r *rateList) Type() string { return "list" }
+
+// String returns what Set reads as the same list.
+func (r *rateList) String() string {
+	var all []string
+	for _, rate := range *r {
+		all = append(all, strconv.FormatFloat(rate, 'f', -1, 64))
+	}
+	if list := strings.Join(all, ","); new(rateList).Set(list) == nil {
+		return list
+	}
+	return strings.Join(all, ", ")
+}
+
+func (r *rateList) Set(s string) error {
+	items := strings.Split(strings.Trim(s, "[]"), ",")
+	if err := r.setItems(items); err != nil {
+		return err
+	}
+	for i, item := range items[1:] {
+		if len(item) == 3 && item[0] != ' ' && (*r)[i+1] >= 20*(*r)[0] { // as in 1,500
+			return errors.New("that may be one number or several: leave out a thousands separator, or put a space " +
+				"after each comma of a list")
+		}
+	}
+	return nil
+}
+
+// setItems is like Set, for a list whose items are already known.
+func (r *rateList) setItems(items []string) error {
+	*r = nil
+	for _, item := range items {
+		item = strings.ReplaceAll(item, " ", "")
+		rate, err := strconv.ParseFloat(item, 64)
+		if err != nil || len(*r) > 0 && (len(item) == 3 && item[0] == '0' && item[1] != '.' || !(min(rate, (*r)[0]) > 0)) {
+			return errors.New("want numbers without a thousands separator, such as 1000 or 1000,3000")
+		}
+		*r = append(*r, rate)
+	}
+	return nil
+}
+
+// poolSize is a flag for workloads.Settings.Pool.
+type poolSize int
+
+func (p *poolSize) Type() string { return "size" }
+
+func (p *poolSize) String() string { return workloads.FormatPool(int(*p)) }
+
+func (p *poolSize) Set(s string) error {
+	size, err := workloads.ParsePool(s)
+	*p = poolSize(size)
+	return err
+}
+
+// oneReplicaRTT is a flag for a duration that says what to give in place of a list.
+type oneReplicaRTT struct{ pflag.Value }
+
+func (r oneReplicaRTT) Set(value string) error {
+	if strings.Contains(value, ",") {
+		return errors.New("want one RTT; " + experiment.WhichReplica)
+	}
+	return r.Value.Set(value)
+}
+
+// percentage is a flag for a share, written as 2%. Its value is from 0 to 1.
+type percentage float64
+
+func (p *percentage) String() string { return fmt.Sprintf("%.10g%%", 100*float64(*p)) }
+
+func (p *percentage) Type() string { return "share" }
+
+func (p *percentage) Set(s string) error {
+	number, marked := strings.CutSuffix(strings.TrimSpace(s), "%")
+	n, err := strconv.ParseFloat(strings.TrimSpace(number), 64)
+	if err != nil || !(n >= 0 && n <= 100) || !marked && n != 0 { // 0.5 could mean 0.5% or 50%
+		return errors.New("want a percentage from 0% to 100%")
+	}
+	*p = percentage(n / 100)
+	return nil
+}
+
+// percentages is a flag for a list of shares.
+type percentages []float64
+
+func (p *percentages) Type() string { return "list" }
+
+func (p *percentages) String() string {
+	var all []string
+	for _, share := range *p {
+		all = append(all, (*percentage)(&share).String())
+	}
+	return strings.Join(all, ",")
+}
+
+func (p *percentages) Set(s string) error {
+	*p = nil
+	for text := range strings.SplitSeq(s, ",") {
+		var share percentage
+		if err := share.Set(text); err != nil {
+			return err
+		}
+		*p = append(*p, float64(share))
+	}
+	return nil
+}
+
+// roundDuration is the value of run's --duration, such as 400ms or 400ms,job=2s.
+type roundDuration struct{ all, job *time.Duration }
+
+func (d roundDuration) Type() string { return "duration" }
+
+func (d roundDuration) String() string {
+	if *d.job == 0 {
+		return d.all.String()
+	}
+	return fmt.Sprintf("%v,job=%v", *d.all, *d.job)
+}
+
+func (d roundDuration) Set(s string) (err error) {
+	all, job, both := strings.Cut(s, ",job=")
+	*d.job = 0
+	if *d.all, err = time.ParseDuration(all); err == nil && both {
+		*d.job, err = time.ParseDuration(job)
+	}
+	if err != nil {
+		return errors.New("want a duration such as 400ms, or two as in 400ms,job=2s")
+	}
+	return nil
+}

@@ -1,0 +1,11 @@
+package env
+
+import (
+	"context"
+)
+
+func ReadBinlogPosition(ctx context.Context, db *Ledger, query string) (file string, offset int64, err error) {
+	p := binlogPosition{replicationSQL: replicationSQL{position: query}}
+	err = p.read(ctx, db)
+	return p.file, p.offset, err
+}
