@@ -75,13 +75,11 @@ func (s *runPlotter) slide(title, network string, body chart.Body) chart.Page {
 		servers = strings.Replace(servers, ", commits not synced", "", 1)
 		note += " With fsync, commits wait for the disk."
 	}
-	page.Slide, page.Caption, page.Notes = true, nil, []string{
-		text.JoinNonEmpty(" ", "Lines are 95 % confidence intervals.", cmp.Or(strings.Join(page.Notes, " "), note)),
+	page.Slide, page.Caption, page.Notes = true, nil, text.NonEmpty([]string{
+		text.JoinNonEmpty(" ", "Lines are 95 % confidence intervals.", cmp.Or(latencytext.Noise(s.record), note)),
+		latencytext.IntentNote(s.record),
 		text.JoinNonEmpty(" · ", network, servers),
-	}
-	if intent := latencytext.IntentNote(s.record); intent != "" {
-		page.Notes = slices.Insert(page.Notes, 1, intent)
-	}
+	})
 	return page
 }
 

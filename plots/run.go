@@ -31,9 +31,7 @@ func runFigures(r *latency.Record) []figure {
 func (s *runPlotter) page(title, caption string, body chart.Body) chart.Page {
 	banner := text.JoinNonEmpty(". ", latencytext.Anomalies(s.record.Anomalies), interrupted(s.record.Interrupted))
 	page := chart.Page{Title: title, Warning: banner, Caption: []string{s.headline()}, Body: body}
-	if note := latencytext.Noise(s.record); note != "" {
-		page.Notes = []string{note}
-	}
+	page.Notes = text.NonEmpty([]string{latencytext.Noise(s.record), latencytext.IntentNote(s.record)})
 	if caption != "" {
 		page.Caption = append(page.Caption, text.JoinNonEmpty(" ", latencytext.SimulatedNagle(s.record.Plan), caption))
 	}

@@ -37,7 +37,7 @@ var fixedStyles = map[string]style{
 	"ping":       {chart.Gray, 0},
 
 	"setnx-then-wait": {chart.Purple, 5},
-	"intent":          {chart.SkyBlue, 0},
+	"intent":          {chart.SkyBlue, 2},
 	"insert-first":    {chart.Black, 4},
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"lockcost/plots/internal/chart"
 	"lockcost/plots/latencytext"
+	"lockcost/plots/text"
 	"lockcost/results"
 	"lockcost/results/latency"
 )
@@ -29,10 +30,8 @@ func (s *runPlotter) wait() chart.Page {
 		"The ideal queue is FIFO with instant hand-over, and has the arrivals and hold times of "+
 			latencytext.BaselineName(s.record)+
 			". A hollow dot is a lower bound, because over 1 % of the jobs gave up.", panels)
-	page.Notes = nil // no wait is excluded after a driver stall
-	if problems := latencytext.Problems(s.record); problems != "" {
-		page.Notes = []string{problems}
-	}
+	// The note about noise does not apply, because no wait is left out.
+	page.Notes = text.NonEmpty([]string{latencytext.Problems(s.record), latencytext.IntentNote(s.record)})
 	return page
 }
 

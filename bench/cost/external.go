@@ -73,12 +73,10 @@ func (p Plan) Connect(ctx context.Context, servers external.Backend) (*env.Stack
 // Announcement returns a sentence that says what load the user's servers will get, and for about how long.
 func (p Plan) Announcement(stack *env.Stack) string {
 	low, high := p.rateRange()
-	paths := time.Duration(len(p.measured()))
-	each := p.soloDuration() + time.Duration(p.Rounds)*(p.Duration+p.Warmup/paths) + p.Warmup
-	total := time.Duration(len(p.Networks())*max(len(p.Utilizations), 1)) * paths * each
+	total, unless := p.runDuration(), ""
 	if p.sweeps() {
 		high = p.maxRate(stack)
-		total = p.sweepDuration(high)
+		total, unless = p.sweepDuration(high), ", or longer if a verdict takes more rounds"
 	}
 	rate := units.Rate(high)
 	if low < high {
@@ -88,7 +86,23 @@ func (p Plan) Announcement(stack *env.Stack) string {
 	if total > 2*time.Minute {
 		length = units.Count(int(math.Round(total.Minutes())), "minute")
 	}
-	return fmt.Sprintf("Your servers will get %s jobs a second for about %s.", rate, length)
+	return fmt.Sprintf("Your servers will get %s jobs a second for about %s%s.", rate, length, unless)
+}
+
+// scheduleOverhead returns how much longer a schedule sends load than it measures: it warms up, and awaits its last job.
+func (p Plan) scheduleOverhead(c latency.Conditions) time.Duration { return p.warmup(c) + p.jobTime(c) }
+
+// runDuration returns how long a run takes if it needs no further rounds.
+func (p Plan) runDuration() (total time.Duration) {
+	rounds, paths := time.Duration(p.Rounds), time.Duration(len(p.measured()))
+	for _, c := range p.plannedConditions() {
+		overhead, schedules := p.scheduleOverhead(c), time.Duration(1)
+		if p.slice(c) > p.Duration || p.Keys > 0 { // the paths cannot take turns
+			schedules = paths
+		}
+		total += time.Duration(len(p.Paths))*(p.soloDuration()+overhead) + rounds*(paths*p.Duration+schedules*overhead)
+	}
+	return total * time.Duration(max(len(p.Utilizations), 1))
 }
 
 // sweepDuration returns how long a sweep of the user's servers takes if no path has a limit up to maxRate.
@@ -97,18 +111,21 @@ func (p Plan) sweepDuration(maxRate float64) (total time.Duration) {
 	for top := slices.Max(rates); top < maxRate; rates = append(rates, top) {
 		top = min(2*top, maxRate)
 	}
-	var ladders time.Duration
+	ladders := map[latency.Effect]time.Duration{}
 	for i, path := range p.Paths {
 		if slices.IndexFunc(p.Paths, path.SameLock) == i {
-			ladders++
+			ladders[latency.EffectNone]++
 		}
 		if p.Ledger {
-			ladders++
+			ladders[latency.EffectCharge]++
 		}
 	}
 	for _, rate := range rates {
-		step := latency.Comparison{Entries: []*latency.Entry{{Conditions: latency.Conditions{RatePerS: rate}}}}
-		total += ladders * (p.soloDuration() + time.Duration(p.Rounds)*(p.stepDuration(step)+p.Warmup))
+		for effect, n := range ladders {
+			c := latency.Conditions{RatePerS: rate, Effect: effect}
+			round := p.stepDuration(latency.Comparison{Entries: []*latency.Entry{{Conditions: c}}})
+			total += n * (p.soloDuration() + time.Duration(p.Rounds)*round + time.Duration(p.Rounds+1)*p.scheduleOverhead(c))
+		}
 	}
 	return total
 }

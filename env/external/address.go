@@ -46,7 +46,7 @@ func (f addressFormat) parse(s string) (e endpoint, err error) {
 		want = fmt.Errorf("want host:port, or %s://user:password@host:port with the password percent-encoded", f.scheme)
 	}
 	scheme, rest, isURL := strings.Cut(s, "://")
-	if f.scheme == "redis" {
+	if scheme = strings.ToLower(scheme); f.scheme == "redis" {
 		scheme = strings.Replace(scheme, "valkey", "redis", 1)
 	}
 	switch {

@@ -9,8 +9,8 @@ import (
 )
 
 // placeholder matches what a template has in place of an address or a part of it: $NAME, ${NAME}, $(command),
-// {{ name }} or <name>.
-var placeholder = regexp.MustCompile(`(^|[:/@=])(\$[A-Za-z_]\w*($|[:/@&])|\$[{(]|\{\{|<[\w -]+>)`)
+// {{ name }}, <name> or [name].
+var placeholder = regexp.MustCompile(`(^|[:/@=])(\$[A-Za-z_]\w*($|[:/@&])|\$[{(]|\{\{|<[\w -]+>|\[[\w -]+\]@)`)
 
 // Unexpanded returns advice if one of the addresses seems to have a placeholder, and otherwise nil. A password can look
 // like one, so this only explains a failure.

@@ -368,6 +368,8 @@ func (r review) costOfSafeguards() string {
 		form = results.Form{Lock: results.SetNX, Guard: results.GuardClaim}
 	case r.Changed == nil:
 		return "There is no change to measure."
+	case r.Today.Intent: // the measured design would charge for the intent again
+		return "It adds a condition to an UPDATE that we already send, which was not measured apart from the payment intent."
 	default:
 		form.ProviderKey, form.Intent = r.Changed.ProviderKey, r.Changed.Intent
 	}

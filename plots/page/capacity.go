@@ -161,8 +161,8 @@ func (r review) shortfall() string {
 	if s.Plan.Sweep.Peak() < r.Service.RatePerS {
 		return "The tables below are for less than our rate."
 	}
-	if form.Intent && r.swept(form).Name == "" {
-		return "The tables below lack the payment intent."
+	if r.intentUntested() || form.Intent && r.swept(form).Name == "" {
+		return "The tables below lack the payment intent, and its second commit for each order."
 	}
 	return ""
 }

@@ -65,6 +65,8 @@ func (r review) cost() text.Section {
 	if counted {
 		section.Rows[0] = append(section.Rows[0], "provider calls")
 		section.Notes = append(section.Notes, text.IntentCaveat)
+	} else if r.intentUntested() {
+		section.Notes = append(section.Notes, "No row includes a payment intent.")
 	}
 	for _, remedy := range r.Remedies[1:] {
 		name, extra := r.remedyName(remedy), r.extraWork(remedy)

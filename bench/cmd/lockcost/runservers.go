@@ -47,7 +47,7 @@ func (f *runFlags) checkServers(c *cobra.Command) error {
 		experiment.ErrorIf(p.WaitReplicas > env.MaxReplicas,
 			"--wait-replicas %d: must be at most %d", p.WaitReplicas, env.MaxReplicas),
 		experiment.ErrorIf(c.Flags().Changed("replicas") && f.replicas < need,
-			"--replicas %d: a path waits for %d", f.replicas, need),
+			"--replicas %d: a path waits for %d: raise it, or leave the paths with WAIT out of --paths", f.replicas, need),
 		f.checkCluster(),
 	)
 }

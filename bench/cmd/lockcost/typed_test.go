@@ -131,7 +131,7 @@ func TestFiles_LimitOfSize(t *testing.T) {
 
 func TestAddress_Placeholder(t *testing.T) {
 	addr := processtest.Redis(t, "requirepass $LITERAL")
-	for _, password := range []string{"${REDIS_PASSWORD}", "$REDIS_PASSWORD", "<password>"} {
+	for _, password := range []string{"${REDIS_PASSWORD}", "$REDIS_PASSWORD", "<password>", "[YOUR-PASSWORD]"} {
 		file := writeConfig(t, "redis: redis://:"+password+"@"+addr)
 		status, _, stderr := call(t, "run", "--config", file, "--out", t.TempDir())
 		if status == exitOK || !strings.Contains(stderr, "does not expand") || !strings.Contains(stderr, "LOCKCOST_REDIS") {

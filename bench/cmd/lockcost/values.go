@@ -53,7 +53,7 @@ func (r *rateList) setItems(items []string) error {
 		item = strings.ReplaceAll(item, " ", "")
 		rate, err := strconv.ParseFloat(item, 64)
 		if err != nil || len(*r) > 0 && (len(item) == 3 && item[0] == '0' && item[1] != '.' || !(min(rate, (*r)[0]) > 0)) {
-			return errors.New("want numbers without a thousands separator, such as 1000 or 1000,3000")
+			return errors.New("want plain numbers, without a unit or a thousands separator, such as 1000 or 1000,3000")
 		}
 		*r = append(*r, rate)
 	}

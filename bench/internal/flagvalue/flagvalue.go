@@ -34,6 +34,8 @@ func canonical(flag *pflag.Flag, s string) (string, error) {
 	switch kind, _ := pflag.UnquoteUsage(flag); {
 	case flag.Annotations[Choices] != nil:
 		return spelling.Choice(s, flag.Annotations[Choices]), nil
+	case kind == "file" && strings.Contains(s, "-----BEGIN"): // a later error would quote the private key
+		return "", errors.New("want the name of a file, and not its content")
 	case slices.Contains([]string{"file", "directory", "program"}, kind):
 		return spelling.Path(s)
 	case kind == "address", kind == "URL": // a secret often ends with a line break
@@ -60,7 +62,10 @@ func (v value) Set(s string) error {
 		return err
 	}
 	err = v.Value.Set(s)
-	if _, number := errors.AsType[*strconv.NumError](err); number || err != nil && strings.HasPrefix(err.Error(), "time: ") {
+	switch _, number := errors.AsType[*strconv.NumError](err); {
+	case number && s == "":
+		return errors.New("it is empty")
+	case number, err != nil && strings.HasPrefix(err.Error(), "time: "):
 		return errors.New("want " + wanted[v.Type()])
 	}
 	return err

@@ -39,14 +39,14 @@ func Address(address string) string {
 // forms match a password in the user's input. The first group is the text to hide, and the second the password in it.
 // The rest of the match tells it apart from the same word elsewhere in a message.
 var forms = []*regexp.Regexp{
-	regexp.MustCompile(`://((?:[^:@/]*:)?(.+))@`),                   // redis://user:password@host
-	regexp.MustCompile(`([^\s:=/]*:((?:[^/]|/[^/]).*))@`),           // user:password@tcp(host)/database
-	regexp.MustCompile(`(?i)(?:password|pwd)=(('[^']*'|[^\s&;]+))`), // a parameter, a variable, or libpq's keywords
+	regexp.MustCompile(`://((?:[^:@/]*:)?(.+))@`),                                // redis://user:password@host
+	regexp.MustCompile(`([^\s:=/]*:((?:[^/]|/[^/]).*))@`),                        // user:password@tcp(host)/database
+	regexp.MustCompile(`(?i)(?:password|pwd) *= *(('[^']*'|[^&;=]+;|[^\s&;]+))`), // a parameter, a variable, or libpq's keywords
 }
 
 // spaced matches an input in which a password may contain spaces. In a command, such as curl -H 'A: b' -d @file, a
 // colon and a later @ are unrelated.
-var spaced = regexp.MustCompile(`^\S*:|(?i:password)='`)
+var spaced = regexp.MustCompile(`^\S*:|(?i:password|pwd) *=`)
 
 // A secret is a password together with the text around it.
 type secret struct{ text, masked, password string }

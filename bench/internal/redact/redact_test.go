@@ -24,6 +24,8 @@ func TestSecrets_Hide(t *testing.T) {
 		"psql postgres://app:secret@db/shop -c @x":  "psql postgres://xxxxx@db/shop -c @x",
 		"host=db password='my secret' dbname=shop":  "host=db password=xxxxx dbname=shop",
 		"jdbc:mysql://db/shop?password=secret&a=b":  "jdbc:mysql://db/shop?password=xxxxx&a=b",
+		"host=db password = secret":                 "host=db password = xxxxx",
+		"Server=db;Password=my secret;":             "Server=db;Password=xxxxx",
 		"redis=redis:7.2@sha256:0123":               "",
 		"/home/ann@corp/runs":                       "",
 		"curl -H 'Accept: x' -d @file http://h:1/a": "",

@@ -29,6 +29,8 @@ var addressForms = []struct {
 		"${1}" + nowhere},
 	{regexp.MustCompile(`(?i)\b((?:jdbc|r2dbc)(?::\w+)+:(?://|@))` + urlRest), "${1}" + nowhere},
 	{regexp.MustCompile(`(^|[^\s"=]*@)(tcp[46]?|unix)\([^)]*\)/`), "${2}(" + nowhere + ")/"}, // Go's MySQL driver
+	{regexp.MustCompile(`(?i)(\b(?:` + engines + `)\.(?:\w+\.)*(?:host|nodes)"?\s*[=:]\s*"?)[^\s"]+`), // a Java property
+		"${1}" + nowhere},
 }
 
 var (
@@ -36,11 +38,12 @@ var (
 	hostKeyword     = regexp.MustCompile(`(?i)((?:^|[\s;:"])(?:host|hostaddr|server|data source|unix_socket) *= *)[^\s;"]+`)
 	databaseKeyword = regexp.MustCompile(`(?i)(^|[\s;:"])(dbname|database|initial catalog|sslmode) *=`)
 
-	serverName = regexp.MustCompile(`(?i)(^|_)((` + engines + `|elasticache|pgbouncer|database|datasource)[a-z]*|` +
-		`(db|pg|sql|jdbc|rds|kv|cache)(host(name)?|addr|server|ur[il])?|connectionstrings?)(_|\d|$)`)
+	serverName = regexp.MustCompile(`(?i)(^|_)((` + engines + `|elasticache|pgbouncer|database|datasource|typeorm)[a-z]*|` +
+		`[a-z]*db_host|(db|pg|sql|jdbc|rds|kv|cache)(host(name)?|addr|server|ur[il])?|connectionstrings?)(_|\d|$)`)
 	addressName = regexp.MustCompile(`(?i)(host(name)?s?|addr(ess(es)?|s)?|servers?|endpoints?|nodes|sentinels?|` +
 		`sock(et)?(_path)?|unix_port|ur[il]s?|dsn|conn(ection)?_?str(ing)?|_ip)` +
-		`(_*(\d+|r[ow]|read(er|only)?|writer?|primary|master|replica|slave|dev|test|staging|prod(uction)?))*$`)
+		`(_*(\d+|r[ow]|read(er|only)?|writer?|primary|master|replica|slave|dev|test|staging|prod(uction)?))*$|` +
+		`(host|addr|url)_[a-z0-9]+$|^connectionstrings__|^(redis|valkey)(_primary|_master|_replica)?$`)
 	// Most web addresses under such names are those of downloads and build caches.
 	webDatabaseName = regexp.MustCompile(`(?i)(redis|kv)_rest_|(^|_)(db|database)_ur[il]$`)
 
@@ -55,7 +58,7 @@ func hideAddress(name, value string) string {
 	for _, form := range addressForms {
 		hidden = form.pattern.ReplaceAllString(hidden, form.replacement)
 	}
-	if databaseKeyword.MatchString(hidden) {
+	if databaseKeyword.MatchString(hidden) || serverName.MatchString(name) {
 		hidden = hostKeyword.ReplaceAllString(hidden, "${1}"+nowhere)
 	}
 	if hidden != value || !serverName.MatchString(name) || noAddress.MatchString(value) {
