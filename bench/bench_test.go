@@ -128,7 +128,8 @@ func benchmark(b *testing.B, metric latency.SpanName) {
 		for j := range record.Entries { // the notes about a job are to leave out its acquire
 			record.Entries[j].JobOnly = metric == latency.SpanJob
 		}
-		note := text.JoinNonEmpty(" ", latencytext.Problems(record), latencytext.Noise(record), latencytext.IntentNote(record))
+		note := text.JoinNonEmpty(" ",
+			latencytext.Problems(record), latencytext.Noise(record), latencytext.IntentNote(record))
 		if note = strings.ReplaceAll(note, "--duration", "-benchtime"); note != "" && len(records) > 1 {
 			notes = append(notes, fmt.Sprintf("%s, repetition %d: %s", name, i+1, note))
 		} else if note != "" {

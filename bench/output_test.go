@@ -109,7 +109,8 @@ func TestBenchmarks_NameTheUsersServersFirst(t *testing.T) {
 	command.Env = append(os.Environ(), "LOCKCOST_REDIS=redis://:hunter2@"+addr)
 	out, err := command.CombinedOutput()
 	want := regexp.MustCompile(`^arrivals: constant\nUsing redis://xxxxx@` + addr + ` \(\$LOCKCOST_REDIS\)\n` +
-		`Your servers will get .*\nWarning: .* allkeys-lru.*\nWarning: There is no ledger.*\n(.*\n)*(BenchmarkAcquire\S+\s+100\s.*\n){2}`)
+		`Your servers will get .*\nWarning: .* allkeys-lru.*\nWarning: There is no ledger.*\n` +
+		`(.*\n)*(BenchmarkAcquire\S+\s+100\s.*\n){2}`)
 	if text := string(out); err != nil || !want.MatchString(text) || strings.Count(text, "Using ") != 1 {
 		t.Errorf("got %v and\n%s\nwant the server and its warnings once, and then two results", err, out)
 	}

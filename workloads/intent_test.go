@@ -91,7 +91,9 @@ func TestFind_Intent(t *testing.T) {
 			t.Errorf("%s: got %s with %d commits, want a path that stores an intent", spec, p.Label(), p.Commits())
 		}
 	}
-	for _, spec := range []string{"intent:provider-key=no", "insert-first:provider-key=intent", "row-lock:provider-key=intent"} {
+	for _, spec := range []string{
+		"intent:provider-key=no", "insert-first:provider-key=intent", "row-lock:provider-key=intent",
+	} {
 		if _, err := Find(spec); err == nil {
 			t.Errorf("%s was accepted", spec)
 		}

@@ -89,7 +89,7 @@ func (p Plan) Announcement(stack *env.Stack) string {
 	return fmt.Sprintf("Your servers will get %s jobs a second for about %s%s.", rate, length, unless)
 }
 
-// scheduleOverhead returns how much longer a schedule sends load than it measures: it warms up, and awaits its last job.
+// scheduleOverhead returns how much longer a schedule runs than it measures: it warms up, and awaits its last job.
 func (p Plan) scheduleOverhead(c latency.Conditions) time.Duration { return p.warmup(c) + p.jobTime(c) }
 
 // runDuration returns how long a run takes if it needs no further rounds.

@@ -31,8 +31,8 @@ func testPlanner(t *testing.T, paths ...string) planner {
 }
 
 // outcome returns a run whose jobs take 1 ms at the ledger. A letter says what else happens: "D" the machine is
-// busy throughout, "q" jobs wait 4 ms, "Q" both, "w" they wait 16 ms, "W" 64 ms, "d" the disk takes 3 ms, "s" the ledger
-// is saturated, "S" on a busy machine, "l" the lock is, "i" the round is invalid, and "." nothing.
+// busy throughout, "q" jobs wait 4 ms, "Q" both, "w" they wait 16 ms, "W" 64 ms, "d" the disk takes 3 ms, "s" the
+// ledger is saturated, "S" on a busy machine, "l" the lock is, "i" the round is invalid, and "." nothing.
 func outcome(number int, letter byte) latency.Round {
 	const ms = int64(time.Millisecond)
 	round := latency.Round{

@@ -45,7 +45,7 @@ func (a Address) rejectedSetting(err error) string {
 	advice := ": the driver sends a parameter that it does not know to the server, so remove " +
 		strings.Join(suspects, " or ") + " from the address"
 	if strings.Contains(strings.ToLower(strings.Join(suspects, " ")), "ssl") {
-		advice += map[Engine]string{MySQL: "; for TLS, write tls=true", Postgres: "; for TLS, write sslmode=verify-full"}[a.Engine]
+		advice += "; for TLS, write " + map[Engine]string{MySQL: "tls=true", Postgres: "sslmode=verify-full"}[a.Engine]
 	}
 	return advice
 }

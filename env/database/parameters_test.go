@@ -11,7 +11,8 @@ import (
 func TestParse_FilesInTheHomeDirectory(t *testing.T) {
 	t.Setenv("HOME", "/home/me")
 	for _, dsn := range []string{
-		"mysql://h/d?ssl-ca=~/ca.pem", "u@tcp(h)/d?ssl-ca=~%2Fca.pem", "postgres://h/d?sslmode=verify-ca&sslrootcert=~/ca.pem",
+		"mysql://h/d?ssl-ca=~/ca.pem", "u@tcp(h)/d?ssl-ca=~%2Fca.pem",
+		"postgres://h/d?sslmode=verify-ca&sslrootcert=~/ca.pem",
 	} {
 		if _, err := Parse(dsn); err == nil || !strings.Contains(err.Error(), "/home/me/ca.pem") {
 			t.Errorf("%s: got %v, want it to miss the file in the home directory", dsn, err)

@@ -150,7 +150,8 @@ func TestSweep_EndsAtMaxRate(t *testing.T) {
 		if got := s.Limit(machine).Text; got != "at least 3,000/s" { // "no limit found" would look better
 			t.Errorf("beside that: got %q, want at least 3,000/s", got)
 		}
-		for review, reason := range map[bool]string{false: "not tested; a higher --max-rate would go on", true: "not tested"} {
+		reasons := map[bool]string{false: "not tested; a higher --max-rate would go on", true: "not tested"}
+		for review, reason := range reasons {
 			s.Review = review
 			want := [][]string{
 				{"above 3,000/s", "not every remedy was tested, because of the test machine"}, {"above 6,000/s", reason},

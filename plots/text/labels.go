@@ -84,9 +84,9 @@ func LabelOf(name string, f results.Form, wait string) Label {
 }
 
 // IntentCaveat says what a measured cost of the payment intent leaves out, and how to avoid that cost.
-const IntentCaveat = "Creating a payment intent is one more call, which lockcost's provider answers at once, and a real " +
-	"one in its own time. A service that stores the intent with the order needs neither that call nor its round trip and " +
-	"commit in the job."
+const IntentCaveat = "Creating a payment intent is one more call, which lockcost's provider answers at once, " +
+	"and a real one in its own time. A service that stores the intent with the order needs neither that call " +
+	"nor its round trip and commit in the job."
 
 // Forms returns a sentence that says which form of a remedy each of the named paths is, or "" if none is a remedy that
 // can be written in two ways. The other arguments are those of results.FormOf and LabelOf.

@@ -88,7 +88,7 @@ func countReplicas(ctx context.Context, tx *sql.Tx, privileges []string) (n int,
 	switch {
 	case answers("SELECT 0 FROM DUAL WHERE NOT @@log_bin", &n):
 	case answers("SHOW GLOBAL STATUS LIKE 'Slaves_connected'", new(string), &n): // MariaDB tells everybody
-	case slices.Contains(privileges, "PROCESS"), slices.Contains(privileges, "ALL PRIVILEGES"): // others see only their own
+	case slices.Contains(privileges, "PROCESS"), slices.Contains(privileges, "ALL PRIVILEGES"): // others see just theirs
 		known = answers("SELECT COUNT(*) FROM information_schema.processlist WHERE command LIKE 'Binlog Dump%'", &n)
 		return n, known
 	default:

@@ -45,8 +45,8 @@ func appliesToRun(c *cobra.Command, s setting, file []setting, foreignKeys []str
 		return given("driver")
 	case name == "client-config": // it may belong to the lock of a review
 		return given("paths") || !slices.Contains(foreignKeys, "lock")
-	case name == "topology" && strings.EqualFold(s.values[0], string(env.TopologyEndpoint)): // this matters only in a failover
-		return false
+	case name == "topology" && strings.EqualFold(s.values[0], string(env.TopologyEndpoint)):
+		return false // this matters only in a failover
 	case name == "env", name == "ledger-engine" && strings.EqualFold(s.values[0], noLedger):
 		return true
 	}

@@ -123,7 +123,8 @@ func TestFiles_LimitOfSize(t *testing.T) {
 		"want a duration":                        {"run", "--config", writeConfig(t, "ttl: "+strings.Repeat("x", 500_000))},
 		"the record would be too large to open;": {"run", "--rounds=100000"},
 	} {
-		if status, _, stderr := call(t, args...); status != exitUsage || !strings.Contains(stderr, want) || len(stderr) > 1000 {
+		status, _, stderr := call(t, args...)
+		if status != exitUsage || !strings.Contains(stderr, want) || len(stderr) > 1000 {
 			t.Errorf("lockcost %q: got status %d and %.1000q, want a short refusal that says %q", args, status, stderr, want)
 		}
 	}
@@ -141,7 +142,8 @@ func TestAddress_Placeholder(t *testing.T) {
 	// A password may look like a variable. Before the load, one line says how much that is.
 	_, stderr := callDone(t, "run", "--redis", "redis://:$LITERAL@"+addr+"\n", "--paths=setnx", "--rate=50", "--rounds=1",
 		"--duration=200ms", "--out", t.TempDir())
-	if !regexp.MustCompile(`\AUsing .*\nYour servers will get 50 jobs a second for about \d seconds\.\n`).MatchString(stderr) {
+	announcement := regexp.MustCompile(`\AUsing .*\nYour servers will get 50 jobs a second for about \d seconds\.\n`)
+	if !announcement.MatchString(stderr) {
 		t.Errorf("got %q, want it to begin with the servers and their load", stderr)
 	}
 }
@@ -191,7 +193,8 @@ func ledgerURL(t *testing.T, s *env.Stack) string {
 
 // Git would otherwise give the scripts of a clone with core.autocrlf=true the line ends of Windows.
 func TestCheckout_KeepsLineEnds(t *testing.T) {
-	out, err := exec.Command("git", "-C", "../../..", "-c", "core.autocrlf=true", "check-attr", "eol", "env/deps.sh").Output()
+	git := exec.Command("git", "-C", "../../..", "-c", "core.autocrlf=true", "check-attr", "eol", "env/deps.sh")
+	out, err := git.Output()
 	if err != nil {
 		t.Skip("this is no Git clone:", err)
 	}

@@ -41,7 +41,7 @@ func Address(address string) string {
 var forms = []*regexp.Regexp{
 	regexp.MustCompile(`://((?:[^:@/]*:)?(.+))@`),                                // redis://user:password@host
 	regexp.MustCompile(`([^\s:=/]*:((?:[^/]|/[^/]).*))@`),                        // user:password@tcp(host)/database
-	regexp.MustCompile(`(?i)(?:password|pwd) *= *(('[^']*'|[^&;=]+;|[^\s&;]+))`), // a parameter, a variable, or libpq's keywords
+	regexp.MustCompile(`(?i)(?:password|pwd) *= *(('[^']*'|[^&;=]+;|[^\s&;]+))`), // in a query, a variable or for libpq
 }
 
 // spaced matches an input in which a password may contain spaces. In a command, such as curl -H 'A: b' -d @file, a

@@ -152,8 +152,9 @@ func (s subject) doubtOfPass(c latency.SLOCheck) latency.Doubt {
 
 // passDependsOnDriver reports whether a check could fail with the operations that the driver has spoiled.
 //
-// A run replaces an invalid round (see RoundsLeft), so the driver's lag in it is no evidence. What the servers did in it
-// still is. If such rounds are the majority, the others may be the lucky ones. A sweep looks for the driver's limit too.
+// A run replaces an invalid round (see RoundsLeft), so the driver's lag in it is no evidence. What the servers did in
+// it still is. If such rounds are the majority, the others may be the lucky ones. A sweep looks for the driver's limit
+// too.
 func (s subject) passDependsOnDriver(c latency.SLOCheck) bool {
 	rounds, valid := counted(s.Entry), len(s.Usable())
 	replaced := s.Series == "" && (2*valid >= len(rounds) || valid < stats.MinRounds)

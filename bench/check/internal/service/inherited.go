@@ -35,10 +35,12 @@ var addressForms = []struct {
 
 var (
 	// The connection strings of libpq, PDO and .NET name a host and a database, in any order.
-	hostKeyword     = regexp.MustCompile(`(?i)((?:^|[\s;:"])(?:host|hostaddr|server|data source|unix_socket) *= *)[^\s;"]+`)
+	hostKeyword = regexp.MustCompile(`(?i)((?:^|[\s;:"])(?:host|hostaddr|server|data source|unix_socket) *= *)` +
+		`[^\s;"]+`)
 	databaseKeyword = regexp.MustCompile(`(?i)(^|[\s;:"])(dbname|database|initial catalog|sslmode) *=`)
 
-	serverName = regexp.MustCompile(`(?i)(^|_)((` + engines + `|elasticache|pgbouncer|database|datasource|typeorm)[a-z]*|` +
+	serverName = regexp.MustCompile(`(?i)(^|_)((` + engines +
+		`|elasticache|pgbouncer|database|datasource|typeorm)[a-z]*|` +
 		`[a-z]*db_host|(db|pg|sql|jdbc|rds|kv|cache)(host(name)?|addr|server|ur[il])?|connectionstrings?)(_|\d|$)`)
 	addressName = regexp.MustCompile(`(?i)(host(name)?s?|addr(ess(es)?|s)?|servers?|endpoints?|nodes|sentinels?|` +
 		`sock(et)?(_path)?|unix_port|ur[il]s?|dsn|conn(ection)?_?str(ing)?|_ip)` +

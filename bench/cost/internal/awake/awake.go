@@ -1,7 +1,7 @@
 // Package awake keeps a CPU from halting, as the kernel's idle=poll does, but without privileges.
 //
-// A busy host can take a millisecond to resume a halted virtual CPU, whose caches are cold by then. A path pays for that
-// at each of its round trips, although it is no cost of the path.
+// A busy host can take a millisecond to resume a halted virtual CPU, whose caches are cold by then. A path pays for
+// that at each of its round trips, although it is no cost of the path.
 package awake
 
 import (
