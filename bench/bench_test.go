@@ -109,7 +109,7 @@ func benchmark(b *testing.B, metric latency.SpanName) {
 				record := measure(b, plan, say)
 				records = append(records, record)
 				for _, reason := range record.Plan.NotRun { // b.Skip is silent without -v
-					say("Skipped " + reason)
+					say("Not run: " + reason)
 				}
 			}
 			report(b, records[repetition], path.Label(), metric)

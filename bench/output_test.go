@@ -135,7 +135,7 @@ func TestBenchmarks_SkipWhatTheUsersRedisLacks(t *testing.T) {
 	out, err := command.CombinedOutput()
 	for _, want := range []string{
 		`Your servers will get 1,000 jobs a second for about \d seconds`, `path=setnx/rate=1000\S*\s+100\s`,
-		`Skipped path setnx-wait: .*replica`, `Skipped path etcd: no \$LOCKCOST_ETCD`,
+		`Not run: too few replicas are online: setnx-wait`, `Not run: path etcd: no \$LOCKCOST_ETCD`,
 	} {
 		if err != nil || !regexp.MustCompile(want).Match(out) {
 			t.Errorf("got %v and\n%s\nwant it to match %q", err, out, want)

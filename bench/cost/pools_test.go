@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -125,8 +126,14 @@ func TestMeasure_BudgetHoldsWhileTheLedgerStalls(t *testing.T) {
 				}
 				return n
 			}
+			backend := external.Backend{Redis: s.Redis.Primary, Ledger: s.Ledger, MaxConnections: budget}
+			if c.engine == nil { // an administrator is refused on a server with replicas
+				exec([]string{"CREATE USER shop IDENTIFIED BY 'p'", "GRANT ALL ON lockcost.* TO shop"})
+				_, server, _ := strings.Cut(s.Ledger, "@")
+				backend.Ledger = "shop:p@" + server
+			}
 			others, peak := count(), 0
-			measureAcrossStall(t, external.Backend{Redis: s.Redis.Primary, Ledger: s.Ledger, MaxConnections: budget}, func() {
+			measureAcrossStall(t, backend, func() {
 				exec(c.begin)
 				for start := time.Now(); time.Since(start) < 10*time.Second; time.Sleep(50 * time.Millisecond) {
 					peak = max(peak, count()-others)

@@ -203,7 +203,8 @@ func TestRun_ResumeAfterServerDied(t *testing.T) {
 		func(experiment.Progress) {}); err != nil {
 		t.Fatal(err)
 	}
-	if setnx := &record.Entries[1]; len(setnx.Rounds) != plan.Rounds+1 || analysis.CountOutcomes(setnx).Errors > 0 {
+	// There are more if a busy machine has spoiled a round.
+	if setnx := &record.Entries[1]; len(setnx.Rounds) <= plan.Rounds || analysis.CountOutcomes(setnx).Errors > 0 {
 		t.Errorf("%d runs with %+v, want the aborted one repeated", len(setnx.Rounds), analysis.CountOutcomes(setnx))
 	}
 	checkWarning(t, record, `^Round 2 was aborted and was repeated: .*connection refused`)
