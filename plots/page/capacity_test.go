@@ -108,11 +108,11 @@ func checkLength(t *testing.T, sheet string) {
 
 func TestSave_FirstSheet(t *testing.T) {
 	for want, change := range map[string]func(*assessment.Review){
-		"store a payment intent for each order":            func(*assessment.Review) {},
-		"and retry unfinished orders for longer than 40 s": func(*assessment.Review) {},
-		"† marks a default":                                func(*assessment.Review) {},
-		"IDs that a failover cannot repeat":                func(*assessment.Review) {},
-		"| SETNX, then WAIT | send SET; await its":         func(*assessment.Review) {},
+		"and a stored payment intent":                       func(*assessment.Review) {},
+		"also retry unfinished orders for longer than 40 s": func(*assessment.Review) {},
+		"† marks a default":                                 func(*assessment.Review) {},
+		"IDs that a failover cannot repeat":                 func(*assessment.Review) {},
+		"| SETNX, then WAIT | send SET; await its":          func(*assessment.Review) {},
 
 		"But SETNX then WAIT can miss it after the replica has reconnected.": missAfterReconnection,
 		"SETNX then WAIT misses the SLO, with a P99 of 89 ms at 1,000/s;":    missAfterReconnection,
@@ -176,8 +176,7 @@ func TestSave_FirstSheet(t *testing.T) {
 		"| 50 ms†, with the slow ones |":  func(r *assessment.Review) { r.Service.Defaults = []string{"slow-hold"} },
 		"are for less than our rate":      func(r *assessment.Review) { r.Service.RatePerS = 20_000 },
 		"is not known to meet the SLO.**": func(r *assessment.Review) { keepSwept(r, "setnx") },
-		"inconclusive. The key needs order IDs that a failover cannot repeat. We must also store a payment intent for " +
-			"each order (a second, unmeasured call to the provider), and retry": func(r *assessment.Review) {
+		"inconclusive. The key needs order IDs that a failover cannot repeat. We must also retry": func(r *assessment.Review) {
 			r.Changed.Safety.Cells[safety.ClassIsolation] = safety.Cell{Inconclusive: true}
 		},
 	} {
@@ -221,7 +220,7 @@ func TestSave_LimitsAndTheirScope(t *testing.T) {
 		`SETNX, then WAIT.*at least 6,300/s`,
 		`All of them meet the lock's SLO`,
 		`left out for when they were due \(.*\),\s+never\s+for\s+being\s+slow`,
-		`idempotency key \(to store the payment intent\) \|`,
+		`commits a second with .*payment intent \|`,
 	} {
 		if !regexp.MustCompile(want).MatchString(got) {
 			t.Errorf("got\n%s\nwant it to match %q", got, want)

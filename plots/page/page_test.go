@@ -104,7 +104,7 @@ func TestSave_Answers(t *testing.T) {
 			"| SETNX, then WAIT 1 100 (pool of 10) | only in a crash with replication lag |",
 			"| SETNX + WAIT 1 100 in a pipeline (pool of 10) | only in a crash with replication lag |",
 			"| insert before the payment | only in a crash with replication lag or an eviction |",
-			"| fencing token | no |", "| conditional UPDATE + idempotency key | yes |",
+			"| fencing token | no |", "| conditional UPDATE + payment intent | yes |",
 		}},
 		"a connection that is held while paying": {func(r *assessment.Review) {
 			r.Sweep.Plan.Instances, r.Sweep.Plan.Sweep.RatesPerS, r.Service.HoldNS = 8, []float64{2200}, 120e6
@@ -165,7 +165,7 @@ func TestSave_OtherOutcomes(t *testing.T) {
 			shortLease(r, 4)
 			r.Service.LostRepliesPerMillion = 2000
 		},
-		"or commit; its latency is inconclusive": func(r *assessment.Review) {
+		"for each order; its latency is inconclusive": func(r *assessment.Review) {
 			for i := range r.Remedies {
 				r.Remedies[i].Cost = nil
 			}
@@ -242,16 +242,50 @@ func TestAlarms_RestOnNoDefault(t *testing.T) {
 	}
 }
 
-// The advised change stores a payment intent, which takes a commit that the measured job does not have.
-func TestSave_CommitsOfTheChange(t *testing.T) {
+func TestSave_WorkOfTheChange(t *testing.T) {
 	got := markdownOf(t, reference(t))
 	for _, want := range []string{
-		`commits a second with .*conditional UPDATE.* \| 6,000 \|`, "a second commit for each order",
-		`\| conditional UPDATE \+ idempotency key \| no .* \+1 \|\n`,
+		`commits a second with .*payment intent \|  \| 6,000 \|`, `calls a second with .*payment intent \|  \| 6,000 \|`,
+		`\| conditional UPDATE \+ payment intent \| no .* \+1 \| \+1 \| \+1 \|\n`,
+		`1 extra round trip, 1 extra commit and 1 extra call .* at only 500 orders a second`,
 	} {
 		if !regexp.MustCompile(want).MatchString(got) {
 			t.Errorf("got\n%s\nwant it to match %q", got, want)
 		}
+	}
+}
+
+// The change includes the longer retries, which finish the orders of the killed instances.
+func TestSave_HarmAfterTheChange(t *testing.T) {
+	const want = "| A deploy or a fault kills all instances | 52 paid but not recorded | none |"
+	if got := markdownOf(t, reference(t)); !strings.Contains(got, want) {
+		t.Errorf("got\n%s\nwant it to contain %q", got, want)
+	}
+}
+
+func TestSave_ServiceThatStoresAnIntent(t *testing.T) {
+	got := markdownOf(t, changed(t, func(r *assessment.Review) { r.Today.ProviderKey, r.Today.Intent = true, true }))
+	if !strings.Contains(got, "adds a condition to an UPDATE") || strings.Contains(got, "1 extra call") {
+		t.Errorf("got\n%s\nwant a change that does not pay for the intent again", got)
+	}
+}
+
+func TestSave_ReviewThatMeasuredNoIntent(t *testing.T) {
+	r, err := assessment.Reviews.Load("testdata/without-intent")
+	if err != nil {
+		t.Fatal(err)
+	}
+	got := markdownOf(t, r)
+	for _, want := range []string{
+		"which this review has neither measured nor tested", "The tables below lack the payment intent",
+		"No row includes a payment intent.", "| conditional UPDATE + idempotency key | no |",
+	} {
+		if !strings.Contains(got, want) {
+			t.Errorf("got\n%s\nwant it to contain %q", got, want)
+		}
+	}
+	if strings.Contains(got, "+ payment intent") {
+		t.Errorf("got\n%s\nwant no row for the payment intent", got)
 	}
 }
 

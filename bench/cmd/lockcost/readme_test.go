@@ -15,6 +15,7 @@ import (
 	"lockcost/results/resultstest"
 	"lockcost/results/safety"
 	"lockcost/results/units"
+	"lockcost/workloads"
 )
 
 const mainREADME = "../../../README.md"
@@ -28,6 +29,8 @@ func readmeName(plan latency.Plan, path string) string {
 		return name + ", on a pool"
 	case form.Guard == results.GuardMarker, form.Guard == results.GuardUnique:
 		return "idempotent " + name
+	case path == recommended:
+		return "**recommended:** plain SETNX with " + name
 	}
 	return name
 }
@@ -56,6 +59,9 @@ func stopsSecondCharge(t *testing.T, row safety.Row) string {
 	if answers[0] == "yes" && results.FormOf(row.Path, false).Guard == results.GuardMarker {
 		return "yes, while its transaction stays open"
 	}
+	if row.Harmless(safety.ChargedTwice, safety.RecordedTwice) {
+		return "yes, and also if the holder dies or the provider's reply is lost"
+	}
 	return answers[0]
 }
 
@@ -67,47 +73,67 @@ func hundredths(c latency.Cost) string {
 	return fmt.Sprintf("%.2f ms", float64(c.DiffNS)/1e6)
 }
 
-func TestREADME_CostTable(t *testing.T) {
-	record := resultstest.Reference[latency.Record](t, "charge/run.json")
-	failovers := referenceFailovers(t)
-	network := latency.Tables(record.Entries)[0]
-	var table string
-	for _, e := range network.Acquire.Subjects() {
-		synced := network.Synced.Find(e.Name())
-		job := fmt.Sprintf("(the job takes %s)", latencytext.QuoteLatency(synced.Summary[latency.SpanJob][results.P50]))
-		if synced.Cost != nil {
-			job = hundredths(synced.Cost[latency.SpanJob][results.P50])
+// workOf returns the round trips, the commits and the calls to the provider of one job.
+func workOf(e *latency.Entry) (roundTrips, commits, calls int) {
+	sum := func(counts ...*float64) (total int) {
+		for _, n := range counts {
+			if n != nil {
+				total += int(math.Round(*n))
+			}
 		}
-		acquire := e.Summary[latency.SpanAcquire]
-		table += fmt.Sprintf("| %s | %s | %s | %s | %s |\n", readmeName(record.Plan, e.Name()),
-			latencytext.QuoteLatency(acquire[results.P50]), latencytext.QuoteLatency(acquire[results.P99]), job,
-			stopsSecondCharge(t, safety.RowOf(e.Name(), failovers...)))
+		return total
 	}
+	w := analysis.WorkOf(*e)
+	return sum(w.RedisRoundTrips, w.ReplicaRoundTrips, w.LedgerRoundTrips), sum(w.Commits), sum(w.ProviderCalls)
+}
+
+// costRow returns a path's row of README's first table. Its costs are relative to the plain lock of the same run.
+func costRow(t *testing.T, record *latency.Record, path string) string {
+	t.Helper()
+	network := latency.Tables(record.Entries)[0]
+	if network.Acquire.RatePerS != 1000 || network.Job.RatePerS != 1000 {
+		t.Fatalf("%s: got %v acquires and %v jobs a second, want the caption's 1000",
+			path, network.Acquire.RatePerS, network.Job.RatePerS)
+	}
+	acquire, job := network.Acquire.Find(path).Summary[latency.SpanAcquire], network.Job.Find(path)
+	added := fmt.Sprintf("(the job takes %s)", latencytext.QuoteLatency(job.Summary[latency.SpanJob][results.P50]))
+	if job.Cost != nil {
+		added = hundredths(job.Cost[latency.SpanJob][results.P50])
+	}
+	roundTrips, commits, calls := workOf(job)
+	plainRoundTrips, plainCommits, plainCalls := workOf(network.Job.Find("setnx"))
+	return fmt.Sprintf("| %s | %s | %s | %s | %d | %d | %d | %s |\n", readmeName(record.Plan, path),
+		latencytext.QuoteLatency(acquire[results.P50]), latencytext.QuoteLatency(acquire[results.P99]), added,
+		roundTrips-plainRoundTrips, commits-plainCommits, calls-plainCalls,
+		stopsSecondCharge(t, safety.RowOf(path, referenceFailovers(t)...)))
+}
+
+func TestREADME_CostTable(t *testing.T) {
+	charge := resultstest.Reference[latency.Record](t, "charge/run.json")
+	var table string
+	for _, path := range workloads.Remedies(0) {
+		table += costRow(t, charge, path)
+	}
+	table += costRow(t, resultstest.Reference[latency.Record](t, "remedies/run.json"), recommended)
 	resultstest.Table(t, mainREADME, table)
 }
 
-func TestREADME_NumbersBesideTheCostTable(t *testing.T) {
-	charge := resultstest.Reference[latency.Record](t, "charge/run.json")
-	network := latency.Tables(charge.Entries)[0]
+func TestREADME_LeftOutSamples(t *testing.T) {
 	var leftOut float64
-	for _, e := range charge.Entries {
-		leftOut = max(leftOut, analysis.LeftOutRatio(e, latency.Metrics...))
-	}
 	var higherNS int64
-	for _, e := range network.Acquire.Subjects() {
-		p99 := e.Summary[latency.SpanAcquire][results.P99]
-		higherNS = max(higherNS, p99.UnfilteredNS-p99.ValueNS)
+	for file, paths := range map[string][]string{"charge": workloads.Remedies(0), "remedies": {"setnx", recommended}} {
+		network := latency.Tables(resultstest.Reference[latency.Record](t, file+"/run.json").Entries)[0]
+		for _, path := range paths {
+			acquire, job := network.Acquire.Find(path), network.Job.Find(path)
+			leftOut = max(leftOut, analysis.LeftOutRatio(*acquire, latency.Metrics...),
+				analysis.LeftOutRatio(*job, latency.Metrics...))
+			p99 := acquire.Summary[latency.SpanAcquire][results.P99]
+			higherNS = max(higherNS, p99.UnfilteredNS-p99.ValueNS)
+		}
 	}
-	remedies := latency.Tables(resultstest.Reference[latency.Record](t, "remedies/run.json").Entries)[0]
-	key := remedies.Synced.Find(recommended).Cost[latency.SpanJob][results.P50]
-
 	checkREADMESays(t,
-		fmt.Sprintf("acquire P99 at %.0f/s", network.Acquire.RatePerS),
-		fmt.Sprintf("with fsync at %.0f/s", network.Synced.RatePerS),
-		fmt.Sprintf("Without fsync, the job ran %.0f times a second", network.Job.RatePerS),
 		fmt.Sprintf("Up to %.0f %% of the samples are left out", math.Ceil(100*leftOut)),
-		fmt.Sprintf("no P99 in the table is more than %.2f ms higher", math.Ceil(float64(higherNS)/1e4)/100),
-		"key added ["+latencytext.Cost(key)+"](results/reference/remedies/summary.csv) to the job's P50 with fsync",
+		fmt.Sprintf("no P99 is more than %.2f ms higher", math.Ceil(float64(higherNS)/1e4)/100),
 	)
 }
 
@@ -140,10 +166,6 @@ func TestREADME_ReconnectionTable(t *testing.T) {
 		table += fmt.Sprintf("| %s | %s | %s |\n", row.label, p99(before, row.path), p99(after, row.path))
 	}
 	resultstest.Table(t, mainREADME, table)
-	checkREADMESays(t,
-		fmt.Sprintf("the P99 is %s, or %s in a pipeline", p99(after, "setnx-then-wait"), p99(after, "setnx-wait")),
-		fmt.Sprintf("it is %s before a reconnection, and %s after it", p99(before, shared), p99(after, shared)),
-	)
 }
 
 func TestREADME_ConnectionsOfTheInsert(t *testing.T) {

@@ -2,7 +2,6 @@ package main
 
 import (
 	"fmt"
-	"math"
 	"slices"
 	"strings"
 	"testing"
@@ -11,8 +10,6 @@ import (
 	"lockcost/plots/text"
 	"lockcost/results"
 	"lockcost/results/latency"
-	"lockcost/results/latency/analysis"
-	"lockcost/results/latency/runstore"
 	"lockcost/results/resultstest"
 	"lockcost/results/safety"
 	"lockcost/workloads"
@@ -20,7 +17,7 @@ import (
 
 const (
 	referenceDir = "../../../results/reference/"
-	recommended  = "conditional:provider-key=yes"
+	recommended  = "intent"
 )
 
 // referenceFailovers returns the references whose Redis has Sentinel and one replica.
@@ -68,23 +65,20 @@ func TestREADME_FailoverTime(t *testing.T) {
 	}
 }
 
-// README's recommendation passes every fault, and takes no more round trips or commits than a plain lock.
+// README's recommendation passes every fault. With an intent that is stored beforehand, it is the job with the key
+// alone, which takes no more round trips, commits or calls than a plain lock.
 func TestREADME_Recommendation(t *testing.T) {
 	matrix := safety.RowOf(recommended, referenceFailovers(t)...)
 	if matrix.Untested() != nil || !matrix.Harmless(safety.ChargedTwice, safety.RecordedTwice) {
 		t.Errorf("%s does not pass every fault: %+v", recommended, matrix)
 	}
-	work := map[string]float64{}
-	for _, e := range latency.Comparisons(must(runstore.Runs.Load(referenceDir + "remedies"))(t).Entries)[0].Subjects() {
-		w := analysis.WorkOf(*e)
-		for _, n := range []*float64{w.RedisRoundTrips, w.ReplicaRoundTrips, w.LedgerRoundTrips, w.Commits} {
-			if n != nil {
-				work[e.Name()] += math.Round(*n)
-			}
-		}
+	jobs := latency.Tables(resultstest.Reference[latency.Record](t, "remedies/run.json").Entries)[0].Job
+	work := func(path string) [3]int {
+		roundTrips, commits, calls := workOf(jobs.Find(path))
+		return [3]int{roundTrips, commits, calls}
 	}
-	if work[recommended] == 0 || work[recommended] > work["setnx"] {
-		t.Errorf("round trips and commits: got %v, want no more for %s than for setnx", work, recommended)
+	if got, want := work("conditional:provider-key=yes"), work("setnx"); got != want || slices.Contains(got[:], 0) {
+		t.Errorf("round trips, commits and calls with the key alone: got %v, want %v as with setnx", got, want)
 	}
 }
 
