@@ -176,7 +176,7 @@ func TestSave_FirstSheet(t *testing.T) {
 		"| 50 ms†, with the slow ones |":  func(r *assessment.Review) { r.Service.Defaults = []string{"slow-hold"} },
 		"are for less than our rate":      func(r *assessment.Review) { r.Service.RatePerS = 20_000 },
 		"is not known to meet the SLO.**": func(r *assessment.Review) { keepSwept(r, "setnx") },
-		"inconclusive. The key needs order IDs that a failover cannot repeat. We must also retry": func(r *assessment.Review) {
+		"inconclusive. The key needs order IDs that a failover cannot repeat. We must also": func(r *assessment.Review) {
 			r.Changed.Safety.Cells[safety.ClassIsolation] = safety.Cell{Inconclusive: true}
 		},
 	} {

@@ -48,7 +48,7 @@ func stopsSecondCharge(t *testing.T, row safety.Row) string {
 		case cell.Has(safety.ChargedTwice):
 			answers = append(answers, "no, it stops only a second record in the database")
 		case cell.NoGrants || cell.NoReplica:
-			answers = append(answers, "yes with one replica, by granting no lock")
+			answers = append(answers, "yes with one replica, but only by an outage")
 		default:
 			answers = append(answers, "yes")
 		}
@@ -96,7 +96,7 @@ func costRow(t *testing.T, record *latency.Record, path string) string {
 			path, network.Acquire.RatePerS, network.Job.RatePerS)
 	}
 	acquire, job := network.Acquire.Find(path).Summary[latency.SpanAcquire], network.Job.Find(path)
-	added := fmt.Sprintf("(the job takes %s)", latencytext.QuoteLatency(job.Summary[latency.SpanJob][results.P50]))
+	added := fmt.Sprintf("(baseline: %s)", latencytext.QuoteLatency(job.Summary[latency.SpanJob][results.P50]))
 	if job.Cost != nil {
 		added = hundredths(job.Cost[latency.SpanJob][results.P50])
 	}
