@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/prometheus/procfs"
 	"golang.org/x/sys/unix"
@@ -29,6 +30,13 @@ func idleLoops(t *testing.T, parent int) (loops []procfs.Proc) {
 		}
 	}
 	return loops
+}
+
+// runnable reports whether a thread of a process is running, or waiting for a CPU.
+func runnable(t *testing.T, p procfs.Proc) bool {
+	return slices.ContainsFunc(must(procfs.AllThreads(p.PID))(t), func(thread procfs.Proc) bool {
+		return must(thread.Stat())(t).State == "R"
+	})
 }
 
 // startOnTwoCPUs starts a command that pins itself, and returns its record once that has been saved.
@@ -70,12 +78,15 @@ func TestRun_KeepsTheServersCPUAwake(t *testing.T) {
 				t.Errorf("a thread has policy %d on CPUs %v, want SCHED_IDLE on %v", policy, cpus, place.ServerCPUs)
 			}
 		}
-		envtest.Eventually(t, "the loop uses CPU time", func() error {
-			if must(loops[0].Stat())(t).CPUTime() < 0.2 {
-				return errors.New("it has hardly run")
+		// A CPU halts only if no thread is runnable. The loop's CPU time would not show that, because it yields even to
+		// other loops of its own priority.
+		for range 100 {
+			time.Sleep(10 * time.Millisecond)
+			if !runnable(t, loops[0]) {
+				times.Errorf("all threads of the loop are asleep")
+				break
 			}
-			return nil
-		})
+		}
 		_ = c.Process.Kill()
 		envtest.Eventually(t, "the loop ends with its run", func() error {
 			if stat, err := loops[0].Stat(); err == nil && stat.State != "Z" {
