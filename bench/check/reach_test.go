@@ -89,7 +89,7 @@ func otherHost(t *testing.T) (address string, calls *atomic.Int64) {
 		t.Cleanup(server.Close)
 		return listener.Addr().String(), calls
 	}
-	t.Skip("this machine has only loopback addresses")
+	envtest.Missing(t, "this test needs an address besides loopback")
 	return "", nil
 }
 

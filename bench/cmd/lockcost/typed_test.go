@@ -139,8 +139,13 @@ func TestAddress_Placeholder(t *testing.T) {
 			t.Errorf("%s: got status %d and %q, want the advice to use the variable", password, status, stderr)
 		}
 	}
-	// A password may look like a variable. Before the load, one line says how much that is.
-	_, stderr := callDone(t, "run", "--redis", "redis://:$LITERAL@"+addr+"\n", "--paths=setnx", "--rate=50", "--rounds=1",
+	// A real password may look like a placeholder.
+	callDone(t, "run", "--redis", "redis://:$LITERAL@"+addr+"\n", "--paths=setnx", "--rate=50", "--rounds=1",
+		"--duration=200ms", "--out", t.TempDir())
+}
+
+func TestRun_AnnouncesItsLoad(t *testing.T) {
+	_, stderr := callDone(t, "run", "--redis", processtest.Redis(t), "--paths=setnx", "--rate=50", "--rounds=1",
 		"--duration=200ms", "--out", t.TempDir())
 	announcement := regexp.MustCompile(`\AUsing .*\nYour servers will get 50 jobs a second for about \d seconds\.\n`)
 	if !announcement.MatchString(stderr) {
@@ -193,11 +198,14 @@ func ledgerURL(t *testing.T, s *env.Stack) string {
 
 // Git would otherwise give the scripts of a clone with core.autocrlf=true the line ends of Windows.
 func TestCheckout_KeepsLineEnds(t *testing.T) {
-	git := exec.Command("git", "-C", "../../..", "-c", "core.autocrlf=true", "check-attr", "eol", "env/deps.sh")
-	out, err := git.Output()
-	if err != nil {
-		t.Skip("this is no Git clone:", err)
+	if _, err := exec.LookPath("git"); err != nil {
+		envtest.Missing(t, err)
 	}
+	// With a repository of its own, the test also runs in a copy of the source that is no clone.
+	repository := t.TempDir()
+	must(exec.Command("git", "init", "--bare", repository).Output())(t)
+	out := must(exec.Command("git", "-C", "../../..", "--git-dir", repository, "--work-tree", ".",
+		"check-attr", "eol", "env/deps.sh").Output())(t)
 	if !strings.HasSuffix(string(out), "eol: lf\n") {
 		t.Errorf("got %q, want lf", out)
 	}
