@@ -25,7 +25,8 @@ type Entry struct {
 	// queue would be an artifact of running all servers on one machine. It is not set in a sweep, with hot keys or
 	// on the user's servers, where a queue is part of the result, or once the jobs' wait has proved to be no queue.
 	NeedsHeadroom bool `json:"needs_headroom,omitempty"`
-	// RarelyIdle means that jobs arrive too often for the wake-up of an idle CPU to explain their wait at the ledger.
+	// RarelyIdle is set at rates that keep the ledger's CPU awake. A wait at the ledger is then a queue, and not the
+	// slow start of a halted CPU.
 	RarelyIdle bool `json:"rarely_idle,omitempty"`
 	// JobOnly is set if another Entry in the record has the latency of the acquire, at the planned rate. Either the job
 	// had to be measured at a lower rate, or the ledger would have delayed the acquire on a CPU that they share.
