@@ -30,8 +30,10 @@ func (s *runPlotter) wait() chart.Page {
 		"The ideal queue is FIFO with instant hand-over, and has the arrivals and hold times of "+
 			latencytext.BaselineName(s.record)+
 			". A hollow dot is a lower bound, because over 1 % of the jobs gave up.", panels)
-	// The note about noise does not apply, because no wait is left out.
-	page.Notes = text.NonEmpty([]string{latencytext.Problems(s.record), latencytext.IntentNote(s.record)})
+	// No wait is left out, so of the usual note about noise only the warning applies.
+	page.Notes = text.NonEmpty([]string{
+		latencytext.Problems(s.record), latencytext.Disturbed(s.record), latencytext.IntentNote(s.record),
+	})
 	return page
 }
 

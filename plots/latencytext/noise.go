@@ -16,7 +16,7 @@ const notableRatio = 0.01
 
 // Noise says how busy the machine was if that is in the P99s of a summarized record, and how much was left out. It
 // returns "" if neither can have changed a P99.
-func Noise(r *latency.Record) string { return text.JoinNonEmpty(" ", disturbed(r), leftOut(r.Entries)) }
+func Noise(r *latency.Record) string { return text.JoinNonEmpty(" ", Disturbed(r), leftOut(r.Entries)) }
 
 // leftOut says how many samples are in no percentile, and why. It returns "" if they are too few to decide a P99.
 func leftOut(entries []latency.Entry) string {
@@ -81,8 +81,8 @@ func (s Sweep) Noise() string {
 		units.Percent(most.LeftOutRatio), whyLeftOut(most.Noise))
 }
 
-// disturbed warns of noise that could not be left out of the P99s in the summary, or returns "".
-func disturbed(r *latency.Record) string {
+// Disturbed warns of noise that could not be left out of the P99s in the summary, or returns "".
+func Disturbed(r *latency.Record) string {
 	var rounds []latency.Round
 	var affected []string
 	groups := slices.DeleteFunc(metricGroups(r), func(g metricGroup) bool { return g.LedgerSync })

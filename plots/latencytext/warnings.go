@@ -28,7 +28,7 @@ func Warnings(r *latency.Record) []string {
 	return text.NonEmpty([]string{
 		errorNote(entries), abortedNote(r), failoverNote(r), rateNote(r),
 		utilizationNote(r, entries), rttNote(entries), stalls, heldUpNote(r),
-		disturbed(r), leftOutOfSummary(r.Entries),
+		Disturbed(r), leftOutOfSummary(r.Entries),
 		SkippedJobs(r), notRunNote(r.Plan), unavailableNote(r.Environment), releaseNote(r),
 		linkNote(r), strings.Join(serverNotes(r.Environment), " "),
 	})
