@@ -7,6 +7,7 @@ package redact
 import (
 	"cmp"
 	"io"
+	"net/url"
 	"os"
 	"regexp"
 	"slices"
@@ -44,6 +45,10 @@ var forms = []*regexp.Regexp{
 	regexp.MustCompile(`(?i)(?:password|pwd) *= *(('[^']*'|[^&;=]+;|[^\s&;]+))`), // in a query, a variable or for libpq
 }
 
+// encodedColon matches the credentials of a URL in which the colon before the password was percent-encoded too. A
+// server takes them all for the user's name, and quotes that in its refusal.
+var encodedColon = regexp.MustCompile(`://([^:@/]*%3[Aa][^:@/]+)@`)
+
 // spaced matches an input in which a password may contain spaces. In a command, such as curl -H 'A: b' -d @file, a
 // colon and a later @ are unrelated.
 var spaced = regexp.MustCompile(`^\S*:|(?i:password|pwd) *=`)
@@ -75,6 +80,11 @@ func (s *Secrets) Find(inputs ...string) {
 			texts = append(texts, input)
 		}
 		for _, text := range texts {
+			if match := encodedColon.FindStringSubmatch(text); match != nil {
+				if user, err := url.PathUnescape(match[1]); err == nil {
+					s.all = append(s.all, secret{text: user, masked: Mask})
+				}
+			}
 			for _, form := range forms {
 				for _, at := range form.FindAllStringSubmatchIndex(text, -1) {
 					masked := text[at[0]:at[2]] + Mask + text[at[3]:at[1]]

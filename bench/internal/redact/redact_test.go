@@ -41,6 +41,14 @@ func TestSecrets_Hide(t *testing.T) {
 	}
 }
 
+func TestSecrets_PasswordInTheUsersName(t *testing.T) {
+	var s Secrets
+	s.Find("--ledger=postgres://app%3Amy%40secret@db/shop")
+	if got, want := s.Hide(`failed for user "app:my@secret"`), `failed for user "xxxxx"`; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
 // Many test servers have such a password.
 func TestSecrets_CommonWord(t *testing.T) {
 	const address, message = "postgres://postgres:postgres@db/shop", "--ledger-engine: must be mysql or postgres"
