@@ -48,7 +48,7 @@ func stopsSecondCharge(t *testing.T, row safety.Row) string {
 		case cell.Has(safety.ChargedTwice):
 			answers = append(answers, "no, it stops only a second record in the database")
 		case cell.NoGrants || cell.NoReplica:
-			answers = append(answers, "yes with one replica, but only by an outage")
+			answers = append(answers, "yes with one replica, but nobody gets a lock once that is promoted")
 		default:
 			answers = append(answers, "yes")
 		}
@@ -133,7 +133,7 @@ func TestREADME_LeftOutSamples(t *testing.T) {
 	}
 	checkREADMESays(t,
 		fmt.Sprintf("Up to %.0f %% of the samples are left out", math.Ceil(100*leftOut)),
-		fmt.Sprintf("no P99 is more than %.2f ms higher", math.Ceil(float64(higherNS)/1e4)/100),
+		fmt.Sprintf("no acquire P99 is more than %.2f ms higher", math.Ceil(float64(higherNS)/1e4)/100),
 	)
 }
 
