@@ -158,7 +158,8 @@ func readConfig(c *cobra.Command, path string) (used []setting, ignored []string
 		case slices.ContainsFunc(settings, func(s setting) bool { return s.flag == flag }):
 			return nil, nil, fmt.Errorf("%s: duplicate key %q", position, key)
 		case !ok:
-			return nil, nil, fmt.Errorf("%s: %s needs a value or a list of values", position, key)
+			return nil, nil, fmt.Errorf("%s: %s needs a value or a list of values (null without quotes is no value)",
+				position, key)
 		}
 		settings = append(settings, setting{flag, values, key + " in " + position})
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -157,7 +158,7 @@ func (f *failoverFlags) parseSelection() error {
 	if p.SkipUnsupported && p.Topology == env.TopologyCluster {
 		p.Paths = slices.DeleteFunc(p.Paths, func(path workloads.Path) bool { return path.Service() != workloads.Redis })
 	}
-	switch f.scenarios {
+	switch strings.ToLower(f.scenarios) {
 	case "all":
 		p.Scenarios = failover.For(p.Topology, p.Paths)
 		return nil

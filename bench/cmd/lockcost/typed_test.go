@@ -13,11 +13,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"lockcost/bench/review"
+	"lockcost/bench/safety/failover"
 	"lockcost/env"
 	"lockcost/env/database"
 	"lockcost/env/envtest"
 	"lockcost/env/process/processtest"
 	"lockcost/results/disk"
+	"lockcost/workloads"
 	"lockcost/workloads/lock/postgres"
 )
 
@@ -73,6 +75,7 @@ func TestConfig_RefusalsNameTheCause(t *testing.T) {
 		"rate: 1,500":                "one number or several",
 		"rate: [1,000]":              "thousands separator",
 		"retries: three":             "want a whole number",
+		"lock: [null]":               "null without quotes",
 		"ttl: 30":                    "want a duration with its unit",
 		"in-process-retries: maybe":  "want yes or no",
 		"replicas: 0":                "For a single Redis, enter 1",
@@ -95,6 +98,16 @@ func TestConfig_RefusalsNameTheCause(t *testing.T) {
 			if usual.Flag(flag[1]) == nil {
 				t.Errorf("%q: got %q, but a review has no %s", typed, message, flag[0])
 			}
+		}
+	}
+}
+
+func TestScenarioGroups_AnyCase(t *testing.T) {
+	for _, group := range []string{"All", "CORE"} {
+		f := &failoverFlags{plan: failover.DefaultPlan(), scenarios: group}
+		f.plan.Paths, f.plan.Scenarios = workloads.All(), nil
+		if err := f.parseSelection(); err != nil || f.plan.Scenarios == nil {
+			t.Errorf("%s: got %v and no scenarios", group, err)
 		}
 	}
 }
