@@ -85,6 +85,63 @@ func TestJob_TwoIntentsPayOnlyTheStoredOne(t *testing.T) {
 	}
 }
 
+// The provider makes an intent, but its reply comes too late. The retry pays, and then a failover of the ledger loses
+// both the stored intent and the charge. Only the key can lead a further retry to the intent that was paid.
+func TestJob_IntentTimesOutBeforeLedgerFailover(t *testing.T) {
+	ctx := t.Context()
+	check := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	stack := processtest.Start(t, env.Spec{Ledger: true, LedgerReplica: true, RelaxedLedger: true})
+	payments, err := provider.Start(ctx, provider.Options{})
+	check(err)
+	defer payments.Close()
+	tables, err := ledger.CreateTables(ctx, stack.Ledger, "intent_")
+	check(err)
+	defer tables.Close()
+	replica := stack.LedgerReplica
+	check(errors.Join(tables.Seed(ctx, 1, 1), replica.CatchUp(ctx), replica.Disconnect(ctx)))
+
+	var created []string
+	charge := func(stack *env.Stack, afterCreate error) error {
+		session := mustOpen(t, mustFind(t, "intent"), stack,
+			Settings{Prefix: "intent:", Tables: "intent_", Ledger: true, Workers: 1, Provider: payments.Addr})
+		return Job{
+			Locker: session.Locker, Guard: session.Guard, TTL: time.Minute,
+			Intents: hookedIntents{session.Intents, func(_ context.Context, intent string) error {
+				created = append(created, intent)
+				return afterCreate
+			}},
+			Pay: func(ctx context.Context, order ledger.Order) error { return session.Pay(ctx, order, 0) },
+		}.Do(ctx, "intent:1", 1)
+	}
+	if err := charge(stack, context.DeadlineExceeded); !errors.Is(err, context.DeadlineExceeded) {
+		t.Fatalf("the first job: got %v, want the timeout", err)
+	}
+	check(charge(stack, nil))
+
+	check(replica.Promote(ctx))
+	promoted := *stack
+	promoted.Ledger = replica.DSN
+	check(charge(&promoted, nil))
+
+	if len(created) != 3 || created[1] != created[0] || created[2] != created[0] {
+		t.Errorf("the jobs got the intents %q, want the same one three times", created)
+	}
+	if got, err := payments.Payments(ctx, 1, 1); err != nil || !maps.Equal(got, map[int64]int64{1: 1}) {
+		t.Errorf("payments: got %v, %v; want one", got, err)
+	}
+	survivor, err := ledger.ShareTables(ctx, replica.DSN, "intent_")
+	check(err)
+	defer survivor.Close()
+	if audit, err := survivor.Audit(ctx, 1, 1); err != nil || audit.Charges != 1 {
+		t.Errorf("charges after the failover: got %+v, %v; want one", audit, err)
+	}
+}
+
 func TestFind_Intent(t *testing.T) {
 	for _, spec := range []string{"intent", "conditional:provider-key=intent", "etcd:guard=unique:provider-key=intent"} {
 		if p := mustFind(t, spec); !p.StoresIntent() || !p.SendsProviderKey() || p.Commits() != 2 || p.Label() != spec {

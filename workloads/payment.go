@@ -58,6 +58,8 @@ type intents struct {
 	provider *provider.Client
 }
 
+// CreateIntent always sends the order's key. An intent without it could not be found again if a failover of the ledger
+// lost its ID, so after an error the job fails, and its retry sends the same key.
 func (i intents) CreateIntent(ctx context.Context, order int64) (string, error) {
 	return i.provider.CreateIntent(ctx, order, idempotencyKey(order))
 }

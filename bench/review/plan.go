@@ -120,7 +120,7 @@ func builtIn(labels ...string) (paths []workloads.Path) {
 
 // Beyond these limits, a value is probably a mistake, or a trial would take too long.
 const (
-	maxTime      = 12 * time.Hour // a payment provider forgets an idempotency key after 24 hours
+	maxTime      = 12 * time.Hour // Stripe may forget an idempotency key after 24 hours
 	maxHotHold   = 30 * time.Second
 	maxDownAfter = time.Minute
 	maxRetries   = 1000

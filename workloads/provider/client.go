@@ -1,6 +1,7 @@
 package provider
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -64,13 +65,22 @@ func (c *Client) CreateIntent(ctx context.Context, order int64, key string) (id 
 	return reply.ID, nil
 }
 
-// Confirm is like Pay for the order of an intent. It charges the customer only the first time.
+// Confirm is like Pay for the order of an intent. It charges the customer only the first time. The provider refuses
+// every later call, so the intent's status decides: Confirm returns nil only if that is "succeeded".
 func (c *Client) Confirm(ctx context.Context, intent string, latency time.Duration) error {
 	target := fmt.Sprintf("/intents/%s/confirm?latency=%dns", intent, latency)
-	if _, err := c.call(ctx, http.MethodPost, target, ""); err != nil {
-		return fmt.Errorf("confirming intent %s: %w", intent, err)
+	body, err := c.call(ctx, http.MethodPost, target, "")
+	var reply intentReply
+	if malformed := json.Unmarshal(body, &reply); malformed != nil {
+		return fmt.Errorf("confirming intent %s: %w", intent, cmp.Or(err, malformed))
 	}
-	return nil
+	switch reply.Status {
+	case succeeded:
+		return nil
+	case processing:
+		return fmt.Errorf("confirming intent %s: %w", intent, ErrInProgress)
+	}
+	return fmt.Errorf("confirming intent %s: its status is %q", intent, reply.Status)
 }
 
 // Calls returns how many requests the client has made.
@@ -84,6 +94,7 @@ func (c *Client) payments(ctx context.Context, first, n int64) (counts map[int64
 	return counts, json.Unmarshal(body, &counts)
 }
 
+// call returns the body of the reply, even with the error for its status.
 func (c *Client) call(ctx context.Context, method, target, key string) (body []byte, err error) {
 	request, err := http.NewRequestWithContext(ctx, method, c.url+target, nil)
 	if err != nil {
@@ -98,13 +109,14 @@ func (c *Client) call(ctx context.Context, method, target, key string) (body []b
 		return nil, err
 	}
 	defer response.Body.Close()
+	body, err = io.ReadAll(response.Body)
 	switch response.StatusCode {
 	case http.StatusOK:
-		return io.ReadAll(response.Body)
+		return body, err
 	case http.StatusConflict:
-		return nil, ErrInProgress
+		return body, ErrInProgress
 	}
-	return nil, fmt.Errorf("the provider answered %s", response.Status)
+	return body, fmt.Errorf("the provider answered %s", response.Status)
 }
 
 // Close closes the connection.

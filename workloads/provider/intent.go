@@ -27,12 +27,21 @@ func (s *service) createIntent(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "the key belongs to another order", http.StatusUnprocessableEntity)
 		return
 	}
-	_ = json.NewEncoder(w).Encode(intentReply{in.id})
+	_ = json.NewEncoder(w).Encode(intentReply{ID: in.id})
 }
 
+// intentReply is the body of a reply about an intent. That to its creation has no status, because a repeat gets the
+// first reply, whatever has happened to the intent since.
 type intentReply struct {
-	ID string `json:"id"`
+	ID     string `json:"id"`
+	Status string `json:"status,omitempty"`
 }
+
+// The statuses of an intent that has been confirmed.
+const (
+	processing = "processing"
+	succeeded  = "succeeded"
+)
 
 // intentFor returns a new intent, unless its key is known.
 func (s *service) intentFor(order int64, key string) *intent {
@@ -56,23 +65,30 @@ func (s *service) confirm(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
 	}
-	done, status := s.chargeIntent(r.PathValue("id"), latency)
-	s.answer(w, r, intentReply{r.PathValue("id")}, done, status)
+	reply, done, code := s.chargeIntent(r.PathValue("id"), latency)
+	if code == http.StatusBadRequest {
+		w.WriteHeader(code)
+		_ = json.NewEncoder(w).Encode(reply)
+		return
+	}
+	s.answer(w, r, reply, done, code)
 }
 
-// chargeIntent logs a payment, unless the intent has one. It returns when that is done.
-func (s *service) chargeIntent(id string, latency time.Duration) (done time.Duration, status int) {
+// chargeIntent logs a payment, and returns when that is done. Like Stripe, it refuses an intent that already has one
+// with 400, and only the status in the reply says whether the customer has paid.
+func (s *service) chargeIntent(id string, latency time.Duration) (_ intentReply, done time.Duration, code int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	now, in := time.Since(s.start), s.intents[id]
 	switch {
 	case in == nil:
-		return 0, http.StatusNotFound
-	case !in.paid:
-		in.paid, in.done = true, now+latency
-		s.log = append(s.log, payment{order: in.order, arrived: now, done: in.done})
-	case now < in.done:
-		return 0, http.StatusConflict
+		return intentReply{}, 0, http.StatusNotFound
+	case in.paid && now < in.done:
+		return intentReply{id, processing}, 0, http.StatusBadRequest
+	case in.paid:
+		return intentReply{id, succeeded}, 0, http.StatusBadRequest
 	}
-	return in.done, http.StatusOK
+	in.paid, in.done = true, now+latency
+	s.log = append(s.log, payment{order: in.order, arrived: now, done: in.done})
+	return intentReply{id, succeeded}, in.done, http.StatusOK
 }

@@ -3,6 +3,8 @@ package provider
 import (
 	"errors"
 	"fmt"
+	"net/http"
+	"strings"
 	"testing"
 	"time"
 
@@ -34,6 +36,22 @@ func TestIntent_OutlivesItsKey(t *testing.T) {
 	if c.Calls() != 4 {
 		t.Errorf("got %d calls, want 4", c.Calls())
 	}
+}
+
+func TestIntent_SecondConfirmationIsRefusedButPaid(t *testing.T) {
+	p, c := start(t, Options{})
+	intent := mustCreate(t, c, 1, "k")
+	if err := c.Confirm(t.Context(), intent, 0); err != nil {
+		t.Fatal(err)
+	}
+	body, err := c.call(t.Context(), http.MethodPost, "/intents/"+intent+"/confirm?latency=0s", "")
+	if !strings.Contains(fmt.Sprint(err), "400") || !strings.Contains(string(body), `"status":"succeeded"`) {
+		t.Errorf("got %s, %v; want 400 with an intent that has succeeded", body, err)
+	}
+	if err := c.Confirm(t.Context(), intent, 0); err != nil {
+		t.Errorf("got %v, want the intent to count as paid", err)
+	}
+	checkLog(t, p, map[int64]int64{1: 1})
 }
 
 func TestIntent_Refusals(t *testing.T) {

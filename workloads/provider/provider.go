@@ -4,7 +4,7 @@
 //	POST /payments?order=7&latency=40ms        charges an order, and answers after the latency
 //	GET  /payments?first=0&n=100               returns the number of payments by order, as JSON
 //	POST /intents?order=7                      creates a payment intent at once, and moves no money
-//	POST /intents/pi_0/confirm?latency=40ms    charges the intent's order, unless this intent has done so before
+//	POST /intents/pi_0/confirm?latency=40ms    charges the intent's order; a repeat gets 400 with the intent's status
 //
 // It treats the Idempotency-Key header as Stripe and the IETF draft "The Idempotency-Key HTTP Header Field" do. A
 // repeat gets the response of the first request, or 409 while that is still running. A key that was used for something
@@ -23,7 +23,7 @@ import (
 
 const (
 	keyHeader = "Idempotency-Key"
-	// DefaultKeyTTL is how long most providers remember an idempotency key.
+	// DefaultKeyTTL is how long Stripe promises to remember an idempotency key.
 	DefaultKeyTTL = 24 * time.Hour
 )
 
