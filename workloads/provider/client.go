@@ -65,22 +65,32 @@ func (c *Client) CreateIntent(ctx context.Context, order int64, key string) (id 
 	return reply.ID, nil
 }
 
-// Confirm is like Pay for the order of an intent. It charges the customer only the first time. The provider refuses
-// every later call, so the intent's status decides: Confirm returns nil only if that is "succeeded".
+// Confirm is like Pay for the order of an intent. It charges the customer only the first time, and the provider refuses
+// every later call. So the intent's status decides, for which Confirm asks if no reply has told it. It returns nil only
+// if that is "succeeded".
 func (c *Client) Confirm(ctx context.Context, intent string, latency time.Duration) error {
-	target := fmt.Sprintf("/intents/%s/confirm?latency=%dns", intent, latency)
-	body, err := c.call(ctx, http.MethodPost, target, "")
-	var reply intentReply
-	if malformed := json.Unmarshal(body, &reply); malformed != nil {
-		return fmt.Errorf("confirming intent %s: %w", intent, cmp.Or(err, malformed))
+	target := "/intents/" + intent
+	status, err := c.status(ctx, http.MethodPost, fmt.Sprintf("%s/confirm?latency=%dns", target, latency))
+	if status == "" && ctx.Err() == nil {
+		status, _ = c.status(ctx, http.MethodGet, target) // the first error says more
 	}
-	switch reply.Status {
-	case succeeded:
+	switch {
+	case status == succeeded:
 		return nil
-	case processing:
-		return fmt.Errorf("confirming intent %s: %w", intent, ErrInProgress)
+	case status == processing:
+		err = ErrInProgress
+	case err == nil:
+		err = fmt.Errorf("its status is %q", status)
 	}
-	return fmt.Errorf("confirming intent %s: its status is %q", intent, reply.Status)
+	return fmt.Errorf("confirming intent %s: %w", intent, err)
+}
+
+// status makes a call, and returns the status of the intent in its reply, which a refusal may have too.
+func (c *Client) status(ctx context.Context, method, target string) (string, error) {
+	var reply intentReply
+	body, err := c.call(ctx, method, target, "")
+	err = cmp.Or(err, json.Unmarshal(body, &reply))
+	return reply.Status, err
 }
 
 // Calls returns how many requests the client has made.

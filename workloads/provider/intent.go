@@ -37,11 +37,33 @@ type intentReply struct {
 	Status string `json:"status,omitempty"`
 }
 
-// The statuses of an intent that has been confirmed.
+// The statuses of an intent.
 const (
-	processing = "processing"
-	succeeded  = "succeeded"
+	unconfirmed = "requires_confirmation"
+	processing  = "processing"
+	succeeded   = "succeeded"
 )
+
+func (in *intent) status(now time.Duration) string {
+	switch {
+	case !in.paid:
+		return unconfirmed
+	case now < in.done:
+		return processing
+	}
+	return succeeded
+}
+
+func (s *service) getIntent(w http.ResponseWriter, r *http.Request) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	in := s.intents[r.PathValue("id")]
+	if in == nil {
+		http.NotFound(w, r)
+		return
+	}
+	_ = json.NewEncoder(w).Encode(intentReply{in.id, in.status(time.Since(s.start))})
+}
 
 // intentFor returns a new intent, unless its key is known.
 func (s *service) intentFor(order int64, key string) *intent {
@@ -83,10 +105,8 @@ func (s *service) chargeIntent(id string, latency time.Duration) (_ intentReply,
 	switch {
 	case in == nil:
 		return intentReply{}, 0, http.StatusNotFound
-	case in.paid && now < in.done:
-		return intentReply{id, processing}, 0, http.StatusBadRequest
 	case in.paid:
-		return intentReply{id, succeeded}, 0, http.StatusBadRequest
+		return intentReply{id, in.status(now)}, 0, http.StatusBadRequest
 	}
 	in.paid, in.done = true, now+latency
 	s.log = append(s.log, payment{order: in.order, arrived: now, done: in.done})

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
 	"time"
@@ -52,6 +53,30 @@ func TestIntent_SecondConfirmationIsRefusedButPaid(t *testing.T) {
 		t.Errorf("got %v, want the intent to count as paid", err)
 	}
 	checkLog(t, p, map[int64]int64{1: 1})
+}
+
+func TestIntent_LostConfirmationAsksForTheStatus(t *testing.T) {
+	for _, arrives := range []bool{true, false} {
+		handler := newHandler(0)
+		server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if !strings.HasSuffix(r.URL.Path, "/confirm") {
+				handler.ServeHTTP(w, r)
+				return
+			}
+			if arrives {
+				handler.ServeHTTP(httptest.NewRecorder(), r)
+			}
+			panic(http.ErrAbortHandler)
+		}))
+		server.Config.Protocols = protocols()
+		server.Start()
+		t.Cleanup(server.Close)
+		c := NewClient(server.Listener.Addr().String())
+		t.Cleanup(c.Close)
+		if err := c.Confirm(t.Context(), mustCreate(t, c, 1, "k"), 0); (err == nil) != arrives {
+			t.Errorf("the confirmation arrived: %v; got the error %v", arrives, err)
+		}
+	}
 }
 
 func TestIntent_Refusals(t *testing.T) {

@@ -5,6 +5,7 @@
 //	GET  /payments?first=0&n=100               returns the number of payments by order, as JSON
 //	POST /intents?order=7                      creates a payment intent at once, and moves no money
 //	POST /intents/pi_0/confirm?latency=40ms    charges the intent's order; a repeat gets 400 with the intent's status
+//	GET  /intents/pi_0                         returns the intent's status
 //
 // It treats the Idempotency-Key header as Stripe and the IETF draft "The Idempotency-Key HTTP Header Field" do. A
 // repeat gets the response of the first request, or 409 while that is still running. A key that was used for something
@@ -55,6 +56,7 @@ func newHandler(keyTTL time.Duration) http.Handler {
 	mux.HandleFunc("GET /payments", s.list)
 	mux.HandleFunc("POST /intents", s.createIntent)
 	mux.HandleFunc("POST /intents/{id}/confirm", s.confirm)
+	mux.HandleFunc("GET /intents/{id}", s.getIntent)
 	return mux
 }
 
