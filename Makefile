@@ -44,14 +44,13 @@ override LONG  := $(filter-out $(NO),$(LONG))
 # Exit status 3 means saturated or inconclusive. The figures say so, and are still drawn.
 OR_INCONCLUSIVE = || [ $$? -eq 3 ]
 
-# Every server 1 ms away; then loopback; then the first network with a ledger that syncs. The
-# rounds are short, because a small machine measures the acquire and the job apart.
-RUN_FLAGS ?= --client-rtt 1ms,0 --replica-rtt 1ms,0 --ledger-rtt 1ms,0 --ledger-sync \
-	$(if $(LONG),$(LONG_ROUNDS),$(ROUNDS))
+# Every server is 1 ms away. The rounds are short, because there are four comparisons: the acquire, the job, the acquire
+# after the replica has reconnected, and the job with a ledger that syncs.
+RUN_FLAGS ?= --client-rtt 1ms --replica-rtt 1ms --ledger-rtt 1ms --ledger-sync $(if $(LONG),$(LONG_ROUNDS),$(ROUNDS))
 ROUNDS      = --rounds $(if $(QUICK),6,7) --duration 350ms,job=200ms
 LONG_ROUNDS = --rounds 16 --duration 1s,job=600ms
 
-plots: build ## latency of the six paths, with figures (100 s; LONG=1 for narrower intervals in 8 min)
+plots: build ## latency of the seven paths, with figures (100 s; LONG=1 for narrower intervals in 8 min)
 	$(BIN) run --env process --out $(RUN) $(RUN_FLAGS) $(OR_INCONCLUSIVE)
 	@$(BIN) plot $(RUN) --out $(PLOTS) --quiet > /dev/null
 	@echo "Figures saved to $(PLOTS). Details: $(BIN) plot $(RUN) --details"

@@ -43,8 +43,7 @@ func (s *runPlotter) cost() (all []chart.Page) {
 	var rest chart.Stack
 	for i, t := range latency.Tables(s.record.Entries) {
 		network, paths := text.Capitalize(latencytext.Network(s.record.Plan, t.Job.Network)), rowPaths(t.Acquire, t.Job)
-		acquire, job := tailOf(t.Acquire, latency.SpanAcquire), tailOf(t.Job, latency.SpanJob)
-		body := s.rows(paths, paths.latency(acquire), paths.added(acquire), paths.jobMedian(t))
+		body := s.rows(paths, paths.acquire(t), paths.addedToAcquire(t), s.ofJob(paths, t, paths.jobMedian(t)))
 		if i == 0 {
 			title, caption := s.findings(t)
 			page := s.slide(title, network, body)
@@ -53,8 +52,8 @@ func (s *runPlotter) cost() (all []chart.Page) {
 		} else {
 			rest = append(rest, chart.Titled{Title: network, Body: body})
 		}
-		if job.measured() && !job.LedgerSync {
-			body = s.rows(paths, paths.latency(job), paths.added(job))
+		if job := tailOf(t.Job, latency.SpanJob); job.measured() && !job.LedgerSync {
+			body = s.rows(paths, s.ofJob(paths, t, paths.latency(job)), s.ofJob(paths, t, paths.added(job)))
 			rest = append(rest, chart.Titled{Title: network + ": the whole job", Body: body})
 		}
 	}
@@ -93,8 +92,10 @@ func (s *runPlotter) rows(paths pathRows, columns ...chart.Column) chart.Rows {
 		row := chart.Row{Name: e.Path, Detail: optionsOf(*e)}
 		if label := s.label(e); label.Code != "" {
 			row = chart.Row{Name: label.Name, Detail: label.Code}
-			if !s.hasJob() && s.record.Plan.Form(e.Name()).Wait == results.NoWait {
+			if form := s.record.Plan.Form(e.Name()); !s.hasJob() && form.Wait == results.NoWait {
 				row.Detail = "the lock alone; there was no database"
+			} else if form.Intent {
+				row.Detail = "recommended: " + row.Detail
 			}
 		}
 		if e.IsClient() {
@@ -124,9 +125,48 @@ func rowPaths(all ...latency.Comparison) pathRows {
 	return union.Subjects()
 }
 
-func (r pathRows) latency(v series) chart.Column {
-	return r.column(text.Capitalize(string(v.metric))+" latency", series.total,
-		series{v.Comparison, v.metric, results.P50, "P50"}, series{v.Comparison, v.metric, results.P99, "P99"})
+func (r pathRows) latency(v series, more ...series) chart.Column {
+	all := []series{{v.Comparison, v.metric, results.P50, "P50"}, {v.Comparison, v.metric, results.P99, "P99"}}
+	return r.column(text.Capitalize(string(v.metric))+" latency", series.total, append(all, more...)...)
+}
+
+// acquire shows the latencies of the acquire, with its P99 in each state of the replica.
+func (r pathRows) acquire(t latency.Table) chart.Column {
+	before := tailOf(t.Acquire, latency.SpanAcquire)
+	if t.Reconnected.Entries == nil {
+		return r.latency(before)
+	}
+	column := r.latency(before, series{t.Reconnected, latency.SpanAcquire, results.P99, "P99 after"})
+	column.Note = "and " + latencytext.AfterReconnection
+	return column
+}
+
+// addedToAcquire shows what each path adds to the acquire's P99, in each state of the replica.
+func (r pathRows) addedToAcquire(t latency.Table) chart.Column {
+	before, after := tailOf(t.Acquire, latency.SpanAcquire), tailOf(t.Reconnected, latency.SpanAcquire)
+	if after.Entries == nil {
+		return r.added(before)
+	}
+	before.tag, after.tag = "before", "after"
+	column := r.added(before, after)
+	for _, bars := range column.Cells {
+		if len(bars) == 1 { // the path does not depend on the replica
+			bars[0].Tag = ""
+		}
+	}
+	column.Note = "before/" + latencytext.AfterReconnection
+	return column
+}
+
+// ofJob adds to a column about the job what its times leave out.
+func (s *runPlotter) ofJob(paths pathRows, t latency.Table, column chart.Column) chart.Column {
+	column.Note = latencytext.BeforeReconnection(t)
+	for i, bars := range column.Cells {
+		for j, bar := range bars {
+			bars[j].Note = text.JoinNonEmpty(", ", latencytext.UntimedCalls(s.record.Plan, paths[i].Name()), bar.Note)
+		}
+	}
+	return column
 }
 
 // added returns an empty column if the first series has no sound baseline.
@@ -153,10 +193,13 @@ func (r pathRows) jobMedian(t latency.Table) chart.Column {
 func (r pathRows) column(title string, draw func(series, *latency.Entry) chart.Bar, all ...series) chart.Column {
 	column := chart.Column{Title: title, Detail: "at " + all[0].rate(), Cells: make([][]chart.Bar, len(r))}
 	for _, v := range all {
-		if v.RatePerS != all[0].RatePerS {
+		if v.RatePerS != all[0].RatePerS && v.LedgerSync {
 			column.Detail += fmt.Sprintf(" (%s/s with %s)", units.Rate(v.RatePerS), v.tag)
 		}
 		for i, row := range r {
+			if v.Network != all[0].Network && v.Find(row.Name()) == nil { // it does not wait for replicas
+				continue
+			}
 			bar := chart.Bar{Text: "not measured"}
 			if e := v.Find(row.Name()); e != nil && e.Measures(v.metric) {
 				bar = draw(v, e)
@@ -207,6 +250,8 @@ func (v series) added(e *latency.Entry) chart.Bar {
 	bar := barOf(quote, cost.DiffNS, cost.Interval)
 	if bar.Fill = chart.SkyBlue; v.LedgerSync {
 		bar.Fill = chart.Blue
+	} else if e.Reconnected {
+		bar.Fill = chart.Orange
 	}
 	if cost.DiffNS > 0 {
 		bar.Text = "+" + bar.Text

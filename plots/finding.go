@@ -42,7 +42,7 @@ func (s *runPlotter) findings(t latency.Table) (title string, caption []string) 
 		where += " on a busy machine"
 	}
 	if v.ReplicaNagle {
-		where += ", after the replica has reconnected"
+		where += ", " + latencytext.AfterReconnection
 	}
 	overloads, late := s.overloads(v), ""
 	if inJob := s.overloads(job); overloads == "" && inJob != "" {
@@ -62,18 +62,49 @@ func (s *runPlotter) findings(t latency.Table) (title string, caption []string) 
 		if j := sql.Find(e.Name()); v.metric == latency.SpanAcquire && s.guardsOnly(e) && j != nil && sql.known(j) {
 			in, rows, e = sql, &inLedger, j
 		}
-		if lesson := s.lesson(in, e); lesson != "" {
+		if lesson := s.lesson(t, in, e); lesson != "" {
 			caption = append(caption, lesson)
 		} else if in.known(e) {
 			*rows = append(*rows, e)
 		}
 	}
-	title = where + ", " +
-		cmp.Or(text.JoinNonEmpty("; ", overloads, s.costs(v, inLock), late), "the comparison is inconclusive")
+	inAcquire := text.JoinNonEmpty("; ", overloads, s.costs(v, inLock)+s.reconnected(t, inLock), late)
+	title = where + ", " + cmp.Or(inAcquire, "the comparison is inconclusive")
 	if inLedger != nil {
 		title += ". " + how + ", " + s.costs(sql, inLedger)
 	}
 	return title, caption
+}
+
+// reconnected returns what some paths add after the replica has reconnected, as the end of the clause that gives their
+// costs before. It returns "" if none of them was measured in that state.
+func (s *runPlotter) reconnected(t latency.Table, paths pathRows) string {
+	v := tailOf(t.Reconnected, latency.SpanAcquire)
+	var costs []string
+	for _, before := range paths {
+		e := v.Find(before.Name())
+		if e == nil {
+			continue
+		}
+		cost := brief(latencytext.QuoteAdded(v.Comparison, e, v.metric, v.at))
+		if len(paths) > 1 {
+			cost += " for " + s.label(e).Phrase()
+		}
+		costs = append(costs, cost)
+	}
+	if costs == nil {
+		return ""
+	}
+	return " (" + latencytext.AfterReconnection + ": " + text.List(costs, "and") + ")"
+}
+
+// added quotes the cost of a path, with the calls to the provider that it leaves out.
+func (s *runPlotter) added(v series, e *latency.Entry) string {
+	cost := brief(latencytext.QuoteCost(e.Cost[v.metric][v.at]))
+	if v.metric != latency.SpanJob {
+		return cost
+	}
+	return text.JoinNonEmpty(" ", cost, latencytext.UntimedCalls(s.record.Plan, e.Name()))
 }
 
 // guardsOnly reports whether a path differs from the baseline mainly in what it does in the ledger.
@@ -82,9 +113,13 @@ func (s *runPlotter) guardsOnly(e *latency.Entry) bool {
 	return form.Guard != base.Guard && form.LockAlone() == base.LockAlone()
 }
 
-// lesson returns a sentence about a path that is the cheaper form of another one in the series, or else "".
-func (s *runPlotter) lesson(v series, e *latency.Entry) string {
+// lesson returns a sentence about the recommended design among other remedies, or about a path that is the cheaper
+// form of another one in the series. It returns "" for any other path.
+func (s *runPlotter) lesson(t latency.Table, v series, e *latency.Entry) string {
 	label := s.label(e)
+	if s.record.Plan.Form(e.Name()).Intent && v.metric == latency.SpanJob && v.known(e) && len(v.Subjects()) > 2 {
+		return fmt.Sprintf("%s adds %s to %s.", text.Capitalize(label.Phrase()), s.added(v, e), v.percentile())
+	}
 	usual := func(other *latency.Entry) bool {
 		return s.record.Plan.Form(other.Name()) == label.Usual && v.known(other)
 	}
@@ -93,8 +128,8 @@ func (s *runPlotter) lesson(v series, e *latency.Entry) string {
 		!v.known(e) || !slices.ContainsFunc(v.Entries, usual) {
 		return ""
 	}
-	return fmt.Sprintf("%s saves %s, and adds %s to %s. But %s.", text.Capitalize(label.Phrase()), label.Saves,
-		brief(latencytext.QuoteCost(e.Cost[v.metric][v.at])), v.percentile(), label.GivesUp)
+	return fmt.Sprintf("%s saves %s, and adds %s to %s%s. But %s.", text.Capitalize(label.Phrase()), label.Saves,
+		s.added(v, e), v.percentile(), s.reconnected(t, pathRows{e}), label.GivesUp)
 }
 
 // percentile names what a series measures, such as "the lock's P99".
@@ -127,25 +162,24 @@ func (s *runPlotter) costs(v series, paths pathRows) string {
 		return ""
 	}
 	var clauses []string
-	var costs []latency.Cost
 	for _, e := range paths {
-		cost := e.Cost[v.metric][v.at]
-		clause := s.label(e).Phrase() + " " + brief(latencytext.QuoteCost(cost))
-		if costs == nil {
-			clause = s.label(e).Phrase() + " adds " + brief(latencytext.QuoteCost(cost)) + " to " + what
+		clause := s.label(e).Phrase() + " " + s.added(v, e)
+		if clauses == nil {
+			clause = s.label(e).Phrase() + " adds " + s.added(v, e) + " to " + what
 		}
-		clauses, costs = append(clauses, clause), append(costs, cost)
+		clauses = append(clauses, clause)
 	}
 	switch list := english.OxfordWordSeries(clauses, "and"); {
-	case costs == nil:
+	case clauses == nil:
 		return fmt.Sprintf("the %s of %s is %s",
 			v.at.Title(), s.label(base).Phrase(), latencytext.QuoteLatency(base.Summary[v.metric][v.at]))
-	case len(costs) == 1 || len(list) <= maxClause:
+	case len(clauses) == 1 || len(list) <= maxClause:
 		return list
 	}
-	highest := slices.MaxFunc(costs, func(a, b latency.Cost) int { return cmp.Compare(quotedNS(a), quotedNS(b)) })
-	return fmt.Sprintf("the costliest of %d alternatives adds %s to %s", len(costs),
-		brief(latencytext.QuoteCost(highest)), what)
+	highest := slices.MaxFunc(paths, func(a, b *latency.Entry) int {
+		return cmp.Compare(quotedNS(a.Cost[v.metric][v.at]), quotedNS(b.Cost[v.metric][v.at]))
+	})
+	return fmt.Sprintf("the costliest of %d alternatives adds %s to %s", len(paths), s.added(v, highest), what)
 }
 
 // quotedNS returns the number that latencytext.QuoteCost gives for a cost that has an interval.

@@ -6,6 +6,7 @@ import (
 
 	"lockcost/plots/internal/chart"
 	"lockcost/plots/latencytext"
+	"lockcost/plots/text"
 	"lockcost/results/hlog"
 	"lockcost/results/latency"
 	"lockcost/results/stats"
@@ -40,6 +41,9 @@ func (s *runPlotter) distribution(title string, metric latency.SpanName) chart.P
 			line := chart.Line{
 				Name: e.Path, Detail: optionsOf(*e), Warning: warning(*e, metric),
 				Stroke: styles[e.Name()].stroke(1.7), Points: curveOf(h),
+			}
+			if metric == latency.SpanJob {
+				line.Detail = text.JoinNonEmpty(", ", line.Detail, latencytext.UntimedCalls(s.record.Plan, e.Name()))
 			}
 			if e.Control || e == c.Baseline() {
 				shared = append(shared, line)

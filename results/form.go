@@ -86,3 +86,11 @@ func FormOf(name string, shared bool) Form {
 
 // LockAlone returns f without what the path does under its lock, and without its remaining options.
 func (f Form) LockAlone() Form { return Form{Lock: f.Lock, Wait: f.Wait, Pool: f.Pool} }
+
+// ProviderCalls returns how often a job calls the payment provider.
+func (f Form) ProviderCalls() int {
+	if f.Intent {
+		return 2
+	}
+	return 1
+}

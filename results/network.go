@@ -54,6 +54,9 @@ func (n Network) WithRTT(h Hop, rtt time.Duration) Network {
 	return n
 }
 
+// NagleSuffix is the last part of the Suffix of a network with ReplicaNagle.
+const NagleSuffix = "nagle"
+
 // Suffix returns the end of a label, such as @replica=1ms,ledger=1ms, or "" for the
 // zero Network.
 func (n Network) Suffix() string {
@@ -64,7 +67,7 @@ func (n Network) Suffix() string {
 		}
 	}
 	if n.ReplicaNagle {
-		parts = append(parts, "nagle")
+		parts = append(parts, NagleSuffix)
 	}
 	if parts == nil {
 		return ""

@@ -155,11 +155,11 @@ func (p lockerDeps) waitOptions() redis.WaitOptions {
 	return redis.WaitOptions{Replicas: p.WaitReplicas, Timeout: p.WaitTimeout, RoundTrips: p.AcquireRoundTrips(p.Settings)}
 }
 
-// Remedies returns the names of the paths that are compared by default: the plain lock, and each remedy as most people
-// write it, followed by its cheaper form. pool is as in Settings. With SharedPool, setnx-wait is left out, because it
-// would do the same as setnx-then-wait.
+// Remedies returns the names of the paths that are compared by default: the plain lock, each remedy as most people
+// write it, followed by its cheaper form, and last the recommended design. pool is as in Settings. With SharedPool,
+// setnx-wait is left out, because it would do the same as setnx-then-wait.
 func Remedies(pool int) []string {
-	names := []string{"setnx", "setnx-then-wait", "setnx-wait", "fencing", "insert-first", "idempotent"}
+	names := []string{"setnx", "setnx-then-wait", "setnx-wait", "fencing", "insert-first", "idempotent", "intent"}
 	return slices.DeleteFunc(names, func(name string) bool { return pool == SharedPool && name == "setnx-wait" })
 }
 

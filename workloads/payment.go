@@ -32,9 +32,6 @@ func (p Path) checkIntent() error {
 	return nil
 }
 
-// HasProvider reports whether the session can Pay.
-func (s *Session) HasProvider() bool { return s.provider != nil }
-
 // Pay pays an order at the provider of Settings.Provider, which takes latency to answer. If the order has an intent,
 // it confirms that.
 func (s *Session) Pay(ctx context.Context, order ledger.Order, latency time.Duration) error {

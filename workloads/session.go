@@ -19,7 +19,7 @@ import (
 type Session struct {
 	Locker  lock.Locker
 	Guard   ledger.Guard // ledger.Absent without a ledger
-	Intents Intents      // nil unless the path stores intents, and the session has a ledger and a provider
+	Intents Intents      // nil unless the path stores intents in a ledger; CreateIntent needs Settings.Provider
 	// PoolSize and LedgerPoolSize are the numbers of connections of all instances. They are 0 if
 	// there are none, or if all operations share one.
 	PoolSize       int
@@ -83,7 +83,7 @@ func (p Path) open(ctx context.Context, stack *env.Stack, s Settings, session *S
 		}
 		session.LedgerPoolSize = session.db.PoolSize()
 		session.Guard = p.Guard().open(session.db, s)
-		if p.StoresIntent() && session.provider != nil {
+		if p.StoresIntent() {
 			session.Guard, session.Intents = ledger.ReadingIntents(session.Guard), intents{session.db, session.provider}
 		}
 	}
@@ -267,10 +267,9 @@ func (s *Session) PoolWaits() (lock, ledger time.Duration) {
 
 // RoundTrips counts the round trips that a session has made.
 type RoundTrips struct {
-	Redis    *int64 // nil if the lock also uses connections that are not counted
-	Lock     *int64 // set if Redis is nil, as the sum over all lock servers; nil for a lock library
-	Ledger   *int64 // nil without a ledger; includes those of sessions that share the pool
-	Provider *int64 // nil without a provider
+	Redis  *int64 // nil if the lock also uses connections that are not counted
+	Lock   *int64 // set if Redis is nil, as the sum over all lock servers; nil for a lock library
+	Ledger *int64 // nil without a ledger; includes those of sessions that share the pool
 }
 
 // RoundTrips returns the round trips so far.
@@ -291,9 +290,6 @@ func (s *Session) RoundTrips() (r RoundTrips) {
 	}
 	if s.db != nil {
 		r.Ledger = new(s.db.RoundTrips())
-	}
-	if s.provider != nil {
-		r.Provider = new(s.provider.Calls())
 	}
 	return r
 }

@@ -63,7 +63,6 @@ func (p Plan) record() latency.Plan {
 		Locking: latency.Locking{
 			TTLNS: int64(p.TTL), HoldNS: int64(p.Hold), AcquireTimeoutNS: int64(p.AcquireTimeout),
 			WaitReplicas: p.WaitReplicas, WaitTimeoutNS: int64(p.WaitTimeout),
-			CallsProvider: p.callsProvider(),
 		},
 		Stack: latency.Stack{
 			Durability: string(p.Durability), Networks: p.Networks(), LedgerSync: p.LedgerSync,

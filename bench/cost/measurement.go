@@ -62,7 +62,7 @@ func (m *measurement) run(ctx context.Context) ([]latency.Round, error) {
 	}
 	var jobs []load.Job
 	for i, session := range m.sessions.paths {
-		task := &job.Task{Dataset: m.data, Session: session}
+		task := &job.Task{Dataset: m.data, Session: session, CallTime: m.plan.hold(m.schedule.Conditions)}
 		if path, prefix := m.schedule.Paths[i], m.namespace.KeyPrefix(); m.probe != nil && path.Service() == workloads.Redis {
 			task.OnGrant = func(key string, took time.Duration) { m.probe.Answered(path.StoredKey(prefix, key), took) }
 		}
@@ -90,6 +90,9 @@ func (m *measurement) run(ctx context.Context) ([]latency.Round, error) {
 	m.data.Slots = recordings[0].Slots
 	if endCount != nil {
 		endCount(cleanup, &rounds[0], recordings[0].Slots, max(plan.Share.Count, 1))
+		if m.data.HasOrders() && recordings[0].Slots > 0 {
+			rounds[0].Work.ProviderCalls = new(float64(m.tasks[0].Calls.Load()) / float64(recordings[0].Slots))
+		}
 	}
 	err = errors.Join(err, m.logs.Close())
 	if rounds[0].Interrupted && !slices.ContainsFunc(rounds, func(r latency.Round) bool { return r.Offered > 0 }) {
@@ -167,10 +170,14 @@ func (m *measurement) audit(ctx context.Context, rounds []latency.Round) {
 // causeOfLoss explains why the plan makes the path lose locks even on healthy servers. It returns "" if there
 // is no such reason.
 func (p Plan) causeOfLoss(path workloads.Path) string {
-	if ttl := path.Lease(p.TTL); !path.Renews() && ttl > 0 && p.Hold >= ttl {
+	switch ttl, calls := path.Lease(p.TTL), p.providerCalls(path); {
+	case path.Renews() || ttl <= 0 || calls*p.Hold < ttl:
+		return ""
+	case p.Hold < ttl:
+		return fmt.Sprintf("%d calls to the provider of --hold %v outlast the TTL of %v", int(calls), p.Hold, ttl)
+	default:
 		return fmt.Sprintf("a job with --hold %v outlasts the TTL of %v", p.Hold, ttl)
 	}
-	return ""
 }
 
 // annotate adds the failovers, the noise and each session's pool statistics to the rounds. It also

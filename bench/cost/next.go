@@ -7,11 +7,13 @@ import (
 	"lockcost/results"
 	"lockcost/results/latency"
 	"lockcost/results/latency/analysis"
+	"lockcost/workloads"
 )
 
 // A planner decides what a run measures. It measures nothing itself, and never changes.
 type planner struct {
 	Plan
+	runnable     []workloads.Path                         // see Testbed.Paths
 	newEntries   func(latency.Conditions) []latency.Entry // see Testbed.Entries
 	ownServers   bool                                     // lockcost has started the servers on this machine
 	oneServerCPU bool                                     // they share a single CPU

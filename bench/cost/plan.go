@@ -12,7 +12,8 @@
 //   - Run (run.go) creates a record, or resumes one.
 //   - A runner (rounds.go) asks what is measured next, measures it and records it, until nothing is left.
 //   - The answer comes from planner.next (next.go), a pure function of the plan and of what has been measured. It
-//     chooses the rates (rates.go, queue.go). For a sweep (sweep.go), it comes from the functions in ladder.go.
+//     chooses the rates (rates.go, queue.go), and adds a replica that has reconnected (reconnected.go). For a sweep
+//     (sweep.go), it comes from the functions in ladder.go.
 //   - A Testbed (testbed.go) holds the prepared servers. Its Measure method runs one Schedule (measurement.go).
 //     It also calibrates the driver (pacing.go) and warms up servers and lock libraries (warmup.go), and
 //     skips the jobs for whose payments the ledger has too few connections (payment.go).
@@ -69,9 +70,9 @@ type Plan struct {
 	Warmup   time.Duration // before each schedule, unless a job takes longer
 	Rounds   int           // number of rounds on each network
 	Arrivals load.Arrivals
-	Workers  int    // maximum operations in flight; 0 derives it from the rate
-	Seed     uint64 // for the order of the paths and for Poisson arrivals
-	Hold     time.Duration
+	Workers  int           // maximum operations in flight; 0 derives it from the rate
+	Seed     uint64        // for the order of the paths and for Poisson arrivals
+	Hold     time.Duration // of each call to the payment provider
 	// NagleHold, if not 0, replaces Hold in the steps of a sweep's latency.SeriesNagle.
 	NagleHold time.Duration
 
@@ -115,6 +116,9 @@ type Deployment struct {
 	ReplicaRTTs, LedgerRTTs, ClientRTTs []time.Duration
 	// ReplicaNagle applies to each network that has an RTT to the replicas: see results.Network.
 	ReplicaNagle bool
+	// BothStates measures the acquire of the paths that wait for a distant replica a second time, as if with
+	// ReplicaNagle. It has no effect with hot keys, or on a system that cannot simulate that state.
+	BothStates bool
 
 	Ledger bool // whether there is a ledger; without one, paths only acquire and release
 	// Durability is passed to the servers: see env.Spec.
@@ -144,7 +148,7 @@ func DefaultPlan() Plan {
 func (p Plan) workers(rate float64) int {
 	timeout := max(p.OpTimeout, p.WaitTimeout) + p.AcquireTimeout
 	within := func(d time.Duration) float64 { return 2 * rate / float64(max(p.Share.Count, 1)) * d.Seconds() }
-	hold := max(p.Hold, p.nagleHold())
+	hold := p.providerCalls(p.Paths...) * max(p.Hold, p.nagleHold())
 	need := min(within(timeout+hold), within(hold)+maxWaitingWorkers)
 	return cmp.Or(p.Workers, int(min(max(math.Ceil(need), minWorkers), load.MaxWorkers)))
 }
@@ -222,7 +226,7 @@ func (p Plan) load(s Schedule) load.Plan {
 	return load.Plan{
 		Rate: s.RatePerS, Arrivals: p.Arrivals, Seed: p.Seed + uint64(s.Round),
 		Warmup: warmup, Duration: s.Duration * time.Duration(len(s.Paths)), Slice: p.slice(s.Conditions),
-		Workers: p.workers(s.RatePerS), Timeout: p.OpTimeout + p.AcquireTimeout, Hold: p.hold(s.Conditions),
+		Workers: p.workers(s.RatePerS), Timeout: p.OpTimeout + p.AcquireTimeout, Hold: p.paying(s.Conditions, s.Paths),
 		Stages: job.Stages, Classify: job.Classify, Share: p.Share.toLoad(),
 	}
 }
@@ -235,8 +239,8 @@ const (
 	minSliceJobs = 10
 )
 
-// hold returns how long a job pays. A sweep of the locks alone leaves that out if none of them does anything meanwhile,
-// so that they can take short turns.
+// hold returns how long a call to the provider takes. A sweep of the locks alone leaves that out if none of them does
+// anything meanwhile, so that they can take short turns.
 func (p Plan) hold(c latency.Conditions) time.Duration {
 	matters := func(path workloads.Path) bool {
 		return path.OwnsConnections() || path.Renews() || p.causeOfLoss(path) != ""
@@ -250,9 +254,28 @@ func (p Plan) hold(c latency.Conditions) time.Duration {
 	return p.Hold
 }
 
-// jobTime returns the most time that a job spends in its payment and in injected RTTs.
+// providerCalls returns the most calls to the provider that a job of any of the paths makes, as a factor for p.Hold.
+func (p Plan) providerCalls(paths ...workloads.Path) time.Duration {
+	calls := 1
+	for _, path := range paths {
+		if p.Ledger { // without one, a job has nowhere to store an intent
+			calls = max(calls, results.FormOf(path.Label(), false).ProviderCalls())
+		}
+	}
+	return time.Duration(calls)
+}
+
+// paying returns the most time that a job of any of the paths waits for the provider.
+func (p Plan) paying(c latency.Conditions, paths []workloads.Path) time.Duration {
+	if c.Effect == latency.EffectNone {
+		return p.hold(c)
+	}
+	return p.providerCalls(paths...) * p.hold(c)
+}
+
+// jobTime returns the most time that a job spends at the provider and in injected RTTs.
 func (p Plan) jobTime(c latency.Conditions) time.Duration {
-	d := p.hold(c) + c.RTT(results.ReplicaRTT) + p.redisRoundTrips(p.Paths...)*c.RTT(results.ClientRTT)
+	d := p.paying(c, p.Paths) + c.RTT(results.ReplicaRTT) + p.redisRoundTrips(p.Paths...)*c.RTT(results.ClientRTT)
 	if c.Effect == latency.EffectCharge {
 		d += p.ledgerRoundTrips() * c.RTT(results.LedgerRTT)
 	}
@@ -352,13 +375,6 @@ func (p Plan) Uses(service *lock.Service) bool {
 	})
 }
 
-// callsProvider reports whether the jobs call the simulated payment provider, instead of only sleeping for
-// p.Hold. The cost of an idempotency key can be measured only with a real call. So if one path sends such a
-// key, all paths make the call, to remain comparable.
-func (p Plan) callsProvider() bool {
-	return p.Ledger && slices.ContainsFunc(p.Paths, workloads.Path.SendsProviderKey)
-}
-
 // rateFor returns the total rate of jobs at which each hot key is locked for the given share of the time, if
 // each job holds its key for the duration service.
 func (p Plan) rateFor(utilization float64, service time.Duration) float64 {
@@ -370,7 +386,8 @@ func (p Plan) rateRange() (low, high float64) {
 	if p.Utilizations == nil {
 		return p.Rate, p.Rate
 	}
-	service := p.Hold + time.Millisecond + p.ledgerRoundTrips()*slices.Max(append([]time.Duration{0}, p.LedgerRTTs...))
+	service := p.providerCalls(p.Paths[:min(len(p.Paths), 1)]...)*p.Hold + time.Millisecond +
+		p.ledgerRoundTrips()*slices.Max(append([]time.Duration{0}, p.LedgerRTTs...))
 	return p.rateFor(slices.Min(p.Utilizations), service), p.rateFor(slices.Max(p.Utilizations), service)
 }
 

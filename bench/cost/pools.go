@@ -49,7 +49,7 @@ func (l poolLoad) demands(c latency.Conditions, paths []workloads.Path) map[env.
 			}
 		}
 		if service.Limit != nil && users > 0 { // each lock holder occupies a connection
-			need := minSpare + l.plan.inFlight(c, l.plan.Hold*3/2)
+			need := minSpare + l.plan.inFlight(c, l.plan.providerCalls(paths...)*l.plan.Hold*3/2)
 			all[env.Kind(service.Name)] = workloads.Demand{Need: need, Clients: users}
 		}
 	}

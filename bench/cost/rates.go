@@ -69,7 +69,7 @@ func (p planner) chooseEntries(solos soloRounds) (all, untested []latency.Entry)
 			}
 			// Two rates may have been lowered to the same one.
 			if !slices.ContainsFunc(all, func(e latency.Entry) bool { return e.Conditions == jobs[0].Conditions }) {
-				all = slices.Concat(all, acquires, jobs)
+				all = slices.Concat(all, acquires, jobs, p.reconnectedEntries(jobs[0].Conditions))
 			}
 		}
 	}

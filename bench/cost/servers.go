@@ -22,7 +22,6 @@ import (
 	"lockcost/workloads/ledger"
 	"lockcost/workloads/lock"
 	"lockcost/workloads/pool"
-	"lockcost/workloads/provider"
 )
 
 // servers connects paths to a set of running servers. The paths use only the keys and tables of the namespace.
@@ -31,7 +30,6 @@ type servers struct {
 	stack     *env.Stack
 	namespace *dataset.Namespace
 	pools     *workloads.Pools
-	provider  *provider.Process // nil unless Plan.callsProvider
 	// replicaWait is how long an acquire with WAIT and its release took on the user's servers, as measured by
 	// check. It is 0 if that was not measured.
 	replicaWait time.Duration
@@ -84,9 +82,6 @@ func (s servers) settings(c latency.Conditions) workloads.Settings {
 	settings.LedgerRTT = c.RTT(results.LedgerRTT)
 	if !s.plan.clientProxy() {
 		settings.RedisRTT = c.RTT(results.ClientRTT)
-	}
-	if s.provider != nil && settings.Ledger {
-		settings.Provider = s.provider.Addr
 	}
 	return settings
 }

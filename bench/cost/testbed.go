@@ -17,7 +17,6 @@ import (
 	"lockcost/results/latency/analysis"
 	"lockcost/workloads"
 	"lockcost/workloads/lock"
-	"lockcost/workloads/provider"
 )
 
 // Testbed is a set of servers that is ready to be measured. The servers have been checked and warmed up,
@@ -70,11 +69,6 @@ func openTestbed(ctx context.Context, plan Plan, stack *env.Stack) (*Testbed, er
 
 func (t *Testbed) prepare(ctx context.Context, watch func(step string)) (err error) {
 	t.timeLedger(ctx)
-	if t.plan.callsProvider() {
-		if t.provider, err = provider.Start(ctx, provider.Options{CPUs: t.stack.Pinned}); err != nil {
-			return err
-		}
-	}
 	for _, path := range t.plan.measured() {
 		watch("checking that the servers can run " + path.Label())
 		switch err := t.check(ctx, path); {
@@ -174,7 +168,7 @@ func (t *Testbed) Close(ctx context.Context) error {
 	if err != nil {
 		t.namespace.Incidents = append(t.namespace.Incidents, err.Error())
 	}
-	err = errors.Join(err, t.meter.Close(), t.provider.Close())
+	err = errors.Join(err, t.meter.Close())
 	t.primary.Close()
 	return err
 }
@@ -192,7 +186,7 @@ func (t *Testbed) Plan() latency.Plan {
 
 func (t *Testbed) planner() planner {
 	return planner{
-		Plan: t.plan, newEntries: t.Entries, ownServers: t.stack.Owned,
+		Plan: t.plan, runnable: t.Paths, newEntries: t.Entries, ownServers: t.stack.Owned,
 		oneServerCPU: t.stack.Owned && len(t.Environment.Placement.ServerCPUs) == 1,
 	}
 }

@@ -104,7 +104,12 @@ func (p Plan) recommendable() (locked, unlocked string) {
 // service's lock library, because the latency that a remedy adds does not depend on it.
 func (p Plan) remedies() []workloads.Path {
 	locked, unlocked := p.recommendable()
-	return builtIn(append(workloads.Remedies(0), "setnx:guard=claim", locked, unlocked)...)
+	return builtIn(append(withoutIntent(workloads.Remedies(0)), "setnx:guard=claim", locked, unlocked)...)
+}
+
+// withoutIntent leaves out the payment intent, which not every service can use: see recommendable.
+func withoutIntent(names []string) []string {
+	return slices.DeleteFunc(names, func(name string) bool { return results.FormOf(name, false).Intent })
 }
 
 func builtIn(labels ...string) (paths []workloads.Path) {
@@ -247,7 +252,7 @@ func (p Plan) cost() cost.Plan {
 // recommended design takes the place of the insert after the payment, which needs what the plain lock does.
 func (p Plan) swept() []workloads.Path {
 	form := func(name string) results.Form { return results.FormOf(name, p.Pool == workloads.SharedPool) }
-	names := slices.DeleteFunc(workloads.Remedies(p.Pool), func(name string) bool {
+	names := slices.DeleteFunc(withoutIntent(workloads.Remedies(p.Pool)), func(name string) bool {
 		return form(name).Guard == results.GuardUnique
 	})
 	own := form(p.Paths[0].Label()).LockAlone()

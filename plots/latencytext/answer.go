@@ -13,18 +13,28 @@ import (
 	"lockcost/results/units"
 )
 
-// answer returns the sentence that says what each path adds to the acquire's P99 on the first network.
+// answer says what each path adds to the acquire's P99 on the first network, in each state of the replica.
 // It returns "" if no such cost has a confidence interval.
 func answer(r *latency.Record) string {
 	groups := slices.DeleteFunc(metricGroups(r), func(g metricGroup) bool { return len(g.Subjects()) < 2 })
 	if len(groups) == 0 {
 		return ""
 	}
-	g, at := groups[0], results.P99
+	g := groups[0]
+	first := g.costs(fmt.Sprintf("At %s/s%s", units.Rate(g.RatePerS), networkPhrase(r, g.Network)))
+	if len(groups) == 1 || !groups[1].Entries[0].Reconnected || first == "" {
+		return first
+	}
+	return text.JoinNonEmpty(" ", first, groups[1].costs(text.Capitalize(AfterReconnection)))
+}
+
+// costs returns a sentence that begins with the conditions, and says what each path adds to the baseline's P99.
+func (g metricGroup) costs(conditions string) string {
+	const at = results.P99
 	var costs, unknown []string
 	for _, e := range g.Subjects()[1:] {
 		if cost := e.Cost[g.metric][at]; cost.Interval != nil && Comparable(g.Comparison, e, g.metric) {
-			costs = append(costs, e.Name()+" adds "+Cost(cost))
+			costs = append(costs, rowName(g.plan, e, g.metric)+" adds "+Cost(cost))
 		} else if analysis.ProblemOf(*e, g.metric) == nil { // a problem has a sentence of its own
 			unknown = append(unknown, e.Name())
 		}
@@ -33,8 +43,7 @@ func answer(r *latency.Record) string {
 		return ""
 	}
 	costs[0] += fmt.Sprintf(" to the %s %s of %s", g.metric, at.Title(), g.Baseline().Name())
-	sentence := fmt.Sprintf("At %s/s%s, %s.", units.Rate(g.RatePerS), networkPhrase(r, g.Network),
-		english.OxfordWordSeries(costs, "and"))
+	sentence := conditions + ", " + english.OxfordWordSeries(costs, "and") + "."
 	if unknown != nil {
 		sentence += " The cost of " + text.List(unknown, "and") + " is unknown."
 	}
@@ -47,7 +56,7 @@ func networkPhrase(r *latency.Record, n results.Network) string {
 	tables, plain := latency.Tables(r.Entries), results.Network{}
 	switch {
 	case len(tables) == 1 && n.ReplicaNagle:
-		return " with Nagle's algorithm at the replica"
+		return " " + AfterReconnection
 	case n.ReplicaNagle:
 	case len(tables) == 1:
 		return ""

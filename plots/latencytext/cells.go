@@ -112,7 +112,7 @@ func Network(plan latency.Plan, n results.Network) string {
 		injected += " only"
 	}
 	if n.ReplicaNagle {
-		injected += ", replica with Nagle's algorithm"
+		injected += ", " + AfterReconnection
 	}
 	return injected
 }
@@ -134,6 +134,14 @@ func Conditions(plan latency.Plan, c latency.Conditions) string {
 	return text
 }
 
+// rowName returns the name of a path in a table of a span.
+func rowName(plan latency.Plan, e *latency.Entry, span latency.SpanName) string {
+	if span == latency.SpanJob {
+		return WithUntimedCalls(plan, e.Name(), e.Name())
+	}
+	return e.Name()
+}
+
 // rowGroup is a part of a table below a heading. Each row begins with the name of a path.
 type rowGroup struct {
 	heading string
@@ -145,7 +153,7 @@ type rowGroup struct {
 func pathTable(rows [][]string, groups []rowGroup) []string {
 	above := map[int][]string{} // lines to insert, by row
 	for _, g := range groups {
-		above[len(rows)] = []string{g.heading}
+		above[len(rows)] = append(above[len(rows)], g.heading)
 		rows = append(rows, g.rows...)
 	}
 	// The longest names get lines of their own until the table fits.

@@ -48,7 +48,7 @@ func hotKeyTable(r *latency.Record, header []string, cells func(*latency.HotKey)
 			if e.HotKey != nil {
 				values = cells(e.HotKey)
 			}
-			g.rows = append(g.rows, append([]string{e.Name()}, values...))
+			g.rows = append(g.rows, append([]string{rowName(r.Plan, e, latency.SpanJob)}, values...))
 		}
 		groups = append(groups, g)
 	}

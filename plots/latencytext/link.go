@@ -8,6 +8,26 @@ import (
 	"lockcost/results/latency/analysis"
 )
 
+// The two states of the replica's link, in words for a reader who has not heard of Nagle's algorithm.
+const (
+	beforeReconnection = "before the replica has reconnected"
+	AfterReconnection  = "after the replica has reconnected"
+)
+
+// BeforeReconnection names the state of the replica in the other comparisons of a table that has a Reconnected one. It
+// returns "" for any other table.
+func BeforeReconnection(t latency.Table) string {
+	if t.Reconnected.Entries == nil {
+		return ""
+	}
+	return beforeReconnection
+}
+
+// hasBothStates reports whether a run has measured WAIT before and after the replica has reconnected.
+func hasBothStates(r *latency.Record) bool {
+	return slices.ContainsFunc(r.Entries, func(e latency.Entry) bool { return e.Reconnected })
+}
+
 // SimulatedNagle returns a sentence about a run with --replica-nagle, and "" for any other.
 func SimulatedNagle(plan latency.Plan) string {
 	if !slices.ContainsFunc(plan.Networks, func(n results.Network) bool { return n.ReplicaNagle }) {
@@ -20,6 +40,12 @@ func SimulatedNagle(plan latency.Plan) string {
 func linkNote(r *latency.Record) string {
 	const noDelay = "This simulates a replica with TCP_NODELAY, the best case for WAIT. "
 	switch {
+	case hasBothStates(r) && alwaysNagle(r):
+		return "Both states of the replica are simulated, with no other writers. This Valkey always answers WAIT as " +
+			"slowly as after a reconnection, so measure its job with --replica-nagle."
+	case hasBothStates(r):
+		return "Both states of the replica are simulated, with no other writers. Nagle's algorithm delays its answers to " +
+			"WAIT once it has reconnected, and always on Valkey 8.1 or later."
 	case !simulatesNoDelay(r):
 		return SimulatedNagle(r.Plan)
 	case alwaysNagle(r):
@@ -29,10 +55,12 @@ func linkNote(r *latency.Record) string {
 }
 
 // NoDelayLabel returns a few words for a figure if the record simulates a replica with TCP_NODELAY, and "" otherwise.
-// Network names the other state.
+// Network names the other state, and a figure that has both names each beside its results.
 func NoDelayLabel(r *latency.Record) string {
 	switch {
-	case !simulatesNoDelay(r):
+	case hasBothStates(r) && alwaysNagle(r):
+		return "this Valkey is always as slow as after a reconnection"
+	case hasBothStates(r), !simulatesNoDelay(r):
 		return ""
 	case alwaysNagle(r):
 		return "simulated TCP_NODELAY at the replica, which this Valkey lacks"

@@ -33,15 +33,6 @@ func Forms(r *latency.Record) string {
 	return text.Forms(measured, r.Plan.SharedConnection, r.Plan.Wait())
 }
 
-// IntentNote returns text.IntentCaveat if the jobs of some path store payment intents, and otherwise "".
-func IntentNote(r *latency.Record) string {
-	stores := func(path string) bool { return r.Plan.Form(path).Intent }
-	if r.Plan.CallsProvider && slices.ContainsFunc(r.Plan.Paths, stores) {
-		return text.IntentCaveat
-	}
-	return ""
-}
-
 // ledgerHint says which cost is hidden because there was no ledger, or because it did not sync.
 func ledgerHint(r *latency.Record) string {
 	switch {

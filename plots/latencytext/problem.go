@@ -22,7 +22,8 @@ func problemNotes(r *latency.Record) (notes []string) {
 		first := problems[0]
 		var others []string
 		problems = slices.DeleteFunc(problems[1:], func(p *analysis.Problem) bool {
-			alike := p.Kind == first.Kind && p.Bottleneck == first.Bottleneck && holdsUpLedger(p) == holdsUpLedger(first)
+			alike := p.Kind == first.Kind && p.Bottleneck == first.Bottleneck && holdsUpLedger(p) == holdsUpLedger(first) &&
+				p.Entry.Reconnected == first.Entry.Reconnected
 			if alike && p.Entry.Name() != first.Entry.Name() && !slices.Contains(others, p.Entry.Name()) {
 				others = append(others, p.Entry.Name())
 			}

@@ -39,9 +39,8 @@ func (s Sweep) provision() text.Section {
 	addPools(s.heldPoolName, heldPool)
 	addTotals(qualified(s, "commits a second", s.Name, func(c latency.Capacity) int { return c.Commits }),
 		func(c latency.Capacity) float64 { return c.CommitsPerS }, units.Rate)
-	if s.Plan.CallsProvider {
-		addTotals(qualified(s, "provider calls a second", s.Name, func(c latency.Capacity) bool { return s.Form(c).Intent }),
-			s.providerCalls, units.Rate)
+	if s.Plan.CallsProvider || s.Plan.Effect == latency.EffectCharge && slices.ContainsFunc(s.Capacity, s.storesIntent) {
+		addTotals(qualified(s, "provider calls a second", s.Name, s.storesIntent), s.providerCalls, units.Rate)
 	}
 	addTotals(qualified(s, "Redis CPU, of one core", s.Name, func(c latency.Capacity) results.Role { return c.Redis }),
 		func(c latency.Capacity) float64 { return c.RedisCPURatio }, cpu)
@@ -61,11 +60,10 @@ const provisionTitle = "What must we provision?"
 
 // providerCalls returns how often a second a path calls the provider at the highest of the user's rates.
 func (s Sweep) providerCalls(c latency.Capacity) float64 {
-	if s.Form(c).Intent {
-		return 2 * s.Plan.Sweep.Peak()
-	}
-	return s.Plan.Sweep.Peak()
+	return float64(s.Form(c).ProviderCalls()) * s.Plan.Sweep.Peak()
 }
+
+func (s Sweep) storesIntent(c latency.Capacity) bool { return s.Form(c).Intent }
 
 func lockPool(c latency.Capacity) int { return c.LockPool.Size }
 func heldPool(c latency.Capacity) int { return c.HeldLedgerPool.Size }
@@ -133,7 +131,11 @@ func (s Sweep) ledgerPoolName(c latency.Capacity) string {
 		text.List(s.names(s.where(holdsTransaction)), "or"), s.WorkName())
 }
 
-func (s Sweep) heldPoolName(latency.Capacity) string {
+func (s Sweep) heldPoolName(c latency.Capacity) string {
+	if s.storesIntent(c) {
+		return fmt.Sprintf("database connections, if held during both calls of a payment intent, of %s each",
+			units.Lease(s.Plan.HoldNS))
+	}
 	held := fmt.Sprintf("database connections, if held during a %s of %s", s.WorkName(), units.Lease(s.Plan.HoldNS))
 	return text.JoinNonEmpty(", as with ", held, text.List(s.names(s.where(holdsTransaction)), "or"))
 }

@@ -14,9 +14,6 @@ import (
 	"lockcost/results/units"
 )
 
-// afterReconnection names the state of latency.SeriesNagle by its usual cause.
-const afterReconnection = "after the replica has reconnected"
-
 // reconnected returns the paths that have an outcome in latency.SeriesNagle.
 func (s Sweep) reconnected(outcome latency.SLOOutcome) []latency.Capacity {
 	return s.where(func(c latency.Capacity) bool { return analysis.WithNagle(c).Outcome == outcome })
@@ -31,9 +28,9 @@ func (s Sweep) reconnectionWarning() string {
 		return ""
 	}
 	if s.undecided() != "" { // the sentence before this one then ends with the undecided paths
-		return fmt.Sprintf("%s, %s can miss the SLO.", text.Capitalize(afterReconnection), s.list(paths))
+		return fmt.Sprintf("%s, %s can miss the SLO.", text.Capitalize(AfterReconnection), s.list(paths))
 	}
-	return fmt.Sprintf("But %s can miss it %s.", s.list(paths), afterReconnection)
+	return fmt.Sprintf("But %s can miss it %s.", s.list(paths), AfterReconnection)
 }
 
 // reconnectionRows returns the row of breaksFirst about latency.SeriesNagle, if there is anything to say.
@@ -61,7 +58,7 @@ func (s Sweep) reconnectionRows() [][]string {
 	if clauses == nil {
 		return nil
 	}
-	when := afterReconnection + " (always on Valkey 8.1+), if little else writes"
+	when := AfterReconnection + " (always on Valkey 8.1+), if little else writes"
 	return [][]string{{when, strings.Join(clauses, "; ")}}
 }
 

@@ -21,8 +21,8 @@ func WriteDetails(w io.Writer, r *latency.Record) error {
 	for _, c := range latency.Comparisons(r.Entries) {
 		sections = append(sections,
 			text.Section{Lead: []string{"== " + Conditions(r.Plan, c.Conditions)}},
-			latencies(c, "Acquire latency", latency.SpanAcquire), latencies(c, "WAIT alone", latency.SpanWait),
-			latencies(c, "Job latency", latency.SpanJob), outcomes(c), disturbedRounds(c))
+			latencies(r.Plan, c, "Acquire latency", latency.SpanAcquire), latencies(r.Plan, c, "WAIT alone", latency.SpanWait),
+			latencies(r.Plan, c, "Job latency", latency.SpanJob), outcomes(c), disturbedRounds(c))
 	}
 	return text.Write(w, text.Fold(append(sections, work(r), text.Section{Title: "Not run", Notes: r.Plan.NotRun},
 		text.Section{Title: "Notes", Notes: notes(r)})))
@@ -76,7 +76,7 @@ func fsyncSettings(plan latency.Plan, e results.Environment, entries []latency.E
 }
 
 // latencies returns a table of one span, with a row for each path and percentile.
-func latencies(c latency.Comparison, title string, span latency.SpanName) text.Section {
+func latencies(plan latency.Plan, c latency.Comparison, title string, span latency.SpanName) text.Section {
 	rows := [][]string{{"path", "", "all rounds", "typical round", "intended start", "added, in ms"}}
 	filtered := slices.ContainsFunc(c.Entries, func(e *latency.Entry) bool {
 		return e.Summary[span][results.P50].UnfilteredNS > 0
@@ -85,7 +85,7 @@ func latencies(c latency.Comparison, title string, span latency.SpanName) text.S
 		rows[0] = slices.Replace(rows[0], 2, 3, "when quiet", "all moments")
 	}
 	for _, e := range c.Entries {
-		name := e.Name()
+		name := rowName(plan, e, span)
 		for _, at := range []results.Percentile{results.P50, results.P99, results.P999} {
 			l, ok := e.Summary[span][at]
 			if !ok || !e.Measures(span) {
@@ -143,7 +143,7 @@ func work(r *latency.Record) text.Section {
 		rows = append(rows, []string{e.Name(), e.Durability.String(), count(w.RedisRoundTrips), count(w.ReplicaRoundTrips),
 			count(w.LedgerRoundTrips), count(w.Commits), count(w.ProviderCalls)})
 	}
-	if !r.Plan.CallsProvider {
+	if !slices.ContainsFunc(rows[1:], func(row []string) bool { return row[len(row)-1] != text.Absent }) {
 		for i, row := range rows {
 			rows[i] = row[:len(row)-1]
 		}

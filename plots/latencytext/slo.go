@@ -27,11 +27,14 @@ func SLOVerdicts(r *latency.Record, outcome latency.SLOOutcome) (verdicts []stri
 		var paths []string
 		checks = slices.DeleteFunc(checks, func(c latency.SLOCheck) bool {
 			alike := c.SLO == first.SLO && c.Doubt == first.Doubt
-			if alike && c.Doubt != latency.DoubtNotRun {
+			if alike && c.Doubt != latency.DoubtNotRun && isListed(r, c) {
 				paths = append(paths, checkedPath(r, c))
 			}
 			return alike
 		})
+		if outcome == latency.SLOMet && paths == nil {
+			continue
+		}
 		preposition := "by"
 		if outcome == latency.SLOInconclusive {
 			preposition = "for"
@@ -43,20 +46,49 @@ func SLOVerdicts(r *latency.Record, outcome latency.SLOOutcome) (verdicts []stri
 	return verdicts
 }
 
+// otherState returns the check of the same SLO, path and network in the other state of the replica, or nil.
+func otherState(r *latency.Record, c latency.SLOCheck) *latency.SLOCheck {
+	for _, other := range r.SLOChecks {
+		if other.SLO == c.SLO && other.Reconnected != c.Reconnected && withoutState(other) == withoutState(c) {
+			return &other
+		}
+	}
+	return nil
+}
+
+func withoutState(c latency.SLOCheck) string {
+	if c.Reconnected {
+		return strings.TrimSuffix(c.Path, ","+results.NagleSuffix)
+	}
+	return c.Path
+}
+
+// isListed reports whether a verdict names the path of a check. A path meets an SLO only if it does so in both states
+// of the replica, and is then named once.
+func isListed(r *latency.Record, c latency.SLOCheck) bool {
+	other := otherState(r, c)
+	return other == nil || c.Outcome != latency.SLOMet || other.Outcome == latency.SLOMet && !c.Reconnected
+}
+
 // checkedPath names the path of a check, with the evidence unless it has met the SLO.
 func checkedPath(r *latency.Record, c latency.SLOCheck) string {
-	name := c.Path
-	if len(r.Plan.Networks) <= 1 && !r.Plan.LedgerSync {
+	name, other := withoutState(c), otherState(r, c)
+	if len(r.Plan.Networks) <= 1 && (!r.Plan.LedgerSync || c.Span == latency.SpanAcquire) {
 		name, _, _ = strings.Cut(name, "@")
 	}
 	if len(r.Plan.Utilizations) > 1 {
 		name += " at " + units.Rate(c.RatePerS) + "/s"
 	}
 	if c.Outcome == latency.SLOMet {
-		if c.OnlyWhenQuiet {
+		if c.OnlyWhenQuiet || other != nil && other.OnlyWhenQuiet {
 			name += " (only without the disturbed moments)"
 		}
 		return name
+	}
+	if c.Reconnected {
+		name += " " + AfterReconnection
+	} else if other != nil {
+		name += " " + beforeReconnection
 	}
 	return name + " (" + sloEvidence(c) + ")"
 }

@@ -118,14 +118,18 @@ func replication(r *latency.Record) string {
 type metricGroup struct {
 	latency.Comparison
 	metric latency.SpanName
+	plan   latency.Plan
+	state  string // of the replica, if the network was measured in both
 }
 
-// metricGroups returns the acquire, the job and the job with synced commits of each network, as far as they were
-// measured. Only the acquire has the control.
+// metricGroups returns the acquire in each state of the replica, the job and the job with synced commits of each
+// network, as far as they were measured. Only the acquire has the control.
 func metricGroups(r *latency.Record) (groups []metricGroup) {
 	for _, t := range latency.Tables(r.Entries) {
+		before := BeforeReconnection(t)
 		for _, g := range []metricGroup{
-			{t.Acquire, latency.SpanAcquire}, {t.Job, latency.SpanJob}, {t.Synced, latency.SpanJob},
+			{t.Acquire, latency.SpanAcquire, r.Plan, before}, {t.Reconnected, latency.SpanAcquire, r.Plan, AfterReconnection},
+			{t.Job, latency.SpanJob, r.Plan, before}, {t.Synced, latency.SpanJob, r.Plan, before},
 		} {
 			g.Entries = slices.DeleteFunc(slices.Clone(g.Entries), func(e *latency.Entry) bool {
 				return !e.Measures(g.metric) || e.Control && g.metric == latency.SpanJob
@@ -138,12 +142,13 @@ func metricGroups(r *latency.Record) (groups []metricGroup) {
 	return groups
 }
 
-func (g metricGroup) heading(plan latency.Plan) string {
-	heading := fmt.Sprintf("%s at %s/s, %s", g.metric, units.Rate(g.RatePerS), Network(plan, g.Network))
+// heading names the state of the replica in place of the network, if there are two.
+func (g metricGroup) heading() string {
+	heading := fmt.Sprintf("%s at %s/s, %s", g.metric, units.Rate(g.RatePerS), cmp.Or(g.state, Network(g.plan, g.Network)))
 	if g.LedgerSync {
 		heading += ", commits synced"
-	} else if g.RatePerS < plan.RatePerS {
-		heading += fmt.Sprintf(" (lowered from %s/s)", units.Rate(plan.RatePerS))
+	} else if g.RatePerS < g.plan.RatePerS {
+		heading += fmt.Sprintf(" (lowered from %s/s)", units.Rate(g.plan.RatePerS))
 	}
 	return heading
 }
@@ -178,7 +183,7 @@ func (g metricGroup) row(e *latency.Entry, columns summaryColumns) []string {
 			costs[i] = QuoteAdded(g.Comparison, e, g.metric, at).Cell()
 		}
 	}
-	return columns.row(e.Name(), levels, costs, units.Percent(analysis.FailedRatio(*e, g.metric)))
+	return columns.row(rowName(g.plan, e, g.metric), levels, costs, units.Percent(analysis.FailedRatio(*e, g.metric)))
 }
 
 // Comparable reports whether neither a path nor the baseline of its comparison has a problem in a metric.
@@ -220,8 +225,12 @@ func chooseColumns(r *latency.Record) summaryColumns {
 func summaryTable(r *latency.Record) []string {
 	columns := chooseColumns(r)
 	var groups []rowGroup
+	var named results.Network
 	for _, g := range metricGroups(r) {
-		group := rowGroup{heading: g.heading(r.Plan)}
+		if g.state != "" && !g.ReplicaNagle && g.Network != named {
+			groups, named = append(groups, rowGroup{heading: Network(r.Plan, g.Network) + ":"}), g.Network
+		}
+		group := rowGroup{heading: g.heading()}
 		for _, e := range g.Entries {
 			group.rows = append(group.rows, g.row(e, columns))
 		}

@@ -91,6 +91,9 @@ func (s Sweep) verdicts(series latency.Series) [][]string {
 	rows := [][]string{append(header, "meets the SLO up to")}
 	for _, c := range s.Capacity {
 		row := []string{s.Label(c)}
+		if series == latency.SeriesJob {
+			row[0] = WithUntimedCalls(s.Plan, c.Name, row[0])
+		}
 		for _, rate := range s.Plan.Sweep.RatesPerS {
 			row = append(row, stepCell(c.Ladder(series), rate, slo))
 		}

@@ -272,7 +272,7 @@ func (r review) intentUntested() bool {
 func (r review) whatItCosts() string {
 	switch {
 	case r.AddsIntent():
-		return r.costOfSafeguards() + " " + text.IntentCaveat
+		return r.costOfSafeguards() + " " + text.IntentWithOrder
 	case r.intentUntested():
 		return r.costOfSafeguards() + " That leaves out the payment intent, which was not measured."
 	}

@@ -64,7 +64,7 @@ func (r review) cost() text.Section {
 	counted := r.Remedies[0].Work.ProviderCalls != nil
 	if counted {
 		section.Rows[0] = append(section.Rows[0], "provider calls")
-		section.Notes = append(section.Notes, text.IntentCaveat)
+		section.Notes = append(section.Notes, text.IntentWithOrder)
 	} else if r.intentUntested() {
 		section.Notes = append(section.Notes, "No row includes a payment intent.")
 	}

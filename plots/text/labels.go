@@ -76,17 +76,14 @@ func LabelOf(name string, f results.Form, wait string) Label {
 	case results.FormOf("intent", false):
 		return Label{
 			Name: "conditional UPDATE + payment intent", article: "the ",
-			Code: "plain lock; read; if the order has no intent, create one with the order's UUID as the idempotency key, " +
-				"and commit it with UPDATE … WHERE intent IS NULL; confirm the stored intent; " + record,
+			Code: "plain lock; read; create an intent and commit its ID; confirm it; record only if the order is unpaid",
 		}
 	}
 	return Label{Name: name}
 }
 
-// IntentCaveat says what a measured cost of the payment intent leaves out, and how to avoid that cost.
-const IntentCaveat = "Creating a payment intent is one more call, which lockcost's provider answers at once, " +
-	"and a real one in its own time. A service that stores the intent with the order needs neither that call " +
-	"nor its round trip and commit in the job."
+// IntentWithOrder says how to avoid the cost of the payment intent.
+const IntentWithOrder = "An intent that is stored with the order costs the job nothing."
 
 // Forms returns a sentence that says which form of a remedy each of the named paths is, or "" if none is a remedy that
 // can be written in two ways. The other arguments are those of results.FormOf and LabelOf.

@@ -34,6 +34,8 @@ type Entry struct {
 	// JobQueued is set if jobs waited too long at the ledger during the rounds, so that their latency is not reported.
 	// Another Entry in the record has the job.
 	JobQueued bool `json:"job_queued,omitempty"`
+	// Reconnected is set if the entry only repeats the acquire of another one, with ReplicaNagle.
+	Reconnected bool `json:"reconnected,omitempty"`
 	// HeldNS is the time of the payment if the job holds a connection to the ledger meanwhile, and 0 otherwise.
 	HeldNS int64 `json:"held_ns,omitempty"`
 	// Durability is nil for the controls.
@@ -96,7 +98,7 @@ func (e Entry) Measures(span SpanName) bool {
 	case SpanAcquire, SpanAcquireIntended, SpanAcquireQuiet:
 		return !e.Lockless() && !e.LedgerSync && !e.JobOnly
 	case SpanJob, SpanJobIntended, SpanJobQuiet, SpanEffect:
-		return e.Effect == EffectCharge && !e.JobQueued
+		return e.Effect == EffectCharge && !e.JobQueued && !e.Reconnected
 	}
 	return true
 }

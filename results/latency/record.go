@@ -94,9 +94,11 @@ type Load struct {
 
 // Locking says which locks the jobs take, and how.
 type Locking struct {
-	TTLNS         int64 `json:"ttl_ns"`
-	HoldNS        int64 `json:"hold_ns"`
-	CallsProvider bool  `json:"calls_provider,omitempty"` // every job makes an HTTP call that takes HoldNS
+	TTLNS  int64 `json:"ttl_ns"`
+	HoldNS int64 `json:"hold_ns"` // how long a job waits in place of each call to the payment provider
+	// CallsProvider is set in stored runs whose jobs sent HTTP requests to a simulated provider. It took HoldNS for a
+	// payment, and created an intent at once.
+	CallsProvider bool `json:"calls_provider,omitempty"`
 	// Keys is the number of hot keys, and HotShare the share of the jobs that go to them. If Utilizations is set,
 	// RatePerS is 0, and the paths are instead measured at the rates that give the keys these utilizations (see
 	// HotKey.Utilization).
@@ -136,6 +138,15 @@ func (p Plan) External() bool { return p.Env == results.ExternalEnv }
 
 // Form says what the named path did under this plan.
 func (p Plan) Form(name string) results.Form { return results.FormOf(name, p.SharedConnection) }
+
+// UntimedCalls returns how many calls to the provider the named path makes beyond the payment that took no time in its
+// measured jobs. They belong beside every statement of its cost.
+func (p Plan) UntimedCalls(name string) int {
+	if p.Effect != EffectCharge || p.HoldNS > 0 && !p.CallsProvider {
+		return 0
+	}
+	return p.Form(name).ProviderCalls() - 1
+}
 
 // Pools returns the number of pools to its lock service that share the load of a path.
 func (p Plan) Pools(path SweptPath) int {

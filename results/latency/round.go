@@ -94,7 +94,7 @@ type Work struct {
 	ReplicaRoundTrips *float64 `json:"replica_round_trips"` // calls of WAIT or WAITAOF, counted by the primaries
 	LedgerRoundTrips  *float64 `json:"ledger_round_trips"`  // counted by the client
 	Commits           *float64 `json:"commits"`             // counted by the ledger, if lockcost started it
-	// ProviderCalls is counted by the client. It is nil if a payment is only a pause.
+	// ProviderCalls is counted by the client. It is nil without a ledger, and some stored runs lack it.
 	ProviderCalls *float64 `json:"provider_calls,omitempty"`
 }
 

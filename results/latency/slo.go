@@ -113,6 +113,7 @@ type SLOCheck struct {
 	Outcome     SLOOutcome  `json:"outcome"`
 	Doubt       Doubt       `json:"doubt,omitempty"`
 	Disturbance Disturbance `json:"disturbance,omitempty"` // the main kind of noise, which matters with DoubtNoise
+	Reconnected bool        `json:"reconnected,omitempty"` // see Entry.Reconnected
 	// OnlyWhenQuiet is set if the SLO is met, but the percentile is above the limit with the disturbed moments.
 	OnlyWhenQuiet bool `json:"only_when_quiet,omitempty"`
 	// ValueNS is the SLO's percentile if each failed operation counts as Never, or 0 with too few samples. Interval is

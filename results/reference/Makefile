@@ -9,11 +9,11 @@ KEYED   = conditional:provider-key=yes
 
 ##@ These measure times, so the machine must be idle
 
-charge: ## the cost of the six default paths, as with make plots LONG=1 (8 to 15 min)
-	$(MEASURE) charge run --env process --client-rtt 1ms,0 --replica-rtt 1ms,0 --ledger-rtt 1ms,0 --ledger-sync \
+charge: ## the cost of the seven default paths, as with make plots LONG=1 (7 min)
+	$(MEASURE) charge run --env process --client-rtt 1ms --replica-rtt 1ms --ledger-rtt 1ms --ledger-sync \
 		--rounds 16 --duration 1s,job=600ms
 
-capacity: ## the limits and needs of the six default paths, as with make capacity (5 min)
+capacity: ## the limits and needs of the seven default paths, as with make capacity (5 min)
 	$(MEASURE) capacity sweep --env process --rate 1000,2000 --instances 6 --pool 10 --hold 40ms \
 		--client-rtt 500us --replica-rtt 1.5ms --slo p99=10ms
 
@@ -22,7 +22,7 @@ WAITS = run --env process --ledger-engine none --instances 2 --client-rtt 1ms --
 	--rounds 6 --duration 8s --paths setnx-then-wait,setnx-wait,setnx-then-wait:pool=shared
 
 shared: ## WAIT on a pool and on a shared connection (4 min)
-	$(MEASURE) shared $(WAITS)
+	$(MEASURE) shared $(WAITS) --replica-nagle=false
 
 reconnected: ## the same after the replica has reconnected (4 min)
 	$(MEASURE) reconnected $(WAITS) --replica-nagle

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"sync/atomic"
 	"time"
 )
 
@@ -20,7 +19,6 @@ var ErrInProgress = errors.New("a payment with this idempotency key or intent is
 type Client struct {
 	url       string
 	transport *http.Transport
-	calls     atomic.Int64
 }
 
 // NewClient returns a client for the provider at host:port. It connects on first use.
@@ -93,9 +91,6 @@ func (c *Client) status(ctx context.Context, method, target string) (string, err
 	return reply.Status, err
 }
 
-// Calls returns how many requests the client has made.
-func (c *Client) Calls() int64 { return c.calls.Load() }
-
 func (c *Client) payments(ctx context.Context, first, n int64) (counts map[int64]int64, err error) {
 	body, err := c.call(ctx, http.MethodGet, fmt.Sprintf("/payments?first=%d&n=%d", first, n), "")
 	if err != nil {
@@ -113,7 +108,6 @@ func (c *Client) call(ctx context.Context, method, target, key string) (body []b
 	if key != "" {
 		request.Header.Set(keyHeader, key)
 	}
-	c.calls.Add(1)
 	response, err := c.transport.RoundTrip(request)
 	if err != nil {
 		return nil, err

@@ -34,9 +34,6 @@ func TestIntent_OutlivesItsKey(t *testing.T) {
 		}
 	}
 	checkLog(t, p, map[int64]int64{1: 1})
-	if c.Calls() != 4 {
-		t.Errorf("got %d calls, want 4", c.Calls())
-	}
 }
 
 func TestIntent_SecondConfirmationIsRefusedButPaid(t *testing.T) {

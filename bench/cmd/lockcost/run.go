@@ -54,9 +54,9 @@ func newRun() *cobra.Command {
 servers unless you give it yours. The load is open-loop, and the paths take turns in random order.
 A path is a lock and a check in the database; see "lockcost list paths" and "lockcost list guards".
 With its own servers, it leaves out what other work disturbed, unless LOCKCOST_NOISE_FILTER=off.`,
-		Example: `  lockcost run                                            # six paths at 1000/s: 2 to 3 minutes
+		Example: `  lockcost run                                            # seven paths at 1000/s: 2 to 3 minutes
   lockcost run --client-rtt 1ms --replica-rtt 1ms --ledger-rtt 1ms --ledger-sync
-  lockcost run --replica-rtt 1ms --replica-nagle          # WAIT after the replica has reconnected
+  lockcost run --hold 40ms                                # each call to the payment provider takes 40 ms
   lockcost run --paths redisson,redisson:guard=conditional  # what would this change cost us?
   lockcost run --keys 1 --paths setnx:poll=100ms,etcd,row-lock   # waiting for a hot key
   lockcost run --redis 10.0.0.5:6379                      # your own Redis
@@ -85,7 +85,8 @@ With its own servers, it leaves out what other work disturbed, unless LOCKCOST_N
 	group(c, "Multiple drivers", f.driverFlags)
 	group(c, groupStarted, func(set *pflag.FlagSet) {
 		set.BoolVar(&plan.ReplicaNagle, "replica-nagle", false,
-			"with --replica-rtt, simulate a replica that has reconnected, so that Nagle's algorithm delays its answers to WAIT")
+			"with --replica-rtt, simulate only a replica that has reconnected, whose answers to WAIT Nagle's algorithm "+
+				"delays; with =false, only one that never has (default: WAIT's acquire in both states)")
 		set.BoolVar(&plan.LedgerSync, "ledger-sync", false,
 			"also measure with a ledger that fsyncs every commit, using the first RTTs and a rate that the disk can sustain")
 	})
@@ -140,6 +141,7 @@ func (f *runFlags) check(c *cobra.Command) (err error) {
 	if !c.Flags().Changed("paths") {
 		f.paths = strings.Join(workloads.Remedies(p.Pool), ",")
 	}
+	p.BothStates = !c.Flags().Changed("replica-nagle")
 	if p.Keys > 0 {
 		if err := f.hotDefaults(c.Flags().Changed); err != nil {
 			return err

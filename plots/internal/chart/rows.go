@@ -20,6 +20,7 @@ type Row struct{ Name, Detail string }
 // Column is a bar chart with an axis of its own.
 type Column struct {
 	Title, Detail string
+	Note          string  // a further line below the detail; optional
 	Cells         [][]Bar // the bars of each row
 }
 
@@ -30,7 +31,7 @@ func (c Column) Empty() bool {
 
 // Sizes of the rows, in points.
 const (
-	maxRowName vg.Length = 215
+	maxRowName vg.Length = 225
 	rowGap     vg.Length = 14 // between two columns
 	rowHead    vg.Length = 36
 	rowFoot    vg.Length = 14
@@ -57,11 +58,21 @@ func (r Rows) rowHeight() (height vg.Length) {
 	return height + 4
 }
 
-func (r Rows) height() vg.Length { return rowHead + rowFoot + vg.Length(len(r.Rows))*r.rowHeight() }
+// headHeight returns the height of the columns' headings.
+func (r Rows) headHeight() vg.Length {
+	if slices.ContainsFunc(r.Columns, func(c Column) bool { return c.Note != "" }) {
+		return rowHead + rowFont
+	}
+	return rowHead
+}
+
+func (r Rows) height() vg.Length {
+	return r.headHeight() + rowFoot + vg.Length(len(r.Rows))*r.rowHeight()
+}
 
 // draw stretches the rows to the height of the canvas.
 func (r Rows) draw(c draw.Canvas) {
-	left, top, bottom := c.Min.X, c.Max.Y-rowHead, c.Min.Y+rowFoot
+	left, top, bottom := c.Min.X, c.Max.Y-r.headHeight(), c.Min.Y+rowFoot
 	height := (top - bottom) / vg.Length(len(r.Rows))
 	for i, row := range r.Rows {
 		name, y := row.name(), top-vg.Length(i)*height
@@ -81,8 +92,10 @@ func (r Rows) draw(c draw.Canvas) {
 
 func (c Column) draw(canvas draw.Canvas, area vg.Rectangle) {
 	muted := textStyle(detailFont, mutedColor)
-	drawText(canvas, bold(textStyle(rowFont+0.5, textColor)), area.Min.X, area.Max.Y+20, c.Title)
-	drawText(canvas, textStyle(detailFont+1, textColor), area.Min.X, area.Max.Y+6, c.Detail)
+	head := canvas.Max.Y - rowHead
+	drawText(canvas, bold(textStyle(rowFont+0.5, textColor)), area.Min.X, head+20, c.Title)
+	drawText(canvas, textStyle(detailFont+1, textColor), area.Min.X, head+6, c.Detail)
+	drawText(canvas, textStyle(detailFont, textColor), area.Min.X, head+6-rowFont, c.Note)
 	bars, left := slices.Concat(c.Cells...), area.Min.X
 	for _, b := range bars {
 		area.Min.X = max(area.Min.X, left+muted.Width(b.Tag)+4)

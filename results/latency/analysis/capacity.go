@@ -124,12 +124,14 @@ const slowdown = 2
 // AssumedSync is the time that an advised pool allows for each commit, if the ledger was measured without fsync.
 const AssumedSync = 2 * time.Millisecond
 
-// ProvisionLedger advises the pools to the ledger, given c.LedgerPool.Busy and the mean duration of a payment.
+// ProvisionLedger advises the pools to the ledger, given c.LedgerPool.Busy and the mean duration of a call to the
+// provider.
 func ProvisionLedger(c *latency.Capacity, plan latency.Plan, payment time.Duration) {
 	if c.LedgerPool.Busy == 0 {
 		return
 	}
-	inSQL, paying := c.LedgerPool.Busy, InstanceRate(plan)*payment.Seconds()
+	calls := float64(plan.Form(c.Name).ProviderCalls())
+	inSQL, paying := c.LedgerPool.Busy, InstanceRate(plan)*calls*payment.Seconds()
 	if c.HoldsTransaction {
 		inSQL -= InstanceRate(plan) * float64(plan.HoldNS) / 1e9
 	}

@@ -63,12 +63,16 @@ func LongWaits(e latency.Entry) (waits []time.Duration) {
 	return waits
 }
 
-// TypicalWait returns the median of the LongWaits of a comparison's paths that have Waited, or 0 if none has.
+// TypicalWait returns the median wait in all rounds of a comparison's paths that have Waited, or 0 if none has. The
+// LongWaits alone would stay above their limit however much the other rounds have improved.
 func TypicalWait(c latency.Comparison) time.Duration {
 	var waits []time.Duration
 	for _, e := range c.Subjects() {
-		if Waited(*e) {
-			waits = append(waits, LongWaits(*e)...)
+		if !Waited(*e) {
+			continue
+		}
+		for _, round := range e.Usable() {
+			waits = append(waits, ledgerWait(*e, round))
 		}
 	}
 	if waits == nil {

@@ -104,6 +104,10 @@ func TestNoQueue(t *testing.T) {
 			t.Errorf("a wait of 4000 µs, and of %d at half the rate: got %t, want %t", half, got, want)
 		}
 	}
+	halved := []latency.Entry{ledgerPath("fencing", 1400, 1400, 1400, 1400, 4000, 4000, 4000)}
+	if half := latency.Comparisons(halved)[0]; !Waited(halved[0]) || NoQueue(latency.Comparisons(waiting(4000))[0], half) {
+		t.Error("a wait that has shrunk in most rounds is said to have been no queue")
+	}
 	behind := waiting(4000)
 	for i := range behind[1].Rounds {
 		behind[1].Rounds[i].Verdict, behind[1].Rounds[i].Reasons = latency.Saturated, []latency.Reason{latency.ReasonBacklog}

@@ -14,7 +14,7 @@ func CheckSLOs(r *latency.Record, slos []latency.SLO) (checks []latency.SLOCheck
 	for _, slo := range slos {
 		before := len(checks)
 		for _, e := range r.Entries {
-			if !e.Control && e.Measures(spanOf(e, slo.Span)) {
+			if isChecked(r.Plan, e) && e.Measures(spanOf(e, slo.Span)) {
 				checks = append(checks, subject{e, r}.check(slo))
 			}
 		}
@@ -26,11 +26,18 @@ func CheckSLOs(r *latency.Record, slos []latency.SLO) (checks []latency.SLOCheck
 	return checks
 }
 
+// isChecked reports whether an entry gets a verdict. A path that cannot wait for a replica is measured again after
+// its reconnection only as the baseline of the others.
+func isChecked(plan latency.Plan, e latency.Entry) bool {
+	mayWait := plan.Form(e.Name()).Wait != results.NoWait || e.IsClient()
+	return !e.Control && (mayWait || !e.Reconnected)
+}
+
 // sameLockChecks gives each path whose job was skipped the verdicts on the acquire of the path with the same lock.
 func sameLockChecks(r *latency.Record, slo latency.SLO) (checks []latency.SLOCheck) {
 	for _, job := range r.SkippedJobs {
 		for _, e := range r.Entries {
-			if !job.LeavesOpen(slo) && e.Name() == job.LockOf && e.Measures(slo.Span) {
+			if !job.LeavesOpen(slo) && e.Name() == job.LockOf && isChecked(r.Plan, e) && e.Measures(slo.Span) {
 				check := subject{e, r}.check(slo)
 				check.Path = job.Path + e.Network.Suffix()
 				checks = append(checks, check)
@@ -64,6 +71,7 @@ func (s subject) check(slo latency.SLO) latency.SLOCheck {
 	span, q := spanOf(s.Entry, slo.Span), slo.Percentile.Quantile()
 	c := latency.SLOCheck{
 		SLO: slo, Path: s.Label(), Span: span, RatePerS: s.RatePerS, FailedRatio: FailedRatio(s.Entry, span),
+		Reconnected: s.Reconnected,
 	}
 	if s.jobsFail() {
 		c.FailedRatio = FailedRatio(s.Entry, latency.SpanJob)

@@ -6,6 +6,8 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"strconv"
+	"sync/atomic"
 	"time"
 
 	"lockcost/bench/cost/internal/dataset"
@@ -18,7 +20,6 @@ import (
 	"lockcost/workloads/lock"
 	"lockcost/workloads/lock/redis"
 	"lockcost/workloads/pool"
-	"lockcost/workloads/provider"
 )
 
 // Stages are the parts of an operation that are timed.
@@ -52,7 +53,11 @@ const (
 type Task struct {
 	*dataset.Dataset
 	Session *workloads.Session
-	Use     ConnectionUse
+	// CallTime is how long each call to the payment provider takes. The call is only a wait, because a request to a
+	// simulated provider would say nothing about a real one, and take CPU time from the servers.
+	CallTime time.Duration
+	Calls    atomic.Int64 // to the provider, so far
+	Use      ConnectionUse
 	// OnGrant, unless it is nil, is called for each lock that was granted, with the time that the acquire took.
 	OnGrant func(key string, took time.Duration)
 }
@@ -178,9 +183,9 @@ func (c *jobTimer) lockRow(job context.Context, order int64) (ledger.Order, erro
 	return o, markLedgerError(job, err)
 }
 
-func (c *jobTimer) CreateIntent(ctx context.Context, order int64) (intent string, err error) {
-	c.op.Outside(func() { intent, err = c.Session.Intents.CreateIntent(ctx, order) })
-	return intent, markProviderError(err)
+func (c *jobTimer) CreateIntent(_ context.Context, order int64) (string, error) {
+	c.callProvider()
+	return "pi_" + strconv.FormatInt(order, 10), nil
 }
 
 func (c *jobTimer) StoreIntent(ctx context.Context, order int64, intent string) (string, error) {
@@ -188,27 +193,16 @@ func (c *jobTimer) StoreIntent(ctx context.Context, order int64, intent string) 
 	return stored, markLedgerError(ctx, err)
 }
 
-func (c *jobTimer) pay(ctx context.Context, order ledger.Order) (err error) {
+func (c *jobTimer) pay(context.Context, ledger.Order) error {
 	c.payments++
-	if !c.Session.HasProvider() {
-		c.op.Sleep(c.Plan.Hold)
-		return nil
-	}
-	c.op.Outside(func() { err = c.Session.Pay(ctx, order, c.Plan.Hold) })
-	return markProviderError(err)
-}
-
-func markProviderError(err error) error {
-	if err != nil {
-		return &providerError{err}
-	}
+	c.callProvider()
 	return nil
 }
 
-// providerError distinguishes the payment provider's errors from the lock's.
-type providerError struct{ error }
-
-func (e *providerError) Unwrap() error { return e.error }
+func (c *jobTimer) callProvider() {
+	c.Calls.Add(1)
+	c.op.Sleep(c.CallTime)
+}
 
 func (c *jobTimer) Charge(ctx context.Context, o ledger.Order, token uint64) (ledger.Outcome, error) {
 	outcome, err := c.guard.Charge(ctx, o, token)
@@ -271,9 +265,6 @@ func Classify(err error) (load.Outcome, string) {
 	if e, ok := errors.AsType[*ledgerError](err); ok {
 		kind, timedOut = ledger.Kind(e.error), ledger.IsTimeout(e.error)
 	}
-	if e, ok := errors.AsType[*providerError](err); ok {
-		kind, timedOut = provider.Kind(e.error), errors.Is(e.error, context.DeadlineExceeded)
-	}
 	if timedOut {
 		return load.TimedOut, kind
 	}
@@ -281,7 +272,7 @@ func Classify(err error) (load.Outcome, string) {
 }
 
 // RunOnce runs one job without timing it. The job skips the payment, so it does not hold its lock for
-// Plan.Hold.
+// CallTime.
 func (t *Task) RunOnce(ctx context.Context, slot int64) error {
 	job := workloads.Job{
 		Locker: t.Session.Locker, Guard: t.Session.Guard, TTL: t.TTL,

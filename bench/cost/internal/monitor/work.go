@@ -29,7 +29,7 @@ func CountWork(ctx context.Context, meter *usage.Meter, session *workloads.Sessi
 		last := session.RoundTrips()
 		work := latency.Work{
 			RedisRoundTrips: perOp(first.Redis, last.Redis), LedgerRoundTrips: perOp(first.Ledger, last.Ledger),
-			LockRequests: perOp(first.Lock, last.Lock), ProviderCalls: perOp(first.Provider, last.Provider),
+			LockRequests: perOp(first.Lock, last.Lock),
 		}
 		round.CPUNS = map[string]float64{}
 		var waits, requests float64

@@ -1,0 +1,39 @@
+package latencytext
+
+import (
+	"slices"
+
+	"lockcost/plots/text"
+	"lockcost/results/latency"
+	"lockcost/results/units"
+)
+
+// UntimedCalls returns what the time of the named path's job leaves out, such as "+ 1 provider call", or "".
+func UntimedCalls(plan latency.Plan, name string) string {
+	if n := plan.UntimedCalls(name); n > 0 {
+		return "+ " + units.Count(n, "provider call")
+	}
+	return ""
+}
+
+// WithUntimedCalls returns the label of a time of the named path's job, followed by its UntimedCalls if it has any.
+func WithUntimedCalls(plan latency.Plan, name, label string) string {
+	if calls := UntimedCalls(plan, name); calls != "" {
+		return label + " (" + calls + ")"
+	}
+	return label
+}
+
+// IntentNote says whether the cost of a payment intent includes its call, and how to avoid that cost. It returns "" if
+// no job has stored one.
+func IntentNote(r *latency.Record) string {
+	i := slices.IndexFunc(r.Plan.Paths, func(path string) bool { return r.Plan.Form(path).Intent })
+	if i < 0 || r.Plan.Effect != latency.EffectCharge {
+		return ""
+	}
+	took := units.Lease(r.Plan.HoldNS) + " here, as the payment did"
+	if r.Plan.UntimedCalls(r.Plan.Paths[i]) > 0 {
+		took = "no time here, so add your provider's"
+	}
+	return "Creating a payment intent is one more call, which took " + took + ". " + text.IntentWithOrder
+}
