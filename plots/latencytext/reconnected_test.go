@@ -43,7 +43,7 @@ func TestSweep_AfterReconnection(t *testing.T) {
 		if got := fmt.Sprint(answers[2].Rows); !strings.Contains(got, test.want) {
 			t.Errorf("got the limits %s, want %q", got, test.want)
 		}
-		if got := answers[0].Lead[0]; strings.Contains(got, afterReconnection) != strings.HasPrefix(test.want, "misses") {
+		if got := answers[0].Lead[0]; strings.Contains(got, AfterReconnection) != strings.HasPrefix(test.want, "misses") {
 			t.Errorf("got the answer %q for a path that %s", got, test.want)
 		}
 		if !reflect.DeepEqual(answers[0].Rows, without.Answers()[0].Rows) ||

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"testing"
 	"time"
@@ -16,11 +15,21 @@ import (
 	"lockcost/results/stats"
 )
 
+// top is the top of the repository, which runtime.Caller does not give under -trimpath.
+var top = func() string {
+	dir, _ := os.Getwd()
+	for ; dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
+		if _, err := os.Stat(filepath.Join(dir, "go.mod")); err == nil {
+			break
+		}
+	}
+	return dir
+}()
+
 // Reference returns a record of results/reference, such as charge/run.json.
 func Reference[R any](t testing.TB, name string) *R {
 	t.Helper()
-	_, here, _, _ := runtime.Caller(0)
-	content, err := os.ReadFile(filepath.Join(filepath.Dir(here), "..", "reference", name))
+	content, err := os.ReadFile(filepath.Join(top, "results", "reference", name))
 	if err != nil {
 		t.Fatal(err)
 	}
