@@ -97,6 +97,43 @@ func TestRun_KeepsTheServersCPUAwake(t *testing.T) {
 	})
 }
 
+// The terminal sends the signals of Ctrl-Z, fg and Ctrl-C to the run's process group.
+func TestRun_IdleLoopFollowsTheTerminal(t *testing.T) {
+	envtest.Long(t)
+	envtest.Idle(t)
+	envtest.Retry(t, func(t *testing.T, times *envtest.Times) {
+		c, record := startOnTwoCPUs(t, "--default-signal=INT,TSTP", "run")
+		if !record.Driver.Spins {
+			times.Errorf("the calibration has chosen a driver that sleeps")
+			return
+		}
+		loops := idleLoops(t, c.Process.Pid)
+		if len(loops) != 1 {
+			t.Fatalf("got %d loops, want one", len(loops))
+		}
+		signal := func(pid int, s unix.Signal, wantRunnable bool) {
+			_ = unix.Kill(pid, s)
+			envtest.Eventually(t, "the loop follows "+unix.SignalName(s), func() error {
+				if runnable(t, loops[0]) != wantRunnable {
+					return errors.New("its state is unchanged")
+				}
+				return nil
+			})
+		}
+		signal(-c.Process.Pid, unix.SIGTSTP, false)
+		signal(-c.Process.Pid, unix.SIGCONT, true)
+
+		// A stopped loop stands for one that gets no CPU time. To wait for it would take the five seconds that other workers
+		// get for their exit.
+		signal(loops[0].PID, unix.SIGSTOP, false)
+		_ = unix.Kill(-c.Process.Pid, unix.SIGINT)
+		interrupted := time.Now()
+		if _ = c.Wait(); time.Since(interrupted) >= 5*time.Second {
+			times.Errorf("the run ended %v after Ctrl-C, so it has waited for the loop", time.Since(interrupted))
+		}
+	})
+}
+
 func TestRun_LetsTheServersCPUHalt(t *testing.T) {
 	envtest.Long(t)
 	envtest.Idle(t)

@@ -24,10 +24,11 @@ func Worker() reexec.Worker {
 	})
 }
 
-// Keep starts a process that runs on a CPU whenever nothing else does, until it is closed or this process ends.
+// Keep starts a process that runs on a CPU whenever nothing else does, until it is closed or this process ends. Ctrl-Z
+// suspends both.
 //
 // It gives way only to the processes of its own session and cgroup, so it must not run beside other servers than the
 // children of this process.
 func Keep(ctx context.Context, cpu int) (*reexec.Process, error) {
-	return reexec.Start(ctx, reexec.Options{Worker: name, Config: struct{}{}, CPUs: []int{cpu}}, nil)
+	return reexec.Start(ctx, reexec.Options{Worker: name, Config: struct{}{}, CPUs: []int{cpu}, Idle: true}, nil)
 }
