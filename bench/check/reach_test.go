@@ -26,13 +26,13 @@ func TestRun_InheritedAddresses(t *testing.T) {
 	envtest.Long(t)
 	staging := processtest.Start(t, env.Spec{Ledger: true})
 	t.Setenv("JOBS", "redis://"+staging.Redis.Primary)
-	t.Setenv("REDIS_ADDR", staging.Redis.Primary)
+	t.Setenv("REDLOCK_NODES", staging.Redis.Primary)
 	t.Setenv("SHOP", staging.Ledger)
 	t.Setenv("GOPROXY", "https://modules.example")
 	p := shop(t, "reconciles", "repeat")
 	commands, tried := []*string{&p.Setup, &p.Start, &p.Create, &p.Request, &p.Reconcile, &p.State}, t.TempDir()
 	for i, command := range commands {
-		*command = fmt.Sprintf(`if [ ! -e %s/%d ]; then ./shop strays "${JOBS#*//}" "$REDIS_ADDR" "$SHOP" && `+
+		*command = fmt.Sprintf(`if [ ! -e %s/%d ]; then ./shop strays "${JOBS#*//}" "$REDLOCK_NODES" "$SHOP" && `+
 			`[ $GOPROXY = https://modules.example ] && touch %[1]s/%[2]d; fi; %s`, tried, i, *command)
 	}
 	var notices []string
@@ -54,7 +54,7 @@ func TestRun_InheritedAddresses(t *testing.T) {
 		t.Errorf("got %v and %v, want no table in the database of the shell", schema, err)
 	}
 	if len(notices) != 1 || strings.Contains(notices[0], "127.0.0.1") || strings.Contains(notices[0], "GOPROXY") ||
-		slices.ContainsFunc([]string{"$JOBS", "$REDIS_ADDR", "$SHOP"}, func(name string) bool {
+		slices.ContainsFunc([]string{"$JOBS", "$REDLOCK_NODES", "$SHOP"}, func(name string) bool {
 			return !strings.Contains(notices[0], name)
 		}) {
 		t.Errorf("got %q, want one notice with the three names and no value", notices)

@@ -29,6 +29,20 @@ func (s *Deployment) allowedHosts() (allowed []string) {
 	if engine, err := url.Parse(os.Getenv("DOCKER_HOST")); err == nil && engine.Hostname() != "" {
 		allowed = append(allowed, engine.Hostname())
 	}
+	return append(allowed, s.listedHosts()...)
+}
+
+// visibleHosts returns the hosts whose addresses the commands inherit. Habit puts this machine into such a list, and
+// Docker's host may well run the user's own Redis, so neither counts.
+func (s *Deployment) visibleHosts() []string {
+	return slices.DeleteFunc(s.listedHosts(), func(host string) bool {
+		ip := net.ParseIP(host)
+		return host == "localhost" || ip.IsLoopback() || ip.IsUnspecified()
+	})
+}
+
+// listedHosts returns the hosts in allowVariable.
+func (s *Deployment) listedHosts() (allowed []string) {
 	for host := range strings.SplitSeq(s.shared()[allowVariable], ",") {
 		if hostName.MatchString(host) || net.ParseIP(host) != nil {
 			allowed = append(allowed, host)

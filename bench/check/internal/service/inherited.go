@@ -1,88 +1,100 @@
 package service
 
 import (
-	"maps"
 	"regexp"
 	"slices"
 	"strings"
 )
 
-// This file keeps the commands from the user's own Redis and databases, whose addresses the shell may export.
-
-// nowhere replaces those addresses. Without any, a client would fall back to its default or to a .env file, and a
-// loopback address would lead to a server on its usual port. RFC 6761 reserves the domain.
+// nowhere replaces the addresses that the shell exports. Without any, a client would fall back to its default or to a
+// .env file, and a loopback address would lead to a server on its usual port. RFC 6761 reserves the domain.
 const nowhere = "hidden-by-lockcost.invalid"
 
-const (
-	engines = `redis|valkey|keydb|sentinel|postgres|postgis|pgsql|mysql|maria|trilogy|mongo|cockroach|sqlserver|mssql|` +
-		`oracle|clickhouse|cassandra`
-	urlRest = `(?:[^\s"]*@)?[^\s"']*` // a password may contain an apostrophe
+// In each of these forms, the second group is the address. A match without one is an exception to its form.
+var (
+	serverURL = regexp.MustCompile(`(?i)\b(?:(?:git\+|sparse\+)?(?:https?|file|git|ssh|socks\w*):|` +
+		`((?:jdbc|r2dbc)(?::\w+)+:(?://|@)|[a-z][\w+-]*:\\?/\\?/)((?:[^\s"]*@)?[^\s"'\\]*))`)
+	goDSN = regexp.MustCompile(`((?:^|@)(?:tcp[46]?|unix)\()([^)]*)\)/`)
+	// A short port needs an unmistakable host, because redis:7 is an image.
+	hostAndPort = regexp.MustCompile(`(?i)(^|[\s,;"'\[(|])(?:[\w.-]+:\d+(?:[a-z_.-]|/[\w/.-]+:)[^\s,;"@]*(?:$|[\s,"])|` +
+		`((?:[^\s"/@,=]*@)?(?:[\w.-]*[a-z][\w.-]*:\d{4,5}|` +
+		`(?:localhost|[\w.-]+\.[a-z]{2,}|\d+(?:\.\d+){3}|\[[\w:.%]+\]):\d{2,5})\b(?:,[^\s;"'\\]*[\w=])?))`)
+	bareHost, quotedHost = regexp.MustCompile(`(?s)^([\w+:-]+://|)(.+)`), regexp.MustCompile(`(")([\w/][^"\\]*)`)
 )
-
-// addressForms are the addresses that show their kind under any name, also within a longer value, with their
-// replacements. These keep the form, because a service may parse a setting that it never uses.
-var addressForms = []struct {
-	pattern     *regexp.Regexp
-	replacement string
-}{
-	{regexp.MustCompile(`(?i)\b((?:(?:` + engines + `)[a-z0-9]*|pg|pgx\d?|ecto|libsql)(?:[+:-]\w+)*://)` + urlRest),
-		"${1}" + nowhere},
-	{regexp.MustCompile(`(?i)\b((?:jdbc|r2dbc)(?::\w+)+:(?://|@))` + urlRest), "${1}" + nowhere},
-	{regexp.MustCompile(`(^|[^\s"=]*@)(tcp[46]?|unix)\([^)]*\)/`), "${2}(" + nowhere + ")/"}, // Go's MySQL driver
-	{regexp.MustCompile(`(?i)(\b(?:` + engines + `)\.(?:\w+\.)*(?:host|nodes)"?\s*[=:]\s*"?)[^\s"]+`), // a Java property
-		"${1}" + nowhere},
-}
 
 var (
-	// The connection strings of libpq, PDO and .NET name a host and a database, in any order.
-	hostKeyword = regexp.MustCompile(`(?i)((?:^|[\s;:"])(?:host|hostaddr|server|data source|unix_socket) *= *)` +
-		`[^\s;"]+`)
-	databaseKeyword = regexp.MustCompile(`(?i)(^|[\s;:"])(dbname|database|initial catalog|sslmode) *=`)
-
-	serverName = regexp.MustCompile(`(?i)(^|_)((` + engines +
-		`|elasticache|pgbouncer|database|datasource|typeorm)[a-z]*|` +
-		`[a-z]*db_host|(db|pg|sql|jdbc|rds|kv|cache)(host(name)?|addr|server|ur[il])?|connectionstrings?)(_|\d|$)`)
-	addressName = regexp.MustCompile(`(?i)(host(name)?s?|addr(ess(es)?|s)?|servers?|endpoints?|nodes|sentinels?|` +
-		`sock(et)?(_path)?|unix_port|ur[il]s?|dsn|conn(ection)?_?str(ing)?|_ip)` +
+	// Connection strings, JSON and Java's options consist of settings, which are treated like variables.
+	setting = regexp.MustCompile(`(?i)(?:^|[\s;:,({"'])([\w.-]+(?: source)?)(?: *= *|\\*["']\s*:\s*|: +)\\*["']?` +
+		`(\[[^\]{]*\](?::\d+)?|[^\s;"'\\{\[][^\s;"'\\]*)`)
+	// Compilers, package managers, CI and the desktop need their addresses, whatever form those have.
+	toolchain = regexp.MustCompile(`(?i)(^|/-D|npm_config_)((https?|all|no|ftp|socks)[_.]?(non)?)?proxy(hosts?)?$|` +
+		`^((docker|container|buildkit|gh|conda_toolchain|pip_trusted|uv_insecure)_host|docker_(sock|auth_config)|` +
+		`(testcontainers|kubernetes|dbus|bash_func|ci_(server|pages|commit|template|dependency))_.*|chost|host_alias|` +
+		`go((no)?(proxy|sumdb)|insecure)|rust_log|(ssh_auth|gpg_agent)_sock|display|pulse_server)$|/(jdwp|--inspect.*)$`)
+	// A bare host has no form, so only its name gives it away.
+	hostVariable = regexp.MustCompile(`(?i)(host(name)?s?|addr(ess(es)?|s)?|servers?|endpoints?|nodes|brokers?|` +
+		`sock(et)?(_path)?|unix_port|ur[il]s?|dsn|conn(ection)?_?str(ing)?|[_./]ip|data source)` +
 		`(_*(\d+|r[ow]|read(er|only)?|writer?|primary|master|replica|slave|dev|test|staging|prod(uction)?))*$|` +
-		`(host|addr|url)_[a-z0-9]+$|^connectionstrings__|^(redis|valkey)(_primary|_master|_replica)?$`)
-	// Most web addresses under such names are those of downloads and build caches.
-	webDatabaseName = regexp.MustCompile(`(?i)(redis|kv)_rest_|(^|_)(db|database)_ur[il]$`)
-
-	hostAndPort = regexp.MustCompile(`(?i)^(tcp://|tls://)?([\w-]*[a-z.][\w.-]*|\[.*\])(:\d{4,5})(,|$)`)
-	scheme      = regexp.MustCompile(`(?i)^[a-z][\w+:-]*://`)
-	noAddress   = regexp.MustCompile(`(?i)^(\d*|true|false|yes|no|on|off|null|none)$`)
+		`(host|addr|url)_[a-z0-9]+$|sentinels?[_\d]*$|^(redis|valkey)(_primary|_master|_replica)?$`)
+	// Even a web address is hidden under these names. Most others are those of downloads and build caches.
+	databaseVariable = regexp.MustCompile(`(?i)(redis|kv)_rest_\w*(ur[il]|host|endpoint)|(^|_)(db|database)_ur[il]$|` +
+		`^connectionstrings__`)
+	// ordinary matches the NAME=value of settings that only look like addresses, and of those that a service listens on.
+	ordinary = regexp.MustCompile(`(?i)^[^=]*((^|[_./-])(image|tag|registry|password|basic_auth|key|version|arch|os|` +
+		`dir|home|prefix|scheme|timeout|email_host_user|(host|url)_path|(allowed|trusted)_hosts|(from|mac)_address)=|` +
+		`^(app|web)_server=|^host(name)?=[\w.-]*$|(ur[il]|endpoint)=/[\w/-]*$|(^|/-[D-])((server|https?|grpc|metrics|app|` +
+		`phx|flask_run|uvicorn|java\.rmi\.server)[_.])?(listen|bind|(listen_|bind_)?(host(name)?|addr(ess)?))=` +
+		`((0\.0\.0\.0|\[?::\]?)?(:\d+)?|127\.0\.0\.1|localhost)$|^(listen|bind)(_addr(ess)?)?=)`)
+	noAddress   = regexp.MustCompile(`(?i)^((\d*|true|false|yes|no|on|off|null|none)[,}\]]*|[\w.+-]+@[\w.-]+\.[a-z]+)$`)
+	webURL      = regexp.MustCompile(`(?i)\b(https?|file|git|ssh|socks\w*):[\\/]|^https?:$|^git@`)
+	aroundHosts = regexp.MustCompile(`(?s)^.*@|[/?;].*`)
+	portSuffix  = regexp.MustCompile(`:\d+$`)
 )
 
-// hideAddress returns the value of a variable without the address of a Redis or a database.
-func hideAddress(name, value string) string {
-	hidden := value
-	for _, form := range addressForms {
-		hidden = form.pattern.ReplaceAllString(hidden, form.replacement)
-	}
-	if databaseKeyword.MatchString(hidden) || serverName.MatchString(name) {
-		hidden = hostKeyword.ReplaceAllString(hidden, "${1}"+nowhere)
-	}
-	if hidden != value || !serverName.MatchString(name) || noAddress.MatchString(value) {
-		return hidden
-	}
-	if match := hostAndPort.FindStringSubmatch(value); match != nil {
-		return match[1] + nowhere + match[3]
-	}
-	prefix := scheme.FindString(value)
-	if !addressName.MatchString(name) || strings.HasPrefix(prefix, "http") && !webDatabaseName.MatchString(name) {
+// hideAddress returns the value of a variable without the addresses of servers, except those on the allowed hosts. It
+// keeps the form, because a service may parse a setting that it never uses.
+func hideAddress(name, value string, allowed []string) string {
+	if toolchain.MatchString(name) || noAddress.MatchString(value) {
 		return value
 	}
-	return prefix + nowhere
+	hide := func(_, address string) string {
+		for host := range strings.SplitSeq(aroundHosts.ReplaceAllString(address, ""), ",") {
+			if !slices.Contains(allowed, strings.Trim(portSuffix.ReplaceAllString(host, ""), "[]")) {
+				return nowhere + portSuffix.FindString(host)
+			}
+		}
+		return address
+	}
+	hidden := replace(goDSN, replace(serverURL, value, hide), hide)
+	hidden = replace(setting, hidden, func(key, value string) string { return hideAddress(name+"/"+key, value, allowed) })
+	database := databaseVariable.MatchString(name)
+	switch {
+	case !database && ordinary.MatchString(name+"="+value):
+		return hidden
+	case strings.Contains(hidden, nowhere) || !database && (!hostVariable.MatchString(name) || webURL.MatchString(value)):
+		return replace(hostAndPort, hidden, hide)
+	case strings.Contains(value, `"`):
+		return replace(quotedHost, value, hide)
+	}
+	return replace(bareHost, value, hide)
 }
 
-// hiddenVariables returns the variables of an environment that have the address of a Redis or a database, with the
-// values that the commands get instead. An empty value removes its variable.
-func hiddenVariables(environ []string) map[string]string {
+// replace replaces the second group of each match with what f returns for the first two.
+func replace(pattern *regexp.Regexp, text string, f func(first, second string) string) string {
+	for _, m := range slices.Backward(pattern.FindAllStringSubmatchIndex(text, -1)) {
+		if m[4] >= 0 {
+			text = text[:m[4]] + f(text[m[2]:m[3]], text[m[4]:m[5]]) + text[m[5]:]
+		}
+	}
+	return text
+}
+
+// hiddenVariables returns the values that the commands get instead of the shell's. An empty one removes its variable.
+func hiddenVariables(environ, allowed []string) map[string]string {
 	all := map[string]string{}
 	for _, variable := range environ {
 		name, value, _ := strings.Cut(variable, "=")
-		if hidden := hideAddress(name, value); hidden != value {
+		if hidden := hideAddress(name, value, allowed); hidden != value {
 			all[name] = hidden
 		}
 		// libpq applies these two even to the URL of lockcost's own database.
@@ -91,18 +103,4 @@ func hiddenVariables(environ []string) map[string]string {
 		}
 	}
 	return all
-}
-
-// HiddenNotice returns sentences that name the variables whose values the commands do not inherit, or "" if there are
-// none.
-func (s *Deployment) HiddenNotice() string {
-	names := slices.DeleteFunc(slices.Sorted(maps.Keys(s.hidden)), func(name string) bool {
-		_, own := s.outside.addresses[name]
-		return own
-	})
-	if len(names) == 0 {
-		return ""
-	}
-	return "To keep your commands off your own servers, they get the host " + nowhere + " in place of the address in $" +
-		strings.Join(names, ", $") + ". If a command needs such a variable, set it in that command."
 }

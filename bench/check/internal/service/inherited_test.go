@@ -1,6 +1,10 @@
 package service
 
 import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -10,8 +14,8 @@ import (
 // In the wanted values, @@ stands for the host that cannot be reached.
 func TestHiddenVariables(t *testing.T) {
 	for variable, want := range map[string]string{
-		"JOBS=rediss://:it's@cache:6380/1":                         "rediss://@@",
-		"A=redis+sentinel://a:26379,b:26379/primary":               "redis+sentinel://@@",
+		"JOBS=rediss://:it's@cache:6380/1":                         "rediss://@@:6380",
+		"A=redis+sentinel://a:26379,b:26379/primary":               "redis+sentinel://@@:26379",
 		"A=sentinel://a;sentinel://b":                              "sentinel://@@",
 		"A=postgresql+psycopg2://u:p@db/shop?host=db":              "postgresql+psycopg2://@@",
 		"A=postgres:///shop":                                       "postgres://@@",
@@ -19,7 +23,7 @@ func TestHiddenVariables(t *testing.T) {
 		"A=mongodb+srv://db/shop":                                  "mongodb+srv://@@",
 		"A=jdbc:h2:tcp://db/shop":                                  "jdbc:h2:tcp://@@",
 		"A=jdbc:oracle:thin:@db:1521:shop":                         "jdbc:oracle:thin:@@@",
-		"A=app:secret@tcp(db:3306)/shop":                           "tcp(@@)/shop",
+		"A=app:secret@tcp(db:3306)/shop":                           "app:secret@tcp(@@:3306)/shop",
 		"A=host=db dbname=shop":                                    "host=@@ dbname=shop",
 		"A=mysql:host=db;dbname=shop":                              "mysql:host=@@;dbname=shop",
 		"A=Database=shop;Server=db,1433":                           "Database=shop;Server=@@",
@@ -49,12 +53,44 @@ func TestHiddenVariables(t *testing.T) {
 		"DATABASE_URL=sqlite:///shop.db":            "sqlite://@@",
 		"ConnectionStrings__Redis=cache:6379,ssl=1": "@@:6379",
 		"UPSTASH_REDIS_REST_URL=https://a.example":  "https://@@",
+
+		"REDLOCK_NODES=10.0.0.1:6379,10.0.0.2:6379": "@@:6379",
+		"A=a:6379,b":                                     "@@:6379",
+		"A=a:6379 b:6380":                                "@@:6379 @@:6380",
+		`A=["a:6379","b:6380"]`:                          `["@@:6379","@@:6380"]`,
+		"A=[::1]:6379":                                   "@@:6379",
+		"A=cache:6379/0":                                 "@@:6379/0",
+		"A=app:secret@db:5432/shop":                      "@@:5432/shop",
+		"A=mail.example:25":                              "@@:25",
+		"A=--lock localhost:6379 -Dcache=a:6380":         "--lock @@:6379 -Dcache=@@:6380",
+		"A=amqps://u:p@broker/v":                         "amqps://@@",
+		"A=https://a.example,nats://b":                   "https://a.example,nats://@@",
+		"A=jdbc:clickhouse:http://db/shop":               "jdbc:clickhouse:http://@@",
+		"A=host=web port=80":                             "host=@@ port=80",
+		"A=host='db' user=app":                           "host='@@' user=app",
+		"A=Data Source=tcp:db,1433;User ID=app":          "Data Source=@@;User ID=app",
+		"KAFKA_BROKER_URL=kafka:9092":                    "@@:9092",
+		"ConnectionStrings__Registry=cache":              "@@",
+		"DB_HOST_AUTH=db":                                "@@",
+		"ADDR=127.0.0.1:6379":                            "@@:6379",
+		"SMTP_HOST=mail":                                 "@@",
+		"REDIS_ADDR=:6379":                               "@@:6379",
+		"REDIS_HOST=0.0.0.0":                             "@@",
+		"REDIS_SENTINEL=a":                               "@@",
+		"RDS_PROXY_HOST=db":                              "@@",
+		"SERVER_ADDR=cache:6379":                         "@@:6379",
+		`REDIS_NODES=["a", "b"]`:                         `["@@", "@@"]`,
+		`REDIS_CONFIG={"db":0,"host":"a","port":6379}`:   `{"db":0,"host":"@@","port":6379}`,
+		`A={"spring":{"redis":{"host": "a"}},"nodes":3}`: `{"spring":{"redis":{"host": "@@"}},"nodes":3}`,
+		`A={"sentinels":[{"host":"a"},{"host":"b"}]}`:    `{"sentinels":[{"host":"@@"},{"host":"@@"}]}`,
+		`A={"hosts":["a","b"],"master":"m"}`:             `{"hosts":["@@","@@"],"master":"m"}`,
+		`A={"a":"{\"host\":\"db\"}"}`:                    `{"a":"{\"host\":\"@@\"}"}`,
+		`A={"a":"redis:\/\/cache"}`:                      `{"a":"redis:\/\/@@"}`,
+		"A={'default': {'HOST': 'db'}}":                  "{'default': {'HOST': '@@'}}",
 	} {
 		name, _, _ := strings.Cut(variable, "=")
-		if i := strings.LastIndex(want, "@@"); i >= 0 {
-			want = want[:i] + nowhere + want[i+2:]
-		}
-		if got := hiddenVariables([]string{variable})[name]; got != want {
+		want = strings.NewReplacer("@@@", "@"+nowhere, "@@", nowhere).Replace(want)
+		if got := hiddenVariables([]string{variable}, nil)[name]; got != want {
 			t.Errorf("%s: got %q, want %q", variable, got, want)
 		}
 	}
@@ -62,7 +98,7 @@ func TestHiddenVariables(t *testing.T) {
 
 func TestHiddenVariables_Libpq(t *testing.T) {
 	want := map[string]string{"PGHOSTADDR": "", "PGSERVICE": "", "PGHOST": nowhere}
-	if diff := cmp.Diff(want, hiddenVariables([]string{"PGHOSTADDR=10.0.0.1", "PGSERVICE=staging"})); diff != "" {
+	if diff := cmp.Diff(want, hiddenVariables([]string{"PGHOSTADDR=10.0.0.1", "PGSERVICE=staging"}, nil)); diff != "" {
 		t.Errorf("-want +got:\n%s", diff)
 	}
 }
@@ -76,8 +112,45 @@ func TestHiddenVariables_KeepsOthers(t *testing.T) {
 		"ACTIONS_CACHE_URL=https://cache.example", "REDIS_DOWNLOAD_URL=http://redis.example/7.tgz", "XDG_CACHE_HOME=/c",
 		"POSTGRES_HOST_AUTH_METHOD=trust", "POSTGRES_IMAGE=postgres:16", "REDIS_SENTINEL=true", "REDIS_PORT=6379",
 		"DB_NAME=shop", "DB_PASSWORD=secret", "DB_CONNECTION=pgsql", "DB_SOCKET_TIMEOUT=5s", "DATABASE_URL=",
-		"PGSSLROOTCERT=/etc/ca.pem", "KAFKA_BROKER_URL=kafka:9092", "SMTP_HOST=mail", "OPTIONS=host=web port=80",
-	}); len(got) > 0 {
+		"PGSSLROOTCERT=/etc/ca.pem", "REDIS_SENTINEL_MASTER=mymaster", "FIXED=1", "DISPLAY=localhost:10.0",
+		"LS_COLORS=rs=0:di=01;34:*.tar=01;31:", "SSH_CONNECTION=10.0.0.1 51234 10.0.0.2 22", "A=redis:7", "A=12:30",
+		"A=2026-01-02T12:30:00Z", "A=1000:1000", "A=org.example:shop:1.2.3", "A=org.example:shop:2024.1", "A=shop.wsgi:app",
+		"A=mssql:2019-latest", "A=registry.example:5000/shop:1.2", "APP_IMAGE=localhost:5000/shop", "A=/opt/server:/bin",
+		"DOCKER_HOST=ssh://me@docker", "ALL_PROXY=socks5://proxy:1080", "http_proxy=proxy:3128", "GOPROXY=file:///go,off",
+		"CARGO_INDEX=sparse+https://index.example:8443/", "REPOSITORY_URL=git@git.example:shop.git", "DEB_HOST_ARCH=arm64",
+		"JAVA_TOOL_OPTIONS=-Xmx1g -Dhttps.proxyHost=127.0.0.1 -Dhttp.nonProxyHosts=localhost|a -Dserver.address=0.0.0.0",
+		"JAVA_OPTS=-agentlib:jdwp=transport=dt_socket,server=y,address=localhost:5005", "NODE_OPTIONS=--inspect=[::1]:9229",
+		"HOST=0.0.0.0", "LISTEN_ADDR=127.0.0.1:8080", "HTTP_ADDR=:8080", "GUNICORN_CMD_ARGS=--bind=0.0.0.0:8000",
+		"DJANGO_ALLOWED_HOSTS=localhost,shop", "MAIL_FROM_ADDRESS=a@b.example", "EMAIL_HOST_USER=app", "LOGIN_URL=/login",
+		"A=https://u:1234@a.example:8443/?host=b", `A={"url":"https://a.example:8443","host":null,"server":{"port":80}}`,
+	}, nil); len(got) > 0 {
 		t.Errorf("got %q, want nothing hidden", got)
+	}
+}
+
+func TestDeployment_Environ_AllowedHosts(t *testing.T) {
+	s := &Deployment{private: t.TempDir()}
+	t.Setenv("DOCKER_HOST", "tcp://docker:2375")
+	want := map[string]string{}
+	for i, value := range []string{"amqp://u:p@broker:5672/v", "broker:9092,[fd00::7]:9092", `{"host":"broker"}`} {
+		want[fmt.Sprint("ALLOWED_", i)] = value
+		t.Setenv(fmt.Sprint("ALLOWED_", i), value)
+	}
+	for i, value := range []string{"broker:6379,other:6379", "localhost:6379", "docker:6379", "broker.example:6379"} {
+		want[fmt.Sprint("OTHER_", i)] = nowhere + ":6379"
+		t.Setenv(fmt.Sprint("OTHER_", i), value)
+	}
+	if slices.Contains(s.environ(nil, project{}), "ALLOWED_0="+want["ALLOWED_0"]) {
+		t.Error("an address has arrived before its host was allowed")
+	}
+	const line = "NO_PROXY=localhost,broker,fd00::7"
+	if err := os.WriteFile(filepath.Join(s.private, sharedFile), []byte(line), 0o666); err != nil {
+		t.Fatal(err)
+	}
+	environ := s.environ(nil, project{})
+	for name, value := range want {
+		if !slices.Contains(environ, name+"="+value) {
+			t.Errorf("$%s is not %s", name, value)
+		}
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"sync"
 	"sync/atomic"
 
 	"lockcost/bench/check/internal/httpsproxy"
@@ -44,15 +45,15 @@ type Deployment struct {
 	Redis   *replicaset.Set
 	Gateway *provider.Gateway
 
-	outside       *network          // for the commands that are not part of an instance
-	networks      []*network        // all three
-	tag           *child.Tag        // marks the processes of those commands
-	project       project           // of the setup command
-	setup         *process          // nil without that command
-	path          string            // the PATH of the commands
-	hidden        map[string]string // see hiddenVariables
-	private       string            // a temporary directory
-	remover       *child.Cleanup    // of that directory
+	outside       *network       // for the commands that are not part of an instance
+	networks      []*network     // all three
+	tag           *child.Tag     // marks the processes of those commands
+	project       project        // of the setup command
+	setup         *process       // nil without that command
+	path          string         // the PATH of the commands
+	hiddenByHosts sync.Map       // see hidden
+	private       string         // a temporary directory
+	remover       *child.Cleanup // of that directory
 	authority     *httpsproxy.Authority
 	failedCalls   failedCalls
 	direct        hosts       // the addresses to which the service has connected without a proxy
@@ -66,7 +67,7 @@ type Deployment struct {
 // New sets up everything that the instances talk to, but does not start them. It calls fail if the service sends
 // something that lockcost does not understand.
 func New(d Description, stack *env.Stack, fail func(error)) (_ *Deployment, err error) {
-	s := &Deployment{Description: d, path: programs.Path(), hidden: hiddenVariables(os.Environ()), fail: fail}
+	s := &Deployment{Description: d, path: programs.Path(), fail: fail}
 	s.Redis = replicaset.New(stack, s.expired, s.redirect)
 	defer func() {
 		if err != nil {
