@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io/fs"
 	"net"
-	"os"
 	"strings"
 	"time"
 
@@ -16,6 +15,7 @@ import (
 	"github.com/redis/go-redis/v9/maintnotifications"
 
 	"lockcost/env/connlimit"
+	"lockcost/env/userfile"
 )
 
 // adminTimeout bounds each dial and each reply of the clients below.
@@ -71,7 +71,7 @@ func (r Redis) Credentials(context.Context) (username, password string, err erro
 	if r.PasswordFile == "" {
 		return r.Username, r.Password, nil
 	}
-	data, err := os.ReadFile(r.PasswordFile)
+	data, err := userfile.Read(r.PasswordFile)
 	if unreadable, ok := errors.AsType[*fs.PathError](err); ok {
 		err = unreadable.Err // the name may be the password itself
 	}

@@ -3,6 +3,7 @@ package review
 import (
 	"context"
 	"errors"
+	"os"
 	"path/filepath"
 
 	"lockcost/results/latency/runstore"
@@ -43,6 +44,7 @@ func measure[R any](
 	}
 	if !measured && empty() {
 		err = errors.Join(err, dir.Discard())
+		_ = os.Remove(name) // the review has made it, if only in an earlier attempt
 	}
 	return record, errors.Join(err, context.Cause(ctx), dir.Close())
 }

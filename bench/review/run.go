@@ -21,12 +21,20 @@ import (
 	"lockcost/workloads"
 )
 
-// The subdirectories of the stages that are needed by name. A review begins with one of the first two.
+// The subdirectories of the stages. A review begins with one of the first two.
 const (
 	sweepDir     = "sweep"
 	screeningDir = "screening"
 	matrixDir    = "matrix"
+	timingDir    = "timing"
+	costDir      = "cost"
+	hotKeysDir   = "hot-keys"
 )
+
+// Subdirs returns the names of the directories that Run may create beside the record.
+func Subdirs() []string {
+	return []string{sweepDir, screeningDir, matrixDir, timingDir, costDir, hotKeysDir}
+}
 
 // review holds the state of one call of Run.
 type review struct {
@@ -185,7 +193,7 @@ func (r *review) run(ctx context.Context, name string, plan cost.Plan) (*latency
 }
 
 func (r *review) measureHotKeys(ctx context.Context) error {
-	run, err := r.run(ctx, "hot-keys", r.plan.hotKeys())
+	run, err := r.run(ctx, hotKeysDir, r.plan.hotKeys())
 	if err != nil {
 		return err
 	}
@@ -205,7 +213,7 @@ func (r *review) measureCapacity(ctx context.Context) error {
 }
 
 func (r *review) measureCost(ctx context.Context) error {
-	run, err := r.run(ctx, "cost", r.plan.cost())
+	run, err := r.run(ctx, costDir, r.plan.cost())
 	if err != nil {
 		return err
 	}
@@ -253,7 +261,7 @@ func (r *review) testSafety(ctx context.Context) (err error) {
 // timeFailovers measures how long failovers take, which is the last input that the risk formulas need. It then
 // computes the risks of each design, and looks for an incident to show as an example.
 func (r *review) timeFailovers(ctx context.Context) error {
-	f, err := r.trials(ctx, "timing", r.plan.timing())
+	f, err := r.trials(ctx, timingDir, r.plan.timing())
 	if err != nil {
 		return err
 	}

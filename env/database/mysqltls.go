@@ -5,10 +5,11 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"fmt"
-	"os"
 	"strings"
 
 	"github.com/go-sql-driver/mysql"
+
+	"lockcost/env/userfile"
 )
 
 // sslOptions holds the TLS options of the mysql client by their names. The driver does not know them.
@@ -59,7 +60,7 @@ func (o sslOptions) apply(c *mysql.Config) error {
 		return errParameter
 	}
 	if cert, key := o["ssl-cert"], o["ssl-key"]; cert != "" || key != "" {
-		pair, err := tls.LoadX509KeyPair(cmp.Or(cert, key), cmp.Or(key, cert)) // one file may hold both
+		pair, err := userfile.KeyPair(cmp.Or(cert, key), cmp.Or(key, cert)) // one file may hold both
 		if err != nil {
 			return fmt.Errorf("ssl-cert and ssl-key: %w", err)
 		}
@@ -71,7 +72,7 @@ func (o sslOptions) apply(c *mysql.Config) error {
 // trust makes c accept only certificates of the CAs in a PEM file. Unless checkName is set, they may be for any host:
 // the certificate that MySQL generates for itself names none.
 func trust(c *tls.Config, file string, checkName bool) error {
-	pem, err := os.ReadFile(file)
+	pem, err := userfile.Read(file)
 	if err != nil {
 		return err
 	}

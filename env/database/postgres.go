@@ -20,7 +20,7 @@ import (
 )
 
 func parsePostgres(u *url.URL) (Address, error) {
-	c, err := pgx.ParseConfig(u.String())
+	c, err := ParsePostgresConfig(u.String())
 	if file, ok := errors.AsType[*fs.PathError](err); ok { // a file such as sslrootcert is unreadable
 		return Address{}, file
 	}
@@ -28,7 +28,7 @@ func parsePostgres(u *url.URL) (Address, error) {
 		return Address{}, parameterAtFault(u.Query(), func(query string) bool {
 			trial := *u
 			trial.RawQuery = query
-			_, err := pgx.ParseConfig(trial.String())
+			_, err := ParsePostgresConfig(trial.String())
 			return err == nil
 		})
 	}

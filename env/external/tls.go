@@ -5,17 +5,17 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
-	"os"
 	"strings"
 
 	"lockcost/env"
+	"lockcost/env/userfile"
 )
 
 // loadTLS reads the files. Its error names the file and what is wrong with it.
 func loadTLS(f env.TLSOptions) (*tls.Config, error) {
 	c := &tls.Config{MinVersion: tls.VersionTLS12}
 	if f.CA != "" {
-		pem, err := os.ReadFile(f.CA)
+		pem, err := userfile.Read(f.CA)
 		if err != nil {
 			return nil, fmt.Errorf("--tls-ca: %w", err)
 		}
@@ -27,7 +27,7 @@ func loadTLS(f env.TLSOptions) (*tls.Config, error) {
 	if f.Cert == "" && f.Key == "" {
 		return c, nil
 	}
-	pair, err := tls.LoadX509KeyPair(f.Cert, f.Key)
+	pair, err := userfile.KeyPair(f.Cert, f.Key)
 	if err != nil {
 		return nil, fmt.Errorf("--tls-cert %q with --tls-key %q: %w", f.Cert, f.Key, err)
 	}

@@ -23,7 +23,7 @@ type SLO struct {
 // ParseSLO parses an SLO such as job:p99=20ms.
 func ParseSLO(text string) (SLO, error) {
 	s := SLO{Span: SpanAcquire}
-	name, limit, ok := strings.Cut(strings.ToLower(strings.ReplaceAll(text, " ", "")), "=")
+	name, limit, ok := strings.Cut(strings.ToLower(strings.TrimSpace(text)), "=")
 	if !ok {
 		return s, fmt.Errorf("SLO %q: want a percentile and its limit, such as p99=5ms", text)
 	}

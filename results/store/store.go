@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -17,7 +16,6 @@ import (
 	"al.essio.dev/pkg/shellescape"
 	"github.com/gofrs/flock"
 
-	"lockcost/results"
 	"lockcost/results/disk"
 )
 
@@ -28,16 +26,10 @@ type Kind[R any] struct {
 	Noun         string                               // name of the record in errors
 	Views        map[string]func(io.Writer, *R) error // files derived from the record, by name
 	Subdir       string                               // subdirectory for further files; "" for none
+	Reserved     []string                             // further names that the measurement writes; see Reserving
 	Finalize     func(dir string, r *R) error         // recomputes derived data on load; optional
 	// ResumeState returns the record's saved arguments and whether it was interrupted.
 	ResumeState func(*R) (arguments *[]string, interrupted bool)
-}
-
-// markers lists file patterns that show that a directory already holds a record, each with the name of that kind
-// of record.
-var markers = []struct{ pattern, noun string }{
-	{"run.json", "a run"}, {"failover.json", "failover trials"}, {"review.json", "a review"}, {"drill.json", "a drill"},
-	{"*" + results.LogExtension, "a run"}, {results.HistoryDir + "/*", "failover trials"},
 }
 
 // Dir is an open result directory. It is locked against other writers until closed.
@@ -47,35 +39,11 @@ type Dir[R any] struct {
 
 	kind Kind[R]
 	dir  string
+	made bool // the directory did not exist before
 	lock *flock.Flock
 }
 
-// Create creates the directory and its parents. It fails if the directory already has a
-// record or is not writable, so that this is known before anything is measured.
-func (k Kind[R]) Create(dir string) (*Dir[R], error) {
-	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return nil, disk.WrapError("create directory", dir, err)
-	}
-	for _, marker := range markers {
-		found, _ := fs.Glob(os.DirFS(dir), marker.pattern)
-		if len(found) == 0 {
-			continue
-		}
-		name := filepath.Base(found[0])
-		if info, err := os.Stat(filepath.Join(dir, found[0])); err == nil && info.Size() == 0 {
-			return nil, fmt.Errorf("%s already holds %s (%s is empty: another lockcost is starting or was killed): "+
-				"choose another directory or remove that file", dir, marker.noun, name)
-		}
-		return nil, fmt.Errorf("%s already holds %s (%s): choose another directory", dir, marker.noun, name)
-	}
-	if err := disk.CreateExclusive(filepath.Join(dir, k.File)); err != nil {
-		return nil, err
-	}
-	return k.open(dir)
-}
-
-// open locks the directory, so that no other command writes to it, and creates its
-// subdirectory.
+// open locks the directory, so that no other command writes to it.
 func (k Kind[R]) open(dir string) (*Dir[R], error) {
 	lock := flock.New(dir, flock.SetFlag(os.O_RDONLY))
 	locked, err := lock.TryLock()
@@ -85,11 +53,16 @@ func (k Kind[R]) open(dir string) (*Dir[R], error) {
 	if !locked {
 		return nil, fmt.Errorf("%s is locked by another lockcost: wait for it, or choose another directory", dir)
 	}
-	subdir := filepath.Join(dir, k.Subdir)
-	if err := os.MkdirAll(subdir, 0o755); err != nil {
-		return nil, errors.Join(disk.WrapError("create directory", subdir, err), lock.Unlock())
-	}
 	return &Dir[R]{kind: k, dir: dir, lock: lock}, nil
+}
+
+// makeSubdir creates the subdirectory, or else closes f.
+func (f *Dir[R]) makeSubdir() error {
+	subdir := f.Path(f.kind.Subdir)
+	if err := os.MkdirAll(subdir, 0o755); err != nil {
+		return errors.Join(disk.WrapError("create directory", subdir, err), f.Close())
+	}
+	return nil
 }
 
 // Resume opens the directory of an interrupted record and restores its Arguments. The returned record is nil if
@@ -100,8 +73,14 @@ func (k Kind[R]) Resume(dir string, extend bool) (*Dir[R], *R, error) {
 		return nil, nil, disk.WrapError("resume", dir, err)
 	}
 	out, err := k.open(dir)
-	if err != nil || info.Size() == 0 {
-		return out, nil, err
+	if err != nil {
+		return nil, nil, err
+	}
+	if info.Size() == 0 { // a shell's "> run.json" makes such a file too, so it does not show whose the others are
+		if err := k.checkNames(dir, k.File); err != nil {
+			return nil, nil, errors.Join(err, out.Close())
+		}
+		return out, nil, out.makeSubdir()
 	}
 	saved, err := k.load(dir, nil) // an earlier version may have measured in another way
 	if err != nil {
@@ -114,7 +93,7 @@ func (k Kind[R]) Resume(dir string, extend bool) (*Dir[R], *R, error) {
 		return nil, nil, errors.Join(err, out.Close())
 	}
 	out.Arguments = *arguments
-	return out, saved, nil
+	return out, saved, out.makeSubdir()
 }
 
 // Close unlocks the directory for other commands.
@@ -151,33 +130,6 @@ func (f *Dir[R]) Save(r *R) error {
 	return nil
 }
 
-// Clear removes the record and all that belongs to it, so that a measurement can start afresh.
-func (f *Dir[R]) Clear() error {
-	f.Arguments = nil
-	return errors.Join(os.Truncate(f.Path(f.kind.File), 0), f.remove(results.HistoryDir+"/*"))
-}
-
-// Discard removes a directory in which nothing was measured. It keeps the directory if
-// other files are in it.
-func (f *Dir[R]) Discard() error {
-	err := f.remove(f.kind.File)
-	_ = os.Remove(filepath.Join(f.dir, f.kind.Subdir)) // fails if the directory has other files
-	_ = os.Remove(f.dir)
-	return err
-}
-
-// remove removes the files beside the record, and those that match a pattern. Create has made sure that the logs and
-// the histories are ours.
-func (f *Dir[R]) remove(pattern string) (err error) {
-	for _, pattern := range append(slices.Collect(maps.Keys(f.kind.Views)), pattern, "*"+results.LogExtension, inputFile) {
-		found, _ := fs.Glob(os.DirFS(f.dir), pattern)
-		for _, name := range found {
-			err = errors.Join(err, os.Remove(f.Path(name)))
-		}
-	}
-	return err
-}
-
 // inputFile has the hash that SameInput saves.
 const inputFile = "input.sha256"
 
@@ -185,7 +137,7 @@ const inputFile = "input.sha256"
 // this directory. It saves only a hash, because the file may contain passwords.
 func (f *Dir[R]) SameInput(content []byte) (bool, error) {
 	hash := fmt.Appendf(nil, "%x\n", sha256.Sum256(content))
-	saved, err := os.ReadFile(f.Path(inputFile))
+	saved, err := disk.ReadResult(f.Path(inputFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return true, disk.WriteFile(f.Path(inputFile), hash)
 	}
@@ -209,7 +161,7 @@ func (k Kind[R]) Load(dir string) (*R, error) { return k.load(dir, k.Earlier) }
 
 func (k Kind[R]) load(dir string, earlier []string) (*R, error) {
 	path := filepath.Join(dir, k.File)
-	content, err := disk.ReadFile(path, disk.MaxResultSize)
+	content, err := disk.ReadResult(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		if _, err := os.Stat(dir); err != nil {
 			return nil, disk.WrapError("read the directory", dir, err)

@@ -14,6 +14,7 @@ import (
 
 	"lockcost/bench/check"
 	"lockcost/bench/check/report"
+	"lockcost/bench/internal/flagvalue"
 	"lockcost/env"
 	"lockcost/results/units"
 )
@@ -58,6 +59,7 @@ Exit status: 0 no harm was found; 4 an outcome matches no serial run; 3 inconclu
 		set.StringVar(&p.Expect, "expect", "", "`state` in which two requests must end if they run one after the other")
 		set.StringVar(&p.OtherRequest, "other-request", "", "`command` for a competing request, such as another buyer's")
 		set.BoolVar(&p.Repeatable, "repeatable", false, "each repetition of a request is meant to take effect")
+		flagvalue.Command.Mark(set, "setup", "start", "create", "request", "state", "other-request")
 	})
 	group(c, "The search", func(set *pflag.FlagSet) {
 		set.StringSliceVar(&p.Only, "only", nil, "replay only these findings, or try only these faults (`names`): "+
@@ -68,6 +70,8 @@ Exit status: 0 no harm was found; 4 an outcome matches no serial run; 3 inconclu
 			"time after which no further schedule is begun (default 10m, plus 60 times --recovery and 400 times --settle)")
 		set.StringVar(&f.junit, "junit", "", "write the results to this `file` as JUnit XML")
 		set.StringVar(&p.Logs, "logs", "", "write the output of the instances to this `directory`")
+		flagvalue.File.Mark(set, "junit")
+		flagvalue.Path.Mark(set, "logs")
 		set.DurationVar(&p.StartTimeout, "start-timeout", p.StartTimeout, "timeout for --setup, and for an instance to start")
 		set.DurationVar(&p.Timeout, "timeout", p.Timeout, "timeout for the service to answer, or to become idle")
 		set.DurationVar(&p.Settle, "settle", 0,
@@ -80,6 +84,7 @@ Exit status: 0 no harm was found; 4 an outcome matches no serial run; 3 inconclu
 		set.StringVar(&p.Webhook, "webhook", "", "URL `path` at which your service receives Stripe's webhooks")
 		set.StringSliceVar(&p.Provider.Events, "webhook-events", nil, "`types` of the events to send (default all)")
 		set.StringVar(&p.Reconcile, "reconcile", "", "`command` that repairs your records from the provider's")
+		flagvalue.Command.Mark(set, "pay-other-card", "reconcile")
 		set.StringSliceVar(&p.Provider.Stubs, "stub", nil, "your stubs of other providers, each as `HOST=URL`")
 		set.StringSliceVar(&p.Provider.PaymentPaths, "payment-path", nil, "URL `paths` of another provider's calls that "+
 			"charge, with * in place of an ID")

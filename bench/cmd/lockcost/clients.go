@@ -3,7 +3,6 @@ package main
 import (
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -11,7 +10,9 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"lockcost/bench/internal/flagvalue"
 	"lockcost/env"
+	"lockcost/env/userfile"
 	"lockcost/workloads"
 	"lockcost/workloads/clients"
 )
@@ -32,6 +33,7 @@ func (f *clientFlags) flags(set *pflag.FlagSet) {
 	markSecret(set.Lookup("client"))
 	set.StringVar(&f.config, "client-config", "",
 		"configuration `file` of the lock library")
+	flagvalue.File.Mark(set, "client-config")
 }
 
 // paths parses --paths and appends the custom clients. all reports whether the list contains
@@ -72,7 +74,7 @@ func (f *clientFlags) configure(paths []workloads.Path) error {
 	}
 	file, err := filepath.Abs(f.config)
 	if err == nil {
-		_, err = os.Stat(file)
+		_, err = userfile.Read(file) // the library would read it whatever its size
 	}
 	if err != nil {
 		return fmt.Errorf("--client-config: %w", err)

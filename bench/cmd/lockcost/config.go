@@ -15,8 +15,8 @@ import (
 
 	"lockcost/bench/internal/flagvalue"
 	"lockcost/bench/internal/redact"
+	"lockcost/env/userfile"
 	"lockcost/plots/text"
-	"lockcost/results/disk"
 )
 
 // A setting is a flag value from an environment variable or the configuration file.
@@ -72,37 +72,23 @@ func (s setting) apply(c *cobra.Command) error {
 	values := s.values
 	_, repeatable := s.flag.Value.(pflag.SliceValue)
 	rates, isRates := flagvalue.Unwrap(s.flag).Value.(*rateList)
-	switch kind, _ := pflag.UnquoteUsage(s.flag); {
+	switch kind := flagvalue.KindOf(s.flag); {
 	case repeatable, len(values) == 1:
 	case isRates: // joined, 20 and 500 would look like one number
 		if err := rates.setItems(values); err != nil {
 			return err
 		}
 		values = []string{rates.String()}
-	case kind == "command":
+	case kind == flagvalue.Command:
 		return errors.New("want one line of shell, and not a list")
+	case kind == flagvalue.File, kind == flagvalue.Path:
+		return errors.New("want one name, and not a list")
 	default:
 		values = []string{strings.Join(values, ",")}
 	}
 	for _, value := range values {
 		if err := c.Flags().Set(s.flag.Name, value); err != nil {
 			return flagError(c, err)
-		}
-	}
-	return nil
-}
-
-// maxFileSize is the limit of the files that flags name, in bytes. Real ones have a few thousand.
-const maxFileSize = 1 << 20
-
-// checkFileSizes refuses a file that is too large for its flag, before a library reads all of it.
-func checkFileSizes(c *cobra.Command) error {
-	for _, name := range []string{"client-config", "redis-password-file", "tls-ca", "tls-cert", "tls-key"} {
-		if !c.Flags().Changed(name) {
-			continue
-		}
-		if info, err := os.Stat(c.Flag(name).Value.String()); err == nil && info.Size() > maxFileSize {
-			return fmt.Errorf("%s: the file is larger than the limit of %d MiB", origin(c.Flag(name)), maxFileSize>>20)
 		}
 	}
 	return nil
@@ -123,7 +109,7 @@ func readVariables(flags *pflag.FlagSet) (settings []setting) {
 // readConfig reads a YAML mapping from flag names to scalars or lists of scalars. It also returns the keys that are
 // meant for another command, or for other servers.
 func readConfig(c *cobra.Command, path string) (used []setting, ignored []string, _ error) {
-	data, err := disk.ReadFile(path, maxFileSize)
+	data, err := userfile.Read(path)
 	if err != nil {
 		return nil, nil, fmt.Errorf("--config: %w", err)
 	}

@@ -124,6 +124,9 @@ func (f *runFlags) createDriverDir(c *cobra.Command) (*store.Dir[latency.Record]
 	if runstore.Runs.ExistsIn(f.out) || runstore.Runs.ExistsIn(own) {
 		return nil, fmt.Errorf("%s already holds a run: give each run a new name", f.out)
 	}
+	if err := runstore.Runs.CheckFree(f.out); err != nil { // the last driver merges into it
+		return nil, err
+	}
 	dir, err := runstore.Runs.Create(own)
 	if err == nil {
 		dir.Arguments = arguments

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"lockcost/bench/internal/flagvalue"
 	"lockcost/bench/safety/drill"
 	"lockcost/env"
 	"lockcost/env/external"
@@ -56,6 +57,7 @@ example because no failover was observed; 1 the baseline or the trigger failed.`
 	group(c, groupCommon, func(set *pflag.FlagSet) {
 		set.StringVar(&p.Trigger, "trigger", "", "shell `command` that causes the failover; not saved with the results")
 		markSecret(set.Lookup("trigger"))
+		flagvalue.Command.Mark(set, "trigger")
 		pathsFlag(set, &f.paths, faultPaths)
 		set.DurationVar(&p.Timeout, "timeout", p.Timeout, "maximum time from the trigger to the end")
 		f.outFlag(set)
@@ -117,7 +119,7 @@ func (f *drillFlags) check(c *cobra.Command) (err error) {
 }
 
 func (f *drillFlags) run(c *cobra.Command, _ []string) error {
-	m, err := begin(c, &f.output, safety.Drills, f.check)
+	m, err := begin(c, &f.output, safety.Drills.Reserving("timeline.png", "timeline.svg"), f.check)
 	if err != nil {
 		return err
 	}

@@ -147,8 +147,8 @@ func attemptTimeoutFlag(set *pflag.FlagSet, timeout *time.Duration) {
 	set.DurationVar(timeout, "attempt-timeout", *timeout, "timeout of one attempt to acquire a lock")
 }
 
-// splitList splits a comma-separated list of names, ignoring spaces.
-func splitList(list string) []string { return strings.Split(strings.ReplaceAll(list, " ", ""), ",") }
+// splitList splits a comma-separated list of names, which may have options.
+func splitList(list string) []string { return strings.Split(flagvalue.Trim(list), ",") }
 
 func randomSeed() uint64 { return uint64(time.Now().UnixNano()) }
 

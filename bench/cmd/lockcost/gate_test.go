@@ -18,7 +18,7 @@ func shortGate(args ...string) []string {
 
 func TestRun_HighestRate(t *testing.T) {
 	t.Parallel()
-	dir, file := t.TempDir(), configFile(t, "rate: [30, 100, 60]")
+	dir, file := t.TempDir(), configFile(t, "rate: [100, 60, 30]")
 	callDone(t, shortGate("--redis", processtest.Redis(t), "--rounds", "1", "--config", file, "--out", dir)...)
 	for _, e := range must(runstore.Runs.Load(dir))(t).Entries {
 		if e.RatePerS != 100 {

@@ -174,7 +174,7 @@ system was overloaded; 4 wrong data, a lost lock or a missed SLO; 130 interrupte
 			if c.Flags().Changed("help-all") {
 				return pflag.ErrHelp
 			}
-			return usage(cmp.Or(cost.ReadSwitches(), loadSettings(c), checkChoices(c), checkFileSizes(c)))
+			return usage(cmp.Or(cost.ReadSwitches(), loadSettings(c), checkChoices(c)))
 		},
 		RunE: func(c *cobra.Command, args []string) error {
 			if len(args) > 0 {
@@ -188,6 +188,7 @@ system was overloaded; 4 wrong data, a lost lock or a missed SLO; 130 interrupte
 	root.Flags().BoolP("version", "v", false, "print the version")
 	root.SetVersionTemplate("lockcost version {{.Version}}\n")
 	root.PersistentFlags().String("config", "", "YAML `file` of flag values; flags and environment variables override it")
+	flagvalue.File.Mark(root.PersistentFlags(), "config")
 	root.PersistentFlags().Bool("help-all", false, "print this help with all flags")
 	root.PersistentFlags().VisitAll(flagvalue.Wrap)
 	addCommands(root,

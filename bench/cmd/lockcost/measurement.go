@@ -5,8 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
-	"os"
 	"path/filepath"
 	"time"
 
@@ -45,15 +43,19 @@ func begin[R any](c *cobra.Command, o *output, kind store.Kind[R],
 	if err := check(c); err != nil {
 		return nil, usage(errors.Join(err, m.dir.Close()))
 	}
-	if m.dir == nil {
-		if o.out == "" {
-			if o.out, err = newResultsDir(); err != nil {
-				return nil, err
-			}
+	switch {
+	case o.out == "":
+		if m.dir, err = kind.CreateNew(filepath.Join("results", time.Now().UTC().Format("20060102T150405Z"))); err != nil {
+			return nil, err
 		}
-		if m.dir, err = kind.Create(o.out); err != nil {
-			return nil, usage(err)
-		}
+		o.out = m.dir.Name()
+	case m.dir == nil:
+		m.dir, err = kind.Create(o.out)
+	case m.previous == nil:
+		err = m.dir.Clear()
+	}
+	if err != nil {
+		return nil, usage(errors.Join(err, m.dir.Close()))
 	}
 	if err := m.checkClientConfig(); err != nil {
 		return nil, usage(errors.Join(err, m.dir.Close()))
@@ -115,20 +117,4 @@ func (m *measurement[R]) report(record *R, err error, a summarizer[R]) error {
 		err = a.gate(record)
 	}
 	return cmp.Or(err, inconclusive(a.problems(record)))
-}
-
-// newResultsDir creates results/<UTC time>, with a numeric suffix if that exists.
-func newResultsDir() (string, error) {
-	name := filepath.Join("results", time.Now().UTC().Format("20060102T150405Z"))
-	err := os.MkdirAll(filepath.Dir(name), 0o755)
-	dir := name
-	for n := 2; err == nil; n++ {
-		if err = os.Mkdir(dir, 0o755); err == nil {
-			return dir, nil
-		}
-		if errors.Is(err, fs.ErrExist) {
-			dir, err = fmt.Sprintf("%s-%d", name, n), nil
-		}
-	}
-	return "", fmt.Errorf("creating the results directory: %w", err)
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"lockcost/bench/internal/flagvalue"
 	"lockcost/plots/latencytext"
 	"lockcost/plots/text"
 	"lockcost/results/latency"
@@ -31,6 +32,7 @@ func (o *output) flags(c *cobra.Command, further ...string) {
 // outFlag defines --out for a command that saves a resumable measurement.
 func (o *output) outFlag(set *pflag.FlagSet) {
 	set.StringVar(&o.out, "out", "", "results `directory` to create or resume (default results/<UTC time>)")
+	flagvalue.Path.Mark(set, "out")
 }
 
 // log prints a line to stderr unless --quiet is set.

@@ -9,6 +9,7 @@ import (
 	"al.essio.dev/pkg/shellescape"
 	"github.com/spf13/cobra"
 
+	"lockcost/bench/internal/flagvalue"
 	"lockcost/env/spelling"
 	"lockcost/plots"
 	"lockcost/plots/page"
@@ -42,6 +43,7 @@ on a run that is still in progress.`,
 	f.output.flags(c)
 	detailsFlag(c, &f.details)
 	c.Flags().StringVar(&f.out, "out", "", "`directory` for the figures (default DIR)")
+	flagvalue.Path.Mark(c.Flags(), "out")
 	evidenceFlags(c.Flags(), &f.drill, &f.sweep)
 	return c
 }

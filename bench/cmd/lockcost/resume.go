@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 
@@ -15,6 +14,7 @@ import (
 	"lockcost/bench/internal/experiment"
 	"lockcost/bench/internal/redact"
 	"lockcost/bench/review"
+	"lockcost/env/userfile"
 	"lockcost/results/assessment"
 	"lockcost/results/latency"
 	"lockcost/results/safety"
@@ -46,7 +46,7 @@ func storedArgs(c *cobra.Command) (args []string) {
 }
 
 // reopen opens a directory that already has a record, and restores its flags. It sets m.previous if that record has
-// results, and otherwise clears the directory.
+// results.
 func (m *measurement[R]) reopen() (err error) {
 	c, out := m.command, m.output.out
 	var record *R
@@ -64,10 +64,9 @@ func (m *measurement[R]) reopen() (err error) {
 	if err := resume(c, m.dir.Arguments, measured); err != nil {
 		return fmt.Errorf("cannot resume: %w", err)
 	}
-	if !measured {
-		return m.dir.Clear()
+	if measured {
+		m.previous = record
 	}
-	m.previous = record
 	return nil
 }
 
@@ -90,7 +89,7 @@ func (m *measurement[R]) checkClientConfig() error {
 	if name == "" {
 		return nil
 	}
-	content, err := os.ReadFile(name)
+	content, err := userfile.Read(name)
 	if err != nil {
 		return fmt.Errorf("--client-config: %w", err)
 	}

@@ -5,7 +5,6 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"strings"
 	"time"
@@ -15,9 +14,11 @@ import (
 	"github.com/spf13/pflag"
 
 	"lockcost/bench/internal/experiment"
+	"lockcost/bench/internal/flagvalue"
 	"lockcost/bench/internal/serverflags"
 	"lockcost/bench/review"
 	"lockcost/env"
+	"lockcost/env/userfile"
 	"lockcost/plots/latencytext"
 	"lockcost/plots/page"
 	"lockcost/plots/text"
@@ -77,6 +78,7 @@ func (f *reviewFlags) flags(c *cobra.Command) {
 		set.Var((*rateList)(&p.Rates), "rate", "`list` of orders per second: today's, and then any that you plan for")
 		set.StringSliceVar(&f.sloArgs, "slo", []string{p.SLOs[0].String()}, "`SLO` of the time to acquire the lock")
 		serverflags.RefuseEmpty(set.Lookup("slo"))
+		flagvalue.SLO.Mark(set, "slo")
 		poolFlags(set, &p.Instances, &p.Pool)
 		leaseFlags(set, (*time.Duration)(&p.HoldNS), (*time.Duration)(&p.TTLNS))
 		set.Var((*percentage)(&p.SlowRatio), "slow-payments", "share of payments that take --slow-hold")
@@ -135,6 +137,7 @@ func (f *reviewFlags) flags(c *cobra.Command) {
 func evidenceFlags(set *pflag.FlagSet, drill, sweep *string) {
 	set.StringVar(drill, "drill", "", "`directory` of a lockcost drill to show on the page of the review")
 	set.StringVar(sweep, "sweep", "", "`directory` of a lockcost sweep to show in place of the review's own")
+	flagvalue.Path.Mark(set, "drill", "sweep")
 }
 
 // loadSweep returns the finished sweep of --sweep, or nil if dir is "".
@@ -194,7 +197,7 @@ func (f *reviewFlags) check(c *cobra.Command) (err error) {
 	}
 	p.Endpoint, p.ClientConfigNotes = f.topology == env.TopologyEndpoint, f.clients.file.Notes
 	if f.clients.config != "" {
-		config, err := os.ReadFile(f.clients.config)
+		config, err := userfile.Read(f.clients.config)
 		if err != nil {
 			return fmt.Errorf("--client-config: %w", err)
 		}
@@ -277,7 +280,8 @@ func assumptions(c *cobra.Command) string {
 }
 
 func (f *reviewFlags) run(c *cobra.Command, _ []string) error {
-	m, err := begin(c, &f.output, assessment.Reviews, f.check)
+	kind := assessment.Reviews.Reserving(page.HTMLFile, page.MarkdownFile, page.FigureFile).Reserving(review.Subdirs()...)
+	m, err := begin(c, &f.output, kind, f.check)
 	if err != nil {
 		return err
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"lockcost/bench/cost"
+	"lockcost/bench/internal/flagvalue"
 	"lockcost/bench/internal/serverflags"
 	"lockcost/plots/latencytext"
 	"lockcost/results"
@@ -101,6 +102,7 @@ func (f *runFlags) flags(c *cobra.Command) {
 		set.StringSliceVar(&f.sloArgs, "slo", f.sloArgs,
 			"exit with status 4 if a path misses this `SLO`: p99=5ms, job:p99=20ms")
 		serverflags.RefuseEmpty(set.Lookup("slo"))
+		flagvalue.SLO.Mark(set, "slo")
 		poolFlags(set, &p.Instances, &p.Pool)
 		f.outFlag(set)
 	})

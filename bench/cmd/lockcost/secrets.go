@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"lockcost/bench/internal/flagvalue"
 	"lockcost/bench/internal/redact"
 )
 
@@ -45,7 +46,7 @@ func hideInMessages(c *cobra.Command, inputs ...string) {
 func safeUsageError(c *cobra.Command, secrets *redact.Secrets, message string) string {
 	var whole []string
 	c.Flags().Visit(func(flag *pflag.Flag) {
-		if kind, _ := pflag.UnquoteUsage(flag); sensitive(flag) || kind == "command" {
+		if sensitive(flag) || flagvalue.KindOf(flag) == flagvalue.Command {
 			whole = append(whole, flag.Value.String())
 		}
 	})

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"lockcost/bench/internal/experiment"
+	"lockcost/bench/internal/flagvalue"
 	"lockcost/env"
 	"lockcost/env/container"
 	"lockcost/env/process"
@@ -125,6 +126,7 @@ func (s *serverFlags) nodesFlag(set *pflag.FlagSet) {
 func (s *serverFlags) programFlags(set *pflag.FlagSet, more ...string) {
 	set.StringVar(&s.processes.RedisServer, "redis-server", "",
 		"Redis or Valkey `program` to start (default redis-server, or else valkey-server)")
+	flagvalue.Path.Mark(set, "redis-server")
 	engines := append(slices.Sorted(maps.Keys(ledgerEngines)), more...)
 	set.StringVar(&s.ledgerEngine, "ledger-engine", "mysql", "`database` to start: "+text.List(engines, "or"))
 	oneOf(set, "ledger-engine", engines...)

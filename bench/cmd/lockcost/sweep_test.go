@@ -52,7 +52,7 @@ func TestSweep_SavedResults(t *testing.T) {
 func TestSweep_HighestRateOnTheUsersServers(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
-	for flags, highest := range map[string]float64{"--rate=50,100": 200, "--rate=100 --max-rate=300": 300} {
+	for flags, highest := range map[string]float64{"--rate=100,50": 200, "--rate=100 --max-rate=300": 300} {
 		s, dir := processtest.Start(t, env.Spec{Ledger: true, RelaxedLedger: true}), t.TempDir()
 		stdout, _ := callDone(t, append(strings.Fields("sweep --quiet --paths=setnx --duration=100ms --warmup=100ms "+
 			"--slo=p50=900ms "+flags), "--redis", s.Redis.Primary, "--ledger", s.Ledger, "--out", dir)...)

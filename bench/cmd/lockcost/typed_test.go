@@ -53,6 +53,9 @@ func TestConfig_AsPeopleTypeIt(t *testing.T) {
 		"rate: 20, 500":                       "rate: 20,500.0",
 		"in-process-retries: yes":             "in-process-retries: true",
 		"in-process-retries: Off":             "in-process-retries: false",
+		"lock: 'setnx: poll = 100 ms'":        "lock: setnx:poll=100ms",
+		"slo: p99.9=1ms\nrate: .01":           "slo: p99.9=1ms\nrate: 0.01", // its sweep measures a higher rate
+		"instances: 010":                      "instances: 10",
 		"provider-key: true":                  "provider-key: yes",
 		"lock: SETNX\nguard: None":            "lock: setnx\nguard: none",
 		"lock: Watchdog:Notify=TRUE":          "lock: watchdog:notify=yes",
@@ -72,24 +75,27 @@ func TestConfig_AsPeopleTypeIt(t *testing.T) {
 func TestConfig_RefusalsNameTheCause(t *testing.T) {
 	usual, _, _ := newRoot().Find([]string{"review"})
 	for typed, want := range map[string]string{
-		"rate: 1,500":                "one number or several",
-		"rate: [1,000]":              "thousands separator",
-		"retries: three":             "want a whole number",
-		"lock: [null]":               "null without quotes",
-		"ttl: 30":                    "want a duration with its unit",
-		"in-process-retries: maybe":  "want yes or no",
-		"replicas: 0":                "For a single Redis, enter 1",
-		"down-after: 3m":             "enter 1m0s",
-		"topology: cluster":          "cannot model a Cluster",
-		"wait-replicas: 0":           "--wait-replicas",
-		"instances: 100000":          "--instances",
-		"slo: p99.9=1ms\nrate: 0.01": "",
-		"kills-per-year: often":      "want one number",
+		"rate: 1,500":                  "one number or several",
+		"rate: [1,000]":                "thousands separator",
+		"retries: three":               "want a whole number",
+		"lock: [null]":                 "null without quotes",
+		"ttl: 30":                      "want a duration with its unit",
+		"in-process-retries: maybe":    "want yes or no",
+		"replicas: 0":                  "For a single Redis, enter 1",
+		"down-after: 3m":               "enter 1m0s",
+		"topology: cluster":            "cannot model a Cluster",
+		"wait-replicas: 0":             "--wait-replicas",
+		"instances: 100000":            "--instances",
+		"rate: 0":                      "--rate",
+		"rate: [100 200]":              "want plain numbers",
+		"rate: [1,500, 3,500]":         "rise or fall",
+		"rate:\n- 1,500\n- 2000":       "thousands separator",
+		"slo: |\n  p99=5ms\n  p50=1ms": "want a comma",
+		"slo: p99=100ms 200ms":         "no space within",
+		"out: [a, b]":                  "want one name",
+		"kills-per-year: often":        "want one number",
 	} {
 		_, err := reviewPlan(t, typed)
-		if want == "" && err == nil {
-			continue
-		}
 		message := fmt.Sprint(err)
 		if !strings.Contains(message, want) || regexp.MustCompile(`strconv|time: `).MatchString(message) {
 			t.Errorf("%q: got %q, want it to say %q in plain words", typed, message, want)
@@ -114,7 +120,7 @@ func TestScenarioGroups_AnyCase(t *testing.T) {
 
 // A resumed measurement reads its rates from what they have printed.
 func TestRateList_ReadsItself(t *testing.T) {
-	for _, want := range []rateList{{20, 500}, {1000, 3000}, {1, 0.5}, {100, 200}} {
+	for _, want := range []rateList{{20, 500}, {1000, 3000}, {1, 0.5}, {100, 200}, {50, 100}} {
 		var got rateList
 		if err := got.Set(want.String()); err != nil || fmt.Sprint([]float64(got)) != fmt.Sprint([]float64(want)) {
 			t.Errorf("%q: got %v, %v", want.String(), got, err)
@@ -131,8 +137,6 @@ func TestFiles_LimitOfSize(t *testing.T) {
 		"limit of 256 MiB":                       {"plot", dir},
 		"run.json: it is larger":                 {"run", "--config", large},
 		"/dev/zero: it is larger":                {"run", "--config", "/dev/zero"},
-		"--client-config: the file is larger":    {"review", "--lock=redisson", "--client-config", large},
-		"--tls-ca: the file is larger":           {"run", "--redis=rediss://127.0.0.1:1", "--tls-ca", large},
 		"want a duration":                        {"run", "--config", writeConfig(t, "ttl: "+strings.Repeat("x", 500_000))},
 		"the record would be too large to open;": {"run", "--rounds=100000"},
 	} {

@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"fmt"
+	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -32,30 +33,42 @@ func (r *rateList) String() string {
 	return strings.Join(all, ", ")
 }
 
+// thousands matches the lists that could also be one rate with a thousands separator.
+var thousands = regexp.MustCompile(`^(\d{1,2}),(\d{3})$`)
+
 func (r *rateList) Set(s string) error {
-	items := strings.Split(strings.Trim(s, "[]"), ",")
-	if err := r.setItems(items); err != nil {
+	err := r.setItems(strings.Split(s, ","))
+	switch parts := thousands.FindStringSubmatch(strings.TrimSpace(s)); {
+	case parts == nil:
 		return err
+	case err != nil: // as in 2,000
+		return fmt.Errorf("write %s%s, without a thousands separator", parts[1], parts[2])
+	default:
+		return fmt.Errorf(`that may be one number or several: write %s%s for one rate, or "%[1]s, %[2]s" for two`,
+			parts[1], parts[2])
 	}
-	for i, item := range items[1:] {
-		if len(item) == 3 && item[0] != ' ' && (*r)[i+1] >= 20*(*r)[0] { // as in 1,500
-			return errors.New("that may be one number or several: leave out a thousands separator, or put a space " +
-				"after each comma of a list")
-		}
-	}
-	return nil
 }
 
-// setItems is like Set, for a list whose items are already known.
+var leadingZero = regexp.MustCompile(`^0\d`)
+
+// setItems is like Set, for a list whose items are already known. A leading zero or a change of direction shows that
+// some of the commas were meant as thousands separators, as in "1,500, 3,500".
 func (r *rateList) setItems(items []string) error {
 	*r = nil
 	for _, item := range items {
-		item = strings.ReplaceAll(item, " ", "")
+		item = strings.TrimSpace(item)
 		rate, err := strconv.ParseFloat(item, 64)
-		if err != nil || len(*r) > 0 && (len(item) == 3 && item[0] == '0' && item[1] != '.' || !(min(rate, (*r)[0]) > 0)) {
+		if err != nil || len(items) > 1 && (leadingZero.MatchString(item) || !(rate > 0)) {
 			return errors.New("want plain numbers, without a unit or a thousands separator, such as 1000 or 1000,3000")
 		}
 		*r = append(*r, rate)
+	}
+	rates := *r
+	for i := 1; i < len(rates); i++ {
+		if rates[i] == rates[i-1] || (rates[i] > rates[i-1]) != (rates[1] > rates[0]) {
+			return errors.New("want rates that rise or fall throughout, each without a thousands separator, " +
+				"such as 1500,3500")
+		}
 	}
 	return nil
 }

@@ -5,9 +5,9 @@ package flagvalue
 import (
 	"errors"
 	"regexp"
-	"slices"
 	"strconv"
 	"strings"
+	"unicode"
 
 	"github.com/spf13/pflag"
 
@@ -22,31 +22,80 @@ var wanted = map[string]string{
 	"int":           "a whole number, without a thousands separator",
 	"uint64":        "a whole number that is not negative",
 	"float64":       "one number, without a thousands separator",
-	"duration":      "a duration with its unit, such as 500us, 40ms, 30s or 5m",
+	"duration":      "a duration with its unit, such as 500us, 40ms, 30s or 1m30s",
 	"durationSlice": "durations with their units, such as 500us or 0,1ms",
 }
 
-var afterComma = regexp.MustCompile(`,\s+`)
+// A Kind says what the text of a flag stands for, where its type does not.
+type Kind string
+
+// The kinds.
+const (
+	File    Kind = "file"
+	Path    Kind = "path" // of a directory or a program
+	Address Kind = "address"
+	Command Kind = "command" // a line of shell
+	SLO     Kind = "slo"
+)
+
+const keyKind = "kind"
+
+// Mark gives the named flags this kind.
+func (k Kind) Mark(set *pflag.FlagSet, names ...string) {
+	for _, name := range names {
+		_ = set.SetAnnotation(name, keyKind, []string{string(k)}) // fails only for an undefined flag
+	}
+}
+
+// KindOf returns the kind of a flag, or "" if it has none.
+func KindOf(flag *pflag.Flag) Kind { return Kind(strings.Join(flag.Annotations[keyKind], "")) }
+
+var (
+	separator  = regexp.MustCompile(`\s*([,:=])\s*`)
+	beforeUnit = regexp.MustCompile(`(?i)(\d) +((?:[nuµμm]?s|m|h)\b)`)
+	comma      = regexp.MustCompile(`\s*,\s*`)
+)
+
+// Trim removes the spaces that cannot change the meaning of a value: those around it, those around a comma, a colon or
+// an equals sign, and those between a number and its unit of time. Any other stays, so that the parser refuses it.
+func Trim(s string) string {
+	return beforeUnit.ReplaceAllString(separator.ReplaceAllString(strings.TrimSpace(s), "$1"), "$1$2")
+}
 
 // canonical returns a value in the spelling that its flag parses.
 func canonical(flag *pflag.Flag, s string) (string, error) {
-	// The help calls the value by the word that the usage has in back quotes.
-	switch kind, _ := pflag.UnquoteUsage(flag); {
+	switch kind, typ := KindOf(flag), flag.Value.Type(); {
 	case flag.Annotations[Choices] != nil:
 		return spelling.Choice(s, flag.Annotations[Choices]), nil
-	case kind == "file" && strings.Contains(s, "-----BEGIN"): // a later error would quote the private key
+	case kind == File && strings.Contains(s, "-----BEGIN"): // a later error would quote the private key
 		return "", errors.New("want the name of a file, and not its content")
-	case slices.Contains([]string{"file", "directory", "program"}, kind):
+	case kind == File, kind == Path:
 		return spelling.Path(s)
-	case kind == "address", kind == "URL": // a secret often ends with a line break
+	case kind == Address: // a secret often ends with a line break
 		return strings.TrimSpace(s), nil
-	case flag.Value.Type() == "bool":
+	case kind == SLO:
+		return list(Trim(s))
+	case typ == "stringSlice":
+		return list(s)
+	case typ == "bool":
 		yes, err := spelling.YesNo(s)
 		return strconv.FormatBool(yes), err
-	case flag.Value.Type() == "stringSlice":
-		return afterComma.ReplaceAllString(strings.TrimSpace(s), ","), nil
-	case strings.HasPrefix(flag.Value.Type(), "duration"):
-		return strings.ToLower(strings.ReplaceAll(s, " ", "")), nil
+	case typ == "duration", typ == "durationSlice":
+		return strings.ToLower(Trim(s)), nil
+	case typ == "int", typ == "uint64":
+		if n, err := strconv.ParseUint(s, 10, 64); err == nil { // pflag would read 010 as octal
+			return strconv.FormatUint(n, 10), nil
+		}
+	}
+	return s, nil
+}
+
+// list returns a list without the spaces around its items. It refuses any other, because pflag would take two items
+// with a space between them for one, and would drop all lines but the first.
+func list(s string) (string, error) {
+	s = comma.ReplaceAllString(strings.TrimSpace(s), ",")
+	if strings.ContainsFunc(s, unicode.IsSpace) {
+		return "", errors.New("want a comma between two items, and no space within one")
 	}
 	return s, nil
 }
@@ -80,8 +129,8 @@ type sliceValue struct {
 func Wrap(flag *pflag.Flag) {
 	v := value{flag.Value, flag}
 	flag.Value = v
-	if list, ok := v.Value.(pflag.SliceValue); ok {
-		flag.Value = sliceValue{v, list}
+	if slice, ok := v.Value.(pflag.SliceValue); ok {
+		flag.Value = sliceValue{v, slice}
 	}
 }
 

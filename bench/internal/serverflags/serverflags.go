@@ -52,6 +52,8 @@ func Define(set *pflag.FlagSet) *Flags {
 	for _, service := range workloads.Services() {
 		f.services[service.ServerKind] = set.StringSlice(service.Name, nil, "`list` of "+service.Title+" addresses")
 	}
+	flagvalue.Address.Mark(set, "redis", "ledger")
+	flagvalue.File.Mark(set, "redis-password-file", "tls-ca", "tls-cert", "tls-key")
 	set.VisitAll(func(flag *pflag.Flag) {
 		flag.Usage += " [$" + Variable(flag) + "]"
 		RefuseEmpty(flag)
@@ -109,11 +111,8 @@ func FromEnvironment() (_ *external.Backend, err error) {
 	f.Set.VisitAll(func(flag *pflag.Flag) {
 		flagvalue.Wrap(flag)
 		if value, set := os.LookupEnv(Variable(flag)); set {
-			switch invalid := f.Set.Set(flag.Name, value); {
-			case errors.Is(invalid, errEmpty):
-				err = fmt.Errorf("$%s: %w", Variable(flag), errEmpty)
-			case invalid != nil:
-				err = fmt.Errorf("$%s: not a valid %s", Variable(flag), flag.Value.Type()) // the value may be secret
+			if invalid, ok := errors.AsType[*pflag.InvalidValueError](f.Set.Set(flag.Name, value)); ok {
+				err = fmt.Errorf("$%s: %w", Variable(flag), invalid.Unwrap()) // without the value, which may be secret
 			}
 		}
 	})

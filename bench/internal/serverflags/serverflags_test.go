@@ -24,7 +24,7 @@ func TestFromEnvironment(t *testing.T) {
 		{"LOCKCOST_KEY_PREFIX", "redis://:secret@a", `$LOCKCOST_KEY_PREFIX "redis://xxxxx@a": want letters`},
 		{"LOCKCOST_SENTINEL", "", "$LOCKCOST_SENTINEL: it is empty"},
 		{"LOCKCOST_SENTINEL", "a:1,b:2", "want letters"},
-		{"LOCKCOST_MAX_CONNECTIONS", "many", "$LOCKCOST_MAX_CONNECTIONS: not a valid int"},
+		{"LOCKCOST_MAX_CONNECTIONS", "many", "$LOCKCOST_MAX_CONNECTIONS: want a whole number, without a thousands separator"},
 	} {
 		t.Setenv(step.variable, step.value)
 		if _, err := FromEnvironment(); err == nil || !strings.Contains(InVariables(err.Error()), step.wantError) {

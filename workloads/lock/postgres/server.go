@@ -105,7 +105,7 @@ func setAccess(c *pgx.ConnConfig, access env.Access, addr string) {
 // connect opens a connection that uses no prepared statements, because a connection pooler would keep them after
 // we disconnect.
 func connect(ctx context.Context, access env.Access, addr string) (*pgx.Conn, error) {
-	config, err := pgx.ParseConfig(dsn(addr) + "&default_query_exec_mode=exec")
+	config, err := database.ParsePostgresConfig(dsn(addr) + "&default_query_exec_mode=exec")
 	if err != nil {
 		return nil, err
 	}

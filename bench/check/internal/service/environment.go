@@ -2,6 +2,7 @@ package service
 
 import (
 	"cmp"
+	"errors"
 	"io/fs"
 	"maps"
 	"os"
@@ -12,6 +13,7 @@ import (
 
 	"lockcost/bench/check/internal/provider"
 	"lockcost/env"
+	"lockcost/env/userfile"
 )
 
 // The files in a Deployment's private directory.
@@ -84,8 +86,11 @@ var assignment = regexp.MustCompile(`^([A-Za-z_]\w*)=(.*)$`)
 
 // shared returns the variables that the commands have written to $LOCKCOST_ENV_FILE so far.
 func (s *Deployment) shared() map[string]string {
-	text, _ := os.ReadFile(filepath.Join(s.private, sharedFile)) // it exists once a command has written to it
-	if err := provider.RefuseLiveKey("$LOCKCOST_ENV_FILE", string(text)); err != nil {
+	text, err := userfile.Read(filepath.Join(s.private, sharedFile))
+	if !errors.Is(err, userfile.ErrTooLarge) { // it exists once a command has written to it
+		err = provider.RefuseLiveKey("$LOCKCOST_ENV_FILE", string(text))
+	}
+	if err != nil {
 		s.fail(&OutputError{Message: err.Error(), Usage: true})
 		return map[string]string{}
 	}
