@@ -27,7 +27,7 @@ func TestBenchmarks_EachRepetitionIsMeasured(t *testing.T) {
 	}
 	var got, want []string
 	for _, name := range []string{"Acquire", "Charge"} {
-		for _, path := range []string{"setnx", "setnx-then-wait", "setnx-wait", "fencing", "insert-first", "idempotent"} {
+		for _, path := range strings.Fields("setnx setnx-then-wait setnx-wait fencing insert-first idempotent intent") {
 			want = append(want, slices.Repeat([]string{fmt.Sprintf("Benchmark%s/path=%s/rate=1000", name, path)}, 2)...)
 		}
 	}
@@ -68,7 +68,7 @@ func TestBenchmarks_OneArrival(t *testing.T) {
 func TestBenchmarks_NotesNameOnlyPrintedPaths(t *testing.T) {
 	envtest.Long(t)
 	out, err := exec.Command(os.Args[0], "-test.bench=Acquire/path=insert-first$", "-test.benchtime=1x").CombinedOutput()
-	others := regexp.MustCompile(`setnx|fencing|idempotent`).Find(out)
+	others := regexp.MustCompile(`setnx|fencing|idempotent|intent`).Find(out)
 	if text := string(out); err != nil || others != nil || !strings.Contains(text, "insert-first is “insert before") ||
 		!strings.Contains(text, "The acquire of insert-first is inconclusive") {
 		t.Errorf("got %v and\n%s\nwant notes about insert-first, and about no other path", err, out)

@@ -27,12 +27,14 @@ func WithUntimedCalls(plan latency.Plan, name, label string) string {
 // IntentNote says whether the cost of a payment intent includes its call, and how to avoid that cost. It returns "" if
 // no job has stored one.
 func IntentNote(r *latency.Record) string {
-	i := slices.IndexFunc(r.Plan.Paths, func(path string) bool { return r.Plan.Form(path).Intent })
-	if i < 0 || r.Plan.Effect != latency.EffectCharge {
+	i := slices.IndexFunc(r.Entries, func(e latency.Entry) bool {
+		return e.Effect == latency.EffectCharge && r.Plan.Form(e.Name()).Intent
+	})
+	if i < 0 {
 		return ""
 	}
 	took := units.Lease(r.Plan.HoldNS) + " here, as the payment did"
-	if r.Plan.UntimedCalls(r.Plan.Paths[i]) > 0 {
+	if r.Plan.UntimedCalls(r.Entries[i].Name()) > 0 {
 		took = "no time here, so add your provider's"
 	}
 	return "Creating a payment intent is one more call, which took " + took + ". " + text.IntentWithOrder

@@ -54,13 +54,17 @@ func linkNote(r *latency.Record) string {
 	return noDelay + "For one that has reconnected, use --replica-nagle."
 }
 
-// NoDelayLabel returns a few words for a figure if the record simulates a replica with TCP_NODELAY, and "" otherwise.
-// Network names the other state, and a figure that has both names each beside its results.
-func NoDelayLabel(r *latency.Record) string {
+// LinkLabel names the state of the replica's link in a few words for a figure. It returns "" if none is simulated, or
+// if both are, since each then stands beside its results.
+func LinkLabel(r *latency.Record) string {
 	switch {
 	case hasBothStates(r) && alwaysNagle(r):
 		return "this Valkey is always as slow as after a reconnection"
-	case hasBothStates(r), !simulatesNoDelay(r):
+	case hasBothStates(r):
+		return ""
+	case SimulatedNagle(r.Plan) != "":
+		return "replica with Nagle's algorithm"
+	case !simulatesNoDelay(r):
 		return ""
 	case alwaysNagle(r):
 		return "simulated TCP_NODELAY at the replica, which this Valkey lacks"

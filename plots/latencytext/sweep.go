@@ -202,7 +202,7 @@ func (s Sweep) SLOs() string {
 func (s Sweep) Conditions() []string {
 	return []string{
 		text.JoinNonEmpty(" · ", "SLO: "+s.SLOs(), pools(s.Plan), arrivals(s.Plan)+contention(s.Plan)),
-		text.JoinNonEmpty(", ", "Network: "+Network(s.Plan, s.Plan.Networks[0]), NoDelayLabel(s.Record)),
+		text.JoinNonEmpty(", ", "Network: "+Network(s.Plan, s.Plan.Networks[0]), LinkLabel(s.Record)),
 		text.JoinNonEmpty(" · ", servers(s.Record), s.Environment.TLS,
 			"test machine with "+units.Count(s.Environment.CPUs, "CPU")),
 	}

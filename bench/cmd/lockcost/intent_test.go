@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"lockcost/env/envtest"
+	"lockcost/results"
+	"lockcost/results/latency"
 	"lockcost/results/latency/analysis"
 	"lockcost/results/latency/runstore"
 )
@@ -42,5 +44,23 @@ func TestRun_WorkOfTheIntent(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func TestRun_IntentWaitsForTwoCalls(t *testing.T) {
+	envtest.Long(t)
+	t.Parallel()
+	needServers(t)
+	dir := t.TempDir()
+	stdout, _ := callDone(t, "run", "--paths", "setnx,intent", "--hold", "800ms", "--op-timeout", "700ms", "--nodes",
+		"sentinel=0", "--rate", "30", "--rounds", "1", "--duration", "1s", "--quiet", "--out", dir)
+	jobs := latency.Tables(must(runstore.Runs.Load(dir))(t).Entries)[0].Job
+	p50 := func(name string) float64 {
+		return float64(jobs.Find(name).Summary[latency.SpanJob][results.P50].ValueNS)
+	}
+	// The second call alone outlasts --op-timeout, which must not count it.
+	if ratio := p50("intent") / p50("setnx"); !(ratio > 1.5 && ratio < 2.5) || strings.Contains(stdout, "+ 1 provider") ||
+		analysis.FailedRatio(*jobs.Find("intent"), latency.SpanJob) > 0.5 {
+		t.Errorf("got\n%s\nwant the job of intent to succeed, in about twice the time of setnx", stdout)
 	}
 }

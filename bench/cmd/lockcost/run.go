@@ -57,7 +57,7 @@ A path is a lock and a check in the database; see "lockcost list paths" and "loc
 With its own servers, it leaves out what other work disturbed, unless LOCKCOST_NOISE_FILTER=off.`,
 		Example: `  lockcost run                                            # seven paths at 1000/s: 2 to 3 minutes
   lockcost run --client-rtt 1ms --replica-rtt 1ms --ledger-rtt 1ms --ledger-sync
-  lockcost run --hold 40ms                                # each call to the payment provider takes 40 ms
+  lockcost run --hold 40ms                                # with a payment provider that takes 40 ms
   lockcost run --paths redisson,redisson:guard=conditional  # what would this change cost us?
   lockcost run --keys 1 --paths setnx:poll=100ms,etcd,row-lock   # waiting for a hot key
   lockcost run --redis 10.0.0.5:6379                      # your own Redis
@@ -97,7 +97,7 @@ With its own servers, it leaves out what other work disturbed, unless LOCKCOST_N
 func (f *runFlags) flags(c *cobra.Command) {
 	p := f.plan
 	group(c, groupCommon, func(set *pflag.FlagSet) {
-		pathsFlag(set, &f.paths, strings.Join(workloads.Remedies(0), ","))
+		pathsFlag(set, &f.paths, strings.Join(workloads.Remedies(0), ", ")) // with spaces, the help can wrap it
 		qualify(set, "paths", "; the first is the baseline")
 		set.StringSliceVar(&f.sloArgs, "slo", f.sloArgs,
 			"exit with status 4 if a path misses this `SLO`: p99=5ms, job:p99=20ms")

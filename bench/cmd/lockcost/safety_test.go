@@ -33,7 +33,7 @@ func referenceFailovers(t *testing.T) (records []*safety.Failover) {
 func TestREADME_SafetyMatrix(t *testing.T) {
 	records := referenceFailovers(t)
 	var matrix []safety.Row
-	for _, path := range append(workloads.Remedies(0), recommended) {
+	for _, path := range workloads.Remedies(0) {
 		matrix = append(matrix, safety.RowOf(path, records...))
 	}
 	rows := safetytext.Rows(matrix)

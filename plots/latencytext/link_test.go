@@ -1,0 +1,80 @@
+package latencytext
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"lockcost/results"
+	"lockcost/results/latency"
+	"lockcost/results/latency/analysis"
+	"lockcost/results/resultstest"
+)
+
+// bothStates returns a summarized run in which WAIT takes 3 ms, and 5 ms after the replica has reconnected.
+func bothStates(t *testing.T) *latency.Record {
+	t.Helper()
+	network := results.Network{ReplicaRTTNS: 1e6}
+	r := fourPaths()
+	r.Plan.Networks, r.Entries = []results.Network{network}, nil
+	for i, micros := range []int64{1000, 3000, 1100, 5000} {
+		e := resultstest.Entry([]string{"setnx", "setnx-wait"}[i%2], slices.Repeat([]int64{micros}, 6)...)
+		e.Network, e.Reconnected = network, i >= 2
+		e.ReplicaNagle = e.Reconnected
+		r.Entries = append(r.Entries, e)
+	}
+	if err := analysis.Summarize(r.Entries); err != nil {
+		t.Fatal(err)
+	}
+	return r
+}
+
+// summaryOf returns the summary of a record as one line.
+func summaryOf(t *testing.T, r *latency.Record) string {
+	t.Helper()
+	var out strings.Builder
+	if err := WriteSummary(&out, r); err != nil {
+		t.Fatal(err)
+	}
+	resultstest.CheckWidth(t, out.String())
+	return strings.Join(strings.Fields(out.String()), " ")
+}
+
+func TestSummary_EachStateHasItsOwnBaseline(t *testing.T) {
+	got := summaryOf(t, bothStates(t))
+	for _, want := range []string{
+		"acquire at 1,000/s, before the replica has reconnected setnx 1.00",
+		"acquire at 1,000/s, after the replica has reconnected setnx 1.10",
+		"job at 1,000/s, before the replica has reconnected",
+		"At 1,000/s, setnx-wait adds 2.00 ms",
+		"After the replica has reconnected, setnx-wait adds 3.90 ms",
+	} {
+		if !strings.Contains(got, want) {
+			t.Errorf("got %q, want it to say %q", got, want)
+		}
+	}
+	if strings.Count(got, "job at") != 1 || strings.Contains(got, "--replica-nagle") {
+		t.Errorf("got %q, want one job, and no advice to measure the other state", got)
+	}
+}
+
+func TestSLO_MustHoldInBothStates(t *testing.T) {
+	for slo, want := range map[string]string{
+		"p99=6ms": "The SLO p99=6ms is met by setnx and setnx-wait.",
+		"p99=4ms": "The SLO p99=4ms is missed by setnx-wait after the replica has reconnected (P99 5.00 ms). " +
+			"The SLO p99=4ms is met by setnx.",
+		"p99=2ms": "The SLO p99=2ms is missed by setnx-wait before the replica has reconnected (P99 3.00 ms) and " +
+			"setnx-wait after the replica has reconnected (P99 5.00 ms). The SLO p99=2ms is met by setnx.",
+		"job:p99=1s": "The SLO job:p99=1s is met by setnx and setnx-wait.",
+	} {
+		r := bothStates(t)
+		parsed, err := latency.ParseSLO(slo)
+		if err != nil {
+			t.Fatal(err)
+		}
+		r.SLOChecks = analysis.CheckSLOs(r, []latency.SLO{parsed})
+		if got := strings.Join(sloNotes(r), " "); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
