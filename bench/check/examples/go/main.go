@@ -28,9 +28,9 @@ func main() {
 	for _, table := range []string{
 		"wallets (id BIGINT AUTO_INCREMENT PRIMARY KEY, balance INT NOT NULL DEFAULT 0)",
 		"topups (id BIGINT PRIMARY KEY, wallet BIGINT NOT NULL, done BOOL NOT NULL DEFAULT FALSE)",
-		"orders (id BIGINT AUTO_INCREMENT PRIMARY KEY, paid BOOL NOT NULL DEFAULT FALSE, " +
-			"intent VARCHAR(64) NOT NULL DEFAULT '')",
-		"charges (order_id BIGINT NOT NULL, payment VARCHAR(64) NOT NULL)",
+		"orders (id BIGINT AUTO_INCREMENT PRIMARY KEY, cents INT NOT NULL, paid BOOL NOT NULL DEFAULT FALSE, " +
+			"intent VARCHAR(255) NOT NULL DEFAULT '', intent_cents INT NOT NULL DEFAULT 0)",
+		"charges (order_id BIGINT NOT NULL, payment VARCHAR(255) NOT NULL)",
 	} {
 		if _, err := db.Exec("CREATE TABLE IF NOT EXISTS " + table); err != nil {
 			log.Fatal(err)
@@ -88,7 +88,7 @@ func (s *service) balance(r *http.Request) (any, error) {
 }
 
 func (s *service) createOrder(r *http.Request) (any, error) {
-	result, err := s.db.ExecContext(r.Context(), "INSERT INTO orders () VALUES ()")
+	result, err := s.db.ExecContext(r.Context(), "INSERT INTO orders (cents) VALUES (1999)")
 	if err != nil {
 		return nil, err
 	}

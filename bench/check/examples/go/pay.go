@@ -4,114 +4,115 @@ import (
 	"cmp"
 	"context"
 	"database/sql"
-	"encoding/json"
 	"errors"
-	"net/http"
-	"os"
-	"strings"
+	"fmt"
 )
 
-const price = "amount=1999&currency=eur"
-
 // pay has two bugs: it releases the lock before it commits, and each request makes a payment of its own.
-func (s *service) pay(ctx context.Context, order, card string) error {
+func (s *service) pay(ctx context.Context, id, card string) error {
 	return s.transaction(ctx, func(tx *sql.Tx) error {
-		return s.locked(ctx, "order:"+order, func() error {
-			var paid bool
-			err := s.db.QueryRowContext(ctx, "SELECT paid FROM orders WHERE id = ?", order).Scan(&paid)
-			if err != nil || paid {
+		return s.locked(ctx, "order:"+id, func() error {
+			o, err := s.readOrder(ctx, id)
+			if err != nil || o.paid {
 				return err
 			}
-			intent, err := stripe(ctx, "/v1/payment_intents", "", price+"&confirm=true&payment_method="+card)
+			intent, err := stripe(ctx, "POST", "", "", o.form()+"&confirm=true&payment_method="+card)
 			if intent.Status != "succeeded" {
 				return cmp.Or(err, errors.New("the payment is "+intent.Status))
 			}
-			return record(ctx, tx, order, intent.ID)
+			return record(ctx, tx, id, intent)
 		})
 	})
 }
 
-// payFixed commits before it releases the lock, and pays only with the order's one payment intent.
-func (s *service) payFixed(ctx context.Context, order, card string) error {
+// payFixed commits before it releases the lock, and charges once even if that lock is lost.
+func (s *service) payFixed(ctx context.Context, id, card string) error {
 	ctx = context.WithoutCancel(ctx) // the payment must be recorded even if the caller hangs up
-	return s.locked(ctx, "order:"+order, func() error {
-		id, err := s.intentOf(ctx, order)
-		if err != nil {
-			return err
+	return s.locked(ctx, "order:"+id, func() error {
+		for {
+			o, err := s.readOrder(ctx, id)
+			if err != nil || o.paid {
+				return err
+			}
+			if o.intent != "" {
+				switch intent, err := confirm(ctx, o, card); {
+				case err != nil:
+					return err
+				case intent.Status == "succeeded":
+					return s.transaction(ctx, func(tx *sql.Tx) error { return record(ctx, tx, id, intent) })
+				case intent.Status != "canceled": // in any other status, it may still succeed
+					return errors.New("the payment is " + intent.Status)
+				}
+			}
+			if err := s.replaceIntent(ctx, o); err != nil {
+				return err
+			}
 		}
-		// An intent can be confirmed again after a decline, with any card, but it succeeds only
-		// once. If it has succeeded before, the error says so.
-		intent, err := stripe(ctx, "/v1/payment_intents/"+id+"/confirm", "", "payment_method="+card)
-		if intent.Status != "succeeded" {
-			return cmp.Or(err, errors.New("the payment is "+intent.Status))
-		}
-		return s.transaction(ctx, func(tx *sql.Tx) error { return record(ctx, tx, order, id) })
 	})
 }
 
-// intentOf returns the ID of the order's payment intent, and creates one if there is none.
-func (s *service) intentOf(ctx context.Context, order string) (id string, err error) {
-	err = s.db.QueryRowContext(ctx, "SELECT intent FROM orders WHERE id = ?", order).Scan(&id)
-	if err != nil || id != "" {
-		return id, err
+// confirm confirms the stored intent, which takes one card after another but succeeds only once. If the order's total
+// has changed, it cancels that intent instead.
+func confirm(ctx context.Context, o order, card string) (paymentIntent, error) {
+	action, form := "/confirm", "payment_method="+card
+	if o.intentCents != o.cents {
+		action, form = "/cancel", ""
 	}
-	// The key finds the intent again if a failover of the database has lost its ID. But a key also
-	// repeats an error. A spare intent does no harm, because only the stored one is confirmed.
-	intent, err := stripe(ctx, "/v1/payment_intents", "order-"+order, price)
-	if err != nil {
-		intent, err = stripe(ctx, "/v1/payment_intents", "", price)
+	intent, err := stripe(ctx, "POST", "/"+o.intent+action, "", form)
+	if err == nil || errors.Is(err, errDeclined) {
+		return intent, err
 	}
-	if err != nil {
-		return "", err
-	}
-	_, err = s.db.ExecContext(ctx, "UPDATE orders SET intent = ? WHERE id = ? AND intent = ''", intent.ID, order)
-	if err != nil {
-		return "", err
-	}
-	return s.intentOf(ctx, order) // another request may have stored its own first
+	return stripe(ctx, "GET", "/"+o.intent, "", "") // this attempt or an earlier one may have paid all the same
 }
 
-// record inserts the charge, unless another request has.
-func record(ctx context.Context, tx *sql.Tx, order, payment string) error {
-	result, err := tx.ExecContext(ctx, "UPDATE orders SET paid = TRUE WHERE id = ? AND NOT paid", order)
-	if err != nil {
-		return err
-	}
-	if changed, err := result.RowsAffected(); err != nil || changed == 0 {
-		return err
-	}
-	_, err = tx.ExecContext(ctx, "INSERT INTO charges VALUES (?, ?)", order, payment)
-	return err
-}
-
-type paymentIntent struct{ ID, Status string }
-
-// stripe posts a form. An error about a payment intent comes with that intent.
-func stripe(ctx context.Context, path, key, form string) (paymentIntent, error) {
-	const base = "https://api.stripe.com"
-	request, err := http.NewRequestWithContext(ctx, http.MethodPost, base+path, strings.NewReader(form))
-	if err != nil {
-		return paymentIntent{}, err
-	}
-	request.Header.Set("Content-Type", "application/x-www-form-urlencoded")
-	request.Header.Set("Authorization", "Bearer "+os.Getenv("STRIPE_API_KEY"))
-	if key != "" {
-		request.Header.Set("Idempotency-Key", key)
-	}
-	response, err := http.DefaultClient.Do(request)
-	if err != nil {
-		return paymentIntent{}, err
-	}
-	defer response.Body.Close()
-	var body struct {
-		paymentIntent
-		Error *struct {
-			Message string
-			Intent  paymentIntent `json:"payment_intent"`
+// replaceIntent gives a new intent to an order that has none, or a canceled one, unless another request is first.
+func (s *service) replaceIntent(ctx context.Context, o order) error {
+	for n := 0; ; n++ {
+		// A retry derives the same keys, and so finds the intent after a timeout or a failover of the database.
+		key := fmt.Sprintf("order-%s-%d-%s-%d", o.id, o.cents, cmp.Or(o.intent, "none"), n)
+		intent, err := stripe(ctx, "POST", "", key, o.form())
+		if err == nil {
+			const update = "UPDATE orders SET intent = ?, intent_cents = ? WHERE id = ? AND intent = ?"
+			_, err = s.db.ExecContext(ctx, update, intent.ID, o.cents, o.id, o.intent)
+		}
+		if !errors.Is(err, errReplayed) {
+			return err
 		}
 	}
-	if err := json.NewDecoder(response.Body).Decode(&body); err != nil || body.Error == nil {
-		return body.paymentIntent, err
+}
+
+// record inserts the charge, unless another request has. It fails if the payment is not the order's total.
+func record(ctx context.Context, tx *sql.Tx, id string, intent paymentIntent) error {
+	const update = "UPDATE orders SET paid = TRUE WHERE id = ? AND NOT paid AND cents = ?"
+	result, err := tx.ExecContext(ctx, update, id, intent.Received)
+	if err != nil {
+		return err
 	}
-	return body.Error.Intent, errors.New(body.Error.Message)
+	if changed, _ := result.RowsAffected(); changed == 1 { // MySQL's driver always knows
+		_, err = tx.ExecContext(ctx, "INSERT INTO charges VALUES (?, ?)", id, intent.ID)
+		return err
+	}
+	var paid bool
+	if err := tx.QueryRowContext(ctx, "SELECT paid FROM orders WHERE id = ?", id).Scan(&paid); err != nil || paid {
+		return err
+	}
+	return errors.New("the total has changed since the payment")
+}
+
+type order struct {
+	id, intent         string
+	cents, intentCents int
+	paid               bool
+}
+
+func (s *service) readOrder(ctx context.Context, id string) (o order, err error) {
+	const query = "SELECT id, cents, paid, intent, intent_cents FROM orders WHERE id = ?"
+	err = s.db.QueryRowContext(ctx, query, id).Scan(&o.id, &o.cents, &o.paid, &o.intent, &o.intentCents)
+	return o, err
+}
+
+// form returns the parameters of an intent for the order. Without redirects, its confirmation needs no return_url.
+func (o order) form() string {
+	return fmt.Sprintf("amount=%d&currency=eur&metadata[order]=%s", o.cents, o.id) +
+		"&automatic_payment_methods[enabled]=true&automatic_payment_methods[allow_redirects]=never"
 }

@@ -3,6 +3,7 @@
 As it stands, it can charge a customer twice. FIXED=1 selects the version that cannot.
 """
 
+import itertools
 import os
 
 import psycopg
@@ -27,10 +28,11 @@ def create_tables():
     with database() as db:
         db.execute("""
             CREATE TABLE IF NOT EXISTS orders (
-                id     bigserial PRIMARY KEY,
-                cents  integer NOT NULL,
-                paid   boolean NOT NULL DEFAULT false,
-                intent text
+                id           bigserial PRIMARY KEY,
+                cents        integer NOT NULL,
+                paid         boolean NOT NULL DEFAULT false,
+                intent       text NOT NULL DEFAULT '',
+                intent_cents integer
             );
             CREATE TABLE IF NOT EXISTS charges (
                 order_id bigint NOT NULL REFERENCES orders,
@@ -61,6 +63,8 @@ def pay(order):
         return "a payment is in progress", 409
     try:
         return (pay_once if FIXED else pay_trusting_the_lock)(order, request.form["card"])
+    except stripe.CardError:
+        return "the card was declined", 402
     finally:
         try:
             lock.release()
@@ -69,17 +73,14 @@ def pay(order):
 
 
 def pay_trusting_the_lock(order, card):
-    cents, paid, _ = read_order(order)
+    cents, paid, _, _ = read_order(order)
     if paid:
         return "paid"
-    try:
-        # The bug: Stripe's library makes up an idempotency key for each call. That covers its
-        # own retries, but not a second request for the same order.
-        payment = stripe.PaymentIntent.create(
-            amount=cents, currency="usd", payment_method=card, confirm=True, error_on_requires_action=True
-        )
-    except stripe.CardError:
-        return "the card was declined", 402
+    # The bug: Stripe's library makes up an idempotency key for each call. That covers its
+    # own retries, but not a second request for the same order.
+    payment = create_intent(order, cents, payment_method=card, confirm=True)
+    if payment.status != "succeeded":
+        return f"the payment is {payment.status}", 409
     with database() as db:
         db.execute("UPDATE orders SET paid = true WHERE id = %s", [order])
         db.execute("INSERT INTO charges VALUES (%s, %s)", [order, payment.id])
@@ -87,41 +88,67 @@ def pay_trusting_the_lock(order, card):
 
 
 def pay_once(order, card):
-    cents, paid, intent = read_order(order)
-    if paid:
-        return "paid"
-    if intent is None:
-        intent = store_intent(order, cents)
+    while True:
+        cents, paid, intent, intent_cents = read_order(order)
+        if paid:
+            return "paid"
+        if intent:
+            payment = confirm(intent, card, total_changed=intent_cents != cents)
+            if payment.status == "succeeded":
+                return record(order, payment)
+            if payment.status != "canceled":  # in any other status, it may still succeed
+                return f"the payment is {payment.status}", 409
+        replace_intent(order, cents, intent)
+
+
+def confirm(intent, card, total_changed):
+    """Confirms the stored intent, which takes one card after another but succeeds only once."""
     try:
-        # An intent can be confirmed again after a decline, with any card, but it succeeds only
-        # once. A card that needs 3-D Secure counts as declined.
-        payment = stripe.PaymentIntent.confirm(intent, payment_method=card, error_on_requires_action=True)
+        if total_changed:
+            return stripe.PaymentIntent.cancel(intent)
+        return stripe.PaymentIntent.confirm(intent, payment_method=card)
     except stripe.CardError:
-        return "the card was declined", 402
+        raise
     except stripe.StripeError:  # this attempt or an earlier one may have paid all the same
-        payment = stripe.PaymentIntent.retrieve(intent)
-    if payment.status != "succeeded":
-        return "the payment is not settled; try again", 409
+        return stripe.PaymentIntent.retrieve(intent)
+
+
+def replace_intent(order, cents, old):
+    """Gives a new intent to an order that has none, or a canceled one, unless another request is first."""
+    for n in itertools.count():
+        # A retry derives the same keys, and so finds the intent after a timeout or a failover of the database.
+        key = f"order-{order}-{cents}-{old or 'none'}-{n}"
+        try:
+            # The library's own retries would replay each new error, and keep this loop going in an outage.
+            new = create_intent(order, cents, idempotency_key=key, max_network_retries=0)
+            break
+        except stripe.StripeError as error:
+            if error.headers.get("Idempotent-Replayed") != "true":
+                raise
+    with database() as db:
+        update = "UPDATE orders SET intent = %s, intent_cents = %s WHERE id = %s AND intent = %s"
+        db.execute(update, [new.id, cents, order, old])
+
+
+def record(order, payment):
     with database() as db:
         # Two requests can get here with the same payment. Only the first records it.
-        if db.execute("UPDATE orders SET paid = true WHERE id = %s AND NOT paid", [order]).rowcount:
+        update = "UPDATE orders SET paid = true WHERE id = %s AND NOT paid AND cents = %s"
+        if db.execute(update, [order, payment.amount_received]).rowcount:
             db.execute("INSERT INTO charges VALUES (%s, %s)", [order, payment.id])
-    return "paid"
+            return "paid"
+    _, paid, _, _ = read_order(order)
+    return "paid" if paid else ("the total has changed since the payment", 409)
 
 
-def store_intent(order, cents):
-    """Creates a payment intent, and returns the ID of the first that any request has stored."""
-    try:
-        # The key finds the intent again if a failover of the database has lost its ID.
-        created = stripe.PaymentIntent.create(amount=cents, currency="usd", idempotency_key=f"order-{order}")
-    except stripe.APIError:
-        # The key would repeat this error. A spare intent does no harm, since it is never confirmed.
-        created = stripe.PaymentIntent.create(amount=cents, currency="usd")
-    with database() as db:
-        update = "UPDATE orders SET intent = coalesce(intent, %s) WHERE id = %s RETURNING intent"
-        return db.execute(update, [created.id, order]).fetchone()[0]
+def create_intent(order, cents, **options):
+    methods = {"enabled": True, "allow_redirects": "never"}  # so that a confirmation needs no return_url
+    return stripe.PaymentIntent.create(
+        amount=cents, currency="usd", metadata={"order": str(order)}, automatic_payment_methods=methods, **options
+    )
 
 
 def read_order(order):
     with database() as db:
-        return db.execute("SELECT cents, paid, intent FROM orders WHERE id = %s", [order]).fetchone() or abort(404)
+        query = "SELECT cents, paid, intent, intent_cents FROM orders WHERE id = %s"
+        return db.execute(query, [order]).fetchone() or abort(404)

@@ -36,8 +36,11 @@ class BuggyCheckout implements Checkout {
         // Bug: the library makes up an idempotency key for each call. That covers its own
         // retries, but not a second request for the same order.
         var payment = stripe.v1().paymentIntents().create(
-            order.payment().setPaymentMethod(card).setConfirm(true).setErrorOnRequiresAction(true).build());
-        orders.markPaid(id);
+            order.payment().setPaymentMethod(card).setConfirm(true).build());
+        if (!payment.getStatus().equals("succeeded")) {
+          return Result.IN_PROGRESS;
+        }
+        orders.markPaid(id, payment.getAmountReceived());
         orders.addCharge(id, payment.getId());
       }
       return Result.PAID;

@@ -1,7 +1,6 @@
 package shop;
 
 import com.stripe.StripeClient;
-import com.stripe.exception.ApiException;
 import com.stripe.exception.CardException;
 import com.stripe.exception.StripeException;
 import com.stripe.model.PaymentIntent;
@@ -38,7 +37,9 @@ class FixedCheckout implements Checkout {
       return Result.IN_PROGRESS;
     }
     try {
-      return charge(orders.find(id), card);
+      return charge(id, card);
+    } catch (CardException e) {
+      return Result.DECLINED;
     } finally {
       try {
         lock.unlock();
@@ -48,39 +49,52 @@ class FixedCheckout implements Checkout {
     }
   }
 
-  private Result charge(Order order, String card) throws StripeException {
-    if (order.paid()) {
-      return Result.PAID;
+  private Result charge(long id, String card) throws StripeException {
+    for (Order order = orders.find(id); !order.paid(); order = orders.find(id)) {
+      if (!order.intent().isEmpty()) {
+        PaymentIntent payment = confirm(order, card);
+        if (payment.getStatus().equals("succeeded")) {
+          return orders.settle(id, payment.getId(), payment.getAmountReceived()) ? Result.PAID : Result.TOTAL_CHANGED;
+        }
+        if (!payment.getStatus().equals("canceled")) { // in any other status, it may still succeed
+          return Result.IN_PROGRESS;
+        }
+      }
+      orders.replaceIntent(order, createIntent(order));
     }
-    var intents = stripe.v1().paymentIntents();
-    String intent = order.intent() != null ? order.intent() : orders.storeIntent(order.id(), createIntent(order));
-    PaymentIntent payment;
-    try {
-      // An intent can be confirmed again after a decline, with any card, but it succeeds only
-      // once. A card that needs 3-D Secure counts as declined.
-      payment = intents.confirm(
-          intent, PaymentIntentConfirmParams.builder().setPaymentMethod(card).setErrorOnRequiresAction(true).build());
-    } catch (CardException e) {
-      return Result.DECLINED;
-    } catch (StripeException e) { // this attempt or an earlier one may have paid all the same
-      payment = intents.retrieve(intent);
-    }
-    if (!payment.getStatus().equals("succeeded")) {
-      return Result.IN_PROGRESS;
-    }
-    orders.settle(order.id(), intent);
     return Result.PAID;
   }
 
-  private String createIntent(Order order) throws StripeException {
+  /** Confirms the stored intent, which takes one card after another but succeeds only once. */
+  private PaymentIntent confirm(Order order, String card) throws StripeException {
     var intents = stripe.v1().paymentIntents();
     try {
-      // The key finds the intent again if a failover of the database has lost its ID.
-      var key = RequestOptions.builder().setIdempotencyKey("order-" + order.id()).build();
-      return intents.create(order.payment().build(), key).getId();
-    } catch (ApiException e) {
-      // The key would repeat this error. A spare intent does no harm, since it is never confirmed.
-      return intents.create(order.payment().build()).getId();
+      if (order.intentCents() != order.cents()) {
+        return intents.cancel(order.intent());
+      }
+      return intents.confirm(order.intent(), PaymentIntentConfirmParams.builder().setPaymentMethod(card).build());
+    } catch (CardException e) {
+      throw e;
+    } catch (StripeException e) { // this attempt or an earlier one may have paid all the same
+      return intents.retrieve(order.intent());
+    }
+  }
+
+  private String createIntent(Order order) throws StripeException {
+    String old = order.intent().isEmpty() ? "none" : order.intent();
+    for (int n = 0; ; n++) {
+      // A retry derives the same keys, and so finds the intent after a timeout or a failover of the database.
+      String key = "order-" + order.id() + "-" + order.cents() + "-" + old + "-" + n;
+      // The library's own retries would replay each new error, and keep this loop going in an outage.
+      var options = RequestOptions.builder().setIdempotencyKey(key).setMaxNetworkRetries(0).build();
+      try {
+        return stripe.v1().paymentIntents().create(order.payment().build(), options).getId();
+      } catch (StripeException e) {
+        var error = e.getStripeError();
+        if (error == null || !error.getLastResponse().headers().allValues("Idempotent-Replayed").contains("true")) {
+          throw e;
+        }
+      }
     }
   }
 }

@@ -1,11 +1,16 @@
 package shop;
 
 import com.stripe.param.PaymentIntentCreateParams;
+import com.stripe.param.PaymentIntentCreateParams.AutomaticPaymentMethods;
 
-/** A row of the table of orders. The ID of its payment intent is null until one is stored. */
-record Order(long id, long cents, boolean paid, String intent) {
-  /** Returns the parameters of a payment intent for this order. */
+/** A row of the table of orders. The ID of its payment intent is empty until one is stored. */
+record Order(long id, long cents, boolean paid, String intent, long intentCents) {
+  /** Returns the parameters of an intent for this order. Without redirects, it needs no return URL. */
   PaymentIntentCreateParams.Builder payment() {
-    return PaymentIntentCreateParams.builder().setAmount(cents).setCurrency("usd");
+    var methods = AutomaticPaymentMethods.builder()
+        .setEnabled(true).setAllowRedirects(AutomaticPaymentMethods.AllowRedirects.NEVER).build();
+    return PaymentIntentCreateParams.builder()
+        .setAmount(cents).setCurrency("usd").putMetadata("order", Long.toString(id))
+        .setAutomaticPaymentMethods(methods);
   }
 }

@@ -29,6 +29,7 @@ class OrderController {
       case PAID -> ResponseEntity.ok("paid");
       case DECLINED -> ResponseEntity.status(402).body("the card was declined");
       case IN_PROGRESS -> ResponseEntity.status(409).body("a payment is in progress");
+      case TOTAL_CHANGED -> ResponseEntity.status(409).body("the total has changed since the payment");
     };
   }
 

@@ -24,27 +24,33 @@ class Orders {
     return db.sql("SELECT * FROM orders WHERE id = ?").param(id).query(Order.class).single();
   }
 
-  /** Records a payment. Two requests can get here with the same one, and only the first counts. */
+  /**
+   * Records a payment, and returns whether the order is paid. Two requests can get here with the
+   * same payment, and only the first counts.
+   */
   @Transactional
-  void settle(long id, String payment) {
-    if (markPaid(id)) {
-      addCharge(id, payment);
+  boolean settle(long id, String payment, long cents) {
+    if (!markPaid(id, cents)) {
+      return find(id).paid();
     }
+    addCharge(id, payment);
+    return true;
   }
 
-  /** Returns false if the order was paid already. */
-  boolean markPaid(long id) {
-    return db.sql("UPDATE orders SET paid = TRUE WHERE id = ? AND NOT paid").param(id).update() == 1;
+  /** Returns false if the order was paid already, or has another total. */
+  boolean markPaid(long id, long cents) {
+    return db.sql("UPDATE orders SET paid = TRUE WHERE id = ? AND NOT paid AND cents = ?")
+        .params(id, cents).update() == 1;
   }
 
   void addCharge(long id, String payment) {
     db.sql("INSERT INTO charges VALUES (?, ?)").params(id, payment).update();
   }
 
-  /** Stores the ID of a payment intent unless the order has one, and returns the one that it has. */
-  String storeIntent(long id, String intent) {
-    db.sql("UPDATE orders SET intent = ? WHERE id = ? AND intent IS NULL").params(intent, id).update();
-    return find(id).intent();
+  /** Stores an intent for the order as it was read, unless another request has stored one since. */
+  void replaceIntent(Order order, String intent) {
+    db.sql("UPDATE orders SET intent = ?, intent_cents = ? WHERE id = ? AND intent = ?")
+        .params(intent, order.cents(), order.id(), order.intent()).update();
   }
 
   long countCharges(long id) {
