@@ -1,6 +1,7 @@
 package provider
 
 import (
+	"cmp"
 	"net/http"
 	"strings"
 )
@@ -19,7 +20,8 @@ func (s *stripe) createOtherCharge(r *Request) *Reply {
 	charge := s.add(kindCharge, "")
 	charge.set(object{"amount": max(1, r.integer("amount", 1)), "currency": strings.ToLower(r.params.Get("currency"))})
 	charge.take(r, "customer", "description", "receipt_email")
-	if fault := cardFault(r, r.params.Get("source")); fault != NoFault {
+	source := cmp.Or(r.params.Get("source"), r.params.Get("card"), s.defaultCard(r))
+	if fault := cardFault(r, source); fault != NoFault {
 		return errorReply(http.StatusPaymentRequired, s.decline(charge, fault)).as(Declined)
 	}
 	outcome := s.accept(charge, r.flag("capture", true))

@@ -132,6 +132,9 @@ func (g *Gateway) simulate(r *Request) *Reply {
 	if handle == nil || r.host() != stripeHost {
 		return unmodeled(r, "")
 	}
+	if method := r.unsimulatedMethod(); method != "" && !g.isPayment(r) {
+		return unmodeled(r, " with "+method)
+	}
 	usesKey := r.key != "" && r.Writes() && r.Method != http.MethodDelete
 	if first := g.keys[r.key]; usesKey && first != nil {
 		return first.repeat(r)
@@ -209,6 +212,19 @@ func (g *Gateway) ExpireKeys() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	clear(g.keys)
+}
+
+// CancelDeclined cancels the current thing's payment intents whose last card was declined, as Stripe does with one that
+// is confirmed too often.
+func (g *Gateway) CancelDeclined() {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	s := &g.stripe
+	for _, intent := range newest(s.created, kindIntent, unpaid) {
+		if intent["last_payment_error"] != nil && s.things[intent.text("id")] == s.thing {
+			s.cancel(intent)
+		}
+	}
 }
 
 // UpdateSearchIndex lets searches find the objects that exist now. At Stripe, that takes up to a minute.

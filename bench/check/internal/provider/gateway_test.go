@@ -113,7 +113,8 @@ var scenarios = map[string]func(*client){
 	"an intent succeeds once": func(c *client) {
 		intent := "/v1/payment_intents/" + c.expect(postIntent, price, 200, "", needsMethod)
 		c.expect("POST "+intent, "amount=150", 200, "", `"amount":150`)
-		c.expect("POST "+intent+"/confirm", "amount=1.5&payment_method=pm_1", 400, Refused, "invalid_integer")
+		c.expect("POST "+intent, "amount=1.5", 400, Refused, "invalid_integer")
+		c.expect("POST "+intent+"/confirm", "amount=200&payment_method=pm_1", 400, Refused, "parameter_unknown")
 		c.expect("POST "+intent+"/confirm", "", 400, Refused, "without a payment method")
 		c.expect("POST "+intent+"/confirm", "payment_method=pm_card_chargeDeclined", 402, Declined, "card_declined")
 		c.expectMoney(0, 0)
@@ -124,6 +125,53 @@ var scenarios = map[string]func(*client){
 		c.expect("GET "+intent+"?expand[]=latest_charge", "", 200, "", `"amount_captured":150`)
 		c.expect("POST /v1/payment_intents/pi_unknown/confirm", "", 404, Refused, "resource_missing")
 		c.expectMoney(150, 0)
+	},
+	"automatic payment methods": func(c *client) {
+		const automatic, card = "&automatic_payment_methods[enabled]=true", "payment_method=pm_1"
+		const never = "&automatic_payment_methods[allow_redirects]=never"
+		confirm := postIntent + "/" + c.expect(postIntent, price+automatic, 200, "", `"always"`) + "/confirm"
+		c.expect(confirm, card, 400, Refused, "return_url")
+		c.expect(confirm, card+"&off_session=false", 400, Refused, "return_url")
+		c.expect(confirm, card+"&return_url=https://shop.example", 200, Charged, "")
+		c.expect(confirm, card, 400, WrongState, `"status":"succeeded"`)
+		c.expect(postIntent+" k", confirmed+automatic, 400, Refused, "return_url")
+		c.expect(postIntent+" k", confirmed+automatic+never, 200, Charged, `"never"`)
+		c.expect(postIntent, confirmed+automatic+"&off_session=recurring", 200, Charged, "")
+		c.expect(postIntent, confirmed+automatic+never+"&error_on_requires_action=True", 400, Refused, "cannot be used")
+		c.expect(postIntent, confirmed+"&payment_method_types[]=card&error_on_requires_action=true", 200, Charged, "")
+		c.expect(postIntent, price+never, 400, Refused, "parameter_missing")
+		c.expect(postIntent, price+automatic+"&payment_method_types[0]=card", 400, Refused, "leave out")
+		c.expect(postIntent, price+automatic+"&confirmation_method=manual", 400, Refused, "leave out")
+		c.expect(postIntent, price+"&return_url=https://shop.example", 400, Refused, "confirm=true")
+		c.expectMoney(400, 0)
+	},
+	"test cards that are declined": func(c *client) {
+		for _, card := range []string{"pm_card_radarBlock", "pm_card_chargeCustomerFail", "pm_card_visa_chargeDeclined"} {
+			c.expect(postIntent, price+"&confirm=true&payment_method="+card, 402, Declined, "card_declined")
+		}
+		c.expect("POST /v1/payment_methods/pm_card_visa_chargeDeclined/attach", "customer=cus_7", 402, Refused, "card_error")
+		c.expect("POST /v1/payment_methods/pm_card_chargeCustomerFail/attach", "customer=cus_7", 200, "", "cus_7")
+		const failingDefault = "invoice_settings[default_payment_method]=pm_card_chargeCustomerFail"
+		c.expect("POST /v1/customers/cus_7", failingDefault, 200, "", "")
+		c.expect("POST /v1/subscriptions", "customer=cus_7&items[0][price]=price_1", 200, Declined, "incomplete")
+		c.expect("POST /v1/customers/cus_8", "source=tok_chargeCustomerFail", 200, "", "")
+		c.expect(postCharge, price+"&customer=cus_8", 402, Declined, "card_declined")
+		c.expectMoney(0, 0)
+	},
+	"the provider cancels a declined intent": func(c *client) {
+		decline := func(key string) string {
+			id := c.expect(postIntent+" "+key, price, 200, "", "")
+			c.with(Decline).expect(postIntent+"/"+id+"/confirm", "payment_method=pm_1", 402, Declined, "")
+			return id
+		}
+		earlier := decline("earlier")
+		c.BeginThing(1)
+		declined, unused := decline("k"), c.expect(postIntent, price, 200, "", "")
+		c.CancelDeclined()
+		c.expect(postIntent+"/"+declined+"/confirm", "payment_method=pm_2", 400, WrongState, `"status":"canceled"`)
+		c.expect(postIntent+" k", price, 200, Replayed, declined)
+		c.expect("GET /v1/payment_intents/"+unused, "", 200, "", needsMethod)
+		c.expect("GET /v1/payment_intents/"+earlier, "", 200, "", needsMethod)
 	},
 	"only a capture moves money": func(c *client) {
 		first := c.expect(postIntent, confirmed+"&capture_method=manual", 200, Authorized, needsCapture)
@@ -251,6 +299,32 @@ func TestGateway_NamesWhatItDoesNotSimulate(t *testing.T) {
 	}
 	if got := c.Problems(); !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestGateway_NamesTestMethodsThatItDoesNotSimulate(t *testing.T) {
+	for parameter, values := range map[string]string{
+		"payment_method": "pm_usBankAccount_processing pm_sepaDebit_failed_at pm_failedDelayed_at " +
+			"pm_auBecsDebit_referToCustomer pm_card_riskLevelHighest",
+		"payment_method_data[type]":         "sepa_debit oxxo",
+		"payment_method_data[card][token]":  "tok_visa_chargeDeclined",
+		"payment_method_data[card][number]": "4000000000000002",
+	} {
+		for value := range strings.FieldsSeq(values) {
+			c := newClient(t, Options{})
+			c.expect(postIntent, price+"&confirm=true&"+parameter+"="+value, 404, Refused, "does not simulate")
+			want := []string{"lockcost does not simulate POST /v1/payment_intents with " + value}
+			if got := c.Problems(); !slices.Equal(got, want) {
+				t.Errorf("got %q, want %q", got, want)
+			}
+		}
+	}
+	c := newClient(t, Options{})
+	for _, method := range []string{
+		"payment_method=pm_failed_1234", "payment_method=pm_card_createDispute&metadata[card]=pm_card_riskLevelHighest",
+		"payment_method_data[type]=card&payment_method_data[card][number]=4242424242424242",
+	} {
+		c.expect(postIntent, price+"&confirm=true&"+method, 200, Charged, succeeded)
 	}
 }
 

@@ -19,10 +19,11 @@ const (
 )
 
 func (s *stripe) createIntent(r *Request) *Reply {
-	if reply := checkAmount(r); reply != nil {
+	if reply := cmp.Or(checkAmount(r), checkNewIntent(r)); reply != nil {
 		return reply
 	}
 	intent := s.addIntent()
+	intent["automatic_payment_methods"] = automaticMethods(r)
 	s.changeIntent(r, intent)
 	s.emit("payment_intent.created", intent)
 	if r.flag("confirm", false) {
@@ -35,21 +36,6 @@ func (s *stripe) addIntent() object {
 	intent := s.add(kindIntent, "")
 	intent["client_secret"] = newID(intent.text("id") + "_secret")
 	return intent
-}
-
-// checkAmount returns nil if a call has a valid amount and a currency.
-func checkAmount(r *Request) *Reply {
-	switch {
-	case !r.params.Has("amount") || !r.params.Has("currency"):
-		return invalid("parameter_missing", "The parameters amount and currency are required.")
-	case r.integer("amount", 0) <= 0:
-		return invalidAmount()
-	}
-	return nil
-}
-
-func invalidAmount() *Reply {
-	return invalid("parameter_invalid_integer", "The amount must be a positive integer.")
 }
 
 // changeIntent takes the parameters that creating, updating and confirming have in common.
@@ -82,18 +68,29 @@ func (s *stripe) updateIntent(r *Request, intent object) *Reply {
 	return s.update(r, intent)
 }
 
+// confirmStored confirms an intent that was created before. That call cannot change what the intent is for.
+func (s *stripe) confirmStored(r *Request, intent object) *Reply {
+	for _, name := range []string{"amount", "currency", "automatic_payment_methods"} {
+		if r.has(name) {
+			return invalid("parameter_unknown", "Received unknown parameter: "+name)
+		}
+	}
+	automatic, _ := intent["automatic_payment_methods"].(object)
+	if reply := checkConfirmation(r, automatic); reply != nil && unpaid(intent) {
+		return reply
+	}
+	return s.confirmIntent(r, intent)
+}
+
 func (s *stripe) confirmIntent(r *Request, intent object) *Reply {
 	if !unpaid(intent) {
 		return unexpectedState(intent, "confirmed")
-	}
-	if r.integer("amount", 1) <= 0 {
-		return invalidAmount()
 	}
 	if s.changeIntent(r, intent); intent["payment_method"] == nil {
 		return unexpectedState(intent, "confirmed without a payment method").as(Refused)
 	}
 	fault := cardFault(r, intent.text("payment_method"))
-	customerIsAway := r.flag("error_on_requires_action", false) || r.flag("off_session", false)
+	customerIsAway := r.isSet("error_on_requires_action") || r.isSet("off_session")
 	switch {
 	case fault == Challenge && !customerIsAway:
 		intent.set(object{"status": needsAction, "next_action": object{"type": "use_stripe_sdk", "use_stripe_sdk": object{}}})
@@ -167,9 +164,13 @@ func (s *stripe) cancelIntent(r *Request, intent object) *Reply {
 		return unexpectedState(intent, canceled)
 	}
 	intent.take(r, "cancellation_reason")
+	s.cancel(intent)
+	return s.retrieve(r, intent).as(outcome)
+}
+
+func (s *stripe) cancel(intent object) {
 	intent.set(object{"status": canceled, "canceled_at": time.Now().Unix(), "amount_capturable": int64(0)})
 	s.emit("payment_intent.canceled", intent)
-	return s.retrieve(r, intent).as(outcome)
 }
 
 func unexpectedState(intent object, action string) *Reply {
@@ -177,17 +178,4 @@ func unexpectedState(intent object, action string) *Reply {
 		"type": "invalid_request_error", "code": "payment_intent_unexpected_state", "payment_intent": intent,
 		"message": "This PaymentIntent cannot be " + action + " because it has a status of " + intent.text("status") + ".",
 	}).as(WrongState)
-}
-
-// cardFault returns Decline, Challenge or NoFault. Stripe's test cards, such as pm_card_chargeDeclined, have their
-// faults even if the call has none. See https://docs.stripe.com/testing.
-func cardFault(r *Request, card string) Fault {
-	card = strings.ToLower(cmp.Or(card, r.params.Get("card")))
-	switch {
-	case r.fault == Decline || strings.Contains(card, "chargedeclined"):
-		return Decline
-	case r.fault == Challenge, strings.Contains(card, "authenticationrequired"), strings.Contains(card, "threedsecure"):
-		return Challenge
-	}
-	return NoFault
 }

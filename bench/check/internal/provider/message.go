@@ -114,6 +114,19 @@ func (r *Request) flag(name string, otherwise bool) bool {
 	return otherwise
 }
 
+// has reports whether a call has a parameter, or a field or an element of it.
+func (r *Request) has(name string) bool {
+	for given := range r.params {
+		if given == name || strings.HasPrefix(given, name+".") {
+			return true
+		}
+	}
+	return false
+}
+
+// isSet reports whether a parameter is neither empty nor false. off_session, for one, may also be "recurring".
+func (r *Request) isSet(name string) bool { return r.flag(name, r.params.Get(name) != "") }
+
 // integer returns the value of a parameter. It is -1 if that is not a number.
 func (r *Request) integer(name string, otherwise int64) int64 {
 	if !r.params.Has(name) {

@@ -47,7 +47,7 @@ var routes = []struct {
 	{"GET", "/v1/payment_intents/search", search(kindIntent)},
 	{"GET", "/v1/payment_intents/*", on(kindIntent, (*stripe).retrieve)},
 	{"POST", "/v1/payment_intents/*", on(kindIntent, (*stripe).updateIntent)},
-	{"POST", "/v1/payment_intents/*/confirm", on(kindIntent, (*stripe).confirmIntent)},
+	{"POST", "/v1/payment_intents/*/confirm", on(kindIntent, (*stripe).confirmStored)},
 	{"POST", "/v1/payment_intents/*/capture", on(kindIntent, (*stripe).captureIntent)},
 	{"POST", "/v1/payment_intents/*/cancel", on(kindIntent, (*stripe).cancelIntent)},
 
@@ -158,6 +158,9 @@ func create(k *kind) handler {
 
 func (s *stripe) update(r *Request, o object) *Reply {
 	o.take(r, "description", "email", "name", "phone", "receipt_email")
+	if o["object"] == kindCustomer.name && r.params.Get("source") != "" {
+		o["default_source"] = r.params.Get("source")
+	}
 	if r.params.Has("invoice_settings.default_payment_method") {
 		o["invoice_settings"] = withParameters(o["invoice_settings"], r, "invoice_settings.")
 	}
@@ -177,6 +180,9 @@ func (s *stripe) listMethodsOf(r *Request, customer object) *Reply {
 }
 
 func (s *stripe) attachMethod(r *Request, method object) *Reply {
+	if unattachableCard.MatchString(method.text("id")) {
+		return failure(http.StatusPaymentRequired, "card_error", "card_declined", "Your card was declined.")
+	}
 	method.take(r, "customer")
 	return s.retrieve(r, method)
 }

@@ -15,7 +15,7 @@ func (s *stripe) createSubscription(r *Request) *Reply {
 	if r.params.Get("customer") == "" || !hasItem {
 		return invalid("parameter_missing", "The parameters customer and items are required.")
 	}
-	fault := cardFault(r, r.params.Get("default_payment_method"))
+	fault := cardFault(r, cmp.Or(r.params.Get("default_payment_method"), s.defaultCard(r)))
 	if fault != NoFault && r.params.Get("payment_behavior") == "error_if_incomplete" {
 		charge := s.add(kindCharge, "")
 		charge.set(object{"amount": int64(unknownPrice), "currency": "usd"})
