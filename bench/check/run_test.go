@@ -226,6 +226,13 @@ func TestRun_Bugs(t *testing.T) {
 		{"two-cards ignore-decline", "decline", "decline-ignored/not-paid"},
 		{"two-cards short-lease renews no-release-on-error", "decline", "lock-renewed-forever/stuck"},
 
+		// A canceled intent.
+		{"two-cards conditional intent", "decline intent-canceled", "intent-canceled/stuck"},
+		{"two-cards conditional intent replaces-intent old-key", "intent-canceled", "intent-canceled/stuck"},
+		{"two-cards conditional intent replaces-intent", "intent-canceled", ""},
+		{"two-cards conditional intent-per-attempt", "intent-canceled", ""},
+		{"two-cards intent ignore-decline", "intent-canceled", "decline-ignored/not-paid"},
+
 		// The provider.
 		{"conditional authorizes", "holder-killed/hold-left-open", "holder-killed/hold-left-open no-key"},
 		{"conditional key refunds-duplicate", "lock-lost", "lock-lost/not-paid only-payment-refunded"},
@@ -298,7 +305,7 @@ func TestRun_CorrectServices(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
 	for _, traits := range []string{
-		"two-cards conditional intent short-lease renews waits caches create-pays polls sentinel",
+		"two-cards conditional intent replaces-intent short-lease renews waits caches create-pays polls sentinel",
 		"no-lock conditional intent authorizes refuses-paid",
 		"no-lock conditional intent browser only-webhook",
 		"no-lock no-provider row-lock",

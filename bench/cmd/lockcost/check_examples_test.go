@@ -26,7 +26,7 @@ func TestCheck_Examples(t *testing.T) {
 	envtest.Long(t)
 	needServers(t)
 
-	const paymentFaults = "reply-lost,decline,other-card,3d-secure,provider-error,key-in-use,keys-expired"
+	const paymentFaults = "reply-lost,decline,intent-canceled,other-card,3d-secure,provider-error,key-in-use,keys-expired"
 	t.Run("go fixed", func(t *testing.T) {
 		envtest.Weekly(t)
 		t.Parallel()
@@ -58,6 +58,46 @@ func TestCheck_Examples(t *testing.T) {
 	})
 }
 
+// The total of an order changes after a decline. That of another changes after a payment that was not recorded.
+func TestCheck_ChangedTotal(t *testing.T) {
+	t.Parallel()
+	envtest.Long(t)
+	needServers(t)
+
+	const (
+		psql  = `psql -q "$LOCKCOST_LEDGER" -c`
+		mysql = "MYSQL_PWD=$LOCKCOST_LEDGER_PASSWORD mysql -h $LOCKCOST_LEDGER_HOST -P $LOCKCOST_LEDGER_PORT " +
+			"-u $LOCKCOST_LEDGER_USER $LOCKCOST_LEDGER_DATABASE -e"
+		create = `set -e
+			pay() { curl -sS localhost:$PORT/orders/$order/pay -d card=$1; }
+			order=$(curl -sSf -X POST localhost:$PORT/orders)
+			pay pm_card_visa | grep -q '^paid'
+			SQL "UPDATE orders SET paid = FALSE, cents = 9900 WHERE id = $order"
+			pay pm_card_visa | grep -q 'total has changed'
+			order=$(curl -sSf -X POST localhost:$PORT/orders)
+			pay pm_card_chargeDeclined | grep -q declined
+			SQL "UPDATE orders SET cents = 9900 WHERE id = $order"
+			echo $order`
+	)
+	check := func(t *testing.T, config, sql string) {
+		t.Parallel()
+		result := checkWith(t, "1", nil, "--config", config, "--only", "repeat",
+			"--create", strings.ReplaceAll(create, "SQL ", sql+" "))
+		if last := result.Serial[len(result.Serial)-1]; last.Paid != 9900 {
+			t.Errorf("got %+v, want 9900 paid", result.Serial)
+		}
+	}
+	t.Run("go", func(t *testing.T) { check(t, filepath.Join(examplesDir, "go/payment.yaml"), mysql) })
+	t.Run("python", func(t *testing.T) {
+		envtest.Weekly(t)
+		check(t, pythonExample(t), psql)
+	})
+	t.Run("spring", func(t *testing.T) {
+		envtest.Weekly(t)
+		check(t, springExample(t), mysql)
+	})
+}
+
 func springExample(t *testing.T) string {
 	t.Helper()
 	return builtExample(t, "spring", "target/shop.jar")
@@ -79,14 +119,20 @@ func builtExample(t *testing.T, name, product string) string {
 	return filepath.Join(dir, "lockcost.yaml")
 }
 
-// checkExample tries the faults in only, or all if it is empty, and compares the names of the findings. It starts a
-// process, because parallel tests cannot set FIXED in their own environment.
-func checkExample(t *testing.T, config, fixed, only string, want ...string) (result report.Report) {
+// checkExample tries the faults in only, or all if it is empty, and compares the names of the findings.
+func checkExample(t *testing.T, config, fixed, only string, want ...string) report.Report {
 	t.Helper()
-	cmd := exec.Command("lockcost", "check", "--config", config, "--format", "json", "--quiet", "--budget", "30m")
-	if only != "" {
-		cmd.Args = append(cmd.Args, "--only", only)
+	if only == "" {
+		return checkWith(t, fixed, want, "--config", config)
 	}
+	return checkWith(t, fixed, want, "--config", config, "--only", only)
+}
+
+// checkWith starts a process, because parallel tests cannot set FIXED in their own environment.
+func checkWith(t *testing.T, fixed string, want []string, args ...string) (result report.Report) {
+	t.Helper()
+	cmd := exec.Command("lockcost", "check", "--format", "json", "--quiet", "--budget", "30m")
+	cmd.Args = append(cmd.Args, args...)
 	var output bytes.Buffer
 	cmd.Env, cmd.Stderr = append(os.Environ(), "FIXED="+fixed), &output
 	stdout, runErr := cmd.Output()

@@ -2,6 +2,7 @@ package plan
 
 import (
 	"slices"
+	"strings"
 
 	"lockcost/bench/check/internal/provider"
 	"lockcost/bench/check/internal/trace"
@@ -44,6 +45,20 @@ func (k Known) withOtherCard(p Plan) Plan {
 
 // Decline declines the first payment.
 func Decline(k Known) Plan { return k.withOtherCard(k.planSimulated(usesCard)) }
+
+// IntentCanceled declines the first payment and cancels its intent, unless the decline alone does harm.
+func IntentCanceled(k Known) Plan {
+	p := Decline(k)
+	switch {
+	case p.Schedules == nil:
+		return p
+	case !strings.HasPrefix(p.Schedules[0].At.Event.Step.Key, "/v1/payment_intents"):
+		return Plan{Obstacle: "the request confirms no payment intent"}
+	case !k.survives(FaultDecline, p.Schedules[0]):
+		return Plan{Obstacle: "a decline does harm even if its intent is not canceled"}
+	}
+	return p
+}
 
 // OtherCard loses the reply to the first payment.
 func OtherCard(k Known) Plan { return k.withOtherCard(k.planCalls(usesCard)) }

@@ -59,6 +59,7 @@ const (
 	FaultRace         = "race"
 	FaultSameInstance = "same-instance"
 	FaultLockLost     = "lock-lost"
+	FaultDecline      = "decline"
 	FaultHolderKilled = "holder-killed"
 	FaultWebhookRace  = "webhook-race"
 	FaultWebhookTwice = "webhook-twice"

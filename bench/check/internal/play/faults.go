@@ -65,10 +65,15 @@ func Faults() []Fault {
 			typical: "own-key-taken-for-duplicate",
 		},
 		{
-			Name: "decline", Summary: "a card is declined, and another is tried",
+			Name: plan.FaultDecline, Summary: "a card is declined, and another is tried",
 			Plan: plan.Decline, play: playDecline,
 			aftermath: aftermath{retryWith: otherCard},
 			typical:   "key-reused-after-decline decline-ignored decline-is-final",
+		},
+		{
+			Name: "intent-canceled", Summary: "a card is declined, and its intent is canceled",
+			Plan: plan.IntentCanceled, play: playIntentCanceled,
+			aftermath: aftermath{retryWith: otherCard},
 		},
 		{
 			Name: "other-card", Summary: "a reply is lost, and another card is tried",

@@ -14,6 +14,15 @@ func playDecline(ctx context.Context, t *trial.Trial, s plan.Schedule) error {
 	return failCard(ctx, t, s, provider.Decline)
 }
 
+func playIntentCanceled(ctx context.Context, t *trial.Trial, s plan.Schedule) error {
+	if err := playDecline(ctx, t, s); err != nil {
+		return err
+	}
+	t.Service.Gateway.CancelDeclined()
+	t.Record(trace.Event{Kind: trace.IntentCanceled})
+	return nil
+}
+
 func otherCard(t *trial.Trial, _ int) service.Command { return t.Service.OtherCard() }
 
 // bothCards goes back to the first card, because a service may refuse another until it knows what has become of the

@@ -5,29 +5,30 @@ type EventKind int
 
 // The kinds of events.
 const (
-	Sent         EventKind = iota + 1 // a request was sent to Instance
-	FollowedUp                        // Instance was sent webhooks, or runs the reconciling command
-	Answered                          // the command of either has ended
-	Executed                          // a step has reached its server
-	Blocked                           // a step was kept from its server
-	Expired                           // the lease of Key has run out in real time
-	Lost                              // lockcost has deleted Key while its holder was running
-	Disconnected                      // Instance has lost a connection that may have held a lock in the database
-	FailedOver                        // Key is missing on the new primary
-	LeaseEnded                        // lockcost has deleted Key, instead of waiting for it to expire
-	LeftOver                          // the lock Key exists, although no request is running
-	KeptAlive                         // and its lease is still being renewed
-	LockedOut                         // a request waits for Key, which will never expire
-	Killed                            // Instance was killed
-	HungUp                            // the command of the first request was killed
-	Held                              // a step of Request, or its reply, is held from here
-	Resumed                           // to here
-	Slow                              // the step is held for longer than the lease
-	Promoted                          // the clients have been sent to the new primary
-	Restarted                         // Instance was started again
-	Burst                             // several requests run at once from here, and none is held
-	KeysExpired                       // the provider has forgotten its idempotency keys
-	Noted                             // anything else that a reader must know, in Text
+	Sent           EventKind = iota + 1 // a request was sent to Instance
+	FollowedUp                          // Instance was sent webhooks, or runs the reconciling command
+	Answered                            // the command of either has ended
+	Executed                            // a step has reached its server
+	Blocked                             // a step was kept from its server
+	Expired                             // the lease of Key has run out in real time
+	Lost                                // lockcost has deleted Key while its holder was running
+	Disconnected                        // Instance has lost a connection that may have held a lock in the database
+	FailedOver                          // Key is missing on the new primary
+	LeaseEnded                          // lockcost has deleted Key, instead of waiting for it to expire
+	LeftOver                            // the lock Key exists, although no request is running
+	KeptAlive                           // and its lease is still being renewed
+	LockedOut                           // a request waits for Key, which will never expire
+	Killed                              // Instance was killed
+	HungUp                              // the command of the first request was killed
+	Held                                // a step of Request, or its reply, is held from here
+	Resumed                             // to here
+	Slow                                // the step is held for longer than the lease
+	Promoted                            // the clients have been sent to the new primary
+	Restarted                           // Instance was started again
+	Burst                               // several requests run at once from here, and none is held
+	KeysExpired                         // the provider has forgotten its idempotency keys
+	IntentCanceled                      // the provider has canceled the payment intent whose card was declined
+	Noted                               // anything else that a reader must know, in Text
 )
 
 // Traits are the properties of a kind of event.
@@ -57,9 +58,10 @@ var traits = map[EventKind]Traits{
 	Promoted: {
 		Text: "Clients are sent to the new primary", Cause: "lost-in-failover", Interrupts: true, HidesResult: true,
 	},
-	Restarted:   {Text: "is started again", Interrupts: true},
-	Burst:       {Text: "Several requests start at once"},
-	KeysExpired: {Text: "A day passes, and the provider forgets its idempotency keys", Cause: "keys-expired"},
+	Restarted:      {Text: "is started again", Interrupts: true},
+	Burst:          {Text: "Several requests start at once"},
+	KeysExpired:    {Text: "A day passes, and the provider forgets its idempotency keys", Cause: "keys-expired"},
+	IntentCanceled: {Text: "The provider cancels the payment intent", Cause: "intent-canceled"},
 }
 
 // Traits returns the properties of events of this kind.

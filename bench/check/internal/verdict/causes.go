@@ -205,6 +205,10 @@ var (
 		"The second card is sent with the idempotency key of the declined one, which the provider does not accept. "+
 			"Create one payment intent for each order, and confirm it with either card. Or put an attempt number in the "+
 			"key, and raise it only when that attempt was declined.")
+	canceledIntentKept = guard("intent-canceled",
+		"The order cannot be paid once its payment intent is canceled. If the intent has that status, create another, with "+
+			"an idempotency key that contains the ID of the canceled one, because the old key returns the old intent. Store "+
+			"it with UPDATE … WHERE intent = OLD, and confirm only the one that is stored.")
 	parametersDiffer = guard("parameters-differ",
 		"The retry has the same idempotency key but other parameters, which the provider rejects. "+
 			"Leave timestamps and request IDs out of the call.")

@@ -212,12 +212,22 @@ func (e evidence) calls() trace.Log {
 
 func (e evidence) declined() bool { return e.Log.With(provider.Declined).Any() }
 
+// afterCancellation returns what has happened since the provider canceled an intent, or nil if it has not.
+func (e evidence) afterCancellation() trace.Log {
+	if canceled := e.Log.Of(trace.IntentCanceled); canceled.Any() {
+		return e.Log.After(canceled[0].Index)
+	}
+	return nil
+}
+
 func (e evidence) declineFlaw(harm string) (none report.Cause) {
 	switch last := e.calls().Last().Reply.Call.Outcome; {
 	case !e.declined():
 		return none
 	case last == provider.ReplayedDecline || last == provider.Mismatch:
 		return keyReusedAfterDecline
+	case e.afterCancellation().Of(trace.Sent).Any():
+		return canceledIntentKept
 	case harm == notPaid:
 		return declineIgnored
 	}

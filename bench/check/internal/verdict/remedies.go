@@ -31,8 +31,9 @@ var (
 		"After a step has failed, do not go on as if it had not. Run the whole transaction again, or answer with an error."}
 	oneIntent = Remedy{"one-intent",
 		"Create one payment intent for each order without confirming it, and store its ID with a conditional UPDATE. " +
-			"Confirm only that intent, and retrieve it after any error. If it has succeeded, record the payment with another " +
-			"conditional UPDATE, in one transaction with its effects. No claim or marker may keep a retry from these steps."}
+			"Confirm only that intent, retrieve it after any error, and replace it only if it is canceled. If it has " +
+			"succeeded for the order's total, record the payment with another conditional UPDATE, in one transaction with " +
+			"its effects. No claim or marker may keep a retry from these steps."}
 	oneRefund = Remedy{"one-refund",
 		"Put the ID of your own record into the refund's metadata. Before each call, list the payment's refunds, and " +
 			"make the call only if none has that ID. Send ID-1 as the idempotency key, and go on to ID-2 and further " +
@@ -47,7 +48,7 @@ var (
 var cures = []report.Cause{
 	wrongSerially, errorAfterCommit, lockNeverExpires, longLease, lockRenewedForever, busyTakenForDone,
 	ownKeyTakenForDuplicate, declineIgnored, declineIsFinal, challengeIgnored, onlyPaymentRefunded,
-	keyIgnoredByStub, recordedWithoutPayment,
+	keyIgnoredByStub, recordedWithoutPayment, canceledIntentKept,
 }
 
 func (e evidence) remedy(harm string, causes []report.Cause) Remedy {

@@ -167,9 +167,12 @@ func (e evidence) mayMend(harm string) string {
 }
 
 // refusedForGood reports whether the last refusal has a reason that no caller can outwait. That is a key which does not
-// expire in time, or a reply that the provider repeats for an idempotency key.
+// expire in time, a reply that the provider repeats for an idempotency key, or a canceled intent.
 func (e evidence) refusedForGood() bool {
 	for _, sent := range e.Refusals(e.Run) {
+		if e.afterCancellation().By(sent.Request).To(trace.Provider).Any() {
+			return true
+		}
 		attempt := e.Log.By(sent.Request)
 		repeated := attempt.With(provider.ReplayedDecline, provider.ReplayedError, provider.Mismatch, provider.Refused)
 		if repeated.Any() || e.Log.Of(trace.KeptAlive).Any() || slices.ContainsFunc(e.Claims(e.Run), func(c Claim) bool {

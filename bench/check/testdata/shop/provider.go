@@ -55,35 +55,50 @@ func call(ctx context.Context, method, path, key, form string) (object, error) {
 
 func price(order string) string { return "amount=100&currency=eur&customer=cus_" + order }
 
-func createIntent(order string) {
-	form := price(order)
+// newIntent creates an intent in place of an old one, whose ID may be empty.
+func newIntent(order, old string) string {
+	form, key := price(order), "order-"+order+"-"+old
 	if has("authorizes") {
 		form += "&capture_method=manual"
 	}
-	intent := must(call(context.Background(), "POST", "/v1/payment_intents", "", form))
-	must(db.Exec("INSERT INTO intents VALUES (?, ?)", order, intent.ID))
+	if has("old-key") {
+		key = "order-" + order
+	}
+	return must(call(context.Background(), "POST", "/v1/payment_intents", key, form)).ID
 }
 
-func intentPath(order string) string {
-	var id string
+func createIntent(order string) {
+	must(db.Exec("INSERT INTO intents VALUES (?, ?)", order, newIntent(order, "")))
+}
+
+func storedIntent(order string) (id string) {
 	must(0, db.QueryRow("SELECT id FROM intents WHERE order_id = ?", order).Scan(&id))
-	return "/v1/payment_intents/" + id
+	return id
 }
 
 func confirmIntent(ctx context.Context, order, card string) error {
-	path := intentPath(order)
-	method, action := "POST", "/confirm"
-	if has("browser") { // the customer has confirmed it
-		method, action = "GET", ""
-	}
-	intent, err := call(ctx, method, path+action, "", "payment_method=pm_"+card)
-	if intent.Status == "requires_capture" {
-		intent, err = call(ctx, "POST", path+"/capture", "", "")
+	id := storedIntent(order)
+	intent, err := confirm(ctx, id, card)
+	if intent.Status == "canceled" && has("replaces-intent") {
+		must(db.Exec("UPDATE intents SET id = ? WHERE order_id = ? AND id = ?", newIntent(order, id), order, id))
+		intent, err = confirm(ctx, storedIntent(order), card)
 	}
 	if intent.Status == "succeeded" || err == nil && has("any-200") {
 		return nil
 	}
 	return errors.Join(err, errors.New(intent.Status))
+}
+
+func confirm(ctx context.Context, id, card string) (object, error) {
+	path, method, action := "/v1/payment_intents/"+id, "POST", "/confirm"
+	if has("browser") { // the customer has confirmed it
+		method, action = "GET", ""
+	}
+	intent, err := call(ctx, method, path+action, "", "payment_method=pm_"+card)
+	if intent.Status == "requires_capture" {
+		return call(ctx, "POST", path+"/capture", "", "")
+	}
+	return intent, err
 }
 
 func hasPaid(ctx context.Context, order string) (bool, error) {
@@ -112,6 +127,9 @@ func callProvider(ctx context.Context, order, card string) (string, error) {
 		return "", nil
 	case has("intent"):
 		return "", confirmIntent(ctx, order, card)
+	case has("intent-per-attempt"):
+		_, err := confirm(ctx, newIntent(order, card), card)
+		return "", err
 	case has("invoices"):
 		_, _ = call(ctx, "POST", "/v1/invoices", "", "")
 	case has("sends-mail"):
