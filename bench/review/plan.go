@@ -92,9 +92,14 @@ func Designs(lock, guard, providerKey string, s safety.Application) []string {
 	return slices.Compact([]string{today, label(lock, guard, key), label("optimistic", "none", key)})
 }
 
+func (p Plan) advisesIntent() bool { return !p.DatabaseOnly && !p.NoProviderKeys }
+
+// intentStored is the path whose job costs what that of intent does if the order already has its intent.
+const intentStored = "conditional"
+
 // recommendable returns the labels of the two paths that a review may recommend, with a plain lock and without any.
 func (p Plan) recommendable() (locked, unlocked string) {
-	if p.DatabaseOnly || p.NoProviderKeys {
+	if !p.advisesIntent() {
 		return "conditional", "optimistic"
 	}
 	return "intent", "optimistic:provider-key=intent"
@@ -179,7 +184,11 @@ func (p Plan) checkHotKeys() error {
 	if p.Keys <= 0 {
 		return experiment.ErrorIf(p.Keys < 0 || p.HotShare != 1, "--keys %d: must be positive for hot keys", p.Keys)
 	}
-	limit := 1 / max(time.Duration(p.HoldNS), time.Millisecond).Seconds()
+	held := time.Duration(p.HoldNS)
+	if p.Paths[0].StoresIntent() { // the job that is measured creates it under the lock
+		held *= 2
+	}
+	limit := 1 / max(held, time.Millisecond).Seconds()
 	return cmp.Or(
 		experiment.CheckRange("--hold", time.Duration(p.HoldNS), 0, maxHotHold),
 		experiment.ErrorIf(p.HotShare == 0, "--hot-share: must be above 0%%"),
@@ -242,7 +251,11 @@ func (p Plan) run(paths []workloads.Path, rate float64) cost.Plan {
 // queues on this machine, which say nothing about the service.
 func (p Plan) cost() cost.Plan {
 	const rate = 500
-	c := p.run(p.remedies(), rate)
+	paths := p.remedies()
+	if p.advisesIntent() {
+		paths = append(paths, builtIn(intentStored)...)
+	}
+	c := p.run(paths, rate)
 	c.AcquireTimeout, c.Rounds = 0, p.Rounds // nobody waits: every order has its own lock
 	c.Duration = 600 * time.Millisecond
 	return c

@@ -67,11 +67,36 @@ func TestPlan_SweepHasTheServicesForm(t *testing.T) {
 	}
 }
 
+// measureCost relies on this order, and a service that is not advised an intent must not wait for its measurement.
+func TestPlan_CostsMatchTheRecord(t *testing.T) {
+	for _, databaseOnly := range []bool{false, true} {
+		p := DefaultPlan()
+		p.Paths, p.DatabaseOnly = builtIn("setnx"), databaseOnly
+		var measured, recorded []string
+		for _, path := range p.cost().Paths {
+			measured = append(measured, path.Label())
+		}
+		for _, remedy := range newRecord(p).Costs() {
+			recorded = append(recorded, remedy.Path)
+		}
+		if !slices.Equal(measured, recorded) || slices.Contains(measured, "intent") == databaseOnly ||
+			!slices.Contains(measured, "conditional") || p.cost().Check() != nil {
+			t.Errorf("database only %v: measures %q (%v), and records %q", databaseOnly, measured, p.cost().Check(), recorded)
+		}
+	}
+}
+
 func TestPlan_HotKeys(t *testing.T) {
 	p := DefaultPlan()
 	p.Paths, p.Keys, p.HotShare = workloads.All()[:2], 2, 0.01
 	if c := p.hotKeys(); c.Rate/float64(c.Keys) != 5 || c.Keys != 20 || len(c.Paths) != 1 || c.Check() != nil {
 		t.Errorf("got %v/s on %d keys (%v), want 5/s on each of 20", c.Rate, c.Keys, c.Check())
+	}
+	p.HotShare = 0.03
+	withIntent := p
+	withIntent.Paths = builtIn("intent")
+	if p.checkHotKeys() != nil || withIntent.checkHotKeys() == nil {
+		t.Error("want 15 orders a second on a key accepted for one call of 40 ms, and refused for two")
 	}
 	p.HotShare = 0.05
 	if p.checkHotKeys() == nil {

@@ -134,6 +134,9 @@ func newRecord(plan Plan) *assessment.Review {
 	for _, path := range plan.remedies() {
 		r.Remedies = append(r.Remedies, assessment.Remedy{Path: path.Label()})
 	}
+	if plan.advisesIntent() {
+		r.IntentStored = &assessment.Remedy{Path: intentStored}
+	}
 	return r
 }
 
@@ -219,7 +222,7 @@ func (r *review) measureCost(ctx context.Context) error {
 	}
 	comparison := latency.Tables(run.Entries)[0].Job
 	for i, entry := range comparison.Subjects() {
-		r.record.Remedies[i].SetCost(*entry)
+		r.record.Costs()[i].SetCost(*entry)
 	}
 	r.record.CostRatePerS = comparison.RatePerS
 	r.record.Anomalies = append(r.record.Anomalies, run.Anomalies...)

@@ -231,7 +231,7 @@ func (r review) whatToChange() string {
 		change = "Add " + r.changeTo(best)
 	}
 	if r.AddsIntent() && r.Today.ProviderKey {
-		change += ", because the provider forgets a key, typically after 24 hours"
+		change += ", because a provider forgets a key, which Stripe may do after 24 hours"
 	}
 	result := fmt.Sprintf("%s. No order was %[3]s in the %[2]d kinds of fault tested",
 		change, len(r.classes())-len(r.Untestable), r.twice())
@@ -267,60 +267,4 @@ func (r review) lockIsOptional() bool {
 // reviews that were made without one.
 func (r review) intentUntested() bool {
 	return r.Changed != nil && r.Changed.ProviderKey && !r.Changed.Intent
-}
-
-func (r review) whatItCosts() string {
-	switch {
-	case r.AddsIntent():
-		return r.costOfSafeguards() + " " + text.IntentWithOrder
-	case r.intentUntested():
-		return r.costOfSafeguards() + " That leaves out the payment intent, which was not measured."
-	}
-	return r.costOfSafeguards()
-}
-
-// costOfSafeguards returns what was measured, as a sentence.
-func (r review) costOfSafeguards() string {
-	form := results.Form{Lock: results.SetNX, Guard: results.GuardConditional}
-	switch {
-	case r.Service.NoProviderKeys && r.Today.Guard == "claim":
-		return "Nothing, since we already commit a claim."
-	case r.Service.NoProviderKeys:
-		form = results.Form{Lock: results.SetNX, Guard: results.GuardClaim}
-	case r.Changed == nil:
-		return "There is no change to measure."
-	case r.Today.Intent: // the measured design would charge for the intent again
-		return "It adds a condition to an UPDATE that we already send, which was not measured apart from the payment intent."
-	default:
-		form.ProviderKey, form.Intent = r.Changed.ProviderKey, r.Changed.Intent
-	}
-	remedy, _ := r.remedy(form)
-	work := "It takes no extra round trip or commit"
-	if extra := r.extraWork(remedy); extra != (extraWork{}) {
-		counts := []string{
-			units.Count(int(extra.roundTrips), "extra round trip"), units.Count(int(extra.commits), "extra commit"),
-		}
-		if extra.calls != 0 {
-			counts = append(counts, units.Count(int(extra.calls), "extra call")+" to the provider")
-		}
-		work = "It takes " + text.List(counts, "and") + " for each order"
-	}
-	if !r.conclusive(remedy) {
-		return work + "; its latency is inconclusive."
-	}
-	added := func(at results.Percentile) string {
-		if cost := remedy.Cost[at]; cost.Resolved() && cost.DiffNS < 0 {
-			return "no time"
-		}
-		return r.difference(remedy, at)
-	}
-	caveat := r.atLowerRate()
-	if remedy.Disturbed {
-		caveat = text.JoinNonEmpty(" ", caveat, "on a busy machine")
-	}
-	if caveat != "" {
-		caveat = ", as measured " + caveat
-	}
-	return fmt.Sprintf("%s, and adds %s to an order at P50 and %s at P99%s.",
-		work, added(results.P50), added(results.P99), caveat)
 }

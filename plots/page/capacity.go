@@ -19,22 +19,28 @@ import (
 	"lockcost/results/units"
 )
 
-// sweep returns the review's sweep, with the page's names for the paths, and with the service's payments.
-func (r review) sweep() latencytext.Sweep {
-	record := *r.Sweep
-	record.Capacity = slices.Clone(record.Capacity)
-	plan := record.Plan
+// measuredSweep returns the review's sweep, with the page's names for the paths. Its times are shown from this, because
+// their labels say whether a call to the provider took any.
+func (r review) measuredSweep() latencytext.Sweep {
 	_, keyAlone := r.remedy(results.FormOf("conditional:provider-key=yes", false))
 	s := latencytext.Sweep{
-		Record: &record, Review: true, ProviderKey: keyAlone, Library: r.library() != "", Faults: r.lostRecords(),
+		Record: r.Sweep, Review: true, ProviderKey: keyAlone, Library: r.library() != "", Faults: r.lostRecords(),
 	}
 	if r.Service.DatabaseOnly {
 		s.Work = "job"
 	}
+	return s
+}
+
+// sweep returns measuredSweep with the service's payments, which decide what it needs.
+func (r review) sweep() latencytext.Sweep {
+	s, record := r.measuredSweep(), *r.Sweep
+	record.Capacity = slices.Clone(record.Capacity)
 	for i := range record.Capacity {
-		analysis.ProvisionLedger(&record.Capacity[i], plan, r.meanPayment())
+		analysis.ProvisionLedger(&record.Capacity[i], record.Plan, r.meanPayment())
 	}
 	record.Plan.HoldNS = int64(r.meanPayment())
+	s.Record = &record
 	return s
 }
 
@@ -61,6 +67,8 @@ func (r review) library() string {
 func (r review) capacity() []text.Section {
 	s := r.sweep()
 	answers := s.Answers()
+	provision := len(answers) - 2 // the verdicts come before it, and the limits after it
+	copy(answers[:provision], r.measuredSweep().Answers())
 	for i, row := range answers[0].Rows {
 		cell := "stops " + harms[r.Service.Harms()[0]] + " in " + nouns(r.screened(), "or") + "?"
 		if i > 0 {
@@ -68,14 +76,27 @@ func (r review) capacity() []text.Section {
 		}
 		answers[0].Rows[i] = slices.Insert(row, 1, cell)
 	}
+	if !r.Service.DatabaseOnly {
+		answers[provision].Lead = []string{text.JoinNonEmpty(" ", append(answers[provision].Lead, askForLimit)...)}
+	}
 	return append([]text.Section{{Rows: r.inputs()}}, answers...)
 }
+
+// askForLimit stands above the provider's calls a second, which no test can compare with that limit.
+const askForLimit = "We must ask for the provider's rate limit."
+
+// intentCode is the job of the advised form of the intent. It names the other form, which the tables are for.
+const intentCode = "plain lock; read; confirm the stored intent; if it has succeeded, record with UPDATE … WHERE NOT " +
+	"paid. The tables assume that the job also makes the intent"
 
 // code returns a table that says what the code of each remedy on the first sheet does.
 func (r review) code() text.Section {
 	s, rows := r.sweep(), [][]string{{"remedy", "what the code does"}}
 	for _, c := range s.Capacity {
 		label := s.Remedy(c)
+		if label.Code != "" && s.Form(c).Intent {
+			label.Code = intentCode
+		}
 		if label.Code != "" && !slices.ContainsFunc(rows, func(row []string) bool { return row[0] == label.Name }) {
 			rows = append(rows, []string{label.Name, label.Code})
 		}
@@ -330,7 +351,9 @@ func (r review) footnote() string {
 func (r review) needs() text.Section {
 	s := r.sweep()
 	section := s.Formulas()
-	section.Notes = slices.Concat(section.Notes, s.Caveats(), []string{fmt.Sprintf(
+	// The page gives the cost of the intent in its own words.
+	caveats := slices.DeleteFunc(s.Caveats(), func(note string) bool { return note == latencytext.IntentNote(s.Record) })
+	section.Notes = slices.Concat(section.Notes, caveats, []string{fmt.Sprintf(
 		"WAIT waits up to %s until the lock has reached %s.",
 		setting(s.Plan.WaitTimeoutNS), units.Count(s.Plan.WaitReplicas, "replica"))})
 	return section

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"lockcost/results"
 	"lockcost/results/assessment"
 	"lockcost/results/latency"
 	"lockcost/results/resultstest"
@@ -108,7 +109,7 @@ func checkLength(t *testing.T, sheet string) {
 
 func TestSave_FirstSheet(t *testing.T) {
 	for want, change := range map[string]func(*assessment.Review){
-		"and a stored payment intent":                       func(*assessment.Review) {},
+		"payment intent stored with each new order":         func(*assessment.Review) {},
 		"also retry unfinished orders for longer than 40 s": func(*assessment.Review) {},
 		"† marks a default":                                 func(*assessment.Review) {},
 		"IDs that a failover cannot repeat":                 func(*assessment.Review) {},
@@ -205,6 +206,21 @@ func TestSave_FirstSheetOmits(t *testing.T) {
 		}
 		if page := markdownOf(t, r); !strings.Contains(page, "† marks a default") {
 			t.Errorf("got\n%s\nwant the † of the second sheet explained", page)
+		}
+	}
+}
+
+// The page provisions for the service's payment time, but must not claim that the sweep's jobs took it.
+func TestSave_SweptJobNamesItsUntimedCall(t *testing.T) {
+	for hold, want := range map[int64]bool{0: true, 40e6: false} {
+		r := reference(t)
+		plan := &r.Sweep.Plan
+		plan.Env, plan.CallsProvider, plan.HoldNS, r.SweepGiven = results.ExternalEnv, false, hold, true
+		plan.Sweep.SLOs = append(plan.Sweep.SLOs, latency.SLO{Span: latency.SpanJob, Percentile: results.P99, LimitNS: 1e9})
+		intent := swept(r, "intent")
+		intent.Job = intent.Lock
+		if got := firstSheet(t, r); strings.Contains(got, "(+ 1 provider call)") != want {
+			t.Errorf("with a hold of %d ns, got\n%s\nwant the call beside the job's time: %v", hold, got, want)
 		}
 	}
 }

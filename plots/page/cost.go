@@ -28,16 +28,19 @@ func (r review) remedy(f results.Form) (_ assessment.Remedy, found bool) {
 	return assessment.Remedy{}, false
 }
 
-// remedyName returns what the table of costs calls a remedy.
-func (r review) remedyName(remedy assessment.Remedy) string {
+// remedyName returns what the table of costs calls a remedy. If that has an intent, origin says where it comes from.
+func (r review) remedyName(remedy assessment.Remedy, origin string) string {
 	form, where := formOf(remedy), ""
+	if !form.Intent {
+		origin = ""
+	}
 	switch {
 	case form.Lock == "":
 		form.Lock, form.Guard, where = results.SetNX, results.GuardConditional, ", without the lock"
 	case form.Wait != results.NoWait && r.Sweep.Plan.SharedConnection:
 		where = ", on a pool of its own"
 	}
-	return text.LabelOf(remedy.Path, form, fmt.Sprint("WAIT ", r.Service.WaitReplicas)).Name + where
+	return text.LabelOf(remedy.Path, form, fmt.Sprint("WAIT ", r.Service.WaitReplicas)).Name + origin + where
 }
 
 func (r review) cost() text.Section {
@@ -55,32 +58,42 @@ func (r review) cost() text.Section {
 				"That is an fsync, plus a second one with a synced binary log and a round trip with a synchronous replica.",
 		},
 	}
-	if slices.ContainsFunc(r.Remedies, func(remedy assessment.Remedy) bool { return remedy.Disturbed }) {
+	if slices.ContainsFunc(r.Costs(), func(remedy *assessment.Remedy) bool { return remedy.Disturbed }) {
 		section.Notes = append(section.Notes, "The test machine stayed busy, so the costs at P99 are probably too high.")
 	} else if plain := r.Remedies[0]; plain.LeftOutRatio > 0.01 {
 		section.Notes = append(section.Notes, "The costs leave out "+units.Percent(plain.LeftOutRatio)+
 			" of the samples, which were taken while the test machine was disturbed.")
 	}
-	counted := r.Remedies[0].Work.ProviderCalls != nil
-	if counted {
+	inJob, hasIntent := r.remedy(results.FormOf("intent", false))
+	if hasIntent {
 		section.Rows[0] = append(section.Rows[0], "provider calls")
-		section.Notes = append(section.Notes, text.IntentWithOrder)
 	} else if r.intentUntested() {
 		section.Notes = append(section.Notes, "No row includes a payment intent.")
 	}
-	for _, remedy := range r.Remedies[1:] {
-		name, extra := r.remedyName(remedy), r.extraWork(remedy)
+	add := func(name, verdict string, remedy assessment.Remedy) {
+		extra, untimed := r.extraWork(remedy), ""
+		if extra.calls > 0 {
+			untimed = " + " + units.Count(int(extra.calls), "provider call")
+		}
 		row := []string{
-			name, r.verdict(remedy), r.difference(remedy, results.P50), r.difference(remedy, results.P99),
+			name, verdict, r.difference(remedy, results.P50) + untimed, r.difference(remedy, results.P99) + untimed,
 			signed(extra.roundTrips), signed(extra.commits),
 		}
-		if counted {
+		if hasIntent {
 			row = append(row, signed(extra.calls))
 		}
 		section.Rows = append(section.Rows, row)
 		if remedy.Problem != "" {
 			section.Notes = append(section.Notes, name+": "+string(remedy.Problem)+".")
 		}
+	}
+	for _, remedy := range r.Remedies[1:] {
+		if remedy.Path == inJob.Path && r.IntentStored != nil {
+			add(r.remedyName(inJob, " stored when the order is created"), r.verdict(inJob), *r.IntentStored)
+			section.Notes = append(section.Notes, "An intent that is stored when the order is created moves its call to "+
+				"that time. That row has the cost of the conditional UPDATE alone, and the trials of the row below it.")
+		}
+		add(r.remedyName(remedy, " made in the job"), r.verdict(remedy), remedy)
 	}
 	return section
 }

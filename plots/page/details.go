@@ -31,28 +31,36 @@ func (r review) change() text.Section {
 		return s
 	}
 	s.Notes = []string{"The UPDATE relies on a single writable database, and on an order never going back to unpaid."}
-	const record = "In one transaction, mark the order as paid with UPDATE … WHERE NOT paid, and insert the charge only " +
-		"if that has changed a row. Commit before the lock is released, even if the caller has hung up."
+	const record = "In one transaction, mark the order as paid with UPDATE … WHERE NOT paid%s, and insert the charge " +
+		"only if that has changed a row. Commit before the lock is released, even if the caller has hung up."
 	if r.Service.DatabaseOnly {
-		s.Lead = []string{record}
+		s.Lead = []string{fmt.Sprintf(record, "")}
 		return s
 	}
 	s.Lead = []string{
-		"Take these four steps under the lock. lockcost's example service, in bench/check/examples/go, takes them and " +
-			"passes every test of lockcost check.",
-		"1. Unless the order has a payment intent, create one, with the order's ID as the idempotency key. If the " +
-			"provider answers with an error, create one without a key.",
-		"2. Store the intent's ID with the order, unless another request has stored one first. Commit, and read it back.",
-		"3. Confirm the stored intent. It can be confirmed again after a decline, but it succeeds only once.",
-		"4. " + record,
+		"Take steps 1 and 2 when the order is created, and steps 3 to 5 under the lock. A job that finds no intent " +
+			"begins with step 1. This is “How to charge once” in lockcost's bench/check/README.md, which has the " +
+			"settings for Stripe, and examples. This review's trials had no declines, canceled intents or changed totals.",
+		"1. Create a payment intent without confirming it, with the order's ID in its metadata. Make its idempotency " +
+			"key of the order's ID, the total, the intent that it replaces, if any, and a number that starts at 0 in each " +
+			"request. Raise that number only after an error that the provider has stored under the key. After any other " +
+			"error, such as a timeout, fail, so that the retry sends the same key.",
+		"2. Store its ID and its amount with UPDATE … WHERE intent = OLD, where OLD is empty at first. Commit, and read " +
+			"the order again, because another request may have won.",
+		"3. Confirm only the stored intent. If the order's total has changed, cancel it instead. After an error other " +
+			"than a decline, get its status, because it may have succeeded.",
+		"4. If its status is canceled, and only then, replace it by steps 1 and 2, and go on with step 3.",
+		"5. Only the status succeeded, for the order's total, is paid. " +
+			fmt.Sprintf(record, " AND total = the amount received"),
+		"6. Let a webhook or a reconciling job take step 5 too. It finds the order in the metadata, even if a database " +
+			"failover has lost the stored intent. A retry gets that intent back only with the same key, so reconcile " +
+			"before the provider forgets it, which Stripe may do after 24 hours, and refund any second payment.",
 	}
 	s.Notes = append(s.Notes,
-		"The idempotency key is the order's ID, which must never be issued twice. After a failover, a database can "+
+		"An order's ID must never be issued twice, since the key is made of it. After a failover, a database can "+
 			"repeat a number that it has generated, so use a UUID.",
 		"If our provider has no payment intents, put an attempt number into the key, and increment it only when that "+
-			"attempt was declined. A key that contains only the order's ID would block the customer's second card.",
-		"Providers forget a key, typically after 24 hours. The stored intent protects a later retry, unless a "+
-			"database failover has lost it, so reconcile with the provider after a failover, before the keys expire.")
+			"attempt was declined. A key that contains only the order's ID would block the customer's second card.")
 	return s
 }
 

@@ -101,7 +101,7 @@ func WriteText(w io.Writer, record *assessment.Review) error {
 // Save writes the page of a finished review into dir, as HTMLFile, MarkdownFile and FigureFile.
 func Save(record *assessment.Review, dir string) error {
 	r := review{record}
-	figure, err := plots.RateSVG(r.sweep())
+	figure, err := plots.RateSVG(r.measuredSweep())
 	if err != nil {
 		return fmt.Errorf("drawing %s: %w", FigureFile, err)
 	}

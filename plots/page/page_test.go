@@ -246,11 +246,57 @@ func TestSave_WorkOfTheChange(t *testing.T) {
 	got := markdownOf(t, reference(t))
 	for _, want := range []string{
 		`commits a second with .*payment intent \|  \| 6,000 \|`, `calls a second with .*payment intent \|  \| 6,000 \|`,
-		`\| conditional UPDATE \+ payment intent \| no .* \+1 \| \+1 \| \+1 \|\n`,
+		`intent made in the job \| no \| [^|]* \+ 1 provider call \| [^|]* \+ 1 provider call \| \+1 \| \+1 \| \+1 \|\n`,
 		`1 extra round trip, 1 extra commit and 1 extra call .* at only 500 orders a second`,
 	} {
 		if !regexp.MustCompile(want).MatchString(got) {
 			t.Errorf("got\n%s\nwant it to match %q", got, want)
+		}
+	}
+}
+
+// setIntentCosts gives the intent a cost of 1.5 ms if the job makes it, and of 0.25 ms if the order has it.
+func setIntentCosts(r *assessment.Review) {
+	cost := func(ns int64) map[results.Percentile]latency.Cost {
+		c := r.Remedies[1].Cost[results.P50]
+		interval := *c.Interval
+		c.DiffNS, interval.LowNS, interval.HighNS, c.Interval = ns, ns-1, ns+1, &interval
+		return map[results.Percentile]latency.Cost{results.P50: c, results.P99: c}
+	}
+	inJob := slices.IndexFunc(r.Remedies, func(remedy assessment.Remedy) bool { return remedy.Path == "intent" })
+	r.Remedies[inJob].Cost = cost(15e5)
+	r.IntentStored = &assessment.Remedy{Path: "conditional", Work: r.Remedies[0].Work, Cost: cost(25e4)}
+}
+
+func TestSave_BothFormsOfTheIntent(t *testing.T) {
+	const estimate = "it adds an estimated 41.5 ms in all at P50 (1.50 ms + 40 ms)."
+	for _, c := range []struct {
+		change   func(*assessment.Review)
+		want     []string
+		unwanted string
+	}{
+		{func(*assessment.Review) {}, []string{
+			"is created, the job takes no extra round trip or commit, and adds 0.250 ms", estimate,
+			"intent stored when the order is created | no | 0.250 ms | 0.250 ms | 0 | 0 | 0 |",
+			"and, besides that call, adds 1.50 ms", "ask for the provider's rate limit",
+		}, "is one more call"},
+		{func(r *assessment.Review) { r.IntentStored = nil }, []string{"which was not measured alone", estimate},
+			"intent stored when the order is created |"},
+		{func(r *assessment.Review) { r.Service.HoldNS = 0 }, []string{"besides that call"}, "in all at P50"},
+		{func(r *assessment.Review) { r.IntentStored.Problem = "saturated" }, []string{
+			"no extra round trip or commit; its latency is inconclusive", "Part of this review is inconclusive",
+		}, "0.250 ms"},
+		{func(r *assessment.Review) { r.Today.Intent = true }, []string{"already send. That takes no extra"}, estimate},
+		{func(r *assessment.Review) { r.Service.DatabaseOnly = true }, nil, "rate limit"},
+	} {
+		got := markdownOf(t, changed(t, func(r *assessment.Review) { setIntentCosts(r); c.change(r) }))
+		for _, want := range c.want {
+			if !strings.Contains(got, want) {
+				t.Errorf("got\n%s\nwant it to contain %q", got, want)
+			}
+		}
+		if strings.Contains(got, c.unwanted) {
+			t.Errorf("got\n%s\nwant it without %q", got, c.unwanted)
 		}
 	}
 }

@@ -36,6 +36,8 @@ func guardOf(d assessment.Design) string {
 	return cmp.Or(guards[d.Guard], "the check “"+d.Guard+"” in the database")
 }
 
+const storedIntent = "a stored payment intent"
+
 // additions lists what a design has that base lacks.
 func additions(c, base assessment.Design) (parts []string) {
 	if c.Guard != base.Guard && guardOf(c) != "" {
@@ -45,7 +47,7 @@ func additions(c, base assessment.Design) (parts []string) {
 		parts = append(parts, "an idempotency key for the payment provider")
 	}
 	if c.Intent && !base.Intent {
-		parts = append(parts, "a stored payment intent")
+		parts = append(parts, storedIntent)
 	}
 	return parts
 }
@@ -94,9 +96,10 @@ func quoteLatency(l latency.Latency) string {
 	return strings.NewReplacer("≤", "at most ", "≥", "at least ").Replace(latencytext.Latency(l))
 }
 
-// changeTo describes what to add to today's service to get a design.
+// changeTo describes what to add to today's service to get a design. It advises the cheaper form of an intent.
 func (r review) changeTo(c *assessment.Design) string {
 	change := text.List(additions(*c, r.Today), "and")
+	change = strings.Replace(change, storedIntent, "a payment intent stored with each new order", 1)
 	if c.Guard != r.Today.Guard && guardOf(r.Today) != "" {
 		change += ", in place of " + guardOf(r.Today)
 	}

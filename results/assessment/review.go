@@ -42,6 +42,9 @@ type Review struct {
 	// Remedies begins with a plain lock, to which the costs of the others are relative.
 	Remedies     []Remedy `json:"remedies"`
 	CostRatePerS float64  `json:"cost_rate_per_s"` // rate at which Remedies were measured
+	// IntentStored is the job of a service that stores the intent when it creates the order, which is then the
+	// conditional UPDATE alone. It has only a cost, and is nil if that was not measured.
+	IntentStored *Remedy `json:"intent_stored,omitempty"`
 
 	// Sweep is the record of the remedies' capacity, without its Entries. SweepGiven is set if it was measured apart from
 	// the review, with settings of its own.
@@ -74,6 +77,17 @@ func (r *Review) AllAnomalies() []latency.Anomaly {
 // Designs returns today's design, and then those that it is compared with.
 func (r *Review) Designs() []*Design {
 	return slices.DeleteFunc([]*Design{&r.Today, r.Changed, r.Unlocked}, func(d *Design) bool { return d == nil })
+}
+
+// Costs returns all whose cost is measured: Remedies, and then IntentStored.
+func (r *Review) Costs() (all []*Remedy) {
+	for i := range r.Remedies {
+		all = append(all, &r.Remedies[i])
+	}
+	if r.IntentStored != nil {
+		all = append(all, r.IntentStored)
+	}
+	return all
 }
 
 // AddsIntent reports whether the change adds a stored payment intent.
@@ -126,7 +140,7 @@ func (r *Review) Problems() (all []string) {
 	if r.Times.Crashes == 0 || r.Times.PlannedFailovers == 0 {
 		all = append(all, "the duration of a failover could not be measured")
 	}
-	if slices.ContainsFunc(r.Remedies, func(remedy Remedy) bool { return remedy.Problem != "" }) {
+	if slices.ContainsFunc(r.Costs(), func(remedy *Remedy) bool { return remedy.Problem != "" }) {
 		all = append(all, "the measuring machine was too busy for the latencies")
 	}
 	if r.Sweep != nil && slices.ContainsFunc(r.Sweep.Capacity, func(c latency.Capacity) bool {
