@@ -78,6 +78,11 @@ func TestPlans(t *testing.T) {
 		k.Recovery = 5 * time.Second
 		return k
 	}
+	paying := func(path string) Known {
+		k := known("lock pay write commit done")
+		k.PayOtherCard, k.Profile.Steps[0][1].Event.Step.Key = "other card", path
+		return k
+	}
 	for name, test := range map[string]struct {
 		plan  func(Known) Plan
 		known Known
@@ -101,6 +106,12 @@ func TestPlans(t *testing.T) {
 		"a hang-up despite a late step": {HangUp, known("write commit done claim"), "1 2"},
 		"a worker needs its recovery":   {Interrupting(Kill), asynchronous(known(locked)), "none: the service works in"},
 		"and is then interrupted":       {Interrupting(Kill), recovering(asynchronous(known(locked))), "1 4 5"},
+
+		"an intent is canceled": {IntentCanceled, paying("/v1/payment_intents"), "2"},
+		"but a charge has none": {IntentCanceled, paying("/v1/charges"), "none: the request confirms no"},
+		"and not if a decline fails": {
+			IntentCanceled, paying("/v1/payment_intents").played(FaultDecline, 2, "sent lock fails", "harm"), "none: a decline",
+		},
 
 		"an unreachable lock is followed by a race": {Unreachable, known(locked), "1/3 2 3 4 5"},
 		"a crash under the lock, and after the end": {Crash, known(locked), "3 end"},
