@@ -70,9 +70,13 @@ func (r review) cost() text.Section {
 	} else if r.intentUntested() {
 		section.Notes = append(section.Notes, "No row includes a payment intent.")
 	}
+	if r.IntentStored != nil {
+		section.Notes = append(section.Notes, "Storing the intent when the order is created moves its call to that time. "+
+			"That row has the cost of the conditional UPDATE alone, and the trials of an intent that is made in the job.")
+	}
 	add := func(name, verdict string, remedy assessment.Remedy) {
 		extra, untimed := r.extraWork(remedy), ""
-		if extra.calls > 0 {
+		if extra.calls > 0 && r.conclusive(remedy) {
 			untimed = " + " + units.Count(int(extra.calls), "provider call")
 		}
 		row := []string{
@@ -90,8 +94,6 @@ func (r review) cost() text.Section {
 	for _, remedy := range r.Remedies[1:] {
 		if remedy.Path == inJob.Path && r.IntentStored != nil {
 			add(r.remedyName(inJob, " stored when the order is created"), r.verdict(inJob), *r.IntentStored)
-			section.Notes = append(section.Notes, "An intent that is stored when the order is created moves its call to "+
-				"that time. That row has the cost of the conditional UPDATE alone, and the trials of the row below it.")
 		}
 		add(r.remedyName(remedy, " made in the job"), r.verdict(remedy), remedy)
 	}
