@@ -28,6 +28,9 @@ type ServerKind struct {
 	// Scheme and TLSScheme are the URL schemes of an address with a user, without
 	// and with TLS: http, https. "" if the service has no such addresses.
 	Scheme, TLSScheme string
+	// DSN, if set, makes the service one SQL database, whose address has the form of the ledger's. It returns that
+	// address for the server at addr.
+	DSN func(at Access, addr string) string
 
 	// PeerPorts is the number of ports on which a member listens for the other members. PeerProxy means that a
 	// proxy can be put in front of the first of these ports.
@@ -134,13 +137,17 @@ type Access struct {
 	Addrs              []string // host:port of each server
 	Username, Password string
 	TLS                *tls.Config // nil for none
+	// DSN replaces the three fields above for a user's database. See ServerKind.DSN.
+	DSN string
 }
 
 // Addresses returns the addresses of the servers in the form that lockcost
 // accepts, with user and password if there are any.
 func (s *ServerKind) Addresses(access Access) (all []string) {
 	for _, addr := range access.Addrs {
-		if access.Username != "" {
+		if s.DSN != nil {
+			addr = s.DSN(access, addr)
+		} else if access.Username != "" {
 			addr = s.Scheme + "://" + url.UserPassword(access.Username, access.Password).String() + "@" + addr
 		}
 		all = append(all, addr)

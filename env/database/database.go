@@ -21,8 +21,11 @@ const (
 	Postgres Engine = "postgres"
 )
 
-// Format describes the addresses that Parse accepts, for messages.
-const Format = "postgres://user:password@host:port/database or mysql://…"
+// Format describes the addresses that Parse accepts, for messages, and PostgresFormat those of PostgreSQL.
+const (
+	Format         = PostgresFormat + " or mysql://…"
+	PostgresFormat = "postgres://user:password@host:port/database"
+)
 
 // Address is a parsed data source name (DSN).
 type Address struct {

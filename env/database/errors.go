@@ -79,9 +79,12 @@ func reply(err error) (class Class, message string) {
 	return "", ""
 }
 
-// Explain wraps err in one line that names the server and suggests a fix. It returns nil
+// Explain wraps err in one line that names the ledger and suggests a fix. It returns nil
 // if err is nil.
-func (a Address) Explain(err error) error {
+func (a Address) Explain(err error) error { return a.ExplainAs("ledger at "+a.Addr, err) }
+
+// ExplainAs is like Explain for a server with another name.
+func (a Address) ExplainAs(server string, err error) error {
 	if err == nil {
 		return nil
 	}
@@ -89,7 +92,7 @@ func (a Address) Explain(err error) error {
 	network, _ := errors.AsType[*net.OpError](err)
 	switch {
 	case class != "":
-		message += a.hint(class) + a.rejectedSetting(err)
+		message += cmp.Or(a.rejectedSetting(err), a.hint(class))
 	case network != nil && network.Op == "dial":
 		message = "unreachable (" + network.Err.Error() + "): check the address and that it is running"
 	case errors.Is(err, context.DeadlineExceeded):
@@ -103,7 +106,7 @@ func (a Address) Explain(err error) error {
 	default:
 		message = err.Error()
 	}
-	return explained{"ledger at " + a.Addr + ": " + strings.Join(strings.Fields(message), " "), err}
+	return explained{server + ": " + strings.Join(strings.Fields(message), " "), err}
 }
 
 func (a Address) hint(class Class) string {

@@ -30,3 +30,19 @@ func TestClassify_EndedSessions(t *testing.T) {
 		}
 	}
 }
+
+func TestExplain_RejectedSetting(t *testing.T) {
+	a, err := Parse("postgres://h/d?log_statement=all&work_mem=1MB")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for message, want := range map[string]string{
+		`permission denied to set parameter "log_statement"`: "so remove log_statement from the address",
+		`permission denied for schema public`:                "CREATE on the schema",
+	} {
+		got := a.Explain(&pgconn.PgError{Code: "42501", Message: message}).Error()
+		if !strings.HasSuffix(got, want) || strings.Contains(got, "grant") == strings.Contains(got, "remove") {
+			t.Errorf("got %q, want only the advice %q", got, want)
+		}
+	}
+}

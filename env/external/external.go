@@ -34,15 +34,15 @@ type Backend struct {
 	// RedlockNodes are standalone Redis servers. They share the credentials and TLS settings
 	// of the primary or, without one, of the first node.
 	RedlockNodes []string
-	// Services has the addresses of other lock services: host:port, or a URL
-	// such as http://user:password@host:port if the service has users.
+	// Services has the addresses of other lock services: host:port, or a URL such as http://user:password@host:port if
+	// the service has users. A database has one address, in the form of Ledger.
 	Services map[*env.ServerKind][]string
 	// MasterName is the Sentinels' name for the primary; "" means
 	// DefaultMasterName.
 	MasterName string
 	// Ledger is an address that database.Parse accepts, or "" for no ledger.
 	Ledger string
-	// TLS verifies the servers with rediss:// addresses, and a ledger whose
+	// TLS verifies the servers with rediss:// addresses, and a database whose
 	// address has tls=true or sslmode=verify-full.
 	TLS env.TLSOptions
 	// PasswordFile has the password of all Redis servers, but not that of the Sentinels.
@@ -86,20 +86,23 @@ func (p Backend) parse() (s *env.Stack, err error) {
 		return nil, err
 	}
 	usesTLS := s.Redis.TLS != nil
-	s.Ledger = p.Ledger
 	if p.Ledger != "" {
-		address, err := database.Parse(p.Ledger)
-		// The ledger does not get --tls-cert, because a MariaDB without a CA disconnects a client
-		// that presents one.
-		if err == nil && address.VerifiesTLS && p.TLS.CA != "" {
-			s.Ledger, err = address.WithCA(p.TLS.CA)
-		}
-		if err != nil {
+		var address database.Address
+		if s.Ledger, address, err = p.parseDatabase(p.Ledger); err != nil {
 			return nil, fmt.Errorf("ledger: %w", err)
 		}
 		usesTLS = usesTLS || address.VerifiesTLS
 	}
 	for service, addrs := range p.Services {
+		if service.DSN != nil {
+			dsn, address, err := p.parsePostgres(addrs[0])
+			if err != nil {
+				return nil, fmt.Errorf("--%s: %w", service.Name, err)
+			}
+			s.Services[service.Name] = env.Access{Addrs: []string{address.Addr}, DSN: dsn}
+			usesTLS = usesTLS || address.VerifiesTLS
+			continue
+		}
 		g := group{tlsConfig: tlsConfig}
 		format := addressFormat{scheme: service.Scheme, tlsScheme: service.TLSScheme, port: service.Port}
 		if _, err := g.addAll(service.Title, format, addrs); err != nil {
@@ -110,7 +113,7 @@ func (p Backend) parse() (s *env.Stack, err error) {
 	}
 	if p.TLS != (env.TLSOptions{}) && !usesTLS {
 		return nil, errors.New("TLS files are set but unused: use rediss:// for Redis, https:// for etcd, " +
-			"or tls=true or sslmode=verify-full for the ledger")
+			"or tls=true or sslmode=verify-full for a database")
 	}
 	return s, nil
 }
@@ -234,11 +237,7 @@ func addLedger(ctx context.Context, s *env.Stack) error {
 	defer db.Close()
 	address := db.Address
 	if err := db.PingContext(ctx); err != nil {
-		if errors.As(err, new(*tls.CertificateVerificationError)) {
-			return fmt.Errorf("%w; or accept any certificate with ?tls=skip-verify (MySQL) or ?sslmode=require",
-				explainTLS("ledger at "+address.Addr, err))
-		}
-		return cmp.Or(explainTLS("ledger at "+address.Addr, err), address.Explain(err))
+		return explainDatabase("ledger at "+address.Addr, address, err)
 	}
 	s.Nodes = append(s.Nodes, env.Node{Name: "ledger", Kind: env.KindLedger, Addr: address.Addr})
 	if address.TLS != nil {

@@ -15,12 +15,17 @@ var placeholder = regexp.MustCompile(`(^|[:/@=])(\$[A-Za-z_]\w*($|[:/@&])|\$[{(]
 // Unexpanded returns advice if one of the addresses seems to have a placeholder, and otherwise nil. A password can look
 // like one, so this only explains a failure.
 func (p Backend) Unexpanded() error {
-	for _, flag := range []struct {
+	type flag struct {
 		name      string
 		addresses []string
-	}{
+	}
+	flags := []flag{
 		{"redis", []string{p.Redis}}, {"sentinel", p.Sentinels}, {"redlock", p.RedlockNodes}, {"ledger", []string{p.Ledger}},
-	} {
+	}
+	for service, addresses := range p.Services {
+		flags = append(flags, flag{service.Name, addresses})
+	}
+	for _, flag := range flags {
 		if !slices.ContainsFunc(flag.addresses, placeholder.MatchString) {
 			continue
 		}

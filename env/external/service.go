@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"lockcost/env"
+	"lockcost/env/database"
 )
 
 // checkService checks that the servers are healthy members of one ensemble, and returns
@@ -41,6 +42,10 @@ func checkService(
 }
 
 func explainService(server string, service *env.ServerKind, access env.Access, err error) error {
+	if access.DSN != "" {
+		address, _ := database.Parse(access.DSN) // Backend.parse has accepted it
+		return explainDatabase(server, address, err)
+	}
 	for text, advice := range service.Hints {
 		if strings.Contains(err.Error(), text) {
 			return fmt.Errorf("%s %s", server, advice)

@@ -69,7 +69,7 @@ func deploy(t *testing.T, spec env.Spec) *deployment {
 		addr := access.Addrs[0]
 		switch service {
 		case postgres.Servers:
-			addr = "postgres://" + access.Username + ":" + access.Password + "@" + addr
+			addr = service.DSN(access, addr)
 		case etcd.Servers:
 			must(0, etcd.Service.Write(t.Context(), access, addr, "lockcost:"))(t)
 		case zookeeper.Servers:

@@ -231,7 +231,8 @@ func TestRun_RefusesALockThatExcludesNobody(t *testing.T) {
 	first, second := startPostgres(t), startPostgres(t)
 	refused(t, exitViolation, "the lock excludes nobody: .* 2 PostgreSQL servers", "--redis", a,
 		"--paths", "postgres-advisory",
-		"--postgres", "postgres://lockcost:any@"+tcpProxy(t, 400, addrOf(t, first), addrOf(t, second)))
+		"--postgres", "postgres://lockcost:any@"+tcpProxy(t, 400, addrOf(t, first), addrOf(t, second))+
+			"/postgres?sslmode=disable")
 	for _, command := range [][]string{{"drill"}, {"sweep"}} {
 		status, _, stderr := call(t, append(command, "--redis", both, "--out", t.TempDir())...)
 		if status != exitViolation || !regexp.MustCompile(want).MatchString(stderr) {

@@ -106,10 +106,7 @@ func TestRun_PgBouncer(t *testing.T) {
 				fmt.Sprintf(pgbouncerConfig, portOf(t, server), settings), "server.conf")
 			dsn := withAddr(t, server, addr)
 			// The connections that the load needs grow with the measured RTT, which is long on a busy machine.
-			args := []string{
-				"--redis", redis, "--ledger", dsn, "--postgres", "postgres://lockcost:any@" + addr, "--max-connections=28",
-				"--rate=6",
-			}
+			args := []string{"--redis", redis, "--ledger", dsn, "--postgres", dsn, "--max-connections=28", "--rate=6"}
 			paths := "--paths=fencing,postgres-advisory"
 			if name != "session" {
 				checkCleanPool(t, dsn) // this also opens all its sessions

@@ -23,14 +23,13 @@ import (
 // Flags name servers that the user runs. Each can also be set by an environment variable, which keeps passwords out of
 // the process list.
 type Flags struct {
-	Set      *pflag.FlagSet
-	servers  external.Backend
-	services map[*env.ServerKind]*[]string
+	Set     *pflag.FlagSet
+	servers external.Backend
 }
 
 // Define adds the flags to an empty set.
 func Define(set *pflag.FlagSet) *Flags {
-	f := &Flags{Set: set, services: map[*env.ServerKind]*[]string{}}
+	f := &Flags{Set: set}
 	s := &f.servers
 	set.StringVar(&s.Redis, "redis", "",
 		"Redis `address`: host:port, redis[s]://user:password@host:port/db or unix:///path")
@@ -50,7 +49,12 @@ func Define(set *pflag.FlagSet) *Flags {
 		"maximum number of connections to each server (default a third of its free connections)")
 	set.StringSliceVar(&s.RedlockNodes, "redlock", nil, "`list` of Redlock node addresses")
 	for _, service := range workloads.Services() {
-		f.services[service.ServerKind] = set.StringSlice(service.Name, nil, "`list` of "+service.Title+" addresses")
+		if service.DSN == nil {
+			set.StringSlice(service.Name, nil, "`list` of "+service.Title+" addresses")
+		} else {
+			set.String(service.Name, "", "`URL` of a "+service.Title+" database for locks, as for --ledger")
+			flagvalue.Address.Mark(set, service.Name)
+		}
 	}
 	flagvalue.Address.Mark(set, "redis", "ledger")
 	flagvalue.File.Mark(set, "redis-password-file", "tls-ca", "tls-cert", "tls-key")
@@ -93,9 +97,12 @@ func (f *Flags) Backend(origin func(*pflag.Flag) string) (external.Backend, erro
 		return p, err
 	}
 	p.Services = map[*env.ServerKind][]string{}
-	for service, addrs := range f.services {
-		if len(*addrs) > 0 {
-			p.Services[service] = *addrs
+	for _, service := range workloads.Services() {
+		flag := f.Set.Lookup(service.Name)
+		if list, ok := flag.Value.(pflag.SliceValue); ok && len(list.GetSlice()) > 0 {
+			p.Services[service.ServerKind] = list.GetSlice()
+		} else if !ok && flag.Changed {
+			p.Services[service.ServerKind] = []string{flag.Value.String()}
 		}
 	}
 	if err := p.Check(); err != nil {

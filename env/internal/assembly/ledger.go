@@ -62,7 +62,7 @@ func (b *builder) startPostgresLedger(ctx context.Context, password string) erro
 	if b.spec.RelaxedLedger && settings.Durability == "" {
 		settings.Durability = env.Relaxed
 	}
-	b.ledgerDSN = fmt.Sprintf("postgres://%s:%s@%s/postgres?sslmode=disable", service.User, password, b.ledger.Addr)
+	b.ledgerDSN = service.DSN(env.Access{Username: service.User, Password: password}, b.ledger.Addr)
 	b.ledger.ready = func(ctx context.Context) error { return env.ExecLedger(ctx, b.ledgerDSN) }
 	config := func(srv *server) string { return service.Config(srv.Instance, settings) }
 	return b.launchAll(ctx, []*server{b.ledger}, config)

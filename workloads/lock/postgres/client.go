@@ -59,11 +59,11 @@ func Open(ctx context.Context, access env.Access, o lock.Options) (*Client, erro
 	if err := checkSessions(ctx, access, addr); err != nil {
 		return nil, err
 	}
-	config, err := pgxpool.ParseConfig(dsn(addr))
+	config, err := pgxpool.ParseConfig(dsn(access, addr))
 	if err != nil {
 		return nil, err
 	}
-	setAccess(config.ConnConfig, access, addr)
+	limitConnections(config.ConnConfig, access)
 	size := min(max(o.Workers, 1), maxConnections)
 	config.MaxConns = int32(size)
 	config.AfterConnect = func(ctx context.Context, c *pgx.Conn) error {

@@ -1,18 +1,19 @@
 package postgres
 
 import (
+	"cmp"
 	"context"
 	_ "embed"
 	"encoding/binary"
 	"fmt"
 	"net"
-	"os"
+	"net/url"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"syscall"
+	"time"
 
 	"github.com/jackc/pgx/v5"
 
@@ -28,8 +29,7 @@ const user = "lockcost" // created by the script
 
 // Servers describes a PostgreSQL server, for advisory locks or as env.Spec.LedgerService.
 var Servers = &env.ServerKind{
-	Name: "postgres", Title: "PostgreSQL", Port: "5432", MaxNodes: 1,
-	Scheme: "postgres", TLSScheme: "postgres+tls",
+	Name: "postgres", Title: "PostgreSQL", MaxNodes: 1, DSN: dsn,
 	Program: programs.PostgresServer, Script: script, QuitSignal: syscall.SIGQUIT,
 	Image: "postgres:17", Volume: "/var/lib/postgresql/data",
 	// The RTT probe logs in as an unprivileged user and sends empty queries.
@@ -38,30 +38,7 @@ var Servers = &env.ServerKind{
 	User:      user,
 	Config:    config, Ready: ready, Status: memberStatus,
 	Health:  func(context.Context, env.Access, string) error { return nil }, // covered by memberStatus
-	Inspect: inspect, Limit: limit, Isolate: unsetClientVariables,
-	Hints: map[string]string{
-		"password authentication failed": "rejected the username or password",
-		"no password":                    "requires authentication: use postgres://user:password@host:port",
-		"server refused TLS connection":  "does not use TLS: use postgres://",
-		"pg_hba.conf":                    "has no pg_hba.conf entry for this user and host",
-	},
-}
-
-// clientVariable matches the variables of libpq, such as PGOPTIONS.
-var clientVariable = regexp.MustCompile(`^PG[A-Z]+$`)
-
-// unsetClientVariables removes libpq's variables from this process, and thus from those that it starts. pgx cannot be
-// told to ignore them, and an address cannot override them all.
-func unsetClientVariables() {
-	named := os.Getenv("PGHOST")+os.Getenv("PGHOSTADDR")+os.Getenv("PGSERVICE") != ""
-	for _, variable := range os.Environ() {
-		if name, _, _ := strings.Cut(variable, "="); clientVariable.MatchString(name) {
-			_ = os.Unsetenv(name)
-		}
-	}
-	if named { // a command that relied on them must not fall back to the default server
-		_ = os.Setenv("PGHOST", "/nonexistent")
-	}
+	Inspect: inspect, Limit: limit, Isolate: database.UnsetLibpqVariables,
 }
 
 // message formats a message of PostgreSQL's protocol: a type (except for the
@@ -86,30 +63,27 @@ func config(v env.Instance, c env.Ensemble) string {
 	}, "\n") + "\n"
 }
 
-// dsn overrides the variables that would lead the driver to another server or database, such as PGHOST.
-func dsn(addr string) string {
-	return "postgres://" + addr + "/postgres?sslmode=disable&connect_timeout=5"
+// dsn returns the user's address, or else that of a server that lockcost has started, where addr may be a proxy.
+func dsn(access env.Access, addr string) string {
+	login := url.UserPassword(access.Username, access.Password)
+	return cmp.Or(access.DSN, "postgres://"+login.String()+"@"+addr+"/postgres?sslmode=disable")
 }
 
-func setAccess(c *pgx.ConnConfig, access env.Access, addr string) {
-	c.User, c.Password = access.Username, access.Password
+// limitConnections bounds the number of connections, and the time that it takes to open one.
+func limitConnections(c *pgx.ConnConfig, access env.Access) {
+	c.ConnectTimeout = cmp.Or(c.ConnectTimeout, 5*time.Second)
 	database.LimitPostgres(c, access.Limiter)
-	if access.TLS != nil {
-		c.TLSConfig = access.TLS.Clone()
-		if c.TLSConfig.ServerName == "" {
-			c.TLSConfig.ServerName, _, _ = net.SplitHostPort(addr)
-		}
-	}
 }
 
 // connect opens a connection that uses no prepared statements, because a connection pooler would keep them after
 // we disconnect.
 func connect(ctx context.Context, access env.Access, addr string) (*pgx.Conn, error) {
-	config, err := database.ParsePostgresConfig(dsn(addr) + "&default_query_exec_mode=exec")
+	config, err := database.ParsePostgresConfig(dsn(access, addr))
 	if err != nil {
 		return nil, err
 	}
-	setAccess(config, access, addr)
+	config.DefaultQueryExecMode = pgx.QueryExecModeExec
+	limitConnections(config, access)
 	return pgx.ConnectConfig(ctx, config)
 }
 

@@ -1,9 +1,12 @@
 package service
 
 import (
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
+
+	"lockcost/env/database"
 )
 
 // nowhere replaces the addresses that the shell exports. Without any, a client would fall back to its default or to a
@@ -67,11 +70,12 @@ func hideAddress(name, value string, allowed []string) string {
 	}
 	hidden := replace(goDSN, replace(serverURL, value, hide), hide)
 	hidden = replace(setting, hidden, func(key, value string) string { return hideAddress(name+"/"+key, value, allowed) })
-	database := databaseVariable.MatchString(name)
+	ofDatabase := databaseVariable.MatchString(name)
 	switch {
-	case !database && ordinary.MatchString(name+"="+value):
+	case !ofDatabase && ordinary.MatchString(name+"="+value):
 		return hidden
-	case strings.Contains(hidden, nowhere) || !database && (!hostVariable.MatchString(name) || webURL.MatchString(value)):
+	case strings.Contains(hidden, nowhere) ||
+		!ofDatabase && (!hostVariable.MatchString(name) || webURL.MatchString(value)):
 		return replace(hostAndPort, hidden, hide)
 	case strings.Contains(value, `"`):
 		return replace(quotedHost, value, hide)
@@ -97,10 +101,7 @@ func hiddenVariables(environ, allowed []string) map[string]string {
 		if hidden := hideAddress(name, value, allowed); hidden != value {
 			all[name] = hidden
 		}
-		// libpq applies these two even to the URL of lockcost's own database.
-		if (name == "PGHOSTADDR" || name == "PGSERVICE") && value != "" {
-			all[name], all["PGHOST"] = "", nowhere
-		}
 	}
+	maps.Copy(all, database.HideLibpqServer(environ, nowhere))
 	return all
 }
