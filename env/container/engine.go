@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"net"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -16,6 +15,8 @@ import (
 	"github.com/moby/moby/client"
 	"github.com/testcontainers/testcontainers-go"
 	"github.com/testcontainers/testcontainers-go/log"
+
+	"lockcost/env/spelling"
 )
 
 const (
@@ -114,8 +115,7 @@ func checkLocal(host string) error {
 	if err != nil {
 		return &UnavailableError{Reason: fmt.Sprintf("DOCKER_HOST: %v", err)}
 	}
-	name := u.Hostname()
-	if u.Scheme == "unix" || name == "localhost" || net.ParseIP(name).IsLoopback() {
+	if u.Scheme == "unix" || spelling.Loopback(u.Hostname()) {
 		return nil
 	}
 	return &UnavailableError{Reason: fmt.Sprintf(

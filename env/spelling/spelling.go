@@ -4,6 +4,7 @@ package spelling
 import (
 	"errors"
 	"fmt"
+	"net"
 	"os"
 	"path/filepath"
 	"slices"
@@ -59,4 +60,9 @@ func Switches(names ...string) (err error) {
 		}
 	}
 	return err
+}
+
+// Loopback reports whether a host is localhost or a loopback address. It asks no resolver, so any other name is not.
+func Loopback(host string) bool {
+	return strings.EqualFold(host, "localhost") || net.ParseIP(host).IsLoopback()
 }

@@ -44,3 +44,14 @@ func TestSwitches(t *testing.T) {
 		t.Error("sometimes was accepted")
 	}
 }
+
+func TestLoopback(t *testing.T) {
+	for host, want := range map[string]bool{
+		"localhost": true, "LocalHost": true, "127.0.0.2": true, "::1": true,
+		"": false, "0.0.0.0": false, "10.0.0.1": false, "localhost.example.com": false,
+	} {
+		if got := Loopback(host); got != want {
+			t.Errorf("%q: got %v, want %v", host, got, want)
+		}
+	}
+}

@@ -8,9 +8,6 @@ import (
 type Application struct {
 	Path         string `json:"path"`                    // its lock and guard today
 	ClientConfig string `json:"client_config,omitempty"` // base name of the lock library's file
-	// ClientConfigSHA256 is the hash of that file. An interrupted review can be resumed only if the file is
-	// unchanged.
-	ClientConfigSHA256 string `json:"client_config_sha256,omitempty"`
 	// ClientConfigNotes are sentences about its settings that were translated, replaced or ignored.
 	ClientConfigNotes []string `json:"client_config_notes,omitempty"`
 	// Endpoint means that the service knows only one address of Redis, which follows the primary.

@@ -40,7 +40,8 @@ and $LOCKCOST_LEDGER with its parts, such as $LOCKCOST_LEDGER_PORT. Calls to Str
 The commands run in the directory of the --config file, whose keys are the names of the flags.
 
 Exit status: 0 no harm was found; 4 an outcome matches no serial run; 3 inconclusive;
-1 the service does not work even without a fault; 2 a flag or a setting is wrong.`,
+1 the service does not work even without a fault, or connects to another host without a proxy;
+2 a flag or a setting is wrong.`,
 		Example: `  lockcost check --config lockcost.yaml
   lockcost check --config lockcost.yaml --only released-before-commit/done-twice`,
 		Args: noArguments,

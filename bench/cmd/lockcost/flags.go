@@ -108,7 +108,7 @@ func poolFlags(set *pflag.FlagSet, instances, pool *int) {
 	set.IntVar(instances, "instances", 0, "number of instances of your service, which share the load (default 1)")
 	set.Var((*poolSize)(pool), "pool", "connections to Redis in each instance: the `size` of a pool (go-redis, Jedis, "+
 		"redis-py), or shared (Lettuce, ioredis, StackExchange.Redis, and Spring's RedisTemplate.setIfAbsent even with a "+
-		"Lettuce pool); on a Cluster, to each shard; by default, a large enough pool")
+		"Lettuce pool); by default, a large enough pool")
 }
 
 // checkInstances rejects an explicit 0, which a plan would take for the default.

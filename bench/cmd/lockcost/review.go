@@ -2,7 +2,6 @@ package main
 
 import (
 	"cmp"
-	"crypto/sha256"
 	"errors"
 	"fmt"
 	"path/filepath"
@@ -18,7 +17,6 @@ import (
 	"lockcost/bench/internal/serverflags"
 	"lockcost/bench/review"
 	"lockcost/env"
-	"lockcost/env/userfile"
 	"lockcost/plots/latencytext"
 	"lockcost/plots/page"
 	"lockcost/plots/text"
@@ -197,11 +195,7 @@ func (f *reviewFlags) check(c *cobra.Command) (err error) {
 	}
 	p.Endpoint, p.ClientConfigNotes = f.topology == env.TopologyEndpoint, f.clients.file.Notes
 	if f.clients.config != "" {
-		config, err := userfile.Read(f.clients.config)
-		if err != nil {
-			return fmt.Errorf("--client-config: %w", err)
-		}
-		p.ClientConfig, p.ClientConfigSHA256 = filepath.Base(f.clients.config), fmt.Sprintf("%x", sha256.Sum256(config))
+		p.ClientConfig = filepath.Base(f.clients.config)
 	}
 	if p.Paths[0].Client() != nil && !c.Flags().Changed("acquire-timeout") {
 		p.AcquireTimeoutNS = int64(libraryWait)

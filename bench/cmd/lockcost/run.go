@@ -104,6 +104,7 @@ func (f *runFlags) flags(c *cobra.Command) {
 		serverflags.RefuseEmpty(set.Lookup("slo"))
 		flagvalue.SLO.Mark(set, "slo")
 		poolFlags(set, &p.Instances, &p.Pool)
+		qualify(set, "pool", "; a Cluster has one for each shard")
 		f.outFlag(set)
 	})
 	f.external.flags(c)

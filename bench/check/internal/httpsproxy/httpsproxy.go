@@ -16,6 +16,8 @@ import (
 	"net/url"
 	"os"
 	"strings"
+
+	"lockcost/env/spelling"
 )
 
 // Reporter is told of the calls that have not reached the handler. Its methods are called concurrently.
@@ -103,7 +105,7 @@ func (s *Server) watch(conn net.Conn, state http.ConnState) {
 func (s *Server) serve(w http.ResponseWriter, r *http.Request) {
 	host := (&url.URL{Host: r.Host}).Hostname()
 	// A client whose connection was redirected does not know of the proxy, and names its host only in the header.
-	local := r.URL.Host == "" && (host == "" || host == "localhost" || net.ParseIP(host).IsLoopback())
+	local := r.URL.Host == "" && (host == "" || spelling.Loopback(host))
 	switch {
 	case !local && !s.authority.covers(host) && r.Host != s.plain.Addr().String():
 		s.reporter.Refused(host)

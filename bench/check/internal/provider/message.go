@@ -14,6 +14,8 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+
+	"lockcost/env/spelling"
 )
 
 // maxBody is the limit of a request's body, in bytes.
@@ -87,7 +89,7 @@ func (r *Request) Writes() bool { return r.Method != http.MethodGet && r.Method 
 // host returns the name of the host that the call is meant for. The Gateway's own address stands for Stripe's.
 func (r *Request) host() string {
 	name := strings.ToLower((&url.URL{Host: r.Host}).Hostname())
-	if name == "localhost" || net.ParseIP(name) != nil {
+	if spelling.Loopback(name) || net.ParseIP(name) != nil {
 		return stripeHost
 	}
 	return name

@@ -15,6 +15,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"lockcost/env/spelling"
 )
 
 // amountHeader is the header in which a stub can say how much a call has charged. It is negative for a refund.
@@ -38,7 +40,7 @@ func parseStubs(entries []string) (stubs []stub, _ error) {
 				"api.example.com=http://localhost:8080, or only the URL", entry)
 		}
 		// The repeated payments of a search must never reach a real provider.
-		if ip := net.ParseIP(u.Hostname()); u.Hostname() != "localhost" && !ip.IsLoopback() && !ip.IsPrivate() {
+		if !spelling.Loopback(u.Hostname()) && !net.ParseIP(u.Hostname()).IsPrivate() {
 			return nil, fmt.Errorf("--stub %q: the stub must be at localhost, or at a private IP address", entry)
 		}
 		stubs = append(stubs, stub{cmp.Or(strings.TrimRight(prefix, "/="), stripeHost), u})

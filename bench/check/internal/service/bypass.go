@@ -12,6 +12,8 @@ import (
 	"time"
 
 	psnet "github.com/shirou/gopsutil/v4/net"
+
+	"lockcost/env/spelling"
 )
 
 // This file finds the connections to other machines that pass no proxy, and knows which of them the user allows.
@@ -35,10 +37,12 @@ func (s *Deployment) allowedHosts() (allowed []string) {
 // visibleHosts returns the hosts whose addresses the commands inherit. Habit puts this machine into such a list, and
 // Docker's host may well run the user's own Redis, so neither counts.
 func (s *Deployment) visibleHosts() []string {
-	return slices.DeleteFunc(s.listedHosts(), func(host string) bool {
-		ip := net.ParseIP(host)
-		return host == "localhost" || ip.IsLoopback() || ip.IsUnspecified()
-	})
+	return slices.DeleteFunc(s.listedHosts(), thisMachine)
+}
+
+// thisMachine reports whether a connection to a host stays on this machine, whatever its network is.
+func thisMachine(host string) bool {
+	return spelling.Loopback(host) || net.ParseIP(host).IsUnspecified()
 }
 
 // listedHosts returns the hosts in allowVariable.
@@ -81,7 +85,7 @@ func (s *Deployment) noteConnections(p *process) {
 	}
 	for _, c := range all {
 		remote, toItself := net.ParseIP(c.Raddr.IP), c.Raddr.IP == c.Laddr.IP && listens(c.Raddr.Port)
-		if remote != nil && !remote.IsLoopback() && !remote.IsUnspecified() && !listens(c.Laddr.Port) && !toItself {
+		if remote != nil && !thisMachine(c.Raddr.IP) && !listens(c.Laddr.Port) && !toItself {
 			s.direct.add(net.JoinHostPort(remote.String(), strconv.Itoa(int(c.Raddr.Port))))
 		}
 	}
