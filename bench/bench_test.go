@@ -84,7 +84,12 @@ var notes []string
 func benchmark(b *testing.B, metric latency.SpanName) {
 	plan := benchPlan(b, metric)
 	if len(plan.Paths) == 0 { // testing would report the time of this function
-		b.Skip("none of the paths has this metric; with your own servers, the job needs $LOCKCOST_LEDGER")
+		reason := "none of the paths has an acquire"
+		if metric == latency.SpanJob {
+			reason = "with your own servers, the job needs $LOCKCOST_LEDGER"
+		}
+		notes = append(notes, "Not run: "+b.Name()+": "+reason) // b.Skip is silent without -v
+		b.SkipNow()
 	}
 	fmt.Println("arrivals:", plan.Arrivals) // as in the bench.txt of a run
 	var records []*latency.Record

@@ -78,8 +78,17 @@ func TestBenchmarks_NotesNameOnlyPrintedPaths(t *testing.T) {
 func TestBenchmarks_NoResultWithoutAPath(t *testing.T) {
 	envtest.Long(t)
 	out, err := exec.Command(os.Args[0], "-test.bench=Acquire", "-paths=row-lock").CombinedOutput()
-	if err != nil || strings.Contains(string(out), "ns/op") {
+	if err != nil || strings.Contains(string(out), "ns/op") || !strings.Contains(string(out), "has an acquire") {
 		t.Errorf("got %v and\n%s\nwant no result, because a row lock has no acquire", err, out)
+	}
+}
+
+func TestBenchmarks_SayWhyTheJobIsMissing(t *testing.T) {
+	command := exec.Command(os.Args[0], "-test.bench=Charge")
+	command.Env = append(os.Environ(), "LOCKCOST_REDIS="+processtest.Redis(t))
+	const want = "Not run: BenchmarkCharge: with your own servers, the job needs $LOCKCOST_LEDGER\n"
+	if out, err := command.CombinedOutput(); err != nil || strings.Count(string(out), want) != 1 {
+		t.Errorf("got %v and\n%s\nwant the line %q", err, out, want)
 	}
 }
 

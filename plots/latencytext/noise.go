@@ -122,7 +122,7 @@ func writeRate(n latency.Noise) string { return fmt.Sprintf("%.0f MiB/s", n.Writ
 
 // disturbedRounds lists the rounds of a comparison in which the machine was disturbed, with the evidence. If paths
 // were measured one after the other, it shows their mean.
-func disturbedRounds(c latency.Comparison) text.Section {
+func disturbedRounds(plan latency.Plan, c latency.Comparison) text.Section {
 	rows := [][]string{
 		{"round", "disturbed", "other processes", "steal", "throttled", "unrelated writes", "driver paused"},
 	}
@@ -133,13 +133,28 @@ func disturbedRounds(c latency.Comparison) text.Section {
 		}
 	}
 	for _, first := range c.Entries[0].Rounds {
-		if n := analysis.MeanNoise(byRound[first.Number]); analysis.Disturbance(n) != "" {
-			rows = append(rows, []string{
-				fmt.Sprint(first.Number + 1), units.Percent(n.DisturbedRatio), units.Percent(n.OtherProcessesRatio),
-				units.Percent(n.StealRatio), units.Percent(n.ThrottledRatio), writeRate(n), units.Percent(n.DriverPauseRatio),
-			})
+		rounds := byRound[first.Number]
+		n := analysis.MeanNoise(rounds)
+		if analysis.Disturbance(n) == "" {
+			continue
 		}
+		unseen := plan.External() || slices.ContainsFunc(rounds, func(r latency.Round) bool { return r.OthersHidden })
+		strained := slices.ContainsFunc(rounds, func(r latency.Round) bool { return r.Strained })
+		share := func(ratio float64, unknown bool) string { return known(units.Percent(ratio), ratio, unknown) }
+		rows = append(rows, []string{
+			fmt.Sprint(first.Number + 1), units.Percent(n.DisturbedRatio), share(n.OtherProcessesRatio, unseen),
+			share(n.StealRatio, unseen || strained), units.Percent(n.ThrottledRatio),
+			known(writeRate(n), n.WriteRate(), unseen || strained), share(n.DriverPauseRatio, strained),
+		})
 	}
 	const title = "Noisy rounds, with the share of the acquires that were disturbed, and of the CPU time lost"
 	return text.Section{Title: title, Rows: rows}
+}
+
+// known returns the cell of an amount of noise, unless that is 0 and may stand for unknown. See latency.Noise.
+func known(cell string, amount float64, unknown bool) string {
+	if amount == 0 && unknown {
+		return "unknown"
+	}
+	return cell
 }

@@ -37,6 +37,9 @@ func (s Sweep) provision() text.Section {
 	addPools(s.lockPoolName, lockPool)
 	addPools(s.ledgerPoolName, func(c latency.Capacity) int { return c.LedgerPool.Size })
 	addPools(s.heldPoolName, heldPool)
+	if holding := s.where(holdsTransaction); len(holding) > 0 && s.paymentUnknown() {
+		rows = append(rows, []string{"database connections with " + text.List(s.names(holding), "or"), "", "needs --hold"})
+	}
 	addTotals(qualified(s, "commits a second", s.Name, func(c latency.Capacity) int { return c.Commits }),
 		func(c latency.Capacity) float64 { return c.CommitsPerS }, units.Rate)
 	if s.Plan.CallsProvider || s.Plan.Effect == latency.EffectCharge && slices.ContainsFunc(s.Capacity, s.storesIntent) {
@@ -119,12 +122,16 @@ func (s Sweep) lockPoolName(c latency.Capacity) string {
 
 func holdsTransaction(c latency.Capacity) bool { return c.HoldsTransaction }
 
-// ledgerPoolName returns "" for a path whose pool is in the row of heldPoolName.
+// paymentUnknown reports whether the sweep was not told how long a payment takes. A pool for no payment at all would be
+// many times too small for a path that holds its connection meanwhile.
+func (s Sweep) paymentUnknown() bool { return s.Plan.HoldNS == 0 && !s.Review }
+
+// ledgerPoolName returns "" for a path whose pool is in the row of heldPoolName, or cannot be advised.
 func (s Sweep) ledgerPoolName(c latency.Capacity) string {
 	switch {
 	case !c.HoldsTransaction:
 		return "database connections"
-	case s.Plan.HoldNS > 0:
+	case s.Plan.HoldNS > 0, s.paymentUnknown():
 		return ""
 	}
 	return fmt.Sprintf("database connections with %s, if a %s takes no time",

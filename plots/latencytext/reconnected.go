@@ -53,7 +53,12 @@ func (s Sweep) reconnectionRows() [][]string {
 		if len(paths) == measured && measured > 1 && measured >= len(s.waiting()) {
 			subject = "WAIT " + o.singular
 		}
-		clauses = append(clauses, subject+" the SLO"+slowestWithNagle(paths))
+		step := slowestWithNagle(paths)
+		clause := subject + " the SLO" + describeLatency(step, len(paths) > 1)
+		if o.outcome == latency.SLOInconclusive {
+			clause += ", because " + whyInconclusive(step)
+		}
+		clauses = append(clauses, clause)
 	}
 	if clauses == nil {
 		return nil
@@ -62,13 +67,33 @@ func (s Sweep) reconnectionRows() [][]string {
 	return [][]string{{when, strings.Join(clauses, "; ")}}
 }
 
-// slowestWithNagle describes the worst step of some paths in latency.SeriesNagle, as the end of a clause.
-func slowestWithNagle(paths []latency.Capacity) string {
-	step := analysis.WithNagle(slices.MaxFunc(paths, func(a, b latency.Capacity) int {
+// slowestWithNagle returns the worst step of some paths in latency.SeriesNagle.
+func slowestWithNagle(paths []latency.Capacity) latency.Step {
+	return analysis.WithNagle(slices.MaxFunc(paths, func(a, b latency.Capacity) int {
 		return cmp.Compare(analysis.WithNagle(a).ValueNS, analysis.WithNagle(b).ValueNS)
 	}))
+}
+
+// doubts has the reasons why the SLO of a step is inconclusive, as they can follow "because".
+var doubts = map[latency.Doubt]string{
+	latency.DoubtSamples:  "there were too few samples",
+	latency.DoubtRounds:   "too few rounds were valid",
+	latency.DoubtInterval: "the limit is within the confidence interval",
+	latency.DoubtBacklog:  "a queue had formed, and may grow",
+	latency.DoubtStall:    "that depends on how often a server stalls",
+}
+
+func whyInconclusive(step latency.Step) string {
+	if step.Bottleneck == latency.BottleneckServerStalls {
+		return "Redis's stalls can explain the slow acquires"
+	}
+	return cmp.Or(doubts[step.Doubt], "the test machine can explain the slow acquires")
+}
+
+// describeLatency describes a step as the end of a clause. ofSeveral says that it is the worst of several paths.
+func describeLatency(step latency.Step, ofSeveral bool) string {
 	at, upTo, orMore := " at "+perSecond(step.RatePerS), "", ""
-	if len(paths) > 1 {
+	if ofSeveral {
 		upTo = "up to "
 	}
 	switch {

@@ -27,7 +27,8 @@ func TestSweep_AfterReconnection(t *testing.T) {
 	}{
 		{[2]int64{2.95e6, 3.95e6}, 6, "still meets the SLO, with a P99 of 4.0 ms at 3,000/s"},
 		{[2]int64{41.5e6, 3.95e6}, 6, "misses the SLO, with a P99 of 42 ms at 1,000/s"}, // a lower rate can be worse
-		{[2]int64{2.95e6, 3.95e6}, 2, "is not known to meet the SLO, with a P99 of 4.0 ms at 3,000/s"},
+		{[2]int64{2.95e6, 3.95e6}, 2,
+			"is not known to meet the SLO, with a P99 of 4.0 ms at 3,000/s, because too few rounds were valid"},
 	} {
 		r := resultstest.Sweep()
 		for i, rate := range r.Plan.Sweep.RatesPerS {

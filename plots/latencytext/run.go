@@ -22,7 +22,7 @@ func WriteDetails(w io.Writer, r *latency.Record) error {
 		sections = append(sections,
 			text.Section{Lead: []string{"== " + Conditions(r.Plan, c.Conditions)}},
 			latencies(r.Plan, c, "Acquire latency", latency.SpanAcquire), latencies(r.Plan, c, "WAIT alone", latency.SpanWait),
-			latencies(r.Plan, c, "Job latency", latency.SpanJob), outcomes(c), disturbedRounds(c))
+			latencies(r.Plan, c, "Job latency", latency.SpanJob), outcomes(c), disturbedRounds(r.Plan, c))
 	}
 	return text.Write(w, text.Fold(append(sections, work(r), text.Section{Title: "Not run", Notes: r.Plan.NotRun},
 		text.Section{Title: "Notes", Notes: notes(r)})))
@@ -153,8 +153,12 @@ func work(r *latency.Record) text.Section {
 
 // notes lists the verdicts, warnings and caveats of a record.
 func notes(r *latency.Record) (notes []string) {
+	// A proxy's RTT and a failover affect all paths of a round alike.
+	notes = findings(r.Entries, func(round latency.Round) []string {
+		return slices.Concat(round.Failovers, round.Warnings)
+	})
 	for _, e := range r.Entries {
-		notes = append(notes, findings(e)...)
+		notes = append(notes, findings([]latency.Entry{e}, badVerdict)...)
 		o := analysis.CountOutcomes(&e)
 		if o.Errors > 0 {
 			notes = append(notes, fmt.Sprintf("Errors of %s: %s.", e.Label(), o.Kinds()))
@@ -172,27 +176,50 @@ func notes(r *latency.Record) (notes []string) {
 	return append(append(notes, text.SingleHostNote(r.Plan.Env)...), r.Environment.Notes...)
 }
 
-// findings returns the first verdict or warning of each kind that a path's rounds had, with the
-// number of those rounds. The kind is the text before the colon.
-func findings(e latency.Entry) (notes []string) {
-	var kinds []string
-	byKind := map[string][]string{}
-	for _, round := range e.Rounds {
-		found := slices.Concat(round.Failovers, round.Warnings)
-		if len(round.Reasons) > 0 && !round.Interrupted && round.Disturbance == "" {
-			found = append(found, string(round.Verdict)+": "+explainVerdict(round, latency.SpanJob))
-		}
-		for _, finding := range found {
-			kind, _, _ := strings.Cut(finding, ":")
-			if byKind[kind] == nil {
-				kinds = append(kinds, kind)
+// badVerdict explains the verdict of a round, unless it is valid or the noise explains it.
+func badVerdict(round latency.Round) []string {
+	if len(round.Reasons) == 0 || round.Interrupted || round.Disturbance != "" {
+		return nil
+	}
+	return []string{string(round.Verdict) + ": " + explainVerdict(round, latency.SpanJob)}
+}
+
+// findings returns a note for each kind of finding in the rounds of some entries. It has the first of them, and says
+// where they occurred. The kind is the text before the colon.
+func findings(entries []latency.Entry, of func(latency.Round) []string) (notes []string) {
+	type group struct {
+		first  string
+		labels []string
+		rounds map[int]bool
+	}
+	var groups []*group
+	byKind := map[string]*group{}
+	for _, e := range entries {
+		for _, round := range e.Rounds {
+			for _, finding := range of(round) {
+				kind, _, _ := strings.Cut(finding, ":")
+				g := byKind[kind]
+				if g == nil {
+					g = &group{first: strings.TrimSuffix(finding, "."), rounds: map[int]bool{}}
+					groups, byKind[kind] = append(groups, g), g
+				}
+				if g.rounds[round.Number] = true; !slices.Contains(g.labels, e.Label()) {
+					g.labels = append(g.labels, e.Label())
+				}
 			}
-			byKind[kind] = append(byKind[kind], strings.TrimSuffix(finding, "."))
 		}
 	}
-	for _, kind := range kinds {
-		all := byKind[kind]
-		notes = append(notes, fmt.Sprintf("%s, in %s: %s.", e.Label(), units.Count(len(all), "run"), all[0]))
+	for _, g := range groups {
+		const maxLabels = 3
+		example := ""
+		if len(g.labels) > 1 {
+			example = ", for example"
+		}
+		if len(g.labels) > maxLabels {
+			g.labels = []string{g.labels[0], units.Count(len(g.labels)-1, "other measurement")}
+		}
+		notes = append(notes, fmt.Sprintf("%s, in %s%s: %s.",
+			text.List(g.labels, "and"), units.Count(len(g.rounds), "round"), example, g.first))
 	}
 	return notes
 }

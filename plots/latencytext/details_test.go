@@ -1,0 +1,61 @@
+package latencytext
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"lockcost/results"
+	"lockcost/results/latency"
+	"lockcost/results/latency/analysis"
+	"lockcost/results/resultstest"
+)
+
+func TestDisturbedRounds_UnknownIsNotZero(t *testing.T) {
+	for _, test := range []struct {
+		env   string
+		noise latency.Noise
+		want  string // other processes, steal, throttled, unrelated writes and driver paused
+	}{
+		{"", latency.Noise{DriverPauseRatio: 0.5}, "[0 % 0 % 0 % 0 MiB/s 50.0 %]"},
+		{results.ExternalEnv, latency.Noise{DriverPauseRatio: 0.5}, "[unknown unknown 0 % unknown 50.0 %]"},
+		{"", latency.Noise{StealRatio: 0.5, OthersHidden: true}, "[unknown 50.0 % 0 % unknown 0 %]"},
+		{"", latency.Noise{OtherProcessesRatio: 0.5, Strained: true}, "[50.0 % unknown 0 % unknown unknown]"},
+	} {
+		test.noise.DisturbedRatio = 0.5
+		c := latency.Comparison{Entries: []*latency.Entry{{Rounds: []latency.Round{{Noise: test.noise}}}}}
+		rows := disturbedRounds(latency.Plan{Stack: latency.Stack{Env: test.env}}, c).Rows
+		if got := fmt.Sprint(rows[len(rows)-1][2:]); got != test.want {
+			t.Errorf("%q, %+v: got %s, want %s", test.env, test.noise, got, test.want)
+		}
+	}
+}
+
+func TestNotes_WarnOnceForAllPaths(t *testing.T) {
+	r := fourPaths()
+	for i := range r.Entries {
+		for j := range 2 {
+			r.Entries[i].Rounds[j].Warnings = []string{fmt.Sprintf("replica RTT: median %d ms, target 1 ms", 2+i+j)}
+		}
+	}
+	got := slices.DeleteFunc(notes(r), func(note string) bool { return !strings.Contains(note, "replica RTT") })
+	if len(got) != 1 || !strings.Contains(got[0], "other measurements, in 2 rounds, for example: replica RTT: median 2") {
+		t.Errorf("got %q, want one note about all paths and two rounds", got)
+	}
+}
+
+// The sweep inside a review is one that was not given the time of a payment.
+func TestProvision_HeldPoolNeedsThePaymentsTime(t *testing.T) {
+	r := resultstest.Sweep()
+	if err := analysis.SummarizeRecord(r); err != nil {
+		t.Fatal(err)
+	}
+	r.Capacity[2].HoldsTransaction, r.Capacity[2].LedgerPool.Size = true, 777
+	for _, review := range []bool{false, true} { // a review knows the time, even if it is 0
+		got := fmt.Sprint(Sweep{Record: r, Review: review}.provision().Rows)
+		if strings.Contains(got, "777") != review || strings.Contains(got, "needs --hold") == review {
+			t.Errorf("review %v: got %s, want a size only for the review", review, got)
+		}
+	}
+}
