@@ -3,21 +3,35 @@ package review
 import (
 	"context"
 	"errors"
+	"io/fs"
 	"os"
 	"path/filepath"
 
+	"lockcost/results/latency"
 	"lockcost/results/latency/runstore"
 	"lockcost/results/safety"
 	"lockcost/results/store"
 )
 
-// Measured reports whether the review in dir has saved a round or a trial.
-func Measured(dir string) bool {
-	if sweep, err := runstore.Runs.Load(filepath.Join(dir, sweepDir)); err == nil && sweep.Count() > 0 {
-		return true
+// Measured reports whether the review in dir has saved a round or a trial. It fails if a record cannot be loaded,
+// because that may hold many.
+func Measured(dir string) (bool, error) {
+	rounds, sweepErr := saved(runstore.Runs, (*latency.Record).Count, filepath.Join(dir, sweepDir))
+	trials, err := saved(safety.Failovers, (*safety.Failover).Count, filepath.Join(dir, screeningDir))
+	return rounds+trials > 0, errors.Join(sweepErr, err)
+}
+
+// saved returns the number of results in the directory of a stage. Its record is empty until it is first saved.
+func saved[R any](kind store.Kind[R], count func(*R) int, dir string) (int, error) {
+	info, err := os.Stat(filepath.Join(dir, kind.File))
+	if errors.Is(err, fs.ErrNotExist) || err == nil && info.Size() == 0 {
+		return 0, nil
 	}
-	trials, err := safety.Failovers.Load(filepath.Join(dir, screeningDir))
-	return err == nil && trials.Count() > 0
+	record, err := kind.Load(dir)
+	if err != nil {
+		return 0, err
+	}
+	return count(record), nil
 }
 
 // measure returns the results that are stored in the directory name. If they are missing or incomplete, it

@@ -76,9 +76,6 @@ func Run(
 	if err := env.RequireLinux("a review, which injects faults,"); err != nil {
 		return nil, err
 	}
-	if previous == nil && Measured(dir.Name()) {
-		return nil, fmt.Errorf("%s holds the measurements of another review: choose another directory", dir.Name())
-	}
 	watch(experiment.Progress{Step: "checking the lock and its settings"})
 	if err := plan.observe(ctx, servers); err != nil {
 		return nil, err

@@ -55,7 +55,9 @@ func (m *measurement[R]) reopen() (err error) {
 	}
 	build, measured := "", false
 	if record != nil {
-		build, measured = savedState(record, out)
+		if build, measured, err = savedState(record, out); err != nil {
+			return fmt.Errorf("cannot resume: %w", err)
+		}
 	}
 	if measured && build != experiment.Build() {
 		return fmt.Errorf("cannot resume: %s was measured by lockcost %s, and this is %s: "+
@@ -71,16 +73,19 @@ func (m *measurement[R]) reopen() (err error) {
 }
 
 // savedState returns the experiment.Build that has written the record in dir, and whether it has any results.
-func savedState(record any, dir string) (build string, measured bool) {
+func savedState(record any, dir string) (build string, measured bool, err error) {
 	switch r := record.(type) {
 	case *latency.Record:
-		return r.Environment.Lockcost, !r.Interrupted || r.Count() > 0
+		return r.Environment.Lockcost, !r.Interrupted || r.Count() > 0, nil
 	case *safety.Failover:
-		return r.Environment.Lockcost, !r.Interrupted || r.Count() > 0
+		return r.Environment.Lockcost, !r.Interrupted || r.Count() > 0, nil
 	case *assessment.Review:
-		return r.Environment.Lockcost, !r.Interrupted || review.Measured(dir)
+		if r.Interrupted {
+			measured, err = review.Measured(dir)
+		}
+		return r.Environment.Lockcost, !r.Interrupted || measured, err
 	}
-	return "", true
+	return "", true, nil
 }
 
 // checkClientConfig returns an error if the file of --client-config has changed since the measurement began.

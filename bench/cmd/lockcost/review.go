@@ -293,7 +293,7 @@ func (f *reviewFlags) run(c *cobra.Command, _ []string) error {
 	}
 	return m.end(record, err, summarizer[assessment.Review]{
 		count: func(r *assessment.Review) int {
-			if _, measured := savedState(r, f.out); !measured {
+			if _, measured, err := savedState(r, f.out); !measured && err == nil { // what cannot be loaded is kept
 				return 0
 			}
 			return len(r.Designs())
