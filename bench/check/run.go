@@ -97,12 +97,12 @@ type task struct {
 	schedule plan.Schedule
 }
 
-// run plays the likely schedules of each fault, and then the unlikely ones. Those that it does not get to stay counted
-// as not reached.
+// run plays the likely schedules of each fault, then those that had to wait, and then the unlikely ones. Those that it
+// does not get to stay counted as not reached.
 func (s *search) run(ctx context.Context) (err error) {
 	s.deadline = time.Now().Add(s.budget())
 	s.judgeSerialRun()
-	var unlikely []task
+	var waiting, unlikely []task
 	faults := s.faults()
 	for i, f := range faults {
 		if s.over() {
@@ -119,14 +119,25 @@ func (s *search) run(ctx context.Context) (err error) {
 				likely = append(likely, t)
 			}
 		}
-		if err == nil {
-			err = s.play(ctx, likely, len(unlikely)+s.estimate(faults[i+1:]))
+		later := len(waiting) + len(unlikely) + s.estimate(faults[i+1:])
+		for ; len(likely) > 0 && err == nil && !s.mustWait(f); likely = likely[1:] {
+			err = s.play(ctx, likely[:1], len(likely)-1+later)
 		}
+		waiting = append(waiting, likely...)
 	}
 	if err != nil {
 		return err
 	}
-	return s.play(ctx, unlikely, 0)
+	return s.play(ctx, append(waiting, unlikely...), 0)
+}
+
+// mustWait reports whether the further schedules of a fault have to wait until each fault has had one. They do in the
+// second half of the budget, so that it does not end before the failovers. Until then the order stays, because a client
+// may take other steps after a failover than those that were learned.
+func (s *search) mustWait(f play.Fault) bool {
+	firstRound := f.Summary != ""
+	return time.Until(s.deadline) < s.budget()/2 && (!firstRound || !plan.Foundation(f.Name)) &&
+		slices.ContainsFunc(s.results, func(r plan.Result) bool { return r.Fault == f.Name })
 }
 
 // budget returns the time after which no further schedule is begun.

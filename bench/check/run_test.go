@@ -361,3 +361,26 @@ func TestRun_Budget(t *testing.T) {
 		t.Errorf("got %+v, want a schedule for each of the %d steps, and none reached", race, len(result.Steps))
 	}
 }
+
+func TestRun_ShortBudgetReachesTheFailover(t *testing.T) {
+	envtest.Long(t)
+	t.Parallel()
+	p := shop(t, "", "step-fails", "planned-failover")
+	p.Budget = 30 * time.Second
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	var begun []string
+	_, err := run(ctx, t, p, func(now experiment.Progress) {
+		if now.Unit == "" {
+			return
+		}
+		if begun = append(begun, now.Step); len(begun) == 1 {
+			time.Sleep(p.Budget / 2) // as if the first schedule were slow
+		} else {
+			cancel()
+		}
+	})
+	if len(begun) < 2 || begun[1] != "planned-failover" {
+		t.Errorf("got the schedules %q (%v), want the failover after one of step-fails", begun, err)
+	}
+}

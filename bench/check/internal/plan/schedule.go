@@ -65,6 +65,12 @@ const (
 	FaultWebhookTwice = "webhook-twice"
 )
 
+// Foundation reports whether other schedules are planned from the results of a fault's first round. They would be
+// missing, and not even counted, if that round were incomplete.
+func Foundation(name string) bool {
+	return slices.Contains([]string{FaultRace, FaultLockLost, FaultWebhookRace, FaultWebhookTwice}, name)
+}
+
 // NeedsNoFault reports whether the schedules with this name only repeat and interleave requests, as any day's traffic
 // does.
 func NeedsNoFault(name string) bool {
