@@ -19,6 +19,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"lockcost/bench/cost"
+	"lockcost/bench/cost/testbed"
 	"lockcost/bench/internal/experiment"
 	"lockcost/bench/internal/serverflags"
 	"lockcost/bench/load"
@@ -42,7 +43,7 @@ var benchPaths = flag.String("paths", strings.Join(workloads.Remedies(0), ","), 
 const defaultBenchtime = "4500x"
 
 func TestMain(m *testing.M) {
-	reexec.Main(cost.Subprocesses()...)
+	reexec.Main(testbed.Subprocesses()...)
 	_ = flag.Set("test.benchtime", defaultBenchtime) // the command line overrides it
 	flag.Parse()
 	if flag.Lookup("test.bench").Value.String() != "" {
@@ -194,7 +195,7 @@ func measure(b *testing.B, plan cost.Plan, say func(string)) *latency.Record {
 	for _, warning := range given.Warnings(stack) {
 		say("Warning: " + warning)
 	}
-	record, err := cost.Run(b.Context(), plan, stack, dir, nil, func(now experiment.Progress) {
+	record, err := plan.Run(b.Context(), stack, dir, nil, func(now experiment.Progress) {
 		if now.Warning != "" {
 			say("Warning: " + now.Warning)
 		}

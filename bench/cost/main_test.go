@@ -1,14 +1,10 @@
 package cost
 
 import (
-	"os"
 	"testing"
 
-	"lockcost/env/reexec"
+	"lockcost/bench/cost/internal/costtest"
+	"lockcost/bench/cost/testbed"
 )
 
-func TestMain(m *testing.M) {
-	reexec.Main(append(Subprocesses(), starvedWorker())...)
-	_ = os.Setenv(NoiseFilterEnv, "off") // parallel tests disturb each other; those of the noise turn it on again
-	m.Run()
-}
+func TestMain(m *testing.M) { costtest.Main(m, testbed.Subprocesses()...) }

@@ -10,31 +10,15 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/redis/go-redis/v9"
 
+	"lockcost/bench/cost/internal/costtest"
 	"lockcost/bench/internal/experiment"
 	"lockcost/env"
 	"lockcost/env/envtest"
-	"lockcost/env/external"
 	"lockcost/env/process/processtest"
 	"lockcost/plots/latencytext"
 	"lockcost/results/latency"
 	"lockcost/results/latency/analysis"
 )
-
-// connect returns a stack that knows the server only by its address.
-func connect(t *testing.T, addr string) *env.Stack {
-	t.Helper()
-	return envtest.StartWith(t, external.Backend{Redis: addr}, env.Spec{}, processtest.SkipIfMissing)
-}
-
-// startReplicated starts a primary with the settings, attaches a replica, and returns the
-// primary's address.
-func startReplicated(t *testing.T, v processtest.Version, settings ...string) string {
-	t.Helper()
-	primary := processtest.RedisOf(t, v, append(settings, "repl-diskless-sync no")...)
-	replica := processtest.RedisOf(t, v, "replicaof "+strings.Replace(primary, ":", " ", 1))
-	envtest.AwaitReplicaOf(t, &env.Stack{}, replica, primary)
-	return primary
-}
 
 // runDefaultPaths measures briefly, and checks that exactly the paths in want ran, without errors.
 func runDefaultPaths(t *testing.T, addr, want string) *latency.Record {
@@ -47,7 +31,7 @@ func runDefaultPaths(t *testing.T, addr, want string) *latency.Record {
 	plan.Workers = 16
 	plan.WaitTimeout = time.Second
 	plan.OpTimeout = 5 * time.Second
-	record, err := Run(t.Context(), plan, connect(t, addr), newRunDir(t), nil, func(experiment.Progress) {})
+	record, err := plan.Run(t.Context(), costtest.Connect(t, addr), costtest.NewDir(t), nil, func(experiment.Progress) {})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -107,12 +91,12 @@ func TestRun_UnavailableCommands(t *testing.T) {
 				envtest.Long(t)
 			}
 			t.Parallel()
-			addr := startReplicated(t, processtest.Installed, c.settings)
+			addr := costtest.StartReplicated(t, processtest.Installed, c.settings)
 			record := runDefaultPaths(t, addr, c.paths)
 			if got := latencytext.Headline(record); !strings.Contains(got, c.headline) {
 				t.Errorf("headline = %q, want it to contain %q", got, c.headline)
 			}
-			checkWarning(t, record, c.warning)
+			costtest.CheckWarning(t, record, c.warning)
 			checkNoKeys(t, addr)
 		})
 	}
@@ -124,7 +108,7 @@ func TestRun_NoReplica(t *testing.T) {
 	for name, setting := range map[string]string{"with INFO": "", "without INFO": "rename-command INFO ''"} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			checkWarning(t, runDefaultPaths(t, processtest.Redis(t, setting), withoutWait), `^Not run: .*replicas`)
+			costtest.CheckWarning(t, runDefaultPaths(t, processtest.Redis(t, setting), withoutWait), `^Not run: .*replicas`)
 		})
 	}
 }
@@ -144,7 +128,7 @@ func TestRun_DocumentedACL(t *testing.T) {
 	for _, v := range processtest.Versions() {
 		t.Run(v.Name, func(t *testing.T) {
 			t.Parallel()
-			addr := startReplicated(t, v, "user "+required)
+			addr := costtest.StartReplicated(t, v, "user "+required)
 			runDefaultPaths(t, "redis://lockcost:password@"+addr, allPaths)
 			checkNoKeys(t, addr)
 		})
@@ -157,14 +141,14 @@ func TestRun_Twemproxy(t *testing.T) {
 		t.Parallel()
 		backend := processtest.Redis(t)
 		record := runDefaultPaths(t, processtest.Twemproxy(t, backend), withoutWait)
-		checkWarning(t, record, `lacks CONFIG GET, HELLO, INFO, .*WAIT \(closes the connection\)`)
+		costtest.CheckWarning(t, record, `lacks CONFIG GET, HELLO, INFO, .*WAIT \(closes the connection\)`)
 		checkNoKeys(t, backend)
 	})
 	t.Run("two backends", func(t *testing.T) {
 		t.Parallel()
 		backends := []string{processtest.Redis(t), processtest.Redis(t)}
 		record := runDefaultPaths(t, processtest.Twemproxy(t, backends...), "setnx idempotent")
-		checkWarning(t, record, `fencing needs one token counter`)
+		costtest.CheckWarning(t, record, `fencing needs one token counter`)
 		checkNoKeys(t, backends...)
 	})
 }
@@ -173,11 +157,11 @@ func TestRun_HAProxyFailover(t *testing.T) {
 	t.Parallel()
 	envtest.Long(t)
 	servers := processtest.Start(t, env.Spec{Replicas: 1})
-	stack := connect(t, processtest.HAProxy(t, servers.Redis.Addrs()...))
+	stack := costtest.Connect(t, processtest.HAProxy(t, servers.Redis.Addrs()...))
 	plan := runPlan(t, "setnx")
 	plan.Rounds = 3
 	plan.Duration = time.Second
-	record, err := Run(t.Context(), plan, stack, newRunDir(t), nil, inSecondRound(t, servers, func(c *redis.Client) {
+	record, err := plan.Run(t.Context(), stack, costtest.NewDir(t), nil, inSecondRound(t, servers, func(c *redis.Client) {
 		if err := c.Do(t.Context(), "failover").Err(); err != nil {
 			t.Error(err)
 		}
@@ -185,7 +169,7 @@ func TestRun_HAProxyFailover(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	checkWarning(t, record, `^Failover in round 2: the primary changed: READONLY errors began at [\d:.]+ UTC`)
+	costtest.CheckWarning(t, record, `^Failover in round 2: the primary changed: READONLY errors began at [\d:.]+ UTC`)
 	if problems := latencytext.Problems(record); strings.Contains(problems, "overloaded") {
 		t.Errorf("problems = %q, want the failover not to count as saturation", problems)
 	}

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"lockcost/bench/cost/internal/rounds"
+	"lockcost/bench/cost/testbed"
 	"lockcost/results"
 	"lockcost/results/latency"
 	"lockcost/results/latency/analysis"
@@ -34,7 +36,7 @@ type action struct {
 //     the entries (see chooseEntries). A resumed record has them already.
 //  2. The comparisons get their rounds one after the other (see analysis.RoundsLeft).
 //  3. If jobs queue in those rounds after all, they are measured again (see afterQueue).
-func (p planner) next(entries []latency.Entry, solos soloRounds) action {
+func (p planner) next(entries []latency.Entry, solos rounds.Solos) action {
 	entries = slices.Clone(entries)
 	if len(entries) == 0 {
 		var untested []latency.Entry
@@ -76,14 +78,11 @@ func (p Plan) roundsLeft(c latency.Comparison) int {
 // duration returns the measured time of each path in a round of the comparison. At a lowered rate it grows, up to a
 // limit, so that the round keeps its number of jobs.
 func (p Plan) duration(c latency.Comparison) time.Duration {
-	if p.sweeps() {
-		return p.stepDuration(c)
-	}
 	usual, longest := p.Duration, p.Duration
 	if p.JobDuration > 0 && !measuresAcquire(c) {
 		usual = p.JobDuration
 	}
-	const limit = roundSamples * time.Second / LowRate * 5 / 4 // a driver stall may exclude some samples
+	const limit = roundSamples * time.Second / testbed.LowRate * 5 / 4 // a driver stall may exclude some samples
 	if p.OneRate {
 		longest = limit
 	} else if !c.LedgerSync { // all rounds together must still have a P99, even if noise takes a third of the samples
@@ -96,12 +95,8 @@ func (p Plan) duration(c latency.Comparison) time.Duration {
 
 // soloDuration returns the measured time of a solo round.
 func (p Plan) soloDuration() time.Duration {
-	shortest, longest := 500*time.Millisecond, 5*time.Second
-	if p.sweeps() { // it is the only one to measure the CPU time of a path that takes turns
-		shortest = max(shortest, min(2*p.Duration, time.Second))
+	if p.Keys > 0 { // the rounds themselves are long enough to show an overload
+		return min(rounds.SoloDuration(p.Plan), time.Second)
 	}
-	if p.Keys > 0 { // with hot keys, the rounds themselves are long enough to show an overload
-		longest = time.Second
-	}
-	return min(max(time.Duration(p.Rounds)*p.Duration/10, shortest), longest)
+	return rounds.SoloDuration(p.Plan)
 }

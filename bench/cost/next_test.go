@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"lockcost/bench/cost/internal/rounds"
 	"lockcost/results"
 	"lockcost/results/latency"
 	"lockcost/results/latency/analysis"
@@ -19,11 +20,9 @@ func testPlanner(t *testing.T, paths ...string) planner {
 	plan := runPlan(t, paths...)
 	plan.Rate, plan.Ledger = 1000, true
 	return planner{Plan: plan, ownServers: true, newEntries: func(c latency.Conditions) (entries []latency.Entry) {
-		for _, path := range plan.withControl() {
+		for _, path := range plan.Measured() {
 			if c.Effect == latency.EffectCharge || !path.NeedsLedger() {
-				entry := toEntry(path)
-				entry.Conditions = c
-				entries = append(entries, entry)
+				entries = append(entries, latency.Entry{Path: path.Name, Control: path.Control, Conditions: c})
 			}
 		}
 		return entries
@@ -81,11 +80,11 @@ func describe(e latency.Entry) string {
 	return fmt.Sprintf("%s@%v", kind, e.RatePerS)
 }
 
-// play follows a planner to the end of a run. The i-th letters of solos and rounds are the outcomes of the i-th solo
+// play follows a planner to the end of a run. The i-th letters of solos and outcomes are the outcomes of the i-th solo
 // run and round, and the remaining ones are ".". It returns the rates of the solo rounds, the rounds, and the entries.
-func play(t *testing.T, p planner, solos, rounds string) (gotSolos, gotRounds []string, entries []latency.Entry) {
+func play(t *testing.T, p planner, solos, outcomes string) (gotSolos, gotRounds []string, entries []latency.Entry) {
 	letter := func(letters string, i int) byte { return (letters + ".")[min(i, len(letters))] }
-	var done soloRounds
+	var done rounds.Solos
 	for range 100 {
 		before := slices.Clone(entries)
 		s := p.next(entries, done)
@@ -100,7 +99,7 @@ func play(t *testing.T, p planner, solos, rounds string) (gotSolos, gotRounds []
 			done, gotSolos = append(done, *s.solo), append(gotSolos, fmt.Sprint(s.solo.RatePerS))
 		case s.round != nil:
 			for _, e := range s.round.Entries {
-				e.Rounds = append(e.Rounds, outcome(len(e.Rounds), letter(rounds, len(gotRounds))))
+				e.Rounds = append(e.Rounds, outcome(len(e.Rounds), letter(outcomes, len(gotRounds))))
 			}
 			gotRounds = append(gotRounds, describe(*s.round.Entries[0]))
 		default:

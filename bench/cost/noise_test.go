@@ -8,6 +8,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"lockcost/bench/cost/internal/costtest"
 	"lockcost/bench/internal/experiment"
 	"lockcost/env"
 	"lockcost/env/envtest"
@@ -23,7 +24,7 @@ import (
 func noisePlan(t *testing.T) (Plan, *env.Stack) {
 	t.Helper()
 	envtest.Linux(t)
-	t.Setenv(NoiseFilterEnv, "")
+	costtest.FilterNoise(t)
 	plan := runPlan(t, "setnx")
 	plan.Rate, plan.Rounds, plan.Warmup, plan.Duration = 500, 3, 0, 400*time.Millisecond
 	return plan, processtest.Start(t, plan.Spec())
@@ -35,14 +36,14 @@ func TestRun_LeavesOutDisturbedMoments(t *testing.T) {
 	envtest.Retry(t, func(t *testing.T, times *envtest.Times) {
 		plan, stack := noisePlan(t)
 		plan.Duration = time.Second
-		dir := newRunDir(t)
-		_, err := Run(t.Context(), plan, stack, dir, nil, inSecondRound(t, stack, func(*redis.Client) {
+		dir := costtest.NewDir(t)
+		_, err := plan.Run(t.Context(), stack, dir, nil, inSecondRound(t, stack, func(*redis.Client) {
 			defer envtest.Disturb(t, runtime.NumCPU())()
 			time.Sleep(plan.Duration / 4)
 		}))
-		noError(t, err)
+		costtest.NoError(t, err)
 		record, err := runstore.Runs.Load(dir.Name())
-		noError(t, err)
+		costtest.NoError(t, err)
 		setnx := record.Entries[1]
 		if len(setnx.Rounds) != plan.Rounds {
 			t.Fatalf("got %d rounds, want the planned %d", len(setnx.Rounds), plan.Rounds)
@@ -52,12 +53,12 @@ func TestRun_LeavesOutDisturbedMoments(t *testing.T) {
 			return
 		}
 		intervals, err := hlog.Read(setnx, dir.Name())
-		noError(t, err)
+		costtest.NoError(t, err)
 		logged := hlog.Pool(intervals, func(i hlog.Interval) bool { return i.Span == latency.SpanAcquire }).Count()
 		if counted := setnx.Summary[latency.SpanAcquire][results.P50].Samples; counted >= logged {
 			t.Errorf("the summary has %d samples and the log %d, want the disturbed ones only in the log", counted, logged)
 		}
-		checkWarning(t, record, `^The percentiles leave out up to [\d.]+ % of the samples`)
+		costtest.CheckWarning(t, record, `^The percentiles leave out up to [\d.]+ % of the samples`)
 	})
 }
 
@@ -65,10 +66,10 @@ func TestRun_MachineStaysDisturbed(t *testing.T) {
 	envtest.Long(t)
 	envtest.Idle(t)
 	plan, stack := noisePlan(t)
-	plan.Paths, plan.Duration = append(plan.Paths, mustFind(t, "fencing")), 2*plan.Duration
+	plan.Paths, plan.Duration = append(plan.Paths, costtest.Find(t, "fencing")), 2*plan.Duration
 	envtest.Disturb(t, runtime.NumCPU())
 	announced := false
-	record, err := Run(t.Context(), plan, stack, newRunDir(t), nil, func(p experiment.Progress) {
+	record, err := plan.Run(t.Context(), stack, costtest.NewDir(t), nil, func(p experiment.Progress) {
 		announced = announced || strings.Contains(p.Warning, "this machine is busy")
 		if p.Unit == "rounds" && (!announced || p.Total != plan.Rounds) {
 			t.Errorf("got the progress %+v, want it after a warning, and without added rounds", p)
@@ -80,7 +81,7 @@ func TestRun_MachineStaysDisturbed(t *testing.T) {
 	if cost := record.Entries[2].Cost[latency.SpanAcquire]; cost[results.P99].Rounds == 0 {
 		t.Errorf("got the costs %v, want one at P99", cost)
 	}
-	checkWarning(t, record, `[\d.]+ % of the CPU time, so the P99s and costs are probably too high`)
+	costtest.CheckWarning(t, record, `[\d.]+ % of the CPU time, so the P99s and costs are probably too high`)
 	if warnings := strings.Join(latencytext.Warnings(record), " "); strings.Contains(warnings, "A server stalled") {
 		t.Errorf("the warnings blame a server: %s", warnings)
 	}
@@ -109,7 +110,7 @@ func TestRun_KeepsStallOfRedis(t *testing.T) {
 			envtest.Retry(t, func(t *testing.T, times *envtest.Times) {
 				plan, stack := noisePlan(t)
 				watch := inSecondRound(t, stack, func(c *redis.Client) { inject(t, c) })
-				record, err := Run(t.Context(), plan, stack, newRunDir(t), nil, watch)
+				record, err := plan.Run(t.Context(), stack, costtest.NewDir(t), nil, watch)
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -119,51 +120,9 @@ func TestRun_KeepsStallOfRedis(t *testing.T) {
 					return
 				}
 				if !setnx.Disturbed(latency.SpanAcquire) { // otherwise the warning is about the machine
-					checkWarning(t, record, `^(A server|Something) stalled during the acquire`)
+					costtest.CheckWarning(t, record, `^(A server|Something) stalled during the acquire`)
 				}
 			})
 		})
-	}
-}
-
-// The child of BGSAVE keeps a CPU busy, but is no other process.
-func TestMeasure_SnapshotIsNoNoise(t *testing.T) {
-	envtest.Long(t)
-	envtest.Idle(t)
-	envtest.Retry(t, func(t *testing.T, times *envtest.Times) {
-		plan, stack := noisePlan(t)
-		plan.Duration = 2500 * time.Millisecond
-		client := envtest.Client(t, stack, stack.Redis.Primary)
-		const fill = `for i = 1, 400000 do redis.call('SET', 'fill:' .. i, string.rep(redis.sha1hex(i), 5)) end`
-		if err := client.WithTimeout(envtest.Timeout).Eval(t.Context(), fill+" return 1", nil).Err(); err != nil {
-			t.Fatal(err)
-		}
-		var child time.Duration
-		round := measureWithFault(t, stack, plan, duringRun, func() {
-			start := time.Now()
-			client.BgSave(t.Context())
-			for client.InfoMap(t.Context(), "persistence").Item("Persistence", "rdb_bgsave_in_progress") == "1" {
-				time.Sleep(20 * time.Millisecond)
-			}
-			child = time.Since(start)
-		})
-		if !round.Strained {
-			t.Errorf("got the noise %+v, want it marked as possibly caused by the snapshot", round.Noise)
-		}
-		others := time.Duration(round.OtherProcessesRatio * float64(round.CPUs) * float64(round.WindowNS))
-		if others > child/2 {
-			times.Errorf("other processes ran for %v during a snapshot of %v", others, child)
-		}
-	})
-}
-
-// The user's Redis may be one of the other processes.
-func TestMeasure_OnlyTheDriverWithUsersServers(t *testing.T) {
-	envtest.Idle(t)
-	plan, stack := noisePlan(t)
-	users := &env.Stack{Backend: "external", Redis: stack.Redis}
-	round := measureWithFault(t, users, plan, beforeRun, func() { envtest.Disturb(t, 1) })
-	if round.OtherProcessesRatio > 0 || round.StealRatio > 0 {
-		t.Errorf("got the noise %+v, want only that of the driver", round.Noise)
 	}
 }

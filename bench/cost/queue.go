@@ -3,6 +3,7 @@ package cost
 import (
 	"slices"
 
+	"lockcost/bench/cost/testbed"
 	"lockcost/results/latency"
 	"lockcost/results/latency/analysis"
 )
@@ -16,7 +17,7 @@ const maxIdleRate = 1000
 // A host is often slow for only a few seconds, so the job first gets a second attempt. After that its rate is halved
 // for as long as that shortens the wait. If it does not, the rounds at the higher rate count after all.
 func (p planner) afterQueue(entries []latency.Entry, c latency.Comparison, left int) []latency.Entry {
-	const lowest = LowRate / 2.0 // a VM that loses much of its time to steal can queue even at LowRate
+	const lowest = testbed.LowRate / 2.0 // a VM that loses much of its time to steal can queue even at testbed.LowRate
 	queued := func(e *latency.Entry) bool { return p.decidesRate(*e) && analysis.Queued(*e) }
 	if c.Entries[0].JobQueued || !slices.ContainsFunc(c.Subjects(), queued) || left > 0 && !showsOnlyQueue(c) {
 		return nil

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"lockcost/bench/cost/internal/rounds"
+	"lockcost/bench/cost/testbed"
 	"lockcost/results"
 	"lockcost/results/latency"
 	"lockcost/results/latency/analysis"
@@ -41,7 +43,7 @@ func (p Plan) plannedConditions() (all []latency.Conditions) {
 
 // chooseEntries returns the entries of a new record, in the order in which they are measured. The choice is final
 // only if there are no untested entries, which have to run alone first.
-func (p planner) chooseEntries(solos soloRounds) (all, untested []latency.Entry) {
+func (p planner) chooseEntries(solos rounds.Solos) (all, untested []latency.Entry) {
 	for _, c := range p.plannedConditions() {
 		if p.Share.Count > 0 { // all drivers must follow the same plan
 			all = append(all, p.newEntries(c)...)
@@ -91,7 +93,7 @@ func (p Plan) utilizationRates(solo latency.Round) (rates []float64) {
 
 // jobEntries returns the entries for the planned conditions, at a rate that is halved until no solo round shows it to
 // be too high.
-func (p planner) jobEntries(c latency.Conditions, solos soloRounds) []latency.Entry {
+func (p planner) jobEntries(c latency.Conditions, solos rounds.Solos) []latency.Entry {
 	const maxHalvings = 6
 	if p.JobRate > 0 {
 		c.RatePerS = p.JobRate
@@ -113,7 +115,7 @@ func (p planner) jobEntries(c latency.Conditions, solos soloRounds) []latency.En
 
 // acquireEntries returns entries that measure only the acquire, at the planned rate and without the ledger, and marks
 // the same paths in jobs as JobOnly. It returns nil if the jobs can measure their acquires themselves, or have to.
-func (p planner) acquireEntries(c latency.Conditions, jobs []latency.Entry, solos soloRounds) []latency.Entry {
+func (p planner) acquireEntries(c latency.Conditions, jobs []latency.Entry, solos rounds.Solos) []latency.Entry {
 	// On a single CPU, an acquire may have to wait for the job before it. How often it does drifts with the speed of the
 	// machine, and a path with a longer job would seem to have a slower lock.
 	const maxSharedRate = 500 // up to this rate, the acquire's P99 was the same with the ledger and without it
@@ -136,44 +138,19 @@ func (p planner) acquireEntries(c latency.Conditions, jobs []latency.Entry, solo
 }
 
 // entries returns an entry for each path under the conditions, with its solo round if it has had one that counts.
-func (p planner) entries(c latency.Conditions, solos soloRounds) []latency.Entry {
+func (p planner) entries(c latency.Conditions, solos rounds.Solos) []latency.Entry {
+	const excuses = 8
 	entries := p.newEntries(c)
 	for i, e := range entries {
 		entries[i].NeedsHeadroom = !e.Control && p.ownServers && p.Keys == 0 && c.Effect == latency.EffectCharge
 		entries[i].RarelyIdle = entries[i].NeedsHeadroom && c.RatePerS > maxIdleRate
-		entries[i].Solo = solos.find(e)
+		entries[i].Solo = solos.Find(e, tooHighAlone, excuses)
 	}
 	return entries
 }
 
 func withoutSolo(entries []latency.Entry) []latency.Entry {
 	return slices.DeleteFunc(slices.Clone(entries), func(e latency.Entry) bool { return e.Control || e.Solo != nil })
-}
-
-// soloRounds has an entry for every attempt to measure a path alone, in order, with the result in Solo. The paths run
-// alone because taking turns in short slices would hide that one of them cannot keep up.
-type soloRounds []latency.Entry
-
-// find returns the solo round that counts for an entry, or nil if another attempt is needed. That is the first one that
-// passed, or else the third, because a single stall can make an attempt fail.
-func (s soloRounds) find(entry latency.Entry) *latency.Round {
-	const maxStalled = 0.02 // the slow command of another client would count as the CPU time of this path
-	attempts := 3
-	excuses := 8 // for all paths together: so many failures on a disturbed machine are not counted
-	for _, solo := range s {
-		passed := solo.Solo.Verdict == latency.Valid && !tooHighAlone(solo) && solo.Solo.ServerStalls.Ratio() < maxStalled
-		// A path that runs out of connections fails every time, and must not use up the excuses of the others.
-		excusable := solo.Series == "" && (solo.HeldNS == 0 || solo.NeedsHeadroom)
-		switch {
-		case !passed && solo.Solo.Disturbance != "" && excuses > 0 && excusable:
-			excuses--
-		case solo.Conditions == entry.Conditions && solo.Name() == entry.Name():
-			if attempts--; passed || attempts == 0 {
-				return solo.Solo
-			}
-		}
-	}
-	return nil
 }
 
 // mayHalve reports whether the rate may be lowered at all, and would still leave a job for each round.
@@ -203,5 +180,5 @@ func tooHighAlone(e latency.Entry) bool {
 		return e.RatePerS/2 >= minSyncedRate
 	}
 	// A round that the driver has spoiled cannot show that the path keeps up.
-	return e.RatePerS/2 >= LowRate && e.Solo.Verdict == latency.Invalid
+	return e.RatePerS/2 >= testbed.LowRate && e.Solo.Verdict == latency.Invalid
 }

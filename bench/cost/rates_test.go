@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"lockcost/bench/cost/internal/costtest"
+	"lockcost/bench/cost/testbed"
 	"lockcost/bench/internal/experiment"
 	"lockcost/env"
 	"lockcost/env/envtest"
@@ -29,7 +31,7 @@ func TestRun_JobAtLowerRate(t *testing.T) {
 	plan.OpTimeout = 5 * time.Second // so that a stall of the machine costs no grant
 	plan.LedgerRTTs = []time.Duration{10 * time.Millisecond}
 	stack := processtest.Start(t, plan.Spec())
-	record, err := Run(t.Context(), plan, stack, newRunDir(t), nil, func(experiment.Progress) {})
+	record, err := plan.Run(t.Context(), stack, costtest.NewDir(t), nil, func(experiment.Progress) {})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -40,7 +42,7 @@ func TestRun_JobAtLowerRate(t *testing.T) {
 			acquire.Conditions, acquire.Rounds[0].Granted)
 	}
 	var summary strings.Builder
-	noError(t, latencytext.WriteSummary(&summary, record))
+	costtest.NoError(t, latencytext.WriteSummary(&summary, record))
 	noted := strings.Contains(summary.String(), "(lowered from 300/s)") &&
 		strings.Contains(strings.Join(latencytext.Notes(record), " "), "/s was too much: ")
 	if job.RatePerS > 150 || job.Measures(latency.SpanAcquire) || !noted {
@@ -54,7 +56,7 @@ func TestRun_AcquireIsNotMeasuredBesideABusyLedger(t *testing.T) {
 	plan := runPlan(t, "setnx")
 	plan.Rate, plan.JobRate, plan.Rounds, plan.Duration, plan.Ledger = 1000, 1000, 1, 100*time.Millisecond, true
 	stack := processtest.Start(t, plan.Spec())
-	record, err := Run(t.Context(), plan, stack, newRunDir(t), nil, func(experiment.Progress) {})
+	record, err := plan.Run(t.Context(), stack, costtest.NewDir(t), nil, func(experiment.Progress) {})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -113,7 +115,7 @@ func TestRun_WaitAtTheLedger(t *testing.T) {
 				var busy atomic.Bool
 				busy.Store(true)
 				crowdOut(t, stack, &busy)
-				record, err := Run(t.Context(), plan, stack, newRunDir(t), nil, func(p experiment.Progress) {
+				record, err := plan.Run(t.Context(), stack, costtest.NewDir(t), nil, func(p experiment.Progress) {
 					if p.Unit == "rounds" {
 						busy.Store(p.Done < c.slowRounds)
 					}
@@ -174,22 +176,11 @@ func TestPlan_DurationLeavesAP99(t *testing.T) {
 
 func TestPlan_DurationWithOneRate(t *testing.T) {
 	const ms = time.Millisecond
-	plan := Plan{Rate: 500, Duration: 1250 * ms, JobRounds: JobRounds{OneRate: true}}
+	plan := Plan{Plan: testbed.Plan{Rate: 500, Duration: 1250 * ms}, OneRate: true}
 	for rate, want := range map[float64]time.Duration{500: 1250 * ms, 250: 2500 * ms, 125: 3125 * ms} {
 		entry := latency.Entry{Conditions: latency.Conditions{RatePerS: rate}}
 		if got := plan.duration(latency.Comparisons([]latency.Entry{entry})[0]); got != want {
 			t.Errorf("%v/s is measured for %v, want %v", rate, got, want)
 		}
-	}
-}
-
-// With a ledger in another region, a shorter warm-up would make every round look saturated.
-func TestPlan_WarmupOutlastsAJob(t *testing.T) {
-	const rtt, roundTrips = 70 * time.Millisecond, 5
-	plan := DefaultPlan()
-	plan.Hold = 200 * time.Millisecond
-	far := Schedule{Conditions: plan.Conditions(results.Network{LedgerRTTNS: int64(rtt)})}
-	if got, job := plan.load(far).Warmup, plan.Hold+roundTrips*rtt; got < job {
-		t.Errorf("got a warm-up of %v for a job of %v", got, job)
 	}
 }

@@ -11,15 +11,16 @@ import (
 // conditions of the job. Those are the paths that wait for replicas, and the baseline. It returns nil if there is no
 // such state to measure: see Plan.BothStates.
 func (p planner) reconnectedEntries(c latency.Conditions) []latency.Entry {
-	if !p.BothStates || p.Keys > 0 || c.ReplicaRTTNS == 0 || c.ReplicaNagle || c.LedgerSync || p.checkNagle() != nil ||
+	reconnected, ok := p.Reconnected(c.Network)
+	if !ok || !p.BothStates || p.Keys > 0 || c.LedgerSync ||
 		!slices.ContainsFunc(p.runnable, workloads.Path.WaitsForReplicas) {
 		return nil
 	}
-	baseline := p.runnable[slices.IndexFunc(p.runnable, isSubject)]
+	baseline := p.runnable[slices.IndexFunc(p.runnable, func(path workloads.Path) bool { return !path.Control })]
 	paths := slices.DeleteFunc(slices.Clone(p.runnable), func(path workloads.Path) bool {
 		return !path.WaitsForReplicas() && path.Label() != baseline.Label()
 	})
-	c.ReplicaNagle = true
+	c.Network = reconnected
 	if !slices.ContainsFunc(paths, workloads.Path.NeedsLedger) {
 		c.RatePerS, c.Effect = p.Rate, latency.EffectNone
 	}

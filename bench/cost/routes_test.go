@@ -3,10 +3,10 @@ package cost
 import (
 	"bytes"
 	"slices"
-	"sync/atomic"
 	"testing"
 	"time"
 
+	"lockcost/bench/cost/internal/costtest"
 	"lockcost/bench/internal/experiment"
 	"lockcost/env"
 	"lockcost/env/envtest"
@@ -40,32 +40,10 @@ func TestRun_RouteIsNoCostOfWait(t *testing.T) {
 	plan := runPlan(t, "setnx", "setnx-wait")
 	plan.Rate, plan.Rounds, plan.Duration, plan.Pool = 100, stats.MinRounds, 400*time.Millisecond, 12
 	plan.WaitTimeout, plan.OpTimeout = 2*time.Second, 5*time.Second
-	entries := runSweep(t, plan, connect(t, balancer.Addr())).Entries
+	entries := costtest.Record(t, plan.Run, costtest.Connect(t, balancer.Addr())).Entries
 	cost := entries[len(entries)-1].Cost[latency.SpanAcquire][results.P50]
 	if cost.Interval == nil || cost.Interval.LowNS > int64(route/2) {
 		t.Errorf("WAIT costs %+v, want an interval that does not count the route of %v", cost.Interval, route)
-	}
-}
-
-// One command of the probe is held up, as by a retransmission, while Redis grants every lock.
-func TestSweep_LateProbeIsNoStall(t *testing.T) {
-	envtest.Long(t)
-	envtest.Idle(t)
-	const held = 500 * time.Millisecond
-	var probes atomic.Int64
-	proxy := proxytest.NewDelaying(t, processtest.Start(t, env.Spec{}).Redis.Primary, func() proxytest.Delay {
-		return func(request []byte) time.Duration {
-			if bytes.HasSuffix(request, []byte("probe\r\n")) && probes.Add(1)%200 == 0 {
-				return held
-			}
-			return 0
-		}
-	})
-	plan := oneRateSweep(t, 500, held/4, "setnx")
-	plan.SLOs[0].Percentile = results.P99
-	step := runSweep(t, plan, connect(t, proxy.Addr())).Capacity[0].Lock.At(500)
-	if probes.Load() < 400 || step.Outcome != latency.SLOMet || step.Stalls.LongestNS() > int64(held/2) {
-		t.Errorf("after %d probes: got %+v, want the SLO met without a stall", probes.Load(), step)
 	}
 }
 
@@ -80,7 +58,8 @@ func TestRun_DistantRedis(t *testing.T) {
 	plan.Rate, plan.Rounds, plan.Warmup, plan.OpTimeout = 100, 3, 0, 10*time.Second
 	var steps []string
 	ends := map[int]time.Time{} // the estimated one, by the number of rounds done
-	record, err := Run(t.Context(), plan, connect(t, distant.Addr()), newRunDir(t), nil, func(p experiment.Progress) {
+	stack := costtest.Connect(t, distant.Addr())
+	record, err := plan.Run(t.Context(), stack, costtest.NewDir(t), nil, func(p experiment.Progress) {
 		if steps = append(steps, p.Step); p.Interval == nil && p.Remaining > 0 {
 			ends[p.Done] = time.Now().Add(p.Remaining)
 		}

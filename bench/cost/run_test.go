@@ -3,7 +3,6 @@ package cost
 import (
 	"errors"
 	"math"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,6 +12,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"lockcost/bench/cost/internal/costtest"
 	"lockcost/bench/internal/experiment"
 	"lockcost/bench/load"
 	"lockcost/env"
@@ -23,8 +23,6 @@ import (
 	"lockcost/results/hlog"
 	"lockcost/results/latency"
 	"lockcost/results/latency/analysis"
-	"lockcost/results/latency/runstore"
-	"lockcost/results/store"
 )
 
 func runPlan(t *testing.T, paths ...string) Plan {
@@ -34,19 +32,9 @@ func runPlan(t *testing.T, paths ...string) Plan {
 	plan.Ledger = false
 	plan.RelaxedLedger = true
 	for _, path := range paths {
-		plan.Paths = append(plan.Paths, mustFind(t, path))
+		plan.Paths = append(plan.Paths, costtest.Find(t, path))
 	}
 	return plan
-}
-
-func newRunDir(t testing.TB) *store.Dir[latency.Record] {
-	t.Helper()
-	dir, err := runstore.Runs.Create(t.TempDir())
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { dir.Close() })
-	return dir
 }
 
 // inRounds returns a watcher that calls inject once each of the rounds, counted from 0, has
@@ -75,13 +63,6 @@ func inSecondRound(t *testing.T, stack *env.Stack, inject func(*redis.Client)) f
 	return inRounds(t, stack, inject, 1)
 }
 
-func checkWarning(t *testing.T, record *latency.Record, pattern string) {
-	t.Helper()
-	if warnings := latencytext.Notes(record); !slices.ContainsFunc(warnings, regexp.MustCompile(pattern).MatchString) {
-		t.Errorf("warnings = %q, want one that matches %q", warnings, pattern)
-	}
-}
-
 func TestRun_ServerStall(t *testing.T) {
 	envtest.Long(t)
 	envtest.Idle(t)
@@ -90,10 +71,10 @@ func TestRun_ServerStall(t *testing.T) {
 
 func testRunServerStall(t *testing.T, times *envtest.Times) {
 	const stall = 500 * time.Millisecond
-	plan, dir := runPlan(t, "setnx"), newRunDir(t)
+	plan, dir := runPlan(t, "setnx"), costtest.NewDir(t)
 	plan.Warmup = 0
 	stack := processtest.Start(t, plan.Spec())
-	record, err := Run(t.Context(), plan, stack, dir, nil, inSecondRound(t, stack, func(c *redis.Client) {
+	record, err := plan.Run(t.Context(), stack, dir, nil, inSecondRound(t, stack, func(c *redis.Client) {
 		c.ClientPause(t.Context(), stall)
 	}))
 	if err != nil {
@@ -114,7 +95,7 @@ func testRunServerStall(t *testing.T, times *envtest.Times) {
 	if got != logged {
 		t.Errorf("P99 = %d ns, want the %d of the merged log", got, logged)
 	}
-	checkWarning(t, record, `^A server stalled during the acquire, which took up to \d+ ms`)
+	costtest.CheckWarning(t, record, `^A server stalled during the acquire, which took up to \d+ ms`)
 }
 
 // The ledger stops for longer than the timeout, in two of twelve rounds.
@@ -128,7 +109,7 @@ func testRunLedgerStall(t *testing.T, times *envtest.Times) {
 	plan := runPlan(t, "setnx", "fencing")
 	plan.Ledger, plan.Rounds = true, 12
 	stack := processtest.Start(t, plan.Spec())
-	record, err := Run(t.Context(), plan, stack, newRunDir(t), nil, inRounds(t, stack, func(*redis.Client) {
+	record, err := plan.Run(t.Context(), stack, costtest.NewDir(t), nil, inRounds(t, stack, func(*redis.Client) {
 		err := stack.Faults.Pause("ledger")
 		time.Sleep(1600 * time.Millisecond)
 		if err := errors.Join(err, stack.Faults.Resume("ledger")); err != nil {
@@ -168,7 +149,7 @@ func TestRun_OutOfMemory(t *testing.T) {
 	plan := runPlan(t, "setnx")
 	plan.Rounds = 4
 	stack := processtest.Start(t, plan.Spec())
-	record, err := Run(t.Context(), plan, stack, newRunDir(t), nil, inSecondRound(t, stack, func(c *redis.Client) {
+	record, err := plan.Run(t.Context(), stack, costtest.NewDir(t), nil, inSecondRound(t, stack, func(c *redis.Client) {
 		c.ConfigSet(t.Context(), "maxmemory", "1")
 		// Well over 1 % of the run's operations must fail.
 		for rejected := 0; rejected < 50 && t.Context().Err() == nil; time.Sleep(5 * time.Millisecond) {
@@ -180,7 +161,7 @@ func TestRun_OutOfMemory(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	checkWarning(t, record, `^Errors: \d+ redis-oom\.`)
+	costtest.CheckWarning(t, record, `^Errors: \d+ redis-oom\.`)
 	if problems := latencytext.Problems(record); !strings.Contains(problems, "% of the operations failed") {
 		t.Errorf("problems = %q, want the errors, for exit status 3", problems)
 	}
@@ -189,9 +170,9 @@ func TestRun_OutOfMemory(t *testing.T) {
 func TestRun_ResumeAfterServerDied(t *testing.T) {
 	t.Parallel()
 	envtest.Long(t)
-	plan, dir := runPlan(t, "setnx"), newRunDir(t)
+	plan, dir := runPlan(t, "setnx"), costtest.NewDir(t)
 	stack := processtest.Start(t, plan.Spec())
-	record, err := Run(t.Context(), plan, stack, dir, nil, inSecondRound(t, stack, func(*redis.Client) {
+	record, err := plan.Run(t.Context(), stack, dir, nil, inSecondRound(t, stack, func(*redis.Client) {
 		if err := stack.Faults.Kill("primary"); err != nil {
 			t.Error(err)
 		}
@@ -199,7 +180,7 @@ func TestRun_ResumeAfterServerDied(t *testing.T) {
 	if err == nil || !record.Interrupted {
 		t.Fatalf("error = %v, want an interrupted run", err)
 	}
-	if record, err = Run(t.Context(), plan, processtest.Start(t, plan.Spec()), dir, record,
+	if record, err = plan.Run(t.Context(), processtest.Start(t, plan.Spec()), dir, record,
 		func(experiment.Progress) {}); err != nil {
 		t.Fatal(err)
 	}
@@ -207,7 +188,7 @@ func TestRun_ResumeAfterServerDied(t *testing.T) {
 	if setnx := &record.Entries[1]; len(setnx.Rounds) <= plan.Rounds || analysis.CountOutcomes(setnx).Errors > 0 {
 		t.Errorf("%d runs with %+v, want the aborted one repeated", len(setnx.Rounds), analysis.CountOutcomes(setnx))
 	}
-	checkWarning(t, record, `^Round 2 was aborted and was repeated: .*connection refused`)
+	costtest.CheckWarning(t, record, `^Round 2 was aborted and was repeated: .*connection refused`)
 }
 
 // A path costs as many RTTs as it was counted to have extra round trips.
@@ -231,13 +212,13 @@ func testRunExtraRoundTrips(t *testing.T, times *envtest.Times) {
 	}
 	plan := runPlan(t, "setnx")
 	for _, c := range cases {
-		plan.Paths = append(plan.Paths, mustFind(t, c.path))
+		plan.Paths = append(plan.Paths, costtest.Find(t, c.path))
 	}
 	plan.Rate, plan.Rounds, plan.Duration, plan.Ledger = 100, 4, 400*time.Millisecond, true
 	plan.ReplicaRTTs, plan.LedgerRTTs = []time.Duration{rtt}, []time.Duration{rtt}
 	plan.OpTimeout, plan.WaitTimeout = 5*time.Second, time.Second // so that a stall changes no count
 	stack := processtest.Start(t, plan.Spec())
-	record, err := Run(t.Context(), plan, stack, newRunDir(t), nil, func(experiment.Progress) {})
+	record, err := plan.Run(t.Context(), stack, costtest.NewDir(t), nil, func(experiment.Progress) {})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -271,7 +252,7 @@ func TestRun_LedgerSync(t *testing.T) {
 	}
 	defer db.Close()
 	var modes []int // after each round; a busy disk adds rounds at a lower rate
-	_, err = Run(t.Context(), plan, stack, newRunDir(t), nil, func(p experiment.Progress) {
+	_, err = plan.Run(t.Context(), stack, costtest.NewDir(t), nil, func(p experiment.Progress) {
 		var mode int
 		if p.Done > len(modes) && p.Interval == nil &&
 			db.QueryRow("SELECT @@innodb_flush_log_at_trx_commit").Scan(&mode) == nil {
@@ -280,19 +261,5 @@ func TestRun_LedgerSync(t *testing.T) {
 	})
 	if got, want := slices.Compact(modes), []int{2, 1}; err != nil || !slices.Equal(got, want) {
 		t.Errorf("innodb_flush_log_at_trx_commit went through %v, %v; want %v", got, err, want)
-	}
-}
-
-func TestPlan_Isolated(t *testing.T) {
-	plan := DefaultPlan()
-	entry := latency.Entry{Conditions: plan.Conditions(results.Network{ReplicaRTTNS: 1e6, LedgerRTTNS: 1e6})}
-	for path, want := range map[string]bool{"fencing": false, "redlock": false, "zookeeper": true, "redisson": true,
-		"waitaof": true} {
-		if got := plan.isolated(mustFind(t, path), entry, plan.Duration); got != want {
-			t.Errorf("isolated(%s) = %v, want %v", path, got, want)
-		}
-	}
-	if plan.Hold = time.Second; !plan.isolated(mustFind(t, "setnx"), entry, plan.Duration) {
-		t.Error("a path whose locks outlast its slice is not isolated")
 	}
 }

@@ -1,148 +1,25 @@
 package cost
 
 import (
-	"context"
-	"errors"
-	"math"
-	"slices"
 	"sync"
 	"testing"
 	"time"
 
-	"lockcost/bench/cost/internal/job"
+	"lockcost/bench/cost/internal/costtest"
 	"lockcost/bench/internal/experiment"
-	"lockcost/bench/load"
 	"lockcost/env"
 	"lockcost/env/envtest"
+	"lockcost/env/external"
 	"lockcost/env/process/processtest"
 	"lockcost/results"
 	"lockcost/results/latency"
-	"lockcost/results/latency/analysis"
-	"lockcost/workloads/lock"
 )
-
-// notingLocker notes the time and the outcome of every acquire, independently of the load generator.
-type notingLocker struct {
-	lock.Locker
-	mu    sync.Mutex
-	calls []notedCall
-}
-
-type notedCall struct {
-	key  string
-	took time.Duration
-	err  error
-}
-
-func (l *notingLocker) TryLock(ctx context.Context, key string, ttl time.Duration) (lock.Lease, error) {
-	start := time.Now()
-	lease, err := l.Locker.TryLock(ctx, key, ttl)
-	call := notedCall{key, time.Since(start), err}
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.calls = append(l.calls, call)
-	return lease, err
-}
-
-// measureNoted runs the plan's only path for one round, during which it calls fault. It returns the summarized path,
-// and the acquires after the warm-up as they were noted.
-func measureNoted(t *testing.T, plan Plan, fault func(*env.Stack)) (latency.Entry, []notedCall) {
-	t.Helper()
-	stack := processtest.Start(t, plan.Spec())
-	testbed, err := openTestbed(t.Context(), plan, stack)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer testbed.Close(t.Context())
-	s := schedule(plan, plan.Networks()[0])
-	open, err := testbed.reopen(t.Context(), s.Conditions, s.Paths...)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer open.close()
-	task := &job.Task{Dataset: testbed.namespace.Allocate(plan.load(s), s.Effect), Session: open.paths[0]}
-	locker := &notingLocker{Locker: task.Session.Locker}
-	task.Session.Locker, task.Plan.Sleep = locker, true
-
-	var faults sync.WaitGroup
-	faults.Go(func() { fault(stack) })
-	recording, err := load.Run(t.Context(), task.Plan, task.Job)
-	faults.Wait()
-	if err != nil {
-		t.Fatal(err)
-	}
-	entries := []latency.Entry{s.entry(0)}
-	entries[0].Rounds = toRounds([]*load.Recording{recording}, 0)
-	if err := analysis.Summarize(entries); err != nil {
-		t.Fatal(err)
-	}
-	for slot := range load.WarmupSlots(task.Plan) {
-		locker.calls = slices.DeleteFunc(locker.calls, func(c notedCall) bool { return c.key == task.Key(slot) })
-	}
-	return entries[0], locker.calls
-}
-
-func TestSummary_AgreesWithEveryOperation(t *testing.T) {
-	envtest.Long(t)
-	envtest.Idle(t)
-	plan := faultPlan(mustFind(t, "setnx-wait"))
-	plan.Warmup, plan.Duration, plan.ReplicaRTTs = 0, 5*time.Second, []time.Duration{1500 * time.Microsecond}
-	t.Run("replica pauses", func(t *testing.T) {
-		entry, calls := measureNoted(t, plan, func(stack *env.Stack) {
-			time.Sleep(time.Second)
-			err := stack.Faults.Pause("replica-1")
-			time.Sleep(250 * time.Millisecond)
-			if err := errors.Join(err, stack.Faults.Resume("replica-1")); err != nil {
-				t.Error(err)
-			}
-		})
-		checkAgreement(t, entry, calls)
-	})
-	t.Run("pool too small", func(t *testing.T) {
-		plan.Paths[0] = mustFind(t, "setnx-wait:pool=1")
-		entry, calls := measureNoted(t, plan, func(*env.Stack) {})
-		checkAgreement(t, entry, calls)
-	})
-}
-
-func checkAgreement(t *testing.T, entry latency.Entry, calls []notedCall) {
-	t.Helper()
-	var times []time.Duration
-	var wantFailed int64
-	for _, call := range calls {
-		times = append(times, call.took)
-		if call.err != nil {
-			wantFailed++
-		}
-	}
-	slices.Sort(times)
-	n, round := int64(len(times)), entry.Rounds[0]
-	failed, offered := analysis.Failures(entry, latency.SpanAcquire)
-	samples, excluded := round.Spans[latency.SpanAcquire].Count, round.Driver.Excluded
-	if wantFailed == 0 || failed != wantFailed || offered != n || samples+excluded != n {
-		t.Errorf("%d of %d failed, with %d samples and %d excluded; want %d of %d, and at least one",
-			failed, offered, samples, excluded, wantFailed, n)
-	}
-	for at, l := range entry.Summary[latency.SpanAcquire] {
-		// The operations that were excluded after a stall of the driver can have had any rank.
-		rank := int64(math.Round(at.Quantile()*float64(samples))) - 1
-		low, high := times[rank], times[min(rank+excluded, n-1)]
-		if got := time.Duration(l.ValueNS); got < low || got > high+high/10 {
-			t.Errorf("%s = %v, want %v to %v", at.Title(), got, low, high)
-		}
-	}
-	slo := latency.SLO{Span: latency.SpanAcquire, Percentile: results.P99, LimitNS: 30e6}
-	record := &latency.Record{Entries: []latency.Entry{entry}}
-	if check := analysis.CheckSLOs(record, []latency.SLO{slo})[0]; check.Outcome != latency.SLOMissed {
-		t.Errorf("got %+v, want a miss", check)
-	}
-}
 
 // Beside a busy loop, a real limit is still named, and a healthy path is still not blamed.
 func TestRun_OverloadOnABusyMachine(t *testing.T) {
 	envtest.Long(t)
 	envtest.Idle(t)
-	t.Setenv(NoiseFilterEnv, "")
+	costtest.FilterNoise(t)
 	for _, c := range []struct {
 		path       string
 		replicaRTT time.Duration
@@ -157,11 +34,11 @@ func TestRun_OverloadOnABusyMachine(t *testing.T) {
 			plan.SLOs = []latency.SLO{{Span: latency.SpanAcquire, Percentile: results.P99, LimitNS: 5e6}}
 			stack := processtest.Start(t, plan.Spec())
 			disturb := sync.OnceFunc(func() { envtest.Disturb(t, 1) })
-			record, err := Run(t.Context(), plan, stack, newRunDir(t), nil, func(experiment.Progress) { disturb() })
+			record, err := plan.Run(t.Context(), stack, costtest.NewDir(t), nil, func(experiment.Progress) { disturb() })
 			if err != nil {
 				t.Fatal(err)
 			}
-			checkWarning(t, record, c.want)
+			costtest.CheckWarning(t, record, c.want)
 			if got := record.SLOChecks; got[0].Outcome == latency.SLOMissed || got[1].Outcome != latency.SLOMissed {
 				t.Errorf("got %+v, want only the second path to miss the SLO", got)
 			}
@@ -177,8 +54,8 @@ func TestRun_StallBetweenRounds(t *testing.T) {
 	plan.Duration = 100 * time.Millisecond
 	plan.SLOs = []latency.SLO{{Span: latency.SpanAcquire, Percentile: results.P50, LimitNS: 900e6}}
 	admin := envtest.Client(t, servers, servers.Redis.Primary)
-	stack := connect(t, servers.Redis.Primary)
-	record, err := Run(t.Context(), plan, stack, newRunDir(t), nil, func(p experiment.Progress) {
+	stack := costtest.Connect(t, servers.Redis.Primary)
+	record, err := plan.Run(t.Context(), stack, costtest.NewDir(t), nil, func(p experiment.Progress) {
 		if p.Done == 1 && p.Interval == nil {
 			admin.ClientPause(t.Context(), 4*time.Second)
 		}
@@ -186,8 +63,47 @@ func TestRun_StallBetweenRounds(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	checkWarning(t, record, `^A server or this machine kept lockcost waiting for [\d.]+ s between two rounds`)
+	costtest.CheckWarning(t, record, `^A server or this machine kept lockcost waiting for [\d.]+ s between two rounds`)
 	if got := record.SLOChecks[0]; got.Outcome == latency.SLOMet {
 		t.Errorf("got %+v, want no pass", got)
+	}
+}
+
+func TestRun_BacklogOnASharedConnection(t *testing.T) {
+	envtest.Long(t)
+	t.Parallel()
+	servers := processtest.Start(t, env.Spec{Replicas: 1, Delays: true})
+	costtest.NoError(t, servers.Delayer.Set(t.Context(), 80*time.Millisecond, 0))
+	plan := runPlan(t, "setnx-wait:pool=shared:round-trips=1")
+	plan.Rate, plan.Rounds, plan.Duration, plan.OpTimeout = 200, 1, 500*time.Millisecond, 300*time.Millisecond
+	record, err := plan.Run(t.Context(), costtest.Connect(t, servers.Redis.Primary), costtest.NewDir(t), nil,
+		func(experiment.Progress) {})
+	costtest.NoError(t, err)
+	if round := record.Entries[1].Rounds[0]; round.TimedOut == 0 ||
+		round.Granted+round.Unreplicated+round.Failed()+round.Expired != 100 {
+		t.Errorf("got %+v, want timeouts, and all 100 operations", round.Counts)
+	}
+	admin := envtest.Client(t, servers, servers.Redis.Primary)
+	blocked := admin.InfoMap(t.Context(), "clients").Item("Clients", "blocked_clients")
+	if keys := admin.Keys(t.Context(), "*").Val(); len(keys) > 0 || blocked != "0" {
+		t.Errorf("the run has left the keys %q and %s blocked clients", keys, blocked)
+	}
+}
+
+func TestRun_DialsOnlyWhatItNeeds(t *testing.T) {
+	t.Parallel()
+	envtest.Long(t)
+	for name, c := range map[string]struct{ instances, pool, budget, most int }{
+		"large pools":          {40, 64, 0, 40 * 64 / 5},
+		"few free connections": {0, 0, 16, 4 * 16},
+	} {
+		servers := processtest.Start(t, env.Spec{Replicas: 1})
+		plan := runPlan(t, "setnx", "setnx-wait", "fencing", "idempotent")
+		plan.Instances, plan.Pool, plan.Duration = c.instances, c.pool, 100*time.Millisecond
+		backend := external.Backend{Redis: servers.Redis.Primary, MaxConnections: c.budget}
+		stack := envtest.StartWith(t, backend, env.Spec{}, processtest.SkipIfMissing)
+		if got := costtest.Dials(t, servers, func() { costtest.Record(t, plan.Run, stack) }); got > c.most {
+			t.Errorf("%s: Redis accepted %d connections, want at most %d", name, got, c.most)
+		}
 	}
 }

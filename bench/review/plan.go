@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"lockcost/bench/cost"
+	"lockcost/bench/cost/sweep"
+	"lockcost/bench/cost/testbed"
 	"lockcost/bench/internal/experiment"
 	"lockcost/bench/safety/failover"
 	"lockcost/env"
@@ -37,7 +39,7 @@ type Plan struct {
 	Seed   uint64
 	Drill  *safety.Drill // results of a drill to show in the review; may be nil
 
-	// These describe the sweep: see cost.Plan. The first rate is that of the Application.
+	// These describe the sweep: see sweep.Plan. The first rate is that of the Application.
 	Rates           []float64
 	SLOs            []latency.SLO
 	Instances, Pool int
@@ -46,7 +48,7 @@ type Plan struct {
 
 // DefaultPlan returns the defaults of `lockcost review`. The caller adds the paths.
 func DefaultPlan() Plan {
-	p := Plan{Trials: 12, Rounds: 7, SLOs: []latency.SLO{cost.DefaultSLO}, Application: safety.Application{
+	p := Plan{Trials: 12, Rounds: 7, SLOs: []latency.SLO{sweep.DefaultSLO}, Application: safety.Application{
 		Replicas: 1, WaitReplicas: 1,
 		DownAfterNS: int64(5 * time.Second), TTLNS: int64(workloads.DefaultLockSettings().TTL),
 		ReplicaRTTNS: int64(time.Millisecond), LedgerRTTNS: int64(time.Millisecond),
@@ -225,7 +227,7 @@ func (p Plan) sentinels() int {
 }
 
 // spec returns the servers to start for a cost measurement, in which no faults are injected.
-func (p Plan) spec(plan cost.Plan) env.Spec {
+func (p Plan) spec(plan latencyPlan) env.Spec {
 	spec := plan.Spec()
 	spec.Replicas, spec.Sentinels, spec.Pin = p.Replicas, p.sentinels(), placement.Current().Pin()
 	return spec
@@ -280,20 +282,20 @@ func (p Plan) swept() []workloads.Path {
 
 // capacity returns the plan for the sweep. Its jobs pay only where that affects WAIT, because the page computes which
 // connections are held meanwhile. A very low rate is raised, since it would take minutes to yield its samples.
-func (p Plan) capacity() cost.Plan {
-	c := p.run(p.swept(), p.RatePerS)
-	c.SLOs, c.Instances, c.Pool = analysis.SLOsOf(latency.SeriesLock, p.SLOs), p.Instances, p.Pool
+func (p Plan) capacity() sweep.Plan {
+	var rates []float64
+	for _, rate := range p.Rates {
+		rates = append(rates, max(rate, testbed.LowRate/2))
+	}
+	c := sweep.NewPlan(p.run(p.swept(), p.RatePerS).Plan, analysis.SLOsOf(latency.SeriesLock, p.SLOs), rates)
+	c.Instances, c.Pool = p.Instances, p.Pool
 	c.AcquireTimeout, c.Rounds = 0, stats.MinRounds
 	for _, slo := range c.SLOs { // a timeout below the SLO would decide in its place
 		c.OpTimeout = max(c.OpTimeout, 2*time.Duration(slo.LimitNS))
 	}
 	c.NagleHold = time.Duration(p.HoldNS)
 	c.Duration /= 2 // a review has four more stages
-	var rates []float64
-	for _, rate := range p.Rates {
-		rates = append(rates, max(rate, cost.LowRate/2))
-	}
-	return c.AsSweep(rates)
+	return c
 }
 
 // hotKeys returns the plan for measuring the wait for hot keys with the service's current path. Each key gets

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"lockcost/bench/cost"
 	"lockcost/bench/internal/experiment"
 	"lockcost/bench/safety/failover"
 	"lockcost/env"
@@ -180,14 +179,21 @@ func (r *review) trials(ctx context.Context, name string, plan failover.Plan) (*
 		})
 }
 
-func (r *review) run(ctx context.Context, name string, plan cost.Plan) (*latency.Record, error) {
+// A latencyPlan is that of a run or of a sweep.
+type latencyPlan interface {
+	Spec() env.Spec
+	Run(context.Context, *env.Stack, *store.Dir[latency.Record], *latency.Record, func(experiment.Progress),
+	) (*latency.Record, error)
+}
+
+func (r *review) run(ctx context.Context, name string, plan latencyPlan) (*latency.Record, error) {
 	return measure(ctx, runstore.Runs, (*latency.Record).Count, r.dir.Path(name),
 		func(dir *store.Dir[latency.Record], previous *latency.Record) (*latency.Record, error) {
 			stack, err := r.servers.Start(ctx, r.plan.spec(plan))
 			if err != nil {
 				return nil, err
 			}
-			run, err := cost.Run(ctx, plan, stack, dir, previous, r.progress)
+			run, err := plan.Run(ctx, stack, dir, previous, r.progress)
 			return run, errors.Join(err, stack.Close())
 		})
 }

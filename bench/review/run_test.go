@@ -5,7 +5,7 @@ import (
 	"errors"
 	"testing"
 
-	"lockcost/bench/cost"
+	"lockcost/bench/cost/testbed"
 	"lockcost/bench/internal/experiment"
 	"lockcost/bench/safety/failover"
 	"lockcost/env/envtest"
@@ -19,7 +19,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	reexec.Main(append(cost.Subprocesses(), failover.Subprocesses()...)...)
+	reexec.Main(append(testbed.Subprocesses(), failover.Subprocesses()...)...)
 	m.Run()
 }
 

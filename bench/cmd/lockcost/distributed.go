@@ -84,7 +84,7 @@ func (f *runFlags) runDriver(c *cobra.Command) error {
 	var last bool
 	stack, err := f.start(c, progress.show)
 	if err == nil {
-		record, last, err = cost.RunDriver(c.Context(), *f.plan, stack, dir, progress.show)
+		record, last, err = f.plan.RunDriver(c.Context(), stack, dir, progress.show)
 		err = errors.Join(err, stack.Close())
 	}
 	progress.close()

@@ -23,6 +23,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"lockcost/bench/cost"
+	"lockcost/bench/cost/testbed"
 	"lockcost/bench/internal/experiment"
 	"lockcost/bench/internal/flagvalue"
 	"lockcost/bench/internal/redact"
@@ -72,7 +73,7 @@ func stopSignals() []os.Signal {
 
 // subprocesses returns the helper processes that this binary can be re-executed as.
 func subprocesses() []reexec.Worker {
-	return append(cost.Subprocesses(), failover.Subprocesses()...)
+	return append(testbed.Subprocesses(), failover.Subprocesses()...)
 }
 
 // run executes the command line and returns the exit status. Results go to stdout,

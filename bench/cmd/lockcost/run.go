@@ -31,6 +31,7 @@ type runFlags struct {
 	plan             *cost.Plan
 	sweep            bool
 	rates            rateList
+	maxRate          float64 // of a sweep
 	paths            string
 	explicitTopology bool // the number of replicas or of Sentinels is set
 	external         externalFlags
@@ -165,16 +166,16 @@ func (f *runFlags) check(c *cobra.Command) (err error) {
 	if p.SLOs, err = parseSLOs(f.sloArgs); err != nil {
 		return err
 	}
-	if !c.Flags().Changed("duration") {
+	if !c.Flags().Changed("duration") && !f.sweep {
 		p.Duration = p.DefaultDuration()
 	}
-	if !c.Flags().Changed("rounds") {
+	if !c.Flags().Changed("rounds") && !f.sweep {
 		p.Rounds = p.DefaultRounds()
 	}
 	if f.driver == "" { // several drivers agree on a seed later
 		p.Seed = cmp.Or(p.Seed, randomSeed())
 	}
-	return p.Check()
+	return f.experiment().Check()
 }
 
 // checkLoad completes the rates of the plan.
@@ -184,10 +185,7 @@ func (f *runFlags) checkLoad(c *cobra.Command) error {
 		slices.ContainsFunc(p.Paths, func(path workloads.Path) bool { return path.Client() != nil }) {
 		f.rates = rateList{clientsRate}
 	}
-	switch p.Rate = slices.Max(f.rates); {
-	case f.sweep:
-		*p = p.AsSweep(f.rates)
-	case len(f.rates) > 1:
+	if p.Rate = slices.Max(f.rates); len(f.rates) > 1 && !f.sweep {
 		fmt.Fprintf(c.ErrOrStderr(), "Measuring the highest rate of %s. lockcost sweep measures all of them.\n", &f.rates)
 	}
 	return checkInstances(c)
@@ -239,7 +237,7 @@ func (f *runFlags) run(c *cobra.Command, _ []string) error {
 	var record *latency.Record
 	stack, err := f.start(c, m.show)
 	if err == nil {
-		record, err = cost.Run(c.Context(), *f.plan, stack, m.dir, m.previous, m.show)
+		record, err = f.experiment().Run(c.Context(), stack, m.dir, m.previous, m.show)
 		err = errors.Join(err, stack.Close())
 	}
 	return m.end(record, err, summarizer[latency.Record]{

@@ -95,7 +95,7 @@ func (f *runFlags) start(c *cobra.Command, show func(experiment.Progress)) (stac
 		stack, err = f.plan.Connect(c.Context(), servers)
 	} else {
 		show(experiment.Progress{Step: "starting the servers"})
-		stack, err = f.backend(show).Start(c.Context(), f.stackSpec(f.plan.Spec()))
+		stack, err = f.backend(show).Start(c.Context(), f.stackSpec(f.experiment().Spec()))
 	}
 	if _, missing := errors.AsType[*programs.MissingError](err); missing {
 		return nil, fmt.Errorf("%w; or use --env container, or your own servers with --redis", err)
@@ -110,7 +110,7 @@ func (f *runFlags) start(c *cobra.Command, show func(experiment.Progress)) (stac
 		show(experiment.Progress{Warning: warning})
 	}
 	if !stack.Owned && !f.quiet {
-		show(experiment.Progress{Notice: f.plan.Announcement(stack)})
+		show(experiment.Progress{Notice: f.experiment().Announcement(stack)})
 	}
 	return stack, nil
 }

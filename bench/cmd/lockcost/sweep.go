@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -10,19 +11,22 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"lockcost/bench/cost"
+	"lockcost/bench/cost/sweep"
+	"lockcost/bench/internal/experiment"
+	"lockcost/env"
 	"lockcost/results"
 	"lockcost/results/latency"
 	"lockcost/results/latency/analysis"
 	"lockcost/results/latency/runstore"
 	"lockcost/results/stats"
+	"lockcost/results/store"
 	"lockcost/workloads"
 )
 
 func newSweep() *cobra.Command {
 	f := newRunFlags()
 	p := f.plan
-	f.sweep, f.sloArgs = true, []string{cost.DefaultSLO.String()}
+	f.sweep, f.sloArgs = true, []string{sweep.DefaultSLO.String()}
 	c := &cobra.Command{
 		Use:   "sweep",
 		Short: "Find the highest rate that meets an SLO, and what to provision",
@@ -41,8 +45,8 @@ the whole job, and it stops at twice your highest rate unless --max-rate allows 
 	f.output.flags(c)
 	group(c, groupCommon, func(set *pflag.FlagSet) {
 		set.Var(&f.rates, "rate", "`list` of your rates in jobs per second, such as today's and next year's")
-		set.Float64Var(&p.MaxRate, "max-rate", 0, fmt.Sprintf("highest rate to try (default twice the highest --rate on "+
-			"your servers, and %d on those that lockcost starts)", cost.DefaultMaxRate))
+		set.Float64Var(&f.maxRate, "max-rate", 0, fmt.Sprintf("highest rate to try (default twice the highest --rate on "+
+			"your servers, and %d on those that lockcost starts)", sweep.DefaultMaxRate))
 		set.IntVar(&p.Rounds, "rounds", stats.MinRounds,
 			"number of rounds at each rate; up to three times as many if the verdict is then open")
 	})
@@ -58,6 +62,25 @@ the whole job, and it stops at twice your highest rate unless --max-rate allows 
 		annotate(c.Flag(string(hop)), keyGroup, groupCommon)
 	}
 	return c
+}
+
+// A latencyPlan is that of a run or of a sweep.
+type latencyPlan interface {
+	Check() error
+	Spec() env.Spec
+	Announcement(*env.Stack) string
+	Run(context.Context, *env.Stack, *store.Dir[latency.Record], *latency.Record, func(experiment.Progress),
+	) (*latency.Record, error)
+}
+
+// experiment returns the plan that the flags describe. A sweep takes the settings that it shares from that of a run.
+func (f *runFlags) experiment() latencyPlan {
+	if !f.sweep {
+		return f.plan
+	}
+	plan := sweep.NewPlan(f.plan.Plan, f.plan.SLOs, f.rates)
+	plan.MaxRate = f.maxRate
+	return plan
 }
 
 // checkSweep rejects a sweep that could check none of its SLOs.
