@@ -78,9 +78,33 @@ linters:
         experiments:
           files:
             - "${base-path}/bench/{cost,internal,load,review,safety}/**"
+            - "!${base-path}/bench/cost/internal/costtest/**"
             - "!$test"
           deny:
             - {pkg: lockcost/plots, desc: the command prints what an experiment has recorded}
+        sweep:
+          files:
+            - "${base-path}/bench/cost/**"
+            - "!${base-path}/bench/cost/sweep/**"
+          deny:
+            - {pkg: lockcost/bench/cost/sweep, desc: a run must be readable without the sweep}
+        run:
+          files:
+            - "${base-path}/bench/cost/{sweep,testbed,internal}/**"
+          deny:
+            - {pkg: lockcost/bench/cost$, desc: what a run shares with a sweep belongs below both}
+        rounds:
+          files:
+            - "${base-path}/bench/cost/{testbed,internal}/**"
+            - "!${base-path}/bench/cost/internal/rounds/**"
+          deny:
+            - {pkg: lockcost/bench/cost/internal/rounds, desc: the testbed knows only one schedule}
+        testbed:
+          files:
+            - "${base-path}/bench/cost/internal/**"
+            - "!${base-path}/bench/cost/internal/rounds/**"
+          deny:
+            - {pkg: lockcost/bench/cost/testbed, desc: the parts of the testbed know no plan}
         stats:
           files:
             - "${base-path}/results/stats/**"
