@@ -148,15 +148,23 @@ func entryOf(plan cost.Plan, path workloads.Path) latency.Entry {
 	return latency.Entry{Path: path.Name, Options: path.Options(), Conditions: plan.Conditions(results.Network{})}
 }
 
+// selectedPaths returns the paths of -paths.
+func selectedPaths(b testing.TB) (paths []workloads.Path) {
+	for name := range strings.SplitSeq(*benchPaths, ",") {
+		path, err := workloads.Find(name)
+		failOn(b, err)
+		paths = append(paths, path)
+	}
+	return paths
+}
+
 // benchPlan returns a plan for the paths that have a metric, with as many jobs of each as -benchtime has iterations.
 func benchPlan(b testing.TB, metric latency.SpanName) cost.Plan {
 	plan := cost.DefaultPlan()
 	plan.JobRate, plan.OneRate = plan.Rate, true // benchstat pairs two runs by their names, which include the rate
 	plan.RelaxedLedger, plan.SkipUnsupported = true, true
 	plan.Ledger = hasLedger(b)
-	for name := range strings.SplitSeq(*benchPaths, ",") {
-		path, err := workloads.Find(name)
-		failOn(b, err)
+	for _, path := range selectedPaths(b) {
 		if entryOf(plan, path).Measures(metric) {
 			plan.Paths = append(plan.Paths, path)
 		}
@@ -245,7 +253,9 @@ const serverCPUsVariable = "LOCKCOST_SERVER_CPUS"
 
 // usersServers returns the servers in the LOCKCOST_* variables, or nil if those name none.
 func usersServers(b testing.TB) *external.Backend {
-	servers, err := serverflags.FromEnvironment()
+	plan := cost.DefaultPlan()
+	plan.Paths = selectedPaths(b)
+	servers, err := serverflags.FromEnvironment(plan.Uses(workloads.Redis))
 	failOn(b, err)
 	return servers
 }

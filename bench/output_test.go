@@ -151,3 +151,14 @@ func TestBenchmarks_SkipWhatTheUsersRedisLacks(t *testing.T) {
 		}
 	}
 }
+
+func TestBenchmarks_NeedNoRedisForARowLock(t *testing.T) {
+	envtest.Long(t)
+	s := processtest.Start(t, env.Spec{NoRedis: true, Ledger: true, RelaxedLedger: true})
+	command := exec.Command(os.Args[0], "-test.bench=Charge", "-test.benchtime=20x", "-paths=row-lock")
+	// The driver is calibrated only if the servers have CPUs of their own.
+	command.Env = append(os.Environ(), "LOCKCOST_LEDGER="+s.Ledger, serverCPUsVariable+"=0")
+	if out, err := command.CombinedOutput(); err != nil || !strings.Contains(string(out), "Charge/path=row-lock") {
+		t.Errorf("got %v and\n%s\nwant a result", err, out)
+	}
+}

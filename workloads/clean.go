@@ -54,14 +54,17 @@ type Leftover struct {
 // If ids are given, it removes exactly those, whatever their state. With dryRun it only
 // lists. An error in one namespace does not stop the others.
 func Clean(ctx context.Context, stack *env.Stack, ids []string, dryRun bool) ([]Leftover, error) {
-	client, err := redis.Open(ctx, cleanupConfig(stack))
-	if err != nil {
-		return nil, err
-	}
-	defer client.Close()
-	all, err := client.Scan(ctx, "*"+stack.Redis.KeyPrefix+"lockcost:*")
-	if err != nil {
-		return nil, err
+	var client *redis.Client // nil without Redis
+	var all []string
+	if stack.Redis.Primary != "" {
+		var err error
+		if client, err = redis.Open(ctx, cleanupConfig(stack)); err != nil {
+			return nil, err
+		}
+		defer client.Close()
+		if all, err = client.Scan(ctx, "*"+stack.Redis.KeyPrefix+"lockcost:*"); err != nil {
+			return nil, err
+		}
 	}
 	slices.Sort(all)
 	keys, owned := map[string][]string{}, ownedKeys(stack.Redis.KeyPrefix)
@@ -117,6 +120,9 @@ func countTables(ctx context.Context, stack *env.Stack) (map[string]int, error) 
 // servers it wrote to.
 func (n *Namespace) inspect(ctx context.Context, client *redis.Client) (Leftover, error) {
 	l := Leftover{ID: n.ID, State: StateUnknown}
+	if client == nil {
+		return l, nil
+	}
 	ttl, err := client.Do(ctx, n.marker(), "pttl", n.marker()).Int64()
 	if err != nil || ttl < 0 {
 		return l, err
@@ -156,6 +162,9 @@ func (n *Namespace) purge(ctx context.Context, required, keys []string, force bo
 		if len(n.stack.Services[service.Name].Addrs) > 0 && !service.InMemory {
 			err = errors.Join(err, n.removeFrom(ctx, service, nil))
 		}
+	}
+	if n.stack.Redis.Primary == "" {
+		return err
 	}
 	keys = slices.DeleteFunc(keys, func(key string) bool { return key == n.marker() })
 	if err = errors.Join(err, n.removeFrom(ctx, Redis, keys)); err != nil {

@@ -144,6 +144,10 @@ func (n *Namespace) register(ctx context.Context, stores []string) error {
 	if n.stack.Owned || n.stopHeartbeat != nil {
 		return nil
 	}
+	if n.stack.Redis.Primary == "" { // there is no place for a marker, so Clean needs the ID
+		n.stopHeartbeat = func() {}
+		return nil
+	}
 	for _, service := range Services() {
 		if n.uses(service) && !service.InMemory {
 			stores = append(stores, service.Name)
@@ -210,6 +214,8 @@ func (n *Namespace) Close(ctx context.Context, locks iter.Seq[string]) error {
 	switch {
 	case tablesErr == nil && keysErr == nil:
 		return closeErr
+	case keysErr == nil && n.stack.Redis.Primary == "":
+		left = "the tables " + n.TablePrefix() + "*"
 	case keysErr == nil:
 		left = "the tables " + n.TablePrefix() + "* and the key " + n.marker()
 	case tablesErr != nil:
@@ -251,7 +257,7 @@ func (n *Namespace) removeKeys(ctx context.Context, locks iter.Seq[string], tabl
 			err = errors.Join(err, n.removeFrom(ctx, service, keys))
 		}
 	}
-	if err != nil || tablesRemain {
+	if err != nil || tablesRemain || n.stack.Redis.Primary == "" {
 		return err
 	}
 	return n.removeFrom(ctx, Redis, []string{n.marker()})

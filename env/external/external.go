@@ -60,6 +60,9 @@ type Backend struct {
 
 var _ env.Backend = Backend{}
 
+// HasRedis reports whether there is an address of the primary, or of its Sentinels.
+func (p Backend) HasRedis() bool { return p.Redis != "" || len(p.Sentinels) > 0 }
+
 // Check validates the addresses and files without connecting.
 func (p Backend) Check() error {
 	if p.MaxConnections < 0 {
@@ -191,7 +194,7 @@ func (p Backend) addServices(ctx context.Context, s *env.Stack) error {
 // checkRequired returns an error if spec needs servers that were not given.
 func (p Backend) checkRequired(spec env.Spec) error {
 	switch {
-	case p.Redis == "" && len(p.Sentinels) == 0 && !spec.NoRedis:
+	case !p.HasRedis() && !spec.NoRedis:
 		return errors.New("no Redis: give the primary's address, or its Sentinels'")
 	case spec.Sentinels > 0 && len(p.Sentinels) == 0 && !spec.NoRedis:
 		return errors.New("no Sentinels: give their addresses")
@@ -269,7 +272,7 @@ func (p Backend) redis(tlsConfig *tls.Config) (r env.Redis, redlockNodes []strin
 		return r, nil, err
 	}
 	data.TLS, data.tlsKnown = sentinels.TLS, sentinels.tlsKnown
-	data.db, data.dbKnown = sentinels.db, p.Redis != "" || len(p.Sentinels) > 0 // a Redlock node must not change it
+	data.db, data.dbKnown = sentinels.db, p.HasRedis() // a Redlock node must not change it
 	if redlockNodes, err = data.addAll("Redlock node", format, p.RedlockNodes); err != nil {
 		return r, nil, err
 	}

@@ -49,12 +49,12 @@ func (f *cleanFlags) run(c *cobra.Command, ids []string) error {
 			return usage(fmt.Errorf("invalid run ID %q: want eight hex digits, such as 3fa94c01", id))
 		}
 	}
-	backend, err := f.external.backend()
+	backend, err := f.external.backend(len(ids) == 0 && !c.Flags().Changed("ledger")) // only these two list the runs
 	if err != nil {
 		return usage(err)
 	}
 	f.external.announce(c, f.quiet)
-	stack, err := backend.Start(c.Context(), env.Spec{})
+	stack, err := backend.Start(c.Context(), env.Spec{NoRedis: !backend.HasRedis()})
 	if err != nil {
 		return err
 	}
@@ -63,7 +63,7 @@ func (f *cleanFlags) run(c *cobra.Command, ids []string) error {
 		return err
 	}
 	return errors.Join(err, f.print(c, found, func(w io.Writer) error {
-		_, err := fmt.Fprintln(w, leftoverTable(found)+tablesHint(stack, found))
+		_, err := fmt.Fprintln(w, leftoverTable(stack, found)+tablesHint(stack, found))
 		return err
 	}))
 }
@@ -83,11 +83,15 @@ func tablesHint(stack *env.Stack, found []workloads.Leftover) string {
 		return ""
 	}
 	return "\n\nThe ledger has tables of runs without a heartbeat. Redis may have lost its data, or they may still\n" +
-		"be running with another Redis or --key-prefix. To remove them, run this with the same addresses:\n\n  " +
+		"be running with another Redis or --key-prefix, or without Redis. To remove them, run this with the\n" +
+		"same addresses:\n\n  " +
 		workloads.CleanCommand(stack, ids...)
 }
 
-func leftoverTable(found []workloads.Leftover) string {
+func leftoverTable(stack *env.Stack, found []workloads.Leftover) string {
+	if len(found) == 0 && stack.Redis.Primary == "" {
+		return "No lockcost tables in the ledger. To look for keys too, set --redis."
+	}
 	if len(found) == 0 {
 		return "No lockcost keys in Redis. If the run had a --key-prefix, give the same one."
 	}

@@ -89,7 +89,7 @@ example because no failover was observed; 1 the baseline or the trigger failed.`
 // check validates the flags and completes the plan.
 func (f *drillFlags) check(c *cobra.Command) (err error) {
 	p := &f.plan
-	if f.backend, err = f.external.backend(); err != nil {
+	if f.backend, err = f.external.backend(true); err != nil {
 		return err
 	}
 	p.Ledger = f.backend.Ledger != ""

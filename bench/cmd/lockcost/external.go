@@ -34,13 +34,15 @@ func (f *externalFlags) named() string {
 	return ""
 }
 
-func (f *externalFlags) backend() (external.Backend, error) { return f.Backend(origin) }
+func (f *externalFlags) backend(needsRedis bool) (external.Backend, error) {
+	return f.Backend(origin, needsRedis)
+}
 
 // announce prints the validated addresses to stderr, without passwords. If any came from a
 // variable or a file, it does so even when quiet: the user may have forgotten that setting.
 func (f *externalFlags) announce(c *cobra.Command, quiet bool) {
 	f.Set.VisitAll(func(flag *pflag.Flag) { quiet = quiet && annotation(flag, keyOrigin) == "" })
-	if servers, err := f.backend(); err == nil && !quiet { // the caller reports an error
+	if servers, err := f.backend(false); err == nil && !quiet { // the caller reports an error
 		fmt.Fprintln(c.ErrOrStderr(), serverflags.Using(servers, func(flag string) string { return origin(c.Flag(flag)) }))
 	}
 }

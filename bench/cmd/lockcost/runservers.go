@@ -65,7 +65,7 @@ func (f *runFlags) checkCluster() error {
 // checkExternal rejects the flags that do not apply to the user's own servers, and adapts the plan to the
 // servers that were given.
 func (f *runFlags) checkExternal(c *cobra.Command) error {
-	servers, err := f.external.backend()
+	servers, err := f.external.backend(f.plan.Uses(workloads.Redis) || f.driver != "") // drivers meet in Redis
 	if err != nil {
 		return err
 	}
@@ -90,7 +90,7 @@ func (f *runFlags) checkExternal(c *cobra.Command) error {
 // start starts the servers that the plan needs, or connects to the user's.
 func (f *runFlags) start(c *cobra.Command, show func(experiment.Progress)) (stack *env.Stack, err error) {
 	if f.env == envExternal {
-		servers, _ := f.external.backend() // checkExternal has validated it
+		servers, _ := f.external.backend(false) // checkExternal has validated it
 		f.external.announce(c, f.quiet)
 		stack, err = f.plan.Connect(c.Context(), servers)
 	} else {

@@ -69,7 +69,7 @@ func TestValues_JoinedBySpace(t *testing.T) {
 				if variable := annotation(flag, keyVariable); variable != "" && c.Name() == "run" {
 					t.Run("benchmarks", func(t *testing.T) {
 						t.Setenv(variable, joined)
-						if _, err := serverflags.FromEnvironment(); !strings.HasPrefix(fmt.Sprint(err), "$"+variable+": want") {
+						if _, err := serverflags.FromEnvironment(true); !strings.HasPrefix(fmt.Sprint(err), "$"+variable+": want") {
 							t.Errorf("%s=%q: got %v, want it refused", variable, joined, err)
 						}
 					})

@@ -70,6 +70,9 @@ func comparePacing(ctx context.Context, s servers, conditions latency.Conditions
 	all := plan
 	all.Warmup, all.Duration = 0, 2*pacingTrials*(pacingWarmup+pacingWindow)
 	baseline, _ := workloads.Find("setnx")
+	if s.Stack.Redis.Primary == "" {
+		baseline, _ = workloads.Find("null")
+	}
 	open, err := s.open(ctx, conditions, baseline)
 	if err != nil {
 		return latency.Driver{}, err

@@ -150,6 +150,7 @@ func isSubject(path workloads.Path) bool { return !path.Control }
 // AdaptTo limits the plan to what the user's servers offer. See SkipPaths for its error.
 func (p *Plan) AdaptTo(servers external.Backend) error {
 	p.Ledger = p.Ledger && servers.Ledger != ""
+	p.NoPing = p.NoPing || !servers.HasRedis()
 	missing := map[*lock.Service]string{}
 	if n := len(servers.RedlockNodes); n > 0 {
 		p.Nodes = map[string]int{workloads.RedlockNodes.Name: n}
@@ -198,6 +199,7 @@ func (p *Plan) SkipPaths(missing map[*lock.Service]string) error {
 func (p Plan) Connect(ctx context.Context, servers external.Backend) (*env.Stack, error) {
 	need := p.Spec()
 	need.Replicas = 0 // each path checks for the replicas that it needs
+	need.NoRedis = p.NoPing && !p.Uses(workloads.Redis)
 	servers.Drivers = p.Share.Count
 	return servers.Start(ctx, need)
 }

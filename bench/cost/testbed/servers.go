@@ -41,8 +41,12 @@ type servers struct {
 
 // newNamespace returns a namespace for the plan. A sharedID of "" makes it private to this driver.
 func newNamespace(ctx context.Context, plan Plan, stack *env.Stack, sharedID string) (*dataset.Namespace, error) {
+	paths := plan.Paths
+	if stack.Redis.Primary != "" { // the calibration takes locks there, even if no path does
+		paths = plan.withControl()
+	}
 	return dataset.NewNamespace(ctx, stack, dataset.Options{
-		Paths: plan.withControl(), TTL: plan.TTL, Ledger: plan.Ledger, SharedID: sharedID, Driver: plan.Share.Number,
+		Paths: paths, TTL: plan.TTL, Ledger: plan.Ledger, SharedID: sharedID, Driver: plan.Share.Number,
 	})
 }
 

@@ -81,20 +81,14 @@ func (f *Flags) Named() (first *pflag.Flag) {
 }
 
 // Backend returns the backend for the user's servers. It validates their addresses without connecting to them.
-// origin returns the name by which the user has set a flag, for use in errors.
-func (f *Flags) Backend(origin func(*pflag.Flag) string) (external.Backend, error) {
+// origin returns the name by which the user has set a flag, for use in errors. Without needsRedis, any other server
+// is enough.
+func (f *Flags) Backend(origin func(*pflag.Flag) string, needsRedis bool) (external.Backend, error) {
 	p := f.servers
 	if p.Ledger != "" {
 		if _, err := database.Parse(p.Ledger); err != nil {
 			return p, cmp.Or(p.Unexpanded(), fmt.Errorf("%s: %w", origin(f.Set.Lookup("ledger")), err))
 		}
-	}
-	if p.Redis == "" && len(p.Sentinels) == 0 {
-		err := errors.New("no Redis address: set --redis or --sentinel")
-		if named := f.Named(); named != nil {
-			err = fmt.Errorf("%s is set, but there is %w", origin(named), err)
-		}
-		return p, err
 	}
 	p.Services = map[*env.ServerKind][]string{}
 	for _, service := range workloads.Services() {
@@ -105,6 +99,14 @@ func (f *Flags) Backend(origin func(*pflag.Flag) string) (external.Backend, erro
 			p.Services[service.ServerKind] = []string{flag.Value.String()}
 		}
 	}
+	others := p.Ledger != "" || len(p.RedlockNodes)+len(p.Services) > 0
+	if !p.HasRedis() && (needsRedis || !others || f.Set.Changed("master-name") || f.Set.Changed("nat-map")) {
+		err := errors.New("no Redis address: set --redis or --sentinel")
+		if named := f.Named(); named != nil {
+			err = fmt.Errorf("%s is set, but there is %w", origin(named), err)
+		}
+		return p, err
+	}
 	if err := p.Check(); err != nil {
 		return p, cmp.Or(p.Unexpanded(), err)
 	}
@@ -113,7 +115,7 @@ func (f *Flags) Backend(origin func(*pflag.Flag) string) (external.Backend, erro
 
 // FromEnvironment returns the backend that the environment variables describe, for a program that has no such flags.
 // It returns nil if none of them is set. Pass its errors, and those of the backend, through InVariables.
-func FromEnvironment() (_ *external.Backend, err error) {
+func FromEnvironment(needsRedis bool) (_ *external.Backend, err error) {
 	f := Define(pflag.NewFlagSet("", pflag.ContinueOnError))
 	f.Set.VisitAll(func(flag *pflag.Flag) {
 		flagvalue.Wrap(flag)
@@ -126,7 +128,7 @@ func FromEnvironment() (_ *external.Backend, err error) {
 	if err != nil || f.Named() == nil {
 		return nil, err
 	}
-	backend, err := f.Backend(func(flag *pflag.Flag) string { return "$" + Variable(flag) })
+	backend, err := f.Backend(func(flag *pflag.Flag) string { return "$" + Variable(flag) }, needsRedis)
 	return &backend, err
 }
 

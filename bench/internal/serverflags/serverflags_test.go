@@ -13,7 +13,7 @@ func TestFromEnvironment(t *testing.T) {
 		t.Setenv(Variable(flag), "") // to restore it afterwards
 		_ = os.Unsetenv(Variable(flag))
 	})
-	if p, err := FromEnvironment(); p != nil || err != nil {
+	if p, err := FromEnvironment(true); p != nil || err != nil {
 		t.Errorf("without variables: got %+v, %v; want no backend", p, err)
 	}
 	// Each step adds a variable to those before it.
@@ -27,13 +27,13 @@ func TestFromEnvironment(t *testing.T) {
 		{"LOCKCOST_MAX_CONNECTIONS", "many", "$LOCKCOST_MAX_CONNECTIONS: want a whole number, without a thousands separator"},
 	} {
 		t.Setenv(step.variable, step.value)
-		if _, err := FromEnvironment(); err == nil || !strings.Contains(InVariables(err.Error()), step.wantError) {
+		if _, err := FromEnvironment(true); err == nil || !strings.Contains(InVariables(err.Error()), step.wantError) {
 			t.Errorf("with %s: got %v, want %q", step.variable, err, step.wantError)
 		}
 	}
 	t.Setenv("LOCKCOST_KEY_PREFIX", "team:")
 	t.Setenv("LOCKCOST_MAX_CONNECTIONS", "7")
-	p, err := FromEnvironment()
+	p, err := FromEnvironment(true)
 	if err != nil || p.KeyPrefix != "team:" || len(p.Sentinels) != 2 || p.MaxConnections != 7 {
 		t.Errorf("got %+v, %v; want the values of the variables", p, err)
 	}
