@@ -137,7 +137,7 @@ func (r pathRows) acquire(t latency.Table) chart.Column {
 		return r.latency(before)
 	}
 	column := r.latency(before, series{t.Reconnected, latency.SpanAcquire, results.P99, "P99 after"})
-	column.Note = "and " + latencytext.AfterReconnection
+	column.Note = "“after”: the replica has reconnected"
 	return column
 }
 

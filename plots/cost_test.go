@@ -72,18 +72,14 @@ func TestCost_TitleAndPanels(t *testing.T) {
 			r.Entries = slices.DeleteFunc(r.Entries, func(e latency.Entry) bool { return !is(e) })
 		}
 	}
-	firstNetwork := keep(func(e latency.Entry) bool { return e.ClientRTTNS > 0 })
 	costOfWait := func(r *latency.Record) string {
 		wait := latency.Tables(r.Entries)[0].Acquire.Find("setnx-then-wait")
 		return brief(latencytext.QuoteCost(wait.Cost[latency.SpanAcquire][results.P99]))
 	}
-	p99 := costOfWait(edited(t, firstNetwork))
+	p99 := costOfWait(edited(t, func(*latency.Record) {}))
 	// A path that fails changes which samples count for all paths, and so the cost of the others.
 	fail := eachRound("setnx-wait", timeOut)
-	besideFailing := costOfWait(edited(t, func(r *latency.Record) {
-		firstNetwork(r)
-		fail(r)
-	}))
+	besideFailing := costOfWait(edited(t, fail))
 	for name, c := range map[string]struct {
 		change        func(*latency.Record)
 		title         string
@@ -91,21 +87,17 @@ func TestCost_TitleAndPanels(t *testing.T) {
 	}{
 		"quiet":     {func(*latency.Record) {}, "1,000 acquires/s and 1 ms RTT, SETNX then WAIT 1 100 adds " + p99, 3, 0},
 		"disturbed": {eachRound("", disturb), "on a busy machine, SETNX then WAIT 1 100 adds ", 3, 0},
-		"saturated": {eachRound("setnx-then", saturate), "then WAIT 1 100 is overloaded; SETNX + WAIT 1 100 in a", 3, 5},
-		"baseline":  {eachRound("setnx", saturate), "3 paths are overloaded", 2, 12},
-		"failing":   {fail, "in a pipeline is failing; SETNX then WAIT 1 100 adds " + besideFailing, 3, 5},
-		"many":      {manyNames, "the costliest of 11 alternatives adds " + p99, 3, 0},
+		"saturated": {eachRound("setnx-then", saturate), "then WAIT 1 100 is overloaded; SETNX + WAIT 1 100 in a", 3, 7},
+		"baseline":  {eachRound("setnx", saturate), "3 paths are overloaded", 2, 15},
+		"failing":   {fail, "in a pipeline is failing; SETNX then WAIT 1 100 adds " + besideFailing, 3, 7},
+		"many":      {manyNames, "the costliest of 13 alternatives adds " + p99, 3, 0},
 		"one-path":  {keep(func(e latency.Entry) bool { return e.Path == "setnx" }), "P99 of plain SETNX is", 2, 0},
 		"control":   {keep(func(e latency.Entry) bool { return e.Control }), "P99 of ping is", 2, 0},
 		"no-ledger": {keep(func(e latency.Entry) bool { return e.Effect == latency.EffectNone }), "adds " + p99, 2, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			record := edited(t, func(r *latency.Record) {
-				firstNetwork(r)
-				c.change(r)
-			})
-			slide := (&runPlotter{record: record}).cost()[0]
+			slide := (&runPlotter{record: edited(t, c.change)}).cost()[0]
 			svg, err := slide.SVG()
 			if err != nil {
 				t.Fatal(err)
@@ -125,10 +117,11 @@ func TestCost_TitleAndPanels(t *testing.T) {
 
 func TestCost_UsualFormsInTitleAndCheaperOnesBelow(t *testing.T) {
 	slide := (&runPlotter{record: edited(t, func(*latency.Record) {})}).cost()[0]
-	want := regexp.MustCompile(`then WAIT 1 100 adds .* to the lock's P99\. With fsync, ` +
+	want := regexp.MustCompile(`then WAIT 1 100 adds .* to the lock's P99 \([\d.]+ ms after a reconnection\)\. With fsync, ` +
 		`the fencing token adds .* to the job's P50 and the insert before the payment [\d.]+ ms\n` +
-		`SETNX \+ WAIT 1 100 in a pipeline saves a round trip, and adds .* to the lock's P99\. But .*\n` +
-		`The insert after the payment saves .* to the job's P50\. But .* not a second payment\.$`)
+		`SETNX \+ WAIT 1 100 in a pipeline saves a round trip, but .*\n` +
+		`The insert after the payment saves .*, but .* not a second payment\.\n` +
+		`The conditional UPDATE \+ payment intent is recommended\. .*$`)
 	if got := strings.Join(append([]string{slide.Title}, slide.Caption...), "\n"); !want.MatchString(got) {
 		t.Errorf("got\n%s\nwant it to match\n%s", got, want)
 	}
@@ -178,5 +171,37 @@ func TestRunFigures_PathWithoutGrants(t *testing.T) {
 		if svg, err := f.SVG(); err != nil || !strings.Contains(string(svg), want) {
 			t.Errorf("%s lacks %q (error %v)", f.name, want, err)
 		}
+	}
+}
+
+func TestCost_BothStatesAndTheCallOfTheIntent(t *testing.T) {
+	record := edited(t, func(*latency.Record) {})
+	rows := (&runPlotter{record: record}).cost()[0].Body.(chart.Rows)
+	for i, row := range rows.Rows {
+		acquire, job := rows.Columns[1].Cells[i], rows.Columns[2].Cells[i]
+		if waits := strings.Contains(row.Name, "WAIT"); waits && (len(acquire) != 2 || acquire[1].Value <= acquire[0].Value) {
+			t.Errorf("%s: got %+v, want a second and longer bar after the reconnection", row.Name, acquire)
+		}
+		for _, bar := range job {
+			if strings.Contains(bar.Note, "+ 1 provider call") != strings.Contains(row.Name, "intent") {
+				t.Errorf("%s: got the note %q, want the call beside the intent and nothing else", row.Name, bar.Note)
+			}
+		}
+	}
+}
+
+func TestCost_FurtherNetworks(t *testing.T) {
+	record := edited(t, func(r *latency.Record) {
+		for _, e := range r.Entries {
+			if !e.Reconnected && !e.LedgerSync {
+				e.Network = results.Network{}
+				r.Entries = append(r.Entries, e)
+			}
+		}
+	})
+	further := (&runPlotter{record: record}).cost()[1]
+	want := regexp.MustCompile(`ledger: the whole job\n(.*\n)+Loopback\n(.*\n)+Loopback: the whole job`)
+	if got := strings.Join(outline(further.Body), "\n"); !want.MatchString(got) {
+		t.Errorf("got\n%s\nwant it to match %s", got, want)
 	}
 }

@@ -28,7 +28,7 @@ func (s *runPlotter) label(e *latency.Entry) text.Label {
 }
 
 // findings returns a title that says which paths of a table did not keep up, and what the others cost. The caption says
-// what the cheaper form of a remedy costs, and what it gives up.
+// which design is recommended, and what the cheaper form of a remedy gives up.
 func (s *runPlotter) findings(t latency.Table) (title string, caption []string) {
 	v, job := tailOf(t.Acquire, latency.SpanAcquire), tailOf(t.Job, latency.SpanJob)
 	if !rowPaths(t.Acquire)[0].Measures(v.metric) {
@@ -62,7 +62,7 @@ func (s *runPlotter) findings(t latency.Table) (title string, caption []string) 
 		if j := sql.Find(e.Name()); v.metric == latency.SpanAcquire && s.guardsOnly(e) && j != nil && sql.known(j) {
 			in, rows, e = sql, &inLedger, j
 		}
-		if lesson := s.lesson(t, in, e); lesson != "" {
+		if lesson := s.lesson(in, e); lesson != "" {
 			caption = append(caption, lesson)
 		} else if in.known(e) {
 			*rows = append(*rows, e)
@@ -95,7 +95,7 @@ func (s *runPlotter) reconnected(t latency.Table, paths pathRows) string {
 	if costs == nil {
 		return ""
 	}
-	return " (" + latencytext.AfterReconnection + ": " + text.List(costs, "and") + ")"
+	return " (" + text.List(costs, "and") + " after a reconnection)"
 }
 
 // added quotes the cost of a path, with the calls to the provider that it leaves out.
@@ -115,10 +115,10 @@ func (s *runPlotter) guardsOnly(e *latency.Entry) bool {
 
 // lesson returns a sentence about the recommended design among other remedies, or about a path that is the cheaper
 // form of another one in the series. It returns "" for any other path.
-func (s *runPlotter) lesson(t latency.Table, v series, e *latency.Entry) string {
+func (s *runPlotter) lesson(v series, e *latency.Entry) string {
 	label := s.label(e)
 	if s.record.Plan.Form(e.Name()).Intent && v.metric == latency.SpanJob && v.known(e) && len(v.Subjects()) > 2 {
-		return fmt.Sprintf("%s adds %s to %s.", text.Capitalize(label.Phrase()), s.added(v, e), v.percentile())
+		return text.Capitalize(label.Phrase()) + " is recommended. It charges once even if the lock's holder dies after paying."
 	}
 	usual := func(other *latency.Entry) bool {
 		return s.record.Plan.Form(other.Name()) == label.Usual && v.known(other)
@@ -128,8 +128,7 @@ func (s *runPlotter) lesson(t latency.Table, v series, e *latency.Entry) string 
 		!v.known(e) || !slices.ContainsFunc(v.Entries, usual) {
 		return ""
 	}
-	return fmt.Sprintf("%s saves %s, and adds %s to %s%s. But %s.", text.Capitalize(label.Phrase()), label.Saves,
-		s.added(v, e), v.percentile(), s.reconnected(t, pathRows{e}), label.GivesUp)
+	return fmt.Sprintf("%s saves %s, but %s.", text.Capitalize(label.Phrase()), label.Saves, label.GivesUp)
 }
 
 // percentile names what a series measures, such as "the lock's P99".

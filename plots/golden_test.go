@@ -45,7 +45,7 @@ func outline(body chart.Body) (texts []string) {
 			texts = append(texts, strings.TrimSpace(row.Name+"  "+row.Detail))
 		}
 		for _, column := range b.Columns {
-			texts = append(texts, column.Title+" "+column.Detail)
+			texts = append(texts, strings.TrimSpace(column.Title+" "+column.Detail+"  "+column.Note))
 		}
 	}
 	return texts

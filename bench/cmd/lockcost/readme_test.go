@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -25,8 +26,6 @@ func readmeName(plan latency.Plan, path string) string {
 	form := plan.Form(path)
 	name := text.LabelOf(path, form, plan.Wait()).Name
 	switch {
-	case form.Wait != results.NoWait:
-		return name + ", on a pool"
 	case form.Guard == results.GuardMarker, form.Guard == results.GuardUnique:
 		return "idempotent " + name
 	case path == recommended:
@@ -46,9 +45,9 @@ func stopsSecondCharge(t *testing.T, row safety.Row) string {
 		case cell.Has(safety.RecordedTwice):
 			answers = append(answers, "no")
 		case cell.Has(safety.ChargedTwice):
-			answers = append(answers, "no, it stops only a second record in the database")
+			answers = append(answers, "no, only a second record")
 		case cell.NoGrants || cell.NoReplica:
-			answers = append(answers, "yes with one replica, but nobody gets a lock once that is promoted")
+			answers = append(answers, "partly: in a failover to the only replica, after which nobody gets a lock")
 		default:
 			answers = append(answers, "yes")
 		}
@@ -56,13 +55,15 @@ func stopsSecondCharge(t *testing.T, row safety.Row) string {
 	if len(slices.Compact(slices.Clone(answers))) > 1 {
 		t.Fatalf("%s: got %q, want one answer for all failovers", row.Path, answers)
 	}
-	if answers[0] == "yes" && results.FormOf(row.Path, false).Guard == results.GuardMarker {
-		return "yes, while its transaction stays open"
+	switch {
+	case row.Harmless(safety.ChargedTwice, safety.RecordedTwice):
+		return "**yes**: in a failover, and also if the holder dies or the provider's reply is lost"
+	case answers[0] != "yes":
+		return answers[0]
+	case !row.Cells[safety.ClassHolderDies].Has(safety.ChargedTwice) || !row.Cells[safety.ClassReplyLost].Has(safety.ChargedTwice):
+		t.Fatalf("%s: got %+v, want a second charge if the holder dies and if the reply is lost", row.Path, row)
 	}
-	if row.Harmless(safety.ChargedTwice, safety.RecordedTwice) {
-		return "yes, and also if the holder dies or the provider's reply is lost"
-	}
-	return answers[0]
+	return "partly: in a failover, but not if the holder dies or the provider's reply is lost"
 }
 
 // hundredths quotes a cost in hundredths of a millisecond, like the latencies beside it. It rounds a bound up.
@@ -70,7 +71,7 @@ func hundredths(c latency.Cost) string {
 	if !c.Resolved() {
 		return fmt.Sprintf("less than %.2f ms", math.Ceil(float64(c.BoundNS())/1e4)/100)
 	}
-	return fmt.Sprintf("%.2f ms", float64(c.DiffNS)/1e6)
+	return latencytext.Quote{Value: fmt.Sprintf("%.2f", float64(c.DiffNS)/1e6), Interval: latencytext.QuoteCost(c).Interval}.String()
 }
 
 // workOf returns the round trips, the commits and the calls to the provider of one job.
@@ -87,52 +88,71 @@ func workOf(e *latency.Entry) (roundTrips, commits, calls int) {
 	return sum(w.RedisRoundTrips, w.ReplicaRoundTrips, w.LedgerRoundTrips), sum(w.Commits), sum(w.ProviderCalls)
 }
 
-// costRow returns a path's row of README's first table. Its costs are relative to the plain lock of the same run.
-func costRow(t *testing.T, record *latency.Record, path string) string {
-	t.Helper()
-	network := latency.Tables(record.Entries)[0]
-	if network.Acquire.RatePerS != 1000 || network.Job.RatePerS != 1000 {
-		t.Fatalf("%s: got %v acquires and %v jobs a second, want the caption's 1000",
-			path, network.Acquire.RatePerS, network.Job.RatePerS)
-	}
-	acquire, job := network.Acquire.Find(path).Summary[latency.SpanAcquire], network.Job.Find(path)
-	added := fmt.Sprintf("(baseline: %s)", latencytext.QuoteLatency(job.Summary[latency.SpanJob][results.P50]))
-	if job.Cost != nil {
-		added = hundredths(job.Cost[latency.SpanJob][results.P50])
-	}
+// extraWork says in words what a job does beyond that of the plain lock.
+func extraWork(job, plain *latency.Entry) string {
 	roundTrips, commits, calls := workOf(job)
-	plainRoundTrips, plainCommits, plainCalls := workOf(network.Job.Find("setnx"))
-	return fmt.Sprintf("| %s | %s | %s | %s | %d | %d | %d | %s |\n", readmeName(record.Plan, path),
-		latencytext.QuoteLatency(acquire[results.P50]), latencytext.QuoteLatency(acquire[results.P99]), added,
-		roundTrips-plainRoundTrips, commits-plainCommits, calls-plainCalls,
-		stopsSecondCharge(t, safety.RowOf(path, referenceFailovers(t)...)))
+	plainRoundTrips, plainCommits, plainCalls := workOf(plain)
+	var parts []string
+	for i, n := range []int{roundTrips - plainRoundTrips, commits - plainCommits, calls - plainCalls} {
+		if n != 0 {
+			parts = append(parts, units.Count(n, []string{"round trip", "commit", "provider call"}[i]))
+		}
+	}
+	return cmp.Or(strings.Join(parts, ", "), "none")
+}
+
+// costRow returns a path's row of README's first table.
+func costRow(t *testing.T, plan latency.Plan, network latency.Table, path string) string {
+	t.Helper()
+	acquire := func(c latency.Comparison, at results.Percentile) string {
+		if c.Find(path) == nil {
+			return "not affected"
+		}
+		return latencytext.QuoteLatency(c.Find(path).Summary[latency.SpanAcquire][at]).String()
+	}
+	job := network.Job.Find(path)
+	added := func(at results.Percentile) string {
+		if job.Cost == nil {
+			return "baseline: " + latencytext.QuoteLatency(job.Summary[latency.SpanJob][at]).String()
+		}
+		return text.JoinNonEmpty(" ", hundredths(job.Cost[latency.SpanJob][at]), latencytext.UntimedCalls(plan, path))
+	}
+	return "| " + strings.Join([]string{
+		readmeName(plan, path), acquire(network.Acquire, results.P50), acquire(network.Acquire, results.P99),
+		acquire(network.Reconnected, results.P99), added(results.P50), added(results.P99),
+		extraWork(job, network.Job.Find("setnx")), stopsSecondCharge(t, safety.RowOf(path, referenceFailovers(t)...)),
+	}, " | ") + " |\n"
 }
 
 func TestREADME_CostTable(t *testing.T) {
 	charge := resultstest.Reference[latency.Record](t, "charge/run.json")
+	network := latency.Tables(charge.Entries)[0]
+	for _, c := range []latency.Comparison{network.Acquire, network.Reconnected, network.Job} {
+		if c.RatePerS != 1000 {
+			t.Fatalf("got a comparison at %v a second, want the caption's 1000", c.RatePerS)
+		}
+	}
 	var table string
 	for _, path := range workloads.Remedies(0) {
-		table += costRow(t, charge, path)
+		table += costRow(t, charge.Plan, network, path)
 	}
-	table += costRow(t, resultstest.Reference[latency.Record](t, "remedies/run.json"), recommended)
 	resultstest.Table(t, mainREADME, table)
 }
 
 func TestREADME_LeftOutSamples(t *testing.T) {
 	var leftOut float64
 	var higherNS int64
-	for file, paths := range map[string][]string{"charge": workloads.Remedies(0), "remedies": {"setnx", recommended}} {
-		network := latency.Tables(resultstest.Reference[latency.Record](t, file+"/run.json").Entries)[0]
-		for _, path := range paths {
-			acquire, job := network.Acquire.Find(path), network.Job.Find(path)
-			leftOut = max(leftOut, analysis.LeftOutRatio(*acquire, latency.Metrics...),
-				analysis.LeftOutRatio(*job, latency.Metrics...))
-			p99 := acquire.Summary[latency.SpanAcquire][results.P99]
+	for _, e := range resultstest.Reference[latency.Record](t, "charge/run.json").Entries {
+		if e.Control {
+			continue
+		}
+		leftOut = max(leftOut, analysis.LeftOutRatio(e, latency.Metrics...))
+		if p99 := e.Summary[latency.SpanAcquire][results.P99]; e.Measures(latency.SpanAcquire) {
 			higherNS = max(higherNS, p99.UnfilteredNS-p99.ValueNS)
 		}
 	}
 	checkREADMESays(t,
-		fmt.Sprintf("Up to %.0f %% of the samples are left out", math.Ceil(100*leftOut)),
+		fmt.Sprintf("Up to %.0f %% of its samples are left out", math.Ceil(100*leftOut)),
 		fmt.Sprintf("no acquire P99 is more than %.2f ms higher", math.Ceil(float64(higherNS)/1e4)/100),
 	)
 }
@@ -148,24 +168,12 @@ func checkREADMESays(t *testing.T, phrases ...string) {
 	}
 }
 
-func TestREADME_ReconnectionTable(t *testing.T) {
-	var states []latency.Comparison
-	for _, file := range []string{"shared/run.json", "reconnected/run.json"} {
-		states = append(states, latency.Tables(resultstest.Reference[latency.Record](t, file).Entries)[0].Acquire)
+func TestREADME_SharedConnections(t *testing.T) {
+	p99 := func(reference string, digits int) string {
+		acquire := latency.Tables(resultstest.Reference[latency.Record](t, reference+"/run.json").Entries)[0].Acquire
+		return units.Millis(acquire.Find("setnx-then-wait:pool=shared").Summary[latency.SpanAcquire][results.P99].ValueNS, digits)
 	}
-	p99 := func(state int, path string) string {
-		return units.Millis(states[state].Find(path).Summary[latency.SpanAcquire][results.P99].ValueNS, 2) + " ms"
-	}
-	const before, after, shared = 0, 1, "setnx-then-wait:pool=shared"
-	var table string
-	for _, row := range []struct{ label, path string }{
-		{"after the reply, on a pool", "setnx-then-wait"},
-		{"in a pipeline, on a pool", "setnx-wait"},
-		{"after the reply, on two shared connections", shared},
-	} {
-		table += fmt.Sprintf("| %s | %s | %s |\n", row.label, p99(before, row.path), p99(after, row.path))
-	}
-	resultstest.Table(t, mainREADME, table)
+	checkREADMESays(t, fmt.Sprintf("its P99 was %s ms, and about %s ms after", p99("shared", 2), p99("reconnected", 1)))
 }
 
 func TestREADME_ConnectionsOfTheInsert(t *testing.T) {
