@@ -92,10 +92,10 @@ func (s *runPlotter) rows(paths pathRows, columns ...chart.Column) chart.Rows {
 		row := chart.Row{Name: e.Path, Detail: optionsOf(*e)}
 		if label := s.label(e); label.Code != "" {
 			row = chart.Row{Name: label.Name, Detail: label.Code}
-			if form := s.record.Plan.Form(e.Name()); !s.hasJob() && form.Wait == results.NoWait {
+			if !s.hasJob() && s.record.Plan.Form(e.Name()).Wait == results.NoWait {
 				row.Detail = "the lock alone; there was no database"
-			} else if form.Intent {
-				row.Detail = "recommended: " + row.Detail
+			} else if label.Stops != "" {
+				row.Note = "Stops a second charge: " + label.Stops
 			}
 		}
 		if e.IsClient() {

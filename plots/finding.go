@@ -63,7 +63,7 @@ func (s *runPlotter) findings(t latency.Table) (title string, caption []string) 
 			in, rows, e = sql, &inLedger, j
 		}
 		if lesson := s.lesson(in, e); lesson != "" {
-			caption = append(caption, lesson)
+			caption = slices.Insert(caption, 0, lesson) // the recommended design is the last path, but comes first here
 		} else if in.known(e) {
 			*rows = append(*rows, e)
 		}
@@ -118,7 +118,11 @@ func (s *runPlotter) guardsOnly(e *latency.Entry) bool {
 func (s *runPlotter) lesson(v series, e *latency.Entry) string {
 	label := s.label(e)
 	if s.record.Plan.Form(e.Name()).Intent && v.metric == latency.SpanJob && v.known(e) && len(v.Subjects()) > 2 {
-		return text.Capitalize(label.Phrase()) + " is recommended. It charges once even if the lock's holder dies after paying."
+		sentence := fmt.Sprintf("We recommend %s, which adds %s to %s", label.Phrase(), s.added(v, e), v.percentile())
+		if v.LedgerSync {
+			sentence += " with fsync"
+		}
+		return sentence + "."
 	}
 	usual := func(other *latency.Entry) bool {
 		return s.record.Plan.Form(other.Name()) == label.Usual && v.known(other)

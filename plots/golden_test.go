@@ -42,7 +42,7 @@ func outline(body chart.Body) (texts []string) {
 		}
 	case chart.Rows:
 		for _, row := range b.Rows {
-			texts = append(texts, strings.TrimSpace(row.Name+"  "+row.Detail))
+			texts = append(texts, strings.TrimSpace(row.Name+"  "+row.Detail+"  "+row.Note))
 		}
 		for _, column := range b.Columns {
 			texts = append(texts, strings.TrimSpace(column.Title+" "+column.Detail+"  "+column.Note))

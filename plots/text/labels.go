@@ -13,6 +13,9 @@ import (
 type Label struct {
 	Name string // for a row of a table or a figure
 	Code string // the steps of the plain lock, or those by which a remedy differs; "" if Name is the path's own
+	// Stops says whether a default path stops a second charge: "yes" in every fault, "partly" or "no". A test checks
+	// that against the reference runs.
+	Stops string
 
 	// The next fields are set for the cheaper of two forms of a remedy. Usual is the form that is more common, with
 	// which Saves and GivesUp compare it.
@@ -34,29 +37,34 @@ func LabelOf(name string, f results.Form, wait string) Label {
 	const record = "record the charge only if UPDATE … WHERE NOT paid changes the order"
 	switch f.Pool = ""; f {
 	case setnx(results.NoWait, ""):
-		return Label{Name: "plain SETNX", Code: "SET NX PX; read the order; pay; record the charge in a transaction; unlock"}
+		return Label{
+			Name: "plain SETNX", Stops: "no",
+			Code: "SET NX PX; read the order; pay; record the charge in a transaction; unlock",
+		}
 	case setnx(results.WaitAfterReply, ""):
-		return Label{Name: "SETNX, then " + wait, Code: "send SET; await its reply; send WAIT on the same connection"}
+		return Label{
+			Name: "SETNX, then " + wait, Stops: "partly", Code: "send SET; await its reply; send WAIT on the same connection",
+		}
 	case setnx(results.WaitInPipeline, ""):
 		return Label{
-			Name: "SETNX + " + wait + " in a pipeline", Code: "send SET and WAIT together; await both replies",
+			Name: "SETNX + " + wait + " in a pipeline", Stops: "partly", Code: "send SET and WAIT together; await both replies",
 			Usual: setnx(results.WaitAfterReply, ""), Saves: "a round trip",
 			GivesUp: "it needs a pool under load, and sends WAIT even if the lock is held",
 		}
 	case setnx(results.NoWait, results.GuardToken):
 		return Label{
-			Name: "fencing token", article: "the ",
+			Name: "fencing token", Stops: "no", article: "the ",
 			Code: "SET and INCR in one script; commit the token and read the order; " +
 				"stop if it had an equal or newer token; pay; record only if no newer one has come",
 		}
 	case setnx(results.NoWait, results.GuardMarker):
 		return Label{
-			Name: "insert before the payment", article: "the ",
+			Name: "insert before the payment", Stops: "partly", article: "the ",
 			Code: "plain lock; read; BEGIN; INSERT a unique row; pay only if it is new; record; COMMIT",
 		}
 	case setnx(results.NoWait, results.GuardUnique):
 		return Label{
-			Name: "insert after the payment", article: "the ",
+			Name: "insert after the payment", Stops: "no", article: "the ",
 			Code:  "plain lock; read; pay; record the charge, which has a unique index",
 			Usual: setnx(results.NoWait, results.GuardMarker), Saves: "a round trip and a held connection",
 			GivesUp: "it stops only a second record, and not a second payment",
@@ -75,8 +83,8 @@ func LabelOf(name string, f results.Form, wait string) Label {
 		}
 	case results.FormOf("intent", false):
 		return Label{
-			Name: "conditional UPDATE + payment intent", article: "the ",
-			Code: "plain lock; read; create an intent and commit its ID; confirm it; record only if the order is unpaid",
+			Name: "conditional UPDATE + payment intent", Stops: "yes", article: "the ",
+			Code: "plain lock; read; create an intent and commit its ID; confirm it; record if the order is unpaid",
 		}
 	}
 	return Label{Name: name}

@@ -45,9 +45,10 @@ func stopsSecondCharge(t *testing.T, row safety.Row) string {
 		case cell.Has(safety.RecordedTwice):
 			answers = append(answers, "no")
 		case cell.Has(safety.ChargedTwice):
-			answers = append(answers, "no, only a second record")
+			answers = append(answers, "no: the customer pays twice, and the ledger records it once")
 		case cell.NoGrants || cell.NoReplica:
-			answers = append(answers, "partly: in a failover to the only replica, after which nobody gets a lock")
+			answers = append(answers,
+				"partly: in a failover, which stops all locking until a new replica joins, but not if the holder dies")
 		default:
 			answers = append(answers, "yes")
 		}
@@ -58,10 +59,11 @@ func stopsSecondCharge(t *testing.T, row safety.Row) string {
 	switch {
 	case row.Harmless(safety.ChargedTwice, safety.RecordedTwice):
 		return "**yes**: in a failover, and also if the holder dies or the provider's reply is lost"
+	case !row.Cells[safety.ClassHolderDies].Has(safety.ChargedTwice),
+		!row.Cells[safety.ClassReplyLost].Has(safety.ChargedTwice):
+		t.Fatalf("%s: got %+v, want a second charge if the holder dies and if the reply is lost", row.Path, row)
 	case answers[0] != "yes":
 		return answers[0]
-	case !row.Cells[safety.ClassHolderDies].Has(safety.ChargedTwice) || !row.Cells[safety.ClassReplyLost].Has(safety.ChargedTwice):
-		t.Fatalf("%s: got %+v, want a second charge if the holder dies and if the reply is lost", row.Path, row)
 	}
 	return "partly: in a failover, but not if the holder dies or the provider's reply is lost"
 }
@@ -71,7 +73,9 @@ func hundredths(c latency.Cost) string {
 	if !c.Resolved() {
 		return fmt.Sprintf("less than %.2f ms", math.Ceil(float64(c.BoundNS())/1e4)/100)
 	}
-	return latencytext.Quote{Value: fmt.Sprintf("%.2f", float64(c.DiffNS)/1e6), Interval: latencytext.QuoteCost(c).Interval}.String()
+	quote := latencytext.QuoteCost(c)
+	quote.Value = fmt.Sprintf("%.2f", float64(c.DiffNS)/1e6)
+	return quote.String()
 }
 
 // workOf returns the round trips, the commits and the calls to the provider of one job.
@@ -98,6 +102,9 @@ func extraWork(job, plain *latency.Entry) string {
 			parts = append(parts, units.Count(n, []string{"round trip", "commit", "provider call"}[i]))
 		}
 	}
+	if results.FormOf(job.Name(), false).Guard == results.GuardMarker {
+		parts = append(parts, "a connection held while paying")
+	}
 	return cmp.Or(strings.Join(parts, ", "), "none")
 }
 
@@ -106,7 +113,7 @@ func costRow(t *testing.T, plan latency.Plan, network latency.Table, path string
 	t.Helper()
 	acquire := func(c latency.Comparison, at results.Percentile) string {
 		if c.Find(path) == nil {
-			return "not affected"
+			return "no WAIT"
 		}
 		return latencytext.QuoteLatency(c.Find(path).Summary[latency.SpanAcquire][at]).String()
 	}
@@ -139,6 +146,17 @@ func TestREADME_CostTable(t *testing.T) {
 	resultstest.Table(t, mainREADME, table)
 }
 
+func TestLabels_SayWhatTheReferencesShow(t *testing.T) {
+	records := referenceFailovers(t)
+	for _, path := range workloads.Remedies(0) {
+		got := text.LabelOf(path, results.FormOf(path, false), "WAIT").Stops
+		want, _, _ := strings.Cut(stopsSecondCharge(t, safety.RowOf(path, records...)), ":")
+		if got != strings.Trim(want, "*") {
+			t.Errorf("%s: the figure says %q, and the references %q", path, got, want)
+		}
+	}
+}
+
 func TestREADME_LeftOutSamples(t *testing.T) {
 	var leftOut float64
 	var higherNS int64
@@ -152,7 +170,7 @@ func TestREADME_LeftOutSamples(t *testing.T) {
 		}
 	}
 	checkREADMESays(t,
-		fmt.Sprintf("Up to %.0f %% of its samples are left out", math.Ceil(100*leftOut)),
+		fmt.Sprintf("Up to %.0f %% of the samples, from disturbed moments, are left out", math.Ceil(100*leftOut)),
 		fmt.Sprintf("no acquire P99 is more than %.2f ms higher", math.Ceil(float64(higherNS)/1e4)/100),
 	)
 }
@@ -171,7 +189,8 @@ func checkREADMESays(t *testing.T, phrases ...string) {
 func TestREADME_SharedConnections(t *testing.T) {
 	p99 := func(reference string, digits int) string {
 		acquire := latency.Tables(resultstest.Reference[latency.Record](t, reference+"/run.json").Entries)[0].Acquire
-		return units.Millis(acquire.Find("setnx-then-wait:pool=shared").Summary[latency.SpanAcquire][results.P99].ValueNS, digits)
+		shared := acquire.Find("setnx-then-wait:pool=shared")
+		return units.Millis(shared.Summary[latency.SpanAcquire][results.P99].ValueNS, digits)
 	}
 	checkREADMESays(t, fmt.Sprintf("its P99 was %s ms, and about %s ms after", p99("shared", 2), p99("reconnected", 1)))
 }

@@ -14,8 +14,8 @@ type Rows struct {
 	Columns []Column
 }
 
-// Row names a row.
-type Row struct{ Name, Detail string }
+// Row names a row. The note is below the detail, and stands out more.
+type Row struct{ Name, Detail, Note string }
 
 // Column is a bar chart with an axis of its own.
 type Column struct {
@@ -44,7 +44,11 @@ func (row Row) name() textBlock {
 	if style.Width(row.Name) > maxRowName {
 		style.Font.Size = detailFont
 	}
-	return textBlock{}.add(style, maxRowName, row.Name).add(textStyle(detailFont, mutedColor), maxRowName, row.Detail)
+	b := textBlock{}.add(style, maxRowName, row.Name).add(textStyle(detailFont, mutedColor), maxRowName, row.Detail)
+	if row.Note != "" {
+		b = b.add(bold(textStyle(detailFont, textColor)), maxRowName, row.Note)
+	}
+	return b
 }
 
 // rowHeight returns the height that the fullest row needs.
