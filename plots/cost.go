@@ -63,7 +63,7 @@ func (s *runPlotter) cost() (all []chart.Page) {
 	return all
 }
 
-// slide returns a page that has its title above the body, and two lines below it.
+// slide returns a page that has its title above the body, and its conditions below it.
 func (s *runPlotter) slide(title, network string, body chart.Body) chart.Page {
 	page := s.page(title, "", body)
 	servers, note := s.headline(), ""

@@ -163,7 +163,7 @@ func Remedies(pool int) []string {
 	return slices.DeleteFunc(names, func(name string) bool { return pool == SharedPool && name == "setnx-wait" })
 }
 
-// DefaultControls returns the controls that are measured in every round.
+// DefaultControls returns the controls that a run measures beside its paths.
 func DefaultControls() []Path {
 	return slices.DeleteFunc(Catalog(), func(p Path) bool { return p.Name != "ping" })
 }

@@ -9,14 +9,14 @@ import (
 	"lockcost/workloads/lock"
 )
 
-// Job charges an order under a lock. Every experiment runs this code, and observes it by
-// wrapping its parts.
+// Job charges an order under a lock. Every experiment but check runs this code, and
+// observes it by wrapping its parts.
 type Job struct {
 	Locker lock.Locker
 	Guard  ledger.Guard
 	// Intents, unless it is nil, gives each order a payment intent before it is paid.
 	Intents Intents
-	// Pay calls the payment provider: see Session.Pay. If it fails, no charge is recorded.
+	// Pay calls the payment provider, or waits as long as that takes. If it fails, no charge is recorded.
 	Pay func(context.Context, ledger.Order) error
 	TTL time.Duration
 }

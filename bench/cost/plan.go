@@ -82,12 +82,11 @@ func (p Plan) DefaultRounds() int {
 
 // Check validates the plan. Its errors name command-line flags.
 func (p Plan) Check() error {
-	if err := cmp.Or(p.CheckRounds(), p.checkHotKeys(), p.CheckSettings()); err != nil {
+	if err := cmp.Or(p.CheckSettings(), p.checkHotKeys()); err != nil {
 		return err
 	}
 	noJob := p.JobDuration != 0 && min(p.Rate, MaxSyncedRate)*p.JobDuration.Seconds() < 1
-	return cmp.Or(p.CheckLoad(), experiment.ErrorIf(noJob, "--duration job=%v: no job would be scheduled", p.JobDuration),
-		p.CheckDuration())
+	return cmp.Or(p.CheckLoad(), experiment.ErrorIf(noJob, "--duration job=%v: no job would be scheduled", p.JobDuration))
 }
 
 const (

@@ -14,7 +14,7 @@ import (
 	"lockcost/results/units"
 )
 
-// Run measures the plan's paths and the control on each network, and saves the record in dir after every schedule. It
+// Run measures the plan's paths and the control on each network, and saves the record in dir as it goes. It
 // resumes and ends as rounds.Experiment.Run does.
 func (p Plan) Run(ctx context.Context, stack *env.Stack, dir *store.Dir[latency.Record], previous *latency.Record,
 	watch func(experiment.Progress),

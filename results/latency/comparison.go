@@ -40,7 +40,7 @@ type Comparison struct {
 }
 
 // Comparisons groups paths by their conditions, in order of first appearance. The
-// result points into paths.
+// result points into entries.
 func Comparisons(entries []Entry) []Comparison {
 	var all []Comparison
 	for i := range entries {
@@ -96,7 +96,7 @@ func (c Comparison) Rounds() int {
 }
 
 // Latency is a percentile of the operations of a path, read from the merged
-// histogram of its usable runs. Times are in nanoseconds.
+// histogram of its usable rounds. Times are in nanoseconds.
 type Latency struct {
 	ValueNS int64 `json:"value_ns"`
 	// LowNS is the same percentile after subtracting from each operation the time for which the driver itself was

@@ -43,8 +43,8 @@ func TestRun_SavedResults(t *testing.T) {
 	table, _ := callDone(t, "run", "--out", dir, "--rate", "100", "--op-timeout", "5s", "--rounds", "2",
 		"--duration", "500ms", "--warmup", "100ms", "--arrivals", "constant", "--quiet")
 	record := must(runstore.Runs.Load(dir))(t)
-	if len(record.Entries) != 7 || record.Interrupted {
-		t.Errorf("got %d paths, interrupted %v; want 7, false", len(record.Entries), record.Interrupted)
+	if len(record.Entries) != 8 || record.Interrupted {
+		t.Errorf("got %d paths, interrupted %v; want 8, false", len(record.Entries), record.Interrupted)
 	}
 	if record.Anomalies != nil {
 		t.Errorf("got anomalies %v, want none", record.Anomalies)

@@ -1,25 +1,19 @@
 package main
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"slices"
 	"time"
 
-	"al.essio.dev/pkg/shellescape"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"lockcost/bench/cost/sweep"
-	"lockcost/bench/internal/experiment"
-	"lockcost/env"
 	"lockcost/results"
 	"lockcost/results/latency"
 	"lockcost/results/latency/analysis"
-	"lockcost/results/latency/runstore"
 	"lockcost/results/stats"
-	"lockcost/results/store"
 	"lockcost/workloads"
 )
 
@@ -64,25 +58,6 @@ the whole job, and it stops at twice your highest rate unless --max-rate allows 
 	return c
 }
 
-// A latencyPlan is that of a run or of a sweep.
-type latencyPlan interface {
-	Check() error
-	Spec() env.Spec
-	Announcement(*env.Stack) string
-	Run(context.Context, *env.Stack, *store.Dir[latency.Record], *latency.Record, func(experiment.Progress),
-	) (*latency.Record, error)
-}
-
-// experiment returns the plan that the flags describe. A sweep takes the settings that it shares from that of a run.
-func (f *runFlags) experiment() latencyPlan {
-	if !f.sweep {
-		return f.plan
-	}
-	plan := sweep.NewPlan(f.plan.Plan, f.plan.SLOs, f.rates)
-	plan.MaxRate = f.maxRate
-	return plan
-}
-
 // checkSweep rejects a sweep that could check none of its SLOs.
 func (f *runFlags) checkSweep() error {
 	p := f.plan
@@ -95,20 +70,4 @@ func (f *runFlags) checkSweep() error {
 	}
 	return errors.New("the limit of a whole job would be that of this machine: name a lock and an SLO of its acquire, " +
 		"such as --slo p99=5ms, or your own servers with --redis and --ledger")
-}
-
-// checkResume returns an error if --out holds an unfinished record of the other of run and sweep.
-func (f *runFlags) checkResume() error {
-	if f.out == "" {
-		return nil
-	}
-	switch previous, _ := runstore.Runs.Load(f.out); { // begin reports a record that cannot be read
-	case previous == nil || !previous.Interrupted || f.sweep == (previous.Plan.Sweep != nil):
-		return nil
-	case f.sweep:
-		return fmt.Errorf("%s holds an unfinished run: resume it with: lockcost run --out %s",
-			f.out, shellescape.Quote(f.out))
-	}
-	return fmt.Errorf("%s holds an unfinished sweep: resume it with: lockcost sweep --out %s",
-		f.out, shellescape.Quote(f.out))
 }

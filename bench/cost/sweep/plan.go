@@ -126,10 +126,10 @@ func (p Plan) onOwnPool(path workloads.Path, among []workloads.Path) string {
 
 // Check validates the plan. Its errors name command-line flags.
 func (p Plan) Check() error {
-	if err := cmp.Or(p.CheckRounds(), p.CheckSettings(), p.checkSweep()); err != nil {
+	if err := cmp.Or(p.CheckSettings(), p.checkSweep()); err != nil {
 		return err
 	}
-	return cmp.Or(p.testbedPlan().CheckLoad(), p.CheckDuration())
+	return p.testbedPlan().CheckLoad()
 }
 
 // checkSweep checks the rates and the SLOs.

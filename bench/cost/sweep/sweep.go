@@ -22,7 +22,7 @@ import (
 	"lockcost/workloads"
 )
 
-// Run measures the plan's paths at each rate, and saves the record in dir after every schedule. It resumes and ends as
+// Run measures the plan's paths at each rate, and saves the record in dir as it goes. It resumes and ends as
 // rounds.Experiment.Run does.
 func (p Plan) Run(ctx context.Context, stack *env.Stack, dir *store.Dir[latency.Record], previous *latency.Record,
 	watch func(experiment.Progress),

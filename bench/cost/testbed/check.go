@@ -20,9 +20,9 @@ const (
 	maxSessionTTL = 40 * time.Second
 )
 
-// CheckRounds checks the list of paths, the number of rounds and the TTL. To validate a plan, call it and the next
-// three methods in their order. Their errors name command-line flags.
-func (p Plan) CheckRounds() error {
+// CheckSettings checks that the settings of the rounds, the locks, the servers and the networks suit the paths. Its
+// errors name command-line flags.
+func (p Plan) CheckSettings() error {
 	return cmp.Or(
 		experiment.CheckPaths(p.Paths),
 		experiment.ErrorIf(p.Rounds < 1, "--rounds %d: must be at least 1", p.Rounds),
@@ -30,12 +30,6 @@ func (p Plan) CheckRounds() error {
 			"--rounds %d: the record would be too large to open; use at most %d, with a longer --duration",
 			p.Rounds, p.maxRounds()),
 		experiment.ErrorIf(p.TTL < time.Millisecond, "--ttl %v: must be at least 1ms, the resolution of PX", p.TTL),
-	)
-}
-
-// CheckSettings checks that the settings of the locks, the servers and the networks suit the paths.
-func (p Plan) CheckSettings() error {
-	return cmp.Or(
 		experiment.ErrorIf(p.LedgerSync && !p.Ledger, "--ledger-sync: requires a ledger"),
 		experiment.ErrorIf(p.LedgerSync && p.Durability == env.Strict, "--ledger-sync: --durability strict always syncs"),
 		experiment.ErrorIf(p.LedgerSync && !slices.ContainsFunc(p.Paths, isSubject),
@@ -51,7 +45,7 @@ func (p Plan) CheckSettings() error {
 	)
 }
 
-// CheckLoad checks that the driver can generate the load. The plan must have a path.
+// CheckLoad checks that the driver can generate the load. The plan must have passed CheckSettings.
 func (p Plan) CheckLoad() error {
 	if err := env.CheckOpenFiles(0); err != nil { // the pools are checked when their sizes are known
 		return err
@@ -60,11 +54,6 @@ func (p Plan) CheckLoad() error {
 	if err := p.load(first).Check(); err != nil {
 		return fmt.Errorf("--%w", err)
 	}
-	return nil
-}
-
-// CheckDuration checks that a round is long enough for an operation.
-func (p Plan) CheckDuration() error {
 	return experiment.ErrorIf(p.Rate*p.Duration.Seconds() < 1, "--rate %v --duration %v: no operation would be scheduled",
 		p.Rate, p.Duration)
 }

@@ -55,7 +55,7 @@ func TestOpenTestbed_NoLeakOnError(t *testing.T) {
 	}
 	before := runtime.NumGoroutine()
 	for range attempts {
-		if _, err := openTestbed(t.Context(), Plan{Deployment: Deployment{Ledger: true}}, stack); err == nil {
+		if _, err := openTestbed(t.Context(), Plan{Ledger: true}, stack); err == nil {
 			t.Fatal("got no error for an unreachable ledger")
 		}
 	}

@@ -51,11 +51,6 @@ func (p Plan) proxyRTTs(n results.Network) results.Network {
 	return byProxy
 }
 
-// proxied reports whether any network needs a proxy.
-func (p Plan) proxied() bool {
-	return slices.ContainsFunc(p.Networks(), func(n results.Network) bool { return p.proxyRTTs(n) != results.Network{} })
-}
-
 // MayWait reports whether any path may wait for a replica.
 func (p Plan) MayWait() bool { return slices.ContainsFunc(p.Paths, workloads.Path.MayWait) }
 

@@ -19,7 +19,6 @@ import (
 // Plan describes the job, its paths, the servers and the load. Rates are per second.
 type Plan struct {
 	workloads.LockSettings
-	Deployment
 
 	Paths  []workloads.Path // without ping, which is measured as well unless NoPing is set or there are hot keys
 	NoPing bool
@@ -47,10 +46,7 @@ type Plan struct {
 	SkipUnsupported bool
 	Skipped         []string      // paths that the caller has already skipped, each with the reason
 	Share           drivers.Share // this driver's part, if several drivers share the load
-}
 
-// Deployment describes the servers, and the networks between them.
-type Deployment struct {
 	// These are the round-trip times to add. The i-th values form the i-th network. A list with a single value
 	// applies to all networks.
 	ReplicaRTTs, LedgerRTTs, ClientRTTs []time.Duration
@@ -58,9 +54,8 @@ type Deployment struct {
 	ReplicaNagle bool
 
 	Ledger bool // whether there is a ledger; without one, paths only acquire and release
-	// Durability is passed to the servers: see env.Spec.
-	Durability env.Durability
-	// RelaxedLedger is passed to the servers: see env.Spec.
+	// These two are passed to the servers: see env.Spec.
+	Durability    env.Durability
 	RelaxedLedger bool
 	// LedgerSync measures the first network a second time, with a ledger that syncs each commit to disk. The
 	// rate is lowered so that the disk is not overloaded.
@@ -75,7 +70,7 @@ func DefaultPlan() Plan {
 	return Plan{
 		Rate: 1000, Rounds: 20, Duration: 500 * time.Millisecond, Warmup: 150 * time.Millisecond,
 		Arrivals: load.Poisson, LockSettings: workloads.DefaultLockSettings(),
-		HotShare: 1, Deployment: Deployment{Ledger: true},
+		HotShare: 1, Ledger: true,
 	}
 }
 
@@ -97,9 +92,11 @@ func (p Plan) Conditions(n results.Network) latency.Conditions {
 func (p Plan) Spec() env.Spec {
 	// The spec always includes Redis, even if no path locks there, because the ping control needs it.
 	spec := env.Spec{
-		Ledger: p.Ledger, Delays: p.proxied(), Durability: p.Durability, RelaxedLedger: p.RelaxedLedger,
+		Ledger: p.Ledger, Durability: p.Durability, RelaxedLedger: p.RelaxedLedger,
 		NoSnapshots: true, // Redis is nearly empty, so a snapshot would measure only this machine's disk
 	}
+	proxied := func(n results.Network) bool { return p.proxyRTTs(n) != results.Network{} }
+	spec.Delays = slices.ContainsFunc(p.Networks(), proxied)
 	for _, path := range p.Paths {
 		spec = spec.Merge(path.Needs(p.Settings()))
 	}

@@ -28,7 +28,7 @@ import (
 // checkedTestbed returns a testbed whose paths have passed their checks.
 func checkedTestbed(t *testing.T, plan Plan, stack *env.Stack) *Testbed {
 	t.Helper()
-	costtest.NoError(t, cmp.Or(plan.CheckRounds(), plan.CheckSettings(), plan.CheckLoad(), plan.CheckDuration()))
+	costtest.NoError(t, cmp.Or(plan.CheckSettings(), plan.CheckLoad()))
 	testbed, err := openTestbed(t.Context(), plan, stack)
 	costtest.NoError(t, err)
 	t.Cleanup(func() { costtest.NoError(t, testbed.Close(context.WithoutCancel(t.Context()))) })

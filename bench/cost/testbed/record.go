@@ -54,10 +54,8 @@ func (p Plan) Stored() latency.Plan {
 // StoredPlan returns Plan.Stored, together with what is known about the servers.
 func (t *Testbed) StoredPlan() latency.Plan {
 	plan := t.plan.Stored()
-	plan.Env = t.Stack.Backend
-	plan.Replicas = t.replicas
+	plan.Env, plan.Replicas, plan.NotRun = t.Stack.Backend, t.replicas, t.skipped
 	plan.Sentinels, plan.Shards = len(t.Stack.Redis.Sentinels), len(t.Stack.Redis.Shards)
-	plan.NotRun = t.skipped
 	return plan
 }
 

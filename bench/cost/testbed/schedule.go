@@ -3,6 +3,7 @@ package testbed
 import (
 	"cmp"
 	"math"
+	"slices"
 	"time"
 
 	"lockcost/bench/cost/internal/job"
@@ -12,8 +13,7 @@ import (
 	"lockcost/workloads"
 )
 
-// Schedule describes one uninterrupted period of load, with new keys. If it has several
-// paths, they take turns in slices. A schedule with a single path is called a solo round.
+// Schedule describes one uninterrupted period of load, with new keys. Its paths take turns in slices.
 type Schedule struct {
 	Paths []workloads.Path
 	latency.Conditions
@@ -34,7 +34,7 @@ func (p Plan) load(s Schedule) load.Plan {
 		Rate: s.RatePerS, Arrivals: p.Arrivals, Seed: p.Seed + uint64(s.Round),
 		Warmup: warmup, Duration: s.Duration * time.Duration(len(s.Paths)), Slice: p.Slice(s.Conditions),
 		Workers: p.workers(s.RatePerS), Timeout: p.OpTimeout + p.AcquireTimeout, Hold: p.paying(s.Conditions, s.Paths),
-		Stages: job.Stages, Classify: job.Classify, Share: p.Share.Load(),
+		Stages: job.Stages, Classify: job.Classify, Share: load.Share{Index: max(p.Share.Number-1, 0), Count: p.Share.Count},
 	}
 }
 
@@ -102,13 +102,8 @@ func (p Plan) hold(c latency.Conditions) time.Duration {
 
 // ProviderCalls returns the most calls to the provider that a job of any of the paths makes, as a factor for p.Hold.
 func (p Plan) ProviderCalls(paths ...workloads.Path) time.Duration {
-	calls := 1
-	for _, path := range paths {
-		if p.Ledger { // without one, a job has nowhere to store an intent
-			calls = max(calls, results.FormOf(path.Label(), false).ProviderCalls())
-		}
-	}
-	return time.Duration(calls)
+	storesIntent := p.Ledger && slices.ContainsFunc(paths, workloads.Path.StoresIntent)
+	return time.Duration(results.Form{Intent: storesIntent}.ProviderCalls())
 }
 
 // RedisRoundTrips returns the most round trips to Redis that a job of any of the paths makes, as a factor for an RTT.

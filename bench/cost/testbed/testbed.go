@@ -58,7 +58,7 @@ type Demands struct {
 	// Connections lists the conditions under which the servers must have the connections for each path.
 	Connections []latency.Conditions
 	// PaymentRate, if not 0, is the rate at which the ledger must have the connections for the payments of at least one
-	// path. SkipJobs moves the other paths from Testbed.Paths to Testbed.SkippedJobs.
+	// path. SkipJobs moves the other paths from Testbed.Paths to Testbed.SkippedJobs, for good.
 	PaymentRate float64
 	SkipJobs    bool
 }

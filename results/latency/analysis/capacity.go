@@ -10,13 +10,9 @@ import (
 	"lockcost/results/stats"
 )
 
-// SummarizeRecord is Summarize for the paths of a record. For a sweep, it also computes Capacity, and the SLOChecks at
-// the user's rates.
-func SummarizeRecord(r *latency.Record) error {
+// summarizeSweep computes the Capacity of a sweep whose entries are summarized, and the SLOChecks at the user's rates.
+func summarizeSweep(r *latency.Record) error {
 	sweep := r.Plan.Sweep
-	if err := Summarize(r.Entries); err != nil || sweep == nil {
-		return err
-	}
 	if len(sweep.RatesPerS) == 0 || len(sweep.SLOs) == 0 || len(r.Plan.Networks) != 1 {
 		return errors.New("the sweep lacks its rates, its SLO or its network")
 	}

@@ -18,6 +18,14 @@ import (
 	"lockcost/results/stats"
 )
 
+// SummarizeRecord is Summarize for the paths of a record. For a sweep, it also computes the limits.
+func SummarizeRecord(r *latency.Record) error {
+	if err := Summarize(r.Entries); err != nil || r.Plan.Sweep == nil {
+		return err
+	}
+	return summarizeSweep(r)
+}
+
 // Summarize computes Summary and Cost of every path from its usable runs. It is
 // idempotent. It returns an error if a stored histogram is corrupt.
 func Summarize(entries []latency.Entry) error {

@@ -83,8 +83,3 @@ func (s Share) Together(ctx context.Context, try func() error) (refusal, err err
 	objection, err = s.Group.Agree(ctx, objection)
 	return experiment.ErrorIf(objection != "", "%s", objection), err
 }
-
-// Load returns the share in the terms of the load generator.
-func (s Share) Load() load.Share {
-	return load.Share{Index: max(s.Number-1, 0), Count: s.Count}
-}

@@ -52,7 +52,7 @@ type Runner struct {
 	expected time.Duration // the sum of RoundLength over the rounds since start
 }
 
-// Run prepares a testbed, measures the experiment on it, and saves the record in dir after every schedule.
+// Run prepares a testbed, measures the experiment on it, and saves the record in dir as it goes.
 //
 // If previous is not nil, Run resumes that unfinished record. When ctx ends, Run saves what it has measured and marks
 // the record as interrupted. With an error it also returns the partial record, if any.
