@@ -117,8 +117,8 @@ func TestCost_TitleAndPanels(t *testing.T) {
 
 func TestCost_UsualFormsInTitleAndCheaperOnesBelow(t *testing.T) {
 	slide := (&runPlotter{record: edited(t, func(*latency.Record) {})}).cost()[0]
-	want := regexp.MustCompile(`then WAIT 1 100 adds .* to the lock's P99 \([\d.]+ ms after a reconnection\)\. With fsync, ` +
-		`the fencing token adds .* to the job's P50 and the insert before the payment [\d.]+ ms\n` +
+	want := regexp.MustCompile(`then WAIT 1 100 adds .* to the lock's P99 \([\d.]+ ms after a reconnection\)\. ` +
+		`With fsync, the fencing token adds .* to the job's P50 and the insert before the payment [\d.]+ ms\n` +
 		`We recommend the .* payment intent, which adds [\d.]+ ms \+ 1 provider call to the job's P50 with fsync\.\n` +
 		`The insert after the payment saves .*, but .* not a second payment\.\n` +
 		`SETNX \+ WAIT 1 100 in a pipeline saves a round trip, but .*$`)

@@ -14,8 +14,8 @@ const delayedACK = 40 * time.Millisecond
 // arrives (RFC 896). The server delays that ACK until it writes something, or for delayedACK (RFC 1122, 4.2.3.2). Like
 // Linux, it does so only if it has answered the previous segment within that time.
 //
-// A WAIT is thus held back if both it and its SET arrive while the primary awaits the replica's previous answer. Sent one
-// after the other, they can only do so if the replica is farther away than the client, where their P99 rises abruptly.
+// A WAIT is thus held back if both it and its SET arrive while the primary awaits the replica's previous answer. Sent
+// in turn, they can only do so if the replica is farther away than the client, where their P99 rises abruptly.
 //
 // All times are those at the server, on the relay's clock. The zero value holds nothing back.
 type nagle struct {

@@ -38,7 +38,9 @@ func TestRun_WorkOfTheIntent(t *testing.T) {
 						e.Name(), got, want[e.Name()])
 				}
 			}
-			for _, want := range []string{"intent adds 1 ledger round trip, 1 commit and 1 provider call", "intent (+ 1 provider call)"} {
+			for _, want := range []string{
+				"intent adds 1 ledger round trip, 1 commit and 1 provider call", "intent (+ 1 provider call)",
+			} {
 				if !strings.Contains(strings.Join(strings.Fields(stdout), " "), want) {
 					t.Errorf("got\n%s\nwant it to say %q", stdout, want)
 				}

@@ -155,7 +155,7 @@ func (p Plan) checkSweep() error {
 			experiment.ErrorIf(slo.Span == latency.SpanJob && !p.Ledger, "--slo %s: requires a ledger", slo),
 			experiment.ErrorIf(p.Rate < lowest, "--slo %s: --rate %v would take over %v to yield its samples; use at least %d",
 				slo, p.Rate, longestStep, int(lowest)+1),
-			experiment.ErrorIf(slo.LimitNS >= int64(p.OpTimeout+p.AcquireTimeout+p.Hold),
+			experiment.ErrorIf(slo.LimitNS >= int64(p.OpTimeout+p.AcquireTimeout+p.ProviderCalls(p.Paths...)*p.Hold),
 				"--slo %s: must be below --op-timeout %v", slo, p.OpTimeout),
 		)
 	}

@@ -79,7 +79,7 @@ func (t *Testbed) Measure(ctx context.Context, s Schedule, watch func(experiment
 		}
 		t.ledgerTime = max(t.ledgerTime, ledgerTimeOf(rounds[i]))
 		rounds[i].ReplicaChanged = slices.ContainsFunc(after, t.replicaChanged)
-		analysis.SetVerdicts(&rounds[i], toEntry(s.Paths[i]), judged)
+		analysis.SetVerdicts(&rounds[i], toEntry(s.Paths[i], s.Conditions), judged)
 	}
 	return rounds, err
 }
@@ -194,8 +194,8 @@ func (m *measurement) run(ctx context.Context) ([]latency.Round, error) {
 // openLogs opens an interval log for each path of the schedule. It returns nil if s.LogDir is "".
 func openLogs(s Schedule) (*intervallog.Writer, error) {
 	var entries []latency.Entry
-	for i := range s.Paths {
-		entries = append(entries, s.entry(i))
+	for _, path := range s.Paths {
+		entries = append(entries, toEntry(path, s.Conditions))
 	}
 	return intervallog.Open(s.LogDir, entries, s.Round, s.Duration*time.Duration(len(s.Paths)))
 }
@@ -205,7 +205,7 @@ func openLogs(s Schedule) (*intervallog.Writer, error) {
 const maxLiveSamples = 2000
 
 func (m *measurement) observe(in load.Interval) error {
-	now := experiment.Interval{Path: m.schedule.entry(in.Job).Label()}
+	now := experiment.Interval{Path: toEntry(m.schedule.Paths[in.Job], m.schedule.Conditions).Label()}
 	if acquire := in.Samples[latency.SpanAcquire]; len(acquire) > 0 {
 		sorted := slices.Sorted(slices.Values(acquire[:min(len(acquire), maxLiveSamples)]))
 		now.P99 = sorted[len(sorted)*99/100]

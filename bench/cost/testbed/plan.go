@@ -113,13 +113,9 @@ func (p Plan) Settings() workloads.Settings {
 
 // withControl returns ping and the plan's paths.
 func (p Plan) withControl() []workloads.Path {
-	paths := workloads.DefaultControls()
-	for _, path := range p.Paths {
-		if path.Name != paths[0].Name {
-			paths = append(paths, path)
-		}
-	}
-	return paths
+	ping := workloads.DefaultControls()
+	isPing := func(path workloads.Path) bool { return path.Name == ping[0].Name }
+	return append(ping, slices.DeleteFunc(slices.Clone(p.Paths), isPing)...)
 }
 
 // Measured returns the paths of a round. With hot keys it leaves out ping, which says nothing about the wait for a key.

@@ -66,8 +66,7 @@ func (t *Testbed) Entries(c latency.Conditions) (entries []latency.Entry) {
 		if path.NeedsLedger() && c.Effect != latency.EffectCharge || path.Control && c.LedgerSync {
 			continue
 		}
-		entry := toEntry(path)
-		entry.Conditions = c
+		entry := toEntry(path, c)
 		entry.Durability = t.durability(path, c)
 		if c.Effect == latency.EffectCharge && t.plan.holdsConnection(path) {
 			entry.HeldNS = int64(t.plan.Hold)
@@ -112,16 +111,10 @@ func (t *Testbed) Path(entry latency.Entry) workloads.Path {
 	return t.Paths[slices.IndexFunc(t.Paths, func(p workloads.Path) bool { return p.Label() == entry.Name() })]
 }
 
-func toEntry(p workloads.Path) latency.Entry {
+// toEntry returns the entry of a path, without any rounds.
+func toEntry(p workloads.Path, c latency.Conditions) latency.Entry {
 	return latency.Entry{Path: p.Name, Options: p.Options(), Kind: results.Kind(p.Kind), Control: p.Control,
-		Rounds: []latency.Round{}}
-}
-
-// entry returns the latency.Entry for the schedule's i-th path, without any rounds.
-func (s Schedule) entry(i int) latency.Entry {
-	entry := toEntry(s.Paths[i])
-	entry.Conditions = s.Conditions
-	return entry
+		Conditions: c, Rounds: []latency.Round{}}
 }
 
 // toRounds converts the recordings of one schedule to rounds. It does not set their verdicts.

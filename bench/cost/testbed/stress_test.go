@@ -71,7 +71,7 @@ func measureNoted(t *testing.T, plan Plan, fault func(*env.Stack)) (latency.Entr
 	if err != nil {
 		t.Fatal(err)
 	}
-	entries := []latency.Entry{s.entry(0)}
+	entries := []latency.Entry{toEntry(s.Paths[0], s.Conditions)}
 	entries[0].Rounds = toRounds([]*load.Recording{recording}, 0)
 	if err := analysis.Summarize(entries); err != nil {
 		t.Fatal(err)

@@ -69,6 +69,7 @@ func confirm(ctx context.Context, o order, card string) (paymentIntent, error) {
 func (s *service) replaceIntent(ctx context.Context, o order) error {
 	for n := 0; ; n++ {
 		// A retry derives the same keys, and so finds the intent after a timeout or a failover of the database.
+		// In production, use a UUID as the order's ID: a failover can issue a serial number again.
 		key := fmt.Sprintf("order-%s-%d-%s-%d", o.id, o.cents, cmp.Or(o.intent, "none"), n)
 		intent, err := stripe(ctx, "POST", "", key, o.form())
 		if err == nil {

@@ -117,6 +117,7 @@ def replace_intent(order, cents, old):
     """Gives a new intent to an order that has none, or a canceled one, unless another request is first."""
     for n in itertools.count():
         # A retry derives the same keys, and so finds the intent after a timeout or a failover of the database.
+        # In production, use a UUID as the order's ID: a failover can issue a serial number again.
         key = f"order-{order}-{cents}-{old or 'none'}-{n}"
         try:
             # The library's own retries would replay each new error, and keep this loop going in an outage.

@@ -29,26 +29,6 @@ var (
 	// Connection strings, JSON and Java's options consist of settings, which are treated like variables.
 	setting = regexp.MustCompile(`(?i)(?:^|[\s;:,({"'])([\w.-]+(?: source)?)(?: *= *|\\*["']\s*:\s*|: +)\\*["']?` +
 		`(\[[^\]{]*\](?::\d+)?|[^\s;"'\\{\[][^\s;"'\\]*)`)
-	// Compilers, package managers, CI and the desktop need their addresses, whatever form those have.
-	toolchain = regexp.MustCompile(`(?i)(^|/-D|npm_config_)((https?|all|no|ftp|socks)[_.]?(non)?)?proxy(hosts?)?$|` +
-		`^((docker|container|buildkit|gh|conda_toolchain|pip_trusted|uv_insecure)_host|docker_(sock|auth_config)|` +
-		`(testcontainers|kubernetes|dbus|bash_func|ci_(server|pages|commit|template|dependency))_.*|chost|host_alias|` +
-		`go((no)?(proxy|sumdb)|insecure)|rust_log|(ssh_auth|gpg_agent)_sock|display|pulse_server)$|/(jdwp|--inspect.*)$`)
-	// A bare host has no form, so only its name gives it away.
-	hostVariable = regexp.MustCompile(`(?i)(host(name)?s?|addr(ess(es)?|s)?|servers?|endpoints?|nodes|brokers?|` +
-		`sock(et)?(_path)?|unix_port|ur[il]s?|dsn|conn(ection)?_?str(ing)?|[_./]ip|data source)` +
-		`(_*(\d+|r[ow]|read(er|only)?|writer?|primary|master|replica|slave|dev|test|staging|prod(uction)?))*$|` +
-		`(host|addr|url)_[a-z0-9]+$|sentinels?[_\d]*$|^(redis|valkey)(_primary|_master|_replica)?$`)
-	// Even a web address is hidden under these names. Most others are those of downloads and build caches.
-	databaseVariable = regexp.MustCompile(`(?i)(redis|kv)_rest_\w*(ur[il]|host|endpoint)|(^|_)(db|database)_ur[il]$|` +
-		`^connectionstrings__`)
-	// ordinary matches the NAME=value of settings that only look like addresses, and of those that a service listens on.
-	ordinary = regexp.MustCompile(`(?i)^[^=]*((^|[_./-])(image|tag|registry|password|basic_auth|key|version|arch|os|` +
-		`dir|home|prefix|scheme|timeout|email_host_user|(host|url)_path|(allowed|trusted)_hosts|(from|mac)_address)=|` +
-		`^(app|web)_server=|^host(name)?=[\w.-]*$|(ur[il]|endpoint)=/[\w/-]*$|(^|/-[D-])((server|https?|grpc|metrics|app|` +
-		`phx|flask_run|uvicorn|java\.rmi\.server)[_.])?(listen|bind|(listen_|bind_)?(host(name)?|addr(ess)?))=` +
-		`((0\.0\.0\.0|\[?::\]?)?(:\d+)?|127\.0\.0\.1|localhost)$|^(listen|bind)(_addr(ess)?)?=)`)
-	noAddress   = regexp.MustCompile(`(?i)^((\d*|true|false|yes|no|on|off|null|none)[,}\]]*|[\w.+-]+@[\w.-]+\.[a-z]+)$`)
 	webURL      = regexp.MustCompile(`(?i)\b(https?|file|git|ssh|socks\w*):[\\/]|^https?:$|^git@`)
 	aroundHosts = regexp.MustCompile(`(?s)^.*@|[/?;].*`)
 	portSuffix  = regexp.MustCompile(`:\d+$`)
@@ -57,7 +37,7 @@ var (
 // hideAddress returns the value of a variable without the addresses of servers, except those on the allowed hosts. It
 // keeps the form, because a service may parse a setting that it never uses.
 func hideAddress(name, value string, allowed []string) string {
-	if toolchain.MatchString(name) || noAddress.MatchString(value) {
+	if isNoAddress(name, value) {
 		return value
 	}
 	hide := func(_, address string) string {
@@ -72,7 +52,7 @@ func hideAddress(name, value string, allowed []string) string {
 	hidden = replace(setting, hidden, func(key, value string) string { return hideAddress(name+"/"+key, value, allowed) })
 	ofDatabase := databaseVariable.MatchString(name)
 	switch {
-	case !ofDatabase && ordinary.MatchString(name+"="+value):
+	case !ofDatabase && isOrdinary(name, value):
 		return hidden
 	case strings.Contains(hidden, nowhere) ||
 		!ofDatabase && (!hostVariable.MatchString(name) || webURL.MatchString(value)):

@@ -76,6 +76,11 @@ func TestHiddenVariables(t *testing.T) {
 		"SMTP_HOST=mail":                                 "@@",
 		"REDIS_ADDR=:6379":                               "@@:6379",
 		"REDIS_HOST=0.0.0.0":                             "@@",
+		"REDIS_DSN=app@cache.example":                    "@@",
+		"DB_URI=app@db.example":                          "@@",
+		"DB_HOST_PATH=/run/postgresql":                   "@@",
+		"REDIS_URL=/run/redis.sock":                      "@@",
+		"QUEUE=redis://":                                 "redis://@@",
 		"REDIS_SENTINEL=a":                               "@@",
 		"RDS_PROXY_HOST=db":                              "@@",
 		"SERVER_ADDR=cache:6379":                         "@@:6379",
@@ -122,6 +127,9 @@ func TestHiddenVariables_KeepsOthers(t *testing.T) {
 		"JAVA_OPTS=-agentlib:jdwp=transport=dt_socket,server=y,address=localhost:5005", "NODE_OPTIONS=--inspect=[::1]:9229",
 		"HOST=0.0.0.0", "LISTEN_ADDR=127.0.0.1:8080", "HTTP_ADDR=:8080", "GUNICORN_CMD_ARGS=--bind=0.0.0.0:8000",
 		"DJANGO_ALLOWED_HOSTS=localhost,shop", "MAIL_FROM_ADDRESS=a@b.example", "EMAIL_HOST_USER=app", "LOGIN_URL=/login",
+		"API_ADDR=:8080", "WEB_HOST=0.0.0.0", "GUNICORN_BIND=0.0.0.0:8000", "CELERY_BROKER_URL=memory://",
+		"DJANGO_ADMIN_URL=admin/", "SWAGGER_URL=/docs/index.html", "WEBHOOK_ENDPOINT=/hooks/stripe.json",
+		"GOPRIVATE=git.example:8443", "NIX_REMOTE=unix:///nix/socket",
 		"A=https://u:1234@a.example:8443/?host=b", `A={"url":"https://a.example:8443","host":null,"server":{"port":80}}`,
 	}, nil); len(got) > 0 {
 		t.Errorf("got %q, want nothing hidden", got)

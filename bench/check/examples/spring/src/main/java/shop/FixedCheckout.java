@@ -84,6 +84,7 @@ class FixedCheckout implements Checkout {
     String old = order.intent().isEmpty() ? "none" : order.intent();
     for (int n = 0; ; n++) {
       // A retry derives the same keys, and so finds the intent after a timeout or a failover of the database.
+      // In production, use a UUID as the order's ID: a failover can issue a serial number again.
       String key = "order-" + order.id() + "-" + order.cents() + "-" + old + "-" + n;
       // The library's own retries would replay each new error, and keep this loop going in an outage.
       var options = RequestOptions.builder().setIdempotencyKey(key).setMaxNetworkRetries(0).build();
