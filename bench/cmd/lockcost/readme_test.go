@@ -187,12 +187,13 @@ func checkREADMESays(t *testing.T, phrases ...string) {
 }
 
 func TestREADME_SharedConnections(t *testing.T) {
-	p99 := func(reference string, digits int) string {
+	p99 := func(reference string) int64 {
 		acquire := latency.Tables(resultstest.Reference[latency.Record](t, reference+"/run.json").Entries)[0].Acquire
 		shared := acquire.Find("setnx-then-wait:pool=shared")
-		return units.Millis(shared.Summary[latency.SpanAcquire][results.P99].ValueNS, digits)
+		return shared.Summary[latency.SpanAcquire][results.P99].ValueNS
 	}
-	checkREADMESays(t, fmt.Sprintf("its P99 was %s ms, and about %s ms after", p99("shared", 2), p99("reconnected", 1)))
+	checkREADMESays(t, fmt.Sprintf("its P99 was %s ms, and in the order of %.0f ms after", units.Millis(p99("shared"), 2),
+		math.Pow(10, math.Round(math.Log10(float64(p99("reconnected"))/1e6)))))
 }
 
 func TestREADME_ConnectionsOfTheInsert(t *testing.T) {
