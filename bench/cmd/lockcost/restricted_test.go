@@ -69,7 +69,8 @@ func TestRun_WithoutScripts(t *testing.T) {
 	} {
 		t.Run(command, func(t *testing.T) {
 			addr := processtest.RedisOf(t, version, user)
-			summary := runLocks(t, []string{"setnx", "insert-first", "idempotent"}, "--redis", "valkey://app:secret@"+addr)
+			paths := []string{"setnx", "insert-first", "idempotent", "intent"}
+			summary := runLocks(t, paths, "--redis", "valkey://app:secret@"+addr)
 			summary = strings.Join(strings.Fields(summary), " ")
 			if !strings.Contains(summary, "released with "+command) || !strings.Contains(summary, "fencing needs EVAL") {
 				t.Errorf("want %s and the reason for leaving out fencing in:\n%s", command, summary)
