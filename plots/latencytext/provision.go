@@ -38,7 +38,8 @@ func (s Sweep) provision() text.Section {
 	addPools(s.ledgerPoolName, func(c latency.Capacity) int { return c.LedgerPool.Size })
 	addPools(s.heldPoolName, heldPool)
 	if holding := s.where(holdsTransaction); len(holding) > 0 && s.paymentUnknown() {
-		rows = append(rows, []string{"database connections with " + text.List(s.names(holding), "or"), "", "sweep with --hold"})
+		name := "database connections with " + text.List(s.names(holding), "or")
+		rows = append(rows, []string{name, "", "sweep with --hold"})
 	}
 	addTotals(qualified(s, "commits a second", s.Name, func(c latency.Capacity) int { return c.Commits }),
 		func(c latency.Capacity) float64 { return c.CommitsPerS }, units.Rate)
