@@ -118,17 +118,17 @@ func TestCost_TitleAndPanels(t *testing.T) {
 func TestCost_UsualFormsInTitleAndCheaperOnesBelow(t *testing.T) {
 	slide := (&runPlotter{record: edited(t, func(*latency.Record) {})}).cost()[0]
 	want := regexp.MustCompile(`then WAIT 1 100 adds .* to the lock's P99 \([\d.]+ ms after a reconnection\)\. ` +
-		`With fsync, the fencing token adds .* to the job's P50 and the insert before the payment [\d.]+ ms\n` +
-		`We recommend the .* payment intent, which adds [\d.]+ ms \+ 1 provider call to the job's P50 with fsync\.\n` +
-		`The insert after the payment saves .*, but .* not a second payment\.\n` +
-		`SETNX \+ WAIT 1 100 in a pipeline saves a round trip, but .*$`)
+		`The recommended payment intent adds [\d.]+ ms \+ 1 provider call to the job's P50\n` +
+		`With fsync at 250 jobs/s, the fencing token adds .* P50 and the insert before the payment [\d.]+ ms\.\n` +
+		`SETNX \+ WAIT 1 100 in a pipeline saves a round trip, but .*\n` +
+		`The insert after the payment saves .*, but .* not a second payment\.$`)
 	if got := strings.Join(append([]string{slide.Title}, slide.Caption...), "\n"); !want.MatchString(got) {
 		t.Errorf("got\n%s\nwant it to match\n%s", got, want)
 	}
 }
 
 // The acquire alone would make the insert look free.
-func TestCost_TitleWhenTheDiskWasTooSlow(t *testing.T) {
+func TestCost_CaptionWhenTheDiskWasTooSlow(t *testing.T) {
 	record := edited(t, func(r *latency.Record) {
 		for _, e := range latency.Tables(r.Entries)[0].Synced.Entries {
 			for i := range e.Rounds {
@@ -137,7 +137,7 @@ func TestCost_TitleWhenTheDiskWasTooSlow(t *testing.T) {
 		}
 	})
 	want := regexp.MustCompile(`With the SQL, .* to the job's P50 and the insert before the payment`)
-	if got := (&runPlotter{record: record}).cost()[0].Title; !want.MatchString(got) {
+	if got := (&runPlotter{record: record}).cost()[0].Caption[0]; !want.MatchString(got) {
 		t.Errorf("got %q, want it to match %s", got, want)
 	}
 }

@@ -27,8 +27,8 @@ func (s *runPlotter) label(e *latency.Entry) text.Label {
 	return text.LabelOf(e.Name(), form, s.record.Plan.Wait())
 }
 
-// findings returns a title that says which paths of a table did not keep up, and what the others cost. The caption says
-// which design is recommended, and what the cheaper form of a remedy gives up.
+// findings returns a title that says which paths of a table did not keep up, and what the others cost. Beside the
+// recommended design, the ledger's other remedies are in the caption. That also says what a cheaper form gives up.
 func (s *runPlotter) findings(t latency.Table) (title string, caption []string) {
 	v, job := tailOf(t.Acquire, latency.SpanAcquire), tailOf(t.Job, latency.SpanJob)
 	if !rowPaths(t.Acquire)[0].Measures(v.metric) {
@@ -50,27 +50,39 @@ func (s *runPlotter) findings(t latency.Table) (title string, caption []string) 
 	}
 
 	// The acquire alone would make the paths that do their work in the ledger look free.
-	sql, how := series{t.Job, latency.SpanJob, results.P50, ""}, "With the SQL"
+	median := series{t.Job, latency.SpanJob, results.P50, ""}
+	sql, how := median, "With the SQL"
 	synced := series{t.Synced, latency.SpanJob, results.P50, ""}
 	unknown := func(e *latency.Entry) bool { return s.guardsOnly(e) && !synced.known(e) }
 	if synced.Entries != nil && !slices.ContainsFunc(synced.Entries, unknown) {
-		sql, how = synced, "With fsync"
+		sql, how = synced, "With fsync at "+synced.rate()
 	}
+	best := s.recommended(median)
 	var inLock, inLedger pathRows
 	for _, e := range rowPaths(v.Comparison)[1:] {
+		if best != nil && e.Name() == best.Name() {
+			continue
+		}
 		in, rows := v, &inLock
 		if j := sql.Find(e.Name()); v.metric == latency.SpanAcquire && s.guardsOnly(e) && j != nil && sql.known(j) {
 			in, rows, e = sql, &inLedger, j
 		}
 		if lesson := s.lesson(in, e); lesson != "" {
-			caption = slices.Insert(caption, 0, lesson) // the recommended design is the last path, but comes first here
+			caption = append(caption, lesson)
 		} else if in.known(e) {
 			*rows = append(*rows, e)
 		}
 	}
 	inAcquire := text.JoinNonEmpty("; ", overloads, s.costs(v, inLock)+s.reconnected(t, inLock), late)
 	title = where + ", " + cmp.Or(inAcquire, "the comparison is inconclusive")
-	if inLedger != nil {
+	if best != nil {
+		title += fmt.Sprintf(". The recommended payment intent adds %s to %s", s.added(median, best), median.percentile())
+	}
+	switch {
+	case inLedger == nil:
+	case best != nil:
+		caption = slices.Insert(caption, 0, how+", "+s.costs(sql, inLedger)+".")
+	default:
 		title += ". " + how + ", " + s.costs(sql, inLedger)
 	}
 	return title, caption
@@ -113,17 +125,17 @@ func (s *runPlotter) guardsOnly(e *latency.Entry) bool {
 	return form.Guard != base.Guard && form.LockAlone() == base.LockAlone()
 }
 
-// lesson returns a sentence about the recommended design among other remedies, or about a path that is the cheaper
-// form of another one in the series. It returns "" for any other path.
+// recommended returns the job of the recommended design if that has a known cost among other remedies, or else nil.
+func (s *runPlotter) recommended(v series) *latency.Entry {
+	if e := v.Find("intent"); e != nil && v.known(e) && len(v.Subjects()) > 2 {
+		return e
+	}
+	return nil
+}
+
+// lesson returns a sentence about a path that is the cheaper form of another one in the series, or else "".
 func (s *runPlotter) lesson(v series, e *latency.Entry) string {
 	label := s.label(e)
-	if s.record.Plan.Form(e.Name()).Intent && v.metric == latency.SpanJob && v.known(e) && len(v.Subjects()) > 2 {
-		sentence := fmt.Sprintf("We recommend %s, which adds %s to %s", label.Phrase(), s.added(v, e), v.percentile())
-		if v.LedgerSync {
-			sentence += " with fsync"
-		}
-		return sentence + "."
-	}
 	usual := func(other *latency.Entry) bool {
 		return s.record.Plan.Form(other.Name()) == label.Usual && v.known(other)
 	}

@@ -90,8 +90,8 @@ func TestWriteSweep_HealthyIsShort(t *testing.T) {
 	if err := WriteSweep(&out, r, false); err != nil {
 		t.Fatal(err)
 	}
-	if strings.Count(out.String(), "\n") > 46 {
-		t.Errorf("got\n%swant at most 46 lines", &out)
+	if strings.Count(out.String(), "\n") > 54 {
+		t.Errorf("got\n%swant at most 54 lines", &out)
 	}
 }
 

@@ -170,8 +170,8 @@ func TestREADME_LeftOutSamples(t *testing.T) {
 		}
 	}
 	checkREADMESays(t,
-		fmt.Sprintf("Up to %.0f %% of the samples, from disturbed moments, are left out", math.Ceil(100*leftOut)),
-		fmt.Sprintf("no acquire P99 is more than %.2f ms higher", math.Ceil(float64(higherNS)/1e4)/100),
+		fmt.Sprintf("disturbed (up to %s) are excluded", units.Percent(leftOut)),
+		fmt.Sprintf("no acquire P99 rises over %.2f ms", math.Ceil(float64(higherNS)/1e4)/100),
 	)
 }
 
