@@ -132,6 +132,9 @@ func suspended(temp string) (pid int) {
 func TestFailover_Signals(t *testing.T) {
 	envtest.Long(t)
 	program := build(t)
+	// The first trial to end after 5 s is the first to be saved. Each pauses its holder for 1.3 s, and two run at once, so
+	// that is the seventh at the latest. On any machine, some holders are therefore paused after it.
+	const trials = 10
 	for _, signal := range []os.Signal{os.Interrupt, os.Kill} {
 		t.Run(signal.String(), func(t *testing.T) {
 			t.Parallel()
@@ -143,7 +146,7 @@ func TestFailover_Signals(t *testing.T) {
 				return err == nil && record.Count() > 0 && holder != 0
 			}
 			c, stderr := startUntil(t, temp, midway, program, "failover", "--out", dir, "--paths", "redlock",
-				"--scenario", "paused-holder:before-read,eviction", "--untimed", "--trials", "6", "--parallel", "3")
+				"--scenario", "paused-holder:before-read", "--untimed", "--trials", strconv.Itoa(trials), "--parallel", "2")
 			_ = c.Process.Signal(signal)
 			_ = c.Wait()
 			envtest.Eventually(t, "the holder exits", func() error { return envtest.CheckExited(holder) })
@@ -171,8 +174,7 @@ func TestFailover_Signals(t *testing.T) {
 				status != exitInconclusive {
 				t.Fatalf("resumed: got status %d, want 0 or 3: %s", status, stderr)
 			}
-			if record, err = safety.Failovers.Load(dir); err != nil || record.Interrupted ||
-				record.Count() != 6*len(record.Scenarios) {
+			if record, err = safety.Failovers.Load(dir); err != nil || record.Interrupted || record.Count() != trials {
 				t.Errorf("resumed: %d trials, interrupted %v, %v", record.Count(), record.Interrupted, err)
 			}
 		})
