@@ -93,6 +93,7 @@ func TestWriteSweep_HealthyIsShort(t *testing.T) {
 	if strings.Count(out.String(), "\n") > 54 {
 		t.Errorf("got\n%swant at most 54 lines", &out)
 	}
+	resultstest.CheckWidth(t, out.String())
 }
 
 func step(rate float64, outcome latency.SLOOutcome, bottleneck latency.Bottleneck) latency.Step {

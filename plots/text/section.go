@@ -184,6 +184,9 @@ func columnWidths(rows [][]string) []int {
 	widths, total := make([]int, len(rows[0])), 0
 	for i, heading := range rows[0] {
 		widths[i] = (utf8.RuneCountInString(heading) + 3) / 2 // about two lines
+		for _, word := range words(heading) {
+			widths[i] = max(widths[i], utf8.RuneCountInString(word))
+		}
 		for _, row := range rows[1:] {
 			widths[i] = max(widths[i], utf8.RuneCountInString(row[i]))
 		}
