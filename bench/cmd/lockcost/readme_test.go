@@ -34,8 +34,9 @@ func readmeName(plan latency.Plan, path string) string {
 	return name
 }
 
-// stopsSecondCharge says what a path does in the failovers of a Redis with one replica, which must all agree.
-func stopsSecondCharge(t *testing.T, row safety.Row) string {
+// stopsSecondCharge says whether a path does so in the failovers of a Redis with one replica, which must all agree, and
+// whether it does so if the holder dies or the provider's reply is lost.
+func stopsSecondCharge(t *testing.T, row safety.Row) (inFailover, otherwise string) {
 	t.Helper()
 	var answers []string
 	for _, class := range []safety.FaultClass{safety.ClassCrash, safety.ClassIsolation, safety.ClassPlannedFailover} {
@@ -45,10 +46,9 @@ func stopsSecondCharge(t *testing.T, row safety.Row) string {
 		case cell.Has(safety.RecordedTwice):
 			answers = append(answers, "no")
 		case cell.Has(safety.ChargedTwice):
-			answers = append(answers, "no: the customer pays twice, and the ledger records it once")
+			answers = append(answers, "no, only a second row in the database")
 		case cell.NoGrants || cell.NoReplica:
-			answers = append(answers,
-				"partly: in a failover, which stops all locking until a new replica joins, but not if the holder dies")
+			answers = append(answers, "yes, but nobody can lock until a new replica joins")
 		default:
 			answers = append(answers, "yes")
 		}
@@ -58,14 +58,12 @@ func stopsSecondCharge(t *testing.T, row safety.Row) string {
 	}
 	switch {
 	case row.Harmless(safety.ChargedTwice, safety.RecordedTwice):
-		return "**yes**: in a failover, and also if the holder dies or the provider's reply is lost"
+		return "**yes**", "**yes**"
 	case !row.Cells[safety.ClassHolderDies].Has(safety.ChargedTwice),
 		!row.Cells[safety.ClassReplyLost].Has(safety.ChargedTwice):
 		t.Fatalf("%s: got %+v, want a second charge if the holder dies and if the reply is lost", row.Path, row)
-	case answers[0] != "yes":
-		return answers[0]
 	}
-	return "partly: in a failover, but not if the holder dies or the provider's reply is lost"
+	return answers[0], "no"
 }
 
 // hundredths quotes a cost in hundredths of a millisecond, like the latencies beside it. It rounds a bound up.
@@ -113,7 +111,7 @@ func costRow(t *testing.T, plan latency.Plan, network latency.Table, path string
 	t.Helper()
 	acquire := func(c latency.Comparison, at results.Percentile) string {
 		if c.Find(path) == nil {
-			return "no WAIT"
+			return "not affected"
 		}
 		return latencytext.QuoteLatency(c.Find(path).Summary[latency.SpanAcquire][at]).String()
 	}
@@ -124,10 +122,11 @@ func costRow(t *testing.T, plan latency.Plan, network latency.Table, path string
 		}
 		return text.JoinNonEmpty(" ", hundredths(job.Cost[latency.SpanJob][at]), latencytext.UntimedCalls(plan, path))
 	}
+	inFailover, otherwise := stopsSecondCharge(t, safety.RowOf(path, referenceFailovers(t)...))
 	return "| " + strings.Join([]string{
 		readmeName(plan, path), acquire(network.Acquire, results.P50), acquire(network.Acquire, results.P99),
 		acquire(network.Reconnected, results.P99), added(results.P50), added(results.P99),
-		extraWork(job, network.Job.Find("setnx")), stopsSecondCharge(t, safety.RowOf(path, referenceFailovers(t)...)),
+		extraWork(job, network.Job.Find("setnx")), inFailover, otherwise,
 	}, " | ") + " |\n"
 }
 
@@ -150,8 +149,12 @@ func TestLabels_SayWhatTheReferencesShow(t *testing.T) {
 	records := referenceFailovers(t)
 	for _, path := range workloads.Remedies(0) {
 		got := text.LabelOf(path, results.FormOf(path, false), "WAIT").Stops
-		want, _, _ := strings.Cut(stopsSecondCharge(t, safety.RowOf(path, records...)), ":")
-		if got != strings.Trim(want, "*") {
+		inFailover, otherwise := stopsSecondCharge(t, safety.RowOf(path, records...))
+		want := strings.Trim(otherwise, "*")
+		if strings.HasPrefix(inFailover, "yes") && want == "no" {
+			want = "partly"
+		}
+		if got != want {
 			t.Errorf("%s: the figure says %q, and the references %q", path, got, want)
 		}
 	}
@@ -170,8 +173,8 @@ func TestREADME_LeftOutSamples(t *testing.T) {
 		}
 	}
 	checkREADMESays(t,
-		fmt.Sprintf("disturbed (up to %s) are excluded", units.Percent(leftOut)),
-		fmt.Sprintf("no acquire P99 rises over %.2f ms", math.Ceil(float64(higherNS)/1e4)/100),
+		fmt.Sprintf("other processes (up to %s) are excluded", units.Percent(leftOut)),
+		fmt.Sprintf("would raise no acquire P99 by more than %.2f ms", math.Ceil(float64(higherNS)/1e4)/100),
 	)
 }
 
