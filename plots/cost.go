@@ -76,10 +76,25 @@ func (s *runPlotter) slide(title, network string, body chart.Body) chart.Page {
 	}
 	page.Slide, page.Caption, page.Notes = true, nil, text.NonEmpty([]string{
 		text.JoinNonEmpty(" ", "Lines are 95 % confidence intervals.", cmp.Or(latencytext.Noise(s.record), note)),
-		latencytext.IntentNote(s.record),
+		s.partlyNote(), latencytext.IntentNote(s.record),
 		text.JoinNonEmpty(" · ", network, servers),
 	})
 	return page
+}
+
+// partlyNote explains the rows that stop a second charge only partly, or returns "" if there are none.
+func (s *runPlotter) partlyNote() (note string) {
+	const when = "“Partly”: in a Redis failover, but not if the lock's holder dies."
+	for _, e := range s.record.Entries {
+		switch {
+		case s.label(&e).Stops != text.StopsPartly:
+		case s.record.Plan.Form(e.Name()).Wait != results.NoWait:
+			return when + " WAIT must ask for every replica, so after a failover it grants no lock until a new one joins."
+		case s.hasJob():
+			note = when
+		}
+	}
+	return note
 }
 
 // rows leaves out the empty columns. If all are empty, one stays to say why.

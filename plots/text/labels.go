@@ -28,6 +28,9 @@ type Label struct {
 // Phrase returns the name for use in a sentence, where its comma would seem to separate two paths.
 func (l Label) Phrase() string { return l.article + strings.Replace(l.Name, ", then", " then", 1) }
 
+// StopsPartly is the Label.Stops of a path that stops a second charge in a failover, but not if the lock's holder dies.
+const StopsPartly = "partly"
+
 // LabelOf returns the label of the named path, which has the form f. wait is the command with which it waits for
 // replicas, such as "WAIT 1 100". A label leaves out the pool. Less common paths keep their names.
 func LabelOf(name string, f results.Form, wait string) Label {
@@ -43,11 +46,13 @@ func LabelOf(name string, f results.Form, wait string) Label {
 		}
 	case setnx(results.WaitAfterReply, ""):
 		return Label{
-			Name: "SETNX, then " + wait, Stops: "partly", Code: "send SET; await its reply; send WAIT on the same connection",
+			Name: "SETNX, then " + wait, Stops: StopsPartly,
+			Code: "send SET; await its reply; send WAIT on the same connection",
 		}
 	case setnx(results.WaitInPipeline, ""):
 		return Label{
-			Name: "SETNX + " + wait + " in a pipeline", Stops: "partly", Code: "send SET and WAIT together; await both replies",
+			Name: "SETNX + " + wait + " in a pipeline", Stops: StopsPartly,
+			Code:  "send SET and WAIT together; await both replies",
 			Usual: setnx(results.WaitAfterReply, ""), Saves: "a round trip",
 			GivesUp: "it needs a pool under load, and sends WAIT even if the lock is held",
 		}
@@ -59,7 +64,7 @@ func LabelOf(name string, f results.Form, wait string) Label {
 		}
 	case setnx(results.NoWait, results.GuardMarker):
 		return Label{
-			Name: "insert before the payment", Stops: "partly", article: "the ",
+			Name: "insert before the payment", Stops: StopsPartly, article: "the ",
 			Code: "plain lock; read; BEGIN; INSERT a unique row; pay only if it is new; record; COMMIT",
 		}
 	case setnx(results.NoWait, results.GuardUnique):

@@ -46,7 +46,7 @@ func stopsSecondCharge(t *testing.T, row safety.Row) (inFailover, otherwise stri
 		case cell.Has(safety.RecordedTwice):
 			answers = append(answers, "no")
 		case cell.Has(safety.ChargedTwice):
-			answers = append(answers, "no, only a second row in the database")
+			answers = append(answers, "no: the customer pays twice, and it is recorded once")
 		case cell.NoGrants || cell.NoReplica:
 			answers = append(answers, "yes, but nobody can lock until a new replica joins")
 		default:
@@ -111,7 +111,7 @@ func costRow(t *testing.T, plan latency.Plan, network latency.Table, path string
 	t.Helper()
 	acquire := func(c latency.Comparison, at results.Percentile) string {
 		if c.Find(path) == nil {
-			return "not affected"
+			return "does not apply"
 		}
 		return latencytext.QuoteLatency(c.Find(path).Summary[latency.SpanAcquire][at]).String()
 	}
@@ -152,7 +152,7 @@ func TestLabels_SayWhatTheReferencesShow(t *testing.T) {
 		inFailover, otherwise := stopsSecondCharge(t, safety.RowOf(path, records...))
 		want := strings.Trim(otherwise, "*")
 		if strings.HasPrefix(inFailover, "yes") && want == "no" {
-			want = "partly"
+			want = text.StopsPartly
 		}
 		if got != want {
 			t.Errorf("%s: the figure says %q, and the references %q", path, got, want)
@@ -172,10 +172,8 @@ func TestREADME_LeftOutSamples(t *testing.T) {
 			higherNS = max(higherNS, p99.UnfilteredNS-p99.ValueNS)
 		}
 	}
-	checkREADMESays(t,
-		fmt.Sprintf("other processes (up to %s) are excluded", units.Percent(leftOut)),
-		fmt.Sprintf("would raise no acquire P99 by more than %.2f ms", math.Ceil(float64(higherNS)/1e4)/100),
-	)
+	checkREADMESays(t, fmt.Sprintf("samples (up to %s) lowers no acquire P99 by more than %.2f ms",
+		units.Percent(leftOut), math.Ceil(float64(higherNS)/1e4)/100))
 }
 
 // checkREADMESays requires each of the phrases, wherever README breaks its lines.
