@@ -29,7 +29,7 @@ func readmeName(plan latency.Plan, path string) string {
 	case form.Guard == results.GuardMarker, form.Guard == results.GuardUnique:
 		return "idempotent " + name
 	case path == recommended:
-		return "**recommended:** plain SETNX with " + name
+		return "**recommended:** plain SETNX with " + name + ", which can be paid only once"
 	}
 	return name
 }
@@ -103,6 +103,9 @@ func extraWork(job, plain *latency.Entry) string {
 	if results.FormOf(job.Name(), false).Guard == results.GuardMarker {
 		parts = append(parts, "a connection held while paying")
 	}
+	if job.Name() == recommended { // see TestREADME_Recommendation
+		return strings.Join(parts, ", ") + "; none if the intent is created with the order"
+	}
 	return cmp.Or(strings.Join(parts, ", "), "none")
 }
 
@@ -172,7 +175,8 @@ func TestREADME_LeftOutSamples(t *testing.T) {
 			higherNS = max(higherNS, p99.UnfilteredNS-p99.ValueNS)
 		}
 	}
-	checkREADMESays(t, fmt.Sprintf("samples (up to %s) lowers no acquire P99 by more than %.2f ms",
+	checkREADMESays(t, fmt.Sprintf(
+		"omit up to %s of samples, which other processes disturbed; including them adds at most %.2f ms",
 		units.Percent(leftOut), math.Ceil(float64(higherNS)/1e4)/100))
 }
 
