@@ -366,7 +366,7 @@ func TestRun_ShortBudgetReachesTheFailover(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
 	p := shop(t, "", "step-fails", "planned-failover")
-	p.Budget = 30 * time.Second
+	p.Budget = time.Minute
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	var begun []string

@@ -20,7 +20,7 @@ var (
 	goDSN = regexp.MustCompile(`((?:^|@)(?:tcp[46]?|unix)\()([^)]*)\)/`)
 	// A short port needs an unmistakable host, because redis:7 is an image.
 	hostAndPort = regexp.MustCompile(`(?i)(^|[\s,;"'\[(|])(?:[\w.-]+:\d+(?:[a-z_.-]|/[\w/.-]+:)[^\s,;"@]*(?:$|[\s,"])|` +
-		`((?:[^\s"/@,=]*@)?(?:[\w.-]*[a-z][\w.-]*:\d{4,5}|` +
+		`((?:[^\s"/@,=:]*(?::|:/?[^\s"/@,][^\s"@,]*)?@)?(?:[\w.-]*[a-z][\w.-]*:\d{4,5}|` +
 		`(?:localhost|[\w.-]+\.[a-z]{2,}|\d+(?:\.\d+){3}|\[[\w:.%]+\]):\d{2,5})\b(?:,[^\s;"'\\]*[\w=])?))`)
 	bareHost, quotedHost = regexp.MustCompile(`(?s)^([\w+:-]+://|)(.+)`), regexp.MustCompile(`(")([\w/][^"\\]*)`)
 )
@@ -28,9 +28,10 @@ var (
 var (
 	// Connection strings, JSON and Java's options consist of settings, which are treated like variables.
 	setting = regexp.MustCompile(`(?i)(?:^|[\s;:,({"'])([\w.-]+(?: source)?)(?: *= *|\\*["']\s*:\s*|: +)\\*["']?` +
-		`(\[[^\]{]*\](?::\d+)?|[^\s;"'\\{\[][^\s;"'\\]*)`)
+		`(\[(?:[^\[\]{]|\[[^\[\]{]*\])*\](?::\d+)?|[^\s;"'\\{\[][^\s;"'\\]*)`)
 	webURL      = regexp.MustCompile(`(?i)\b(https?|file|git|ssh|socks\w*):[\\/]|^https?:$|^git@`)
 	aroundHosts = regexp.MustCompile(`(?s)^.*@|[/?;].*`)
+	moreHosts   = regexp.MustCompile(`(?is)://|;|[@,].*@|[/?].*(,|host|addr)`) // in what aroundHosts would remove
 	portSuffix  = regexp.MustCompile(`:\d+$`)
 )
 
@@ -42,7 +43,8 @@ func hideAddress(name, value string, allowed []string) string {
 	}
 	hide := func(_, address string) string {
 		for host := range strings.SplitSeq(aroundHosts.ReplaceAllString(address, ""), ",") {
-			if !slices.Contains(allowed, strings.Trim(portSuffix.ReplaceAllString(host, ""), "[]")) {
+			bare := strings.Trim(portSuffix.ReplaceAllString(host, ""), "[]")
+			if !slices.Contains(allowed, bare) || moreHosts.MatchString(address) {
 				return nowhere + portSuffix.FindString(host)
 			}
 		}
@@ -55,7 +57,7 @@ func hideAddress(name, value string, allowed []string) string {
 	case !ofDatabase && isOrdinary(name, value):
 		return hidden
 	case strings.Contains(hidden, nowhere) ||
-		!ofDatabase && (!hostVariable.MatchString(name) || webURL.MatchString(value)):
+		!ofDatabase && (!namesHost(name) || webURL.MatchString(value)):
 		return replace(hostAndPort, hidden, hide)
 	case strings.Contains(value, `"`):
 		return replace(quotedHost, value, hide)

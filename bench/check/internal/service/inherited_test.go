@@ -91,6 +91,19 @@ func TestHiddenVariables(t *testing.T) {
 		`A={"hosts":["a","b"],"master":"m"}`:             `{"hosts":["@@","@@"],"master":"m"}`,
 		`A={"a":"{\"host\":\"db\"}"}`:                    `{"a":"{\"host\":\"@@\"}"}`,
 		`A={"a":"redis:\/\/cache"}`:                      `{"a":"redis:\/\/@@"}`,
+		"HOST_DB=db":                                     "@@",
+		"REDIS_URL_QA=cache":                             "@@",
+		"CACHE_HOST=0.0.0.0":                             "@@",
+		"CACHE_ADDR=:6390":                               "@@:6390",
+		"CACHE_SERVER_ADDR=:6390":                        "@@:6390",
+		"CACHE_URL=/run/cache.sock":                      "@@",
+		"REDLOCK_NODES=0.0.0.0:6390":                     "@@:6390",
+		"A=0.0.0.0:6390":                                 "@@:6390",
+		"A=:c2VjcmV0PQ==@cache:6379":                     "@@:6379",
+		"A=app:/pa/ss@db:5432/shop":                      "@@:5432/shop",
+		"KUBERNETES_REDIS_URL=redis://cache:6379":        "redis://@@:6379",
+		`A={"cacheUrl":"cache"}`:                         `{"cacheUrl":"@@"}`,
+		`A={"sentinels":[["a",26379],["b",26379]]}`:      `{"sentinels":[["@@",26379],["@@",26379]]}`,
 		"A={'default': {'HOST': 'db'}}":                  "{'default': {'HOST': '@@'}}",
 	} {
 		name, _, _ := strings.Cut(variable, "=")
@@ -129,10 +142,25 @@ func TestHiddenVariables_KeepsOthers(t *testing.T) {
 		"DJANGO_ALLOWED_HOSTS=localhost,shop", "MAIL_FROM_ADDRESS=a@b.example", "EMAIL_HOST_USER=app", "LOGIN_URL=/login",
 		"API_ADDR=:8080", "WEB_HOST=0.0.0.0", "GUNICORN_BIND=0.0.0.0:8000", "CELERY_BROKER_URL=memory://",
 		"DJANGO_ADMIN_URL=admin/", "SWAGGER_URL=/docs/index.html", "WEBHOOK_ENDPOINT=/hooks/stripe.json",
-		"GOPRIVATE=git.example:8443", "NIX_REMOTE=unix:///nix/socket",
+		"GOPRIVATE=git.example:8443", "NIX_REMOTE=unix:///nix/socket", "CURL=curl -sS", "CURL_OPTS=-sS", "HOST_CC=gcc",
+		"HOST_PWD=/home/me", "SIGNED_URL_TTL=15m", "GHOST_MODE=fast", "YARN_PROXY=proxy:3128", "CFLAGS=-O2 -DHOST=x86",
+		"KUBERNETES_PORT=tcp://10.0.0.1:443", "TESTCONTAINERS_HOST_OVERRIDE=docker", "SHOP_LISTEN_ADDR=:8080",
 		"A=https://u:1234@a.example:8443/?host=b", `A={"url":"https://a.example:8443","host":null,"server":{"port":80}}`,
 	}, nil); len(got) > 0 {
 		t.Errorf("got %q, want nothing hidden", got)
+	}
+}
+
+func TestHiddenVariables_AllowedHostBesideAnother(t *testing.T) {
+	for _, variable := range []string{
+		"A=redis://allowed:6379/0,redis://other:6379/0", "A=redis://u:p@other:6379,redis://u:p@allowed:6379",
+		"A=postgres://allowed/shop?host=other", "A=other:6379,u:p@allowed:6379", "REDIS_NODES=allowed:6379;other:6379",
+		"REDIS_NODES=allowed:6379/0,other:6379/0",
+	} {
+		name, _, _ := strings.Cut(variable, "=")
+		if got := hiddenVariables([]string{variable}, []string{"allowed"})[name]; got == "" || strings.Contains(got, "other") {
+			t.Errorf("%s: got %q, want the other host hidden", variable, got)
+		}
 	}
 }
 

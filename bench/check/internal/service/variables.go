@@ -17,10 +17,13 @@ var hostVariable = anyOf(
 	`(host(name)?s?|addr(ess(es)?|s)?|servers?|endpoints?|nodes|brokers?|sock(et)?(_path)?|unix_port|ur[il]s?|dsn|`+
 		`conn(ection)?_?str(ing)?|[_./]ip|data source)`+
 		`(_*(\d+|r[ow]|read(er|only)?|writer?|primary|master|replica|slave|dev|test|staging|prod(uction)?))*$`,
-	`(host|addr|url)_[a-z0-9]+$`,
+	`\w\w(host|addr)_[a-z0-9]+$`,
 	`sentinels?[_\d]*$`,
 	`^(redis|valkey)(_primary|_master|_replica)?$`,
 )
+
+// This too means a host if the name is that of a store, as HOST_DB is and HOST_CC is not.
+var hostOf = anyOf(`(host|addr|url)_[a-z0-9]+$`)
 
 // Even a web address is hidden under these names. Most others are those of downloads and build caches.
 var databaseVariable = anyOf(
@@ -29,35 +32,38 @@ var databaseVariable = anyOf(
 
 // Compilers, package managers, CI and the desktop need their addresses, whatever form those have.
 var toolchain = anyOf(
-	`(^|/-D|npm_config_)((https?|all|no|ftp|socks)[_.]?(non)?)?proxy(hosts?)?$`,
+	`(^|/-D|npm_config_|^yarn_|^pip_)((https?|all|no|ftp|socks)[_.]?(non)?)?proxy(hosts?)?$`,
 	`^(docker|container|buildkit|gh|conda_toolchain|pip_trusted|uv_insecure)_host$`,
-	`^(testcontainers|kubernetes|dbus|bash_func|ci_(server|pages|commit|template|dependency))_`,
+	`^(dbus|bash_func|ci_(server|pages|commit|template|dependency))_`,
+	`^(testcontainers_(host|docker|hub|ryuk)|kubernetes_(service|port))`,
 	`^(docker_(sock|auth_config)|go((no)?(proxy|sumdb)|insecure|private)|chost|host_alias|rust_log|nix_remote)$`,
-	`^((ssh_auth|gpg_agent)_sock|display|pulse_server)$`,
+	`^((ssh_auth|gpg_agent)_sock|display|pulse_server|(c|cpp|cxx|ld)flags)$`,
 	`/(jdwp|--inspect.*)$`, // debuggers
 )
+
+// listenAddress matches the rest of a variable that has the loopback address, or all interfaces.
+const listenAddress = `(127\.0\.0\.1|localhost|(0\.0\.0\.0|\[?::\]?|)(:\d+)?)$`
 
 // The patterns from here on match NAME=value.
 var (
 	literal = anyOf(`^[^=]*=(\d*|true|false|yes|no|on|off|null|none)[,}\]]*$`)
 	// Most clients would not connect to these, but one of Redis or a database takes them for a server.
 	incomplete = anyOf(
-		`^[^=]*=[\w.+-]+@[\w.-]+\.[a-z]+$`,            // an email address
-		`^[^=]*=((0\.0\.0\.0|\[?::\]?)(:\d+)?|:\d+)$`, // all interfaces, on which a service listens
-		`^[^=]*=[a-z]+://$`,                           // memory:// and the like
-		`^[^=]*(ur[il]|endpoint)=[\w-]*/[\w./-]*$`,    // the path of a page
+		`^[^=]*=[\w.+-]+@[\w.-]+\.[a-z]+$`,         // an email address
+		`^[^=]*=[a-z]+://$`,                        // memory:// and the like
+		`^[^=]*(ur[il]|endpoint)=[\w-]*/[\w./-]*$`, // the path of a page
 		`^[^=]*(host|url)_path=[\w./-]*$`,
 	)
-	ofStore = anyOf(`redis|valkey|postgres|mysql|^pg|(^|[_./])(db|database)[_.]`)
+	ofStore = anyOf(`redis|valkey|postgres|mysql|^pg|(^|[_./])(db|database)([_.=]|$)|\.sock$`)
 	// These may contain a URL, but are no address by themselves.
 	ordinary = anyOf(
 		`^([^=]*[_./-])?(image|tag|registry|password|basic_auth|key|version|arch|os|dir|home|prefix|scheme|timeout)=`,
 		`^([^=]*[_./-])?(email_host_user|(allowed|trusted)_hosts|(from|mac)_address)=`,
-		`^(app|web)_server=`, `^host(name)?=[\w.-]*$`,
-		// Where a service listens.
-		`^(listen|bind)(_addr(ess)?)?=`,
-		`^([^=]*/-[D-])?((server|https?|grpc|metrics|app|phx|flask_run|uvicorn|java\.rmi\.server)[_.])?`+
-			`(listen|bind|(listen_|bind_)?(host(name)?|addr(ess)?))=(127\.0\.0\.1|localhost)$`,
+		`^((app|web)_server|curl)=`, `^host(name)?=[\w.-]*$`,
+		// Where a service listens. Under any other name, a client would take even 0.0.0.0 or :6379 for this machine.
+		`^(listen|bind)(_addr(ess)?)?=`, `^[^=]*[_./-](listen|bind)(_host|_addr(ess)?)?=`+listenAddress,
+		`^([^=]*/-[D-])?((server|https?|grpc|metrics|api|web|app|phx|flask_run|uvicorn|java\.rmi\.server)[_.])?`+
+			`(host(name)?|addr(ess)?)=`+listenAddress,
 	)
 )
 
@@ -66,6 +72,11 @@ func isNoAddress(name, value string) bool {
 	variable := name + "=" + value
 	return toolchain.MatchString(name) || literal.MatchString(variable) ||
 		incomplete.MatchString(variable) && !ofStore.MatchString(variable)
+}
+
+// namesHost reports whether a variable's name says that its value is a host.
+func namesHost(name string) bool {
+	return hostVariable.MatchString(name) || hostOf.MatchString(name) && ofStore.MatchString(name)
 }
 
 // isOrdinary reports whether only the URLs and connection strings in a variable are hidden.
