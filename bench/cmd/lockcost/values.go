@@ -33,8 +33,9 @@ func (r *rateList) String() string {
 	return strings.Join(all, ", ")
 }
 
-// thousands matches the lists that could also be one rate with a thousands separator.
-var thousands = regexp.MustCompile(`^(\d{1,2}),(\d{3})$`)
+// thousands matches what could also be one rate with a thousands separator: a whole list, or an item of a list that has
+// a space after its other commas.
+var thousands = regexp.MustCompile(`(?:^|, )(\d{1,2}),(\d{3})(?:$|, )`)
 
 func (r *rateList) Set(s string) error {
 	err := r.setItems(strings.Split(s, ","))

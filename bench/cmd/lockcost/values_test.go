@@ -111,11 +111,13 @@ func TestRateList_Forms(t *testing.T) {
 		" 50,100 ":          `write 50100 for one rate, or "50, 100" for two`,
 		"2,000":             "write 2000, without a thousands separator",
 		"100,000":           "want plain numbers",
-		"1,050, 2000":       "want plain numbers",
+		"1,050, 2000":       "write 1050, without a thousands separator",
 		"01,20":             "want plain numbers",
 		"100 200":           "want plain numbers",
 		"100]":              "want plain numbers",
-		"1,500, 3,500":      "rise or fall",
+		"1,500, 3,500":      "write 1500, without a thousands separator",
+		"1,500, 3000":       "write 1500 for one rate",
+		"1,500,3,500":       "rise or fall",
 		"500,500":           "rise or fall",
 	} {
 		var rates rateList
