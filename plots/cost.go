@@ -208,8 +208,12 @@ func (r pathRows) jobMedian(t latency.Table) chart.Column {
 func (r pathRows) column(title string, draw func(series, *latency.Entry) chart.Bar, all ...series) chart.Column {
 	column := chart.Column{Title: title, Detail: "at " + all[0].rate(), Cells: make([][]chart.Bar, len(r))}
 	for _, v := range all {
-		if v.RatePerS != all[0].RatePerS && v.LedgerSync {
-			column.Detail += fmt.Sprintf(" (%s/s with %s)", units.Rate(v.RatePerS), v.tag)
+		if v.RatePerS != all[0].RatePerS {
+			when := "after"
+			if v.LedgerSync {
+				when = "with " + v.tag
+			}
+			column.Detail += fmt.Sprintf(" (%s/s %s)", units.Rate(v.RatePerS), when)
 		}
 		for i, row := range r {
 			if v.Network != all[0].Network && v.Find(row.Name()) == nil { // it does not wait for replicas

@@ -190,6 +190,26 @@ func TestCost_BothStatesAndTheCallOfTheIntent(t *testing.T) {
 	}
 }
 
+// A path that needs the ledger for its lock lowers the rate of the reconnected replica along with that of the job.
+func TestCost_OtherRateAfterTheReconnection(t *testing.T) {
+	record := edited(t, func(r *latency.Record) {
+		for i, e := range r.Entries {
+			if e.Reconnected {
+				r.Entries[i].RatePerS = 250
+			}
+		}
+	})
+	page := (&runPlotter{record: record}).cost()[0]
+	if want := "after a reconnection, at 250 acquires/s"; !strings.Contains(page.Title, want) {
+		t.Errorf("got the title %q, want it to say %q", page.Title, want)
+	}
+	for _, column := range page.Body.(chart.Rows).Columns[:2] {
+		if want := "at 1,000 acquires/s (250/s after)"; column.Detail != want {
+			t.Errorf("%s: got %q, want %q", column.Title, column.Detail, want)
+		}
+	}
+}
+
 func TestCost_FurtherNetworks(t *testing.T) {
 	record := edited(t, func(r *latency.Record) {
 		for _, e := range r.Entries {

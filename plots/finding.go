@@ -107,7 +107,11 @@ func (s *runPlotter) reconnected(t latency.Table, paths pathRows) string {
 	if costs == nil {
 		return ""
 	}
-	return " (" + text.List(costs, "and") + " after a reconnection)"
+	when := " after a reconnection"
+	if v.RatePerS != t.Acquire.RatePerS {
+		when += ", at " + v.rate()
+	}
+	return " (" + text.List(costs, "and") + when + ")"
 }
 
 // added quotes the cost of a path, with the calls to the provider that it leaves out.

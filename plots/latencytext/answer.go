@@ -25,7 +25,11 @@ func answer(r *latency.Record) string {
 	if len(groups) == 1 || !groups[1].Entries[0].Reconnected || first == "" {
 		return first
 	}
-	return text.JoinNonEmpty(" ", first, groups[1].costs(text.Capitalize(AfterReconnection)))
+	after := text.Capitalize(AfterReconnection)
+	if groups[1].RatePerS != g.RatePerS {
+		after += ", at " + perSecond(groups[1].RatePerS)
+	}
+	return text.JoinNonEmpty(" ", first, groups[1].costs(after))
 }
 
 // costs returns a sentence that begins with the conditions, and says what each path adds to the baseline's P99.

@@ -58,6 +58,25 @@ func TestSummary_EachStateHasItsOwnBaseline(t *testing.T) {
 	}
 }
 
+func TestSummary_OtherRateAfterTheReconnection(t *testing.T) {
+	r := bothStates(t)
+	r.Entries[2].RatePerS, r.Entries[3].RatePerS = 250, 250
+	const want = "After the replica has reconnected, at 250/s, setnx-wait adds"
+	if got := summaryOf(t, r); !strings.Contains(got, want) {
+		t.Errorf("got %q, want it to say %q", got, want)
+	}
+}
+
+func TestSLO_NamesTheUntimedCall(t *testing.T) {
+	r := resultstest.Reference[latency.Record](t, "charge/run.json")
+	slo := latency.SLO{Span: latency.SpanJob, Percentile: results.P50, LimitNS: 1e9}
+	r.SLOChecks = []latency.SLOCheck{{SLO: slo, Path: "intent", Span: slo.Span, Outcome: latency.SLOMet}}
+	const want = "The SLO job:p50=1s is met by intent without the time of its 1 extra provider call."
+	if got := strings.Join(sloNotes(r), " "); got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
 func TestSLO_MustHoldInBothStates(t *testing.T) {
 	for slo, want := range map[string]string{
 		"p99=6ms": "The SLO p99=6ms is met by setnx and setnx-wait.",
@@ -65,7 +84,7 @@ func TestSLO_MustHoldInBothStates(t *testing.T) {
 			"The SLO p99=4ms is met by setnx.",
 		"p99=2ms": "The SLO p99=2ms is missed by setnx-wait before the replica has reconnected (P99 3.00 ms) and " +
 			"setnx-wait after the replica has reconnected (P99 5.00 ms). The SLO p99=2ms is met by setnx.",
-		"job:p99=1s": "The SLO job:p99=1s is met by setnx and setnx-wait.",
+		"job:p99=1s": "The SLO job:p99=1s is met by setnx and setnx-wait before the replica has reconnected.",
 	} {
 		r := bothStates(t)
 		parsed, err := latency.ParseSLO(slo)

@@ -79,6 +79,9 @@ func checkedPath(r *latency.Record, c latency.SLOCheck) string {
 	if len(r.Plan.Utilizations) > 1 {
 		name += " at " + units.Rate(c.RatePerS) + "/s"
 	}
+	if c.Span == latency.SpanJob {
+		name = text.JoinNonEmpty(" ", name, jobConditions(r, c))
+	}
 	if c.Outcome == latency.SLOMet {
 		if c.OnlyWhenQuiet || other != nil && other.OnlyWhenQuiet {
 			name += " (only without the disturbed moments)"
@@ -91,6 +94,20 @@ func checkedPath(r *latency.Record, c latency.SLOCheck) string {
 		name += " " + beforeReconnection
 	}
 	return name + " (" + sloEvidence(c) + ")"
+}
+
+// jobConditions names the favorable conditions under which the job of a check was measured, or returns "".
+func jobConditions(r *latency.Record, c latency.SLOCheck) string {
+	path, _, _ := strings.Cut(c.Path, "@")
+	var conditions []string
+	waits := path != BaselineName(r) || r.Plan.Form(path).Wait != results.NoWait // the baseline is in both states anyway
+	if waits && slices.ContainsFunc(r.Entries, func(e latency.Entry) bool { return e.Reconnected && e.Name() == path }) {
+		conditions = append(conditions, beforeReconnection)
+	}
+	if n := r.Plan.UntimedCalls(path); n > 0 {
+		conditions = append(conditions, "without the time of its "+units.Count(n, "extra provider call"))
+	}
+	return strings.Join(conditions, " and ")
 }
 
 // sloEvidence gives the percentile that a check has compared with its limit.
