@@ -43,7 +43,8 @@ func (s Sweep) provision() text.Section {
 	}
 	addTotals(qualified(s, "commits a second", s.Name, func(c latency.Capacity) int { return c.Commits }),
 		func(c latency.Capacity) float64 { return c.CommitsPerS }, units.Rate)
-	if s.Plan.CallsProvider || s.Plan.Effect == latency.EffectCharge && slices.ContainsFunc(s.Capacity, s.storesIntent) {
+	if s.Plan.CallsProvider || s.Review && s.Work == "" ||
+		s.Plan.Effect == latency.EffectCharge && slices.ContainsFunc(s.Capacity, s.storesIntent) {
 		addTotals(qualified(s, "provider calls a second", s.Name, s.storesIntent), s.providerCalls, units.Rate)
 	}
 	addTotals(qualified(s, "Redis CPU, of one core", s.Name, func(c latency.Capacity) results.Role { return c.Redis }),

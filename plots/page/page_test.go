@@ -288,6 +288,9 @@ func TestSave_BothFormsOfTheIntent(t *testing.T) {
 		}, "0.250 ms"},
 		{func(r *assessment.Review) { r.Today.Intent = true }, []string{"already send. That takes no extra"}, estimate},
 		{func(r *assessment.Review) { r.Service.DatabaseOnly = true }, nil, "rate limit"},
+		{func(r *assessment.Review) {
+			r.Sweep.Capacity = slices.DeleteFunc(r.Sweep.Capacity, func(c latency.Capacity) bool { return c.Name == "intent" })
+		}, []string{"rate limit", "| provider calls a second |"}, "provider calls a second with"},
 	} {
 		got := markdownOf(t, changed(t, func(r *assessment.Review) { setIntentCosts(r); c.change(r) }))
 		for _, want := range c.want {

@@ -13,8 +13,8 @@ import (
 type Label struct {
 	Name string // for a row of a table or a figure
 	Code string // the steps of the plain lock, or those by which a remedy differs; "" if Name is the path's own
-	// Stops says whether a default path stops a second charge: "yes" in every fault, "partly" or "no". A test checks
-	// that against the reference runs.
+	// Stops says whether a default path stops a second charge: "yes…", StopsPartly or "no". A test checks that against
+	// the reference runs.
 	Stops string
 
 	// The next fields are set for the cheaper of two forms of a remedy. Usual is the form that is more common, with
@@ -88,7 +88,7 @@ func LabelOf(name string, f results.Form, wait string) Label {
 		}
 	case results.FormOf("intent", false):
 		return Label{
-			Name: "conditional UPDATE + payment intent", Stops: "yes", article: "the ",
+			Name: "conditional UPDATE + payment intent", Stops: "yes, in the faults tested", article: "the ",
 			Code: "plain lock; read; create an intent and commit its ID; confirm it; record if the order is unpaid",
 		}
 	}

@@ -55,7 +55,7 @@ func TestRun_IntentWaitsForTwoCalls(t *testing.T) {
 	needServers(t)
 	dir := t.TempDir()
 	stdout, _ := callDone(t, "run", "--paths", "setnx,intent", "--hold", "800ms", "--op-timeout", "700ms", "--nodes",
-		"sentinel=0", "--rate", "30", "--rounds", "1", "--duration", "1s", "--quiet", "--out", dir)
+		"sentinel=0", "--rate", "30", "--rounds", "3", "--duration", "1s", "--quiet", "--out", dir)
 	jobs := latency.Tables(must(runstore.Runs.Load(dir))(t).Entries)[0].Job
 	p50 := func(name string) float64 {
 		return float64(jobs.Find(name).Summary[latency.SpanJob][results.P50].ValueNS)

@@ -151,7 +151,7 @@ func TestREADME_CostTable(t *testing.T) {
 func TestLabels_SayWhatTheReferencesShow(t *testing.T) {
 	records := referenceFailovers(t)
 	for _, path := range workloads.Remedies(0) {
-		got := text.LabelOf(path, results.FormOf(path, false), "WAIT").Stops
+		got, _, _ := strings.Cut(text.LabelOf(path, results.FormOf(path, false), "WAIT").Stops, ",")
 		inFailover, otherwise := stopsSecondCharge(t, safety.RowOf(path, records...))
 		want := strings.Trim(otherwise, "*")
 		if strings.HasPrefix(inFailover, "yes") && want == "no" {
