@@ -41,11 +41,11 @@ func (s Sweep) provision() text.Section {
 		name := "database connections with " + text.List(s.names(holding), "or")
 		rows = append(rows, []string{name, "", "sweep with --hold"})
 	}
-	addTotals(qualified(s, "commits a second", s.Name, func(c latency.Capacity) int { return c.Commits }),
+	addTotals(qualified(s, "commits a second", s.jobName, func(c latency.Capacity) int { return c.Commits }),
 		func(c latency.Capacity) float64 { return c.CommitsPerS }, units.Rate)
 	if s.Plan.CallsProvider || s.Review && s.Work == "" ||
 		s.Plan.Effect == latency.EffectCharge && slices.ContainsFunc(s.Capacity, s.storesIntent) {
-		addTotals(qualified(s, "provider calls a second", s.Name, s.storesIntent), s.providerCalls, units.Rate)
+		addTotals(qualified(s, "provider calls a second", s.jobName, s.storesIntent), s.providerCalls, units.Rate)
 	}
 	addTotals(qualified(s, "Redis CPU, of one core", s.Name, func(c latency.Capacity) results.Role { return c.Redis }),
 		func(c latency.Capacity) float64 { return c.RedisCPURatio }, cpu)
@@ -66,6 +66,14 @@ const provisionTitle = "What must we provision?"
 // providerCalls returns how often a second a path calls the provider at the highest of the user's rates.
 func (s Sweep) providerCalls(c latency.Capacity) float64 {
 	return float64(s.Form(c).ProviderCalls()) * s.Plan.Sweep.Peak()
+}
+
+// jobName is Name, except that a review, which advises storing the intent with the order, names the measured form.
+func (s Sweep) jobName(c latency.Capacity) string {
+	if s.Review && s.storesIntent(c) {
+		return "an intent made in the job"
+	}
+	return s.Name(c)
 }
 
 func (s Sweep) storesIntent(c latency.Capacity) bool { return s.Form(c).Intent }

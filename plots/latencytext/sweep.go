@@ -293,7 +293,8 @@ func (s Sweep) background() (notes []string) {
 	}
 	notes = append(notes, s.SharedLocks()...)
 	if !s.Plan.External() && s.Plan.Effect == latency.EffectCharge {
-		note := "The database's limit needs a sweep of the real servers. The table has the fastest job's time there."
+		note := "The database's limit needs a sweep of the real servers. The table has the time that the fastest job " +
+			"spent in the database."
 		if !s.Plan.SyncsLedger() {
 			note += " It did not fsync, so its pool allows another " + units.Lease(int64(analysis.AssumedSync)) +
 				" for each commit."

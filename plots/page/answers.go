@@ -172,12 +172,13 @@ func (r review) classes() []safety.FaultClass {
 func (r review) canLose() string {
 	lost := r.Today.Safety.Classes(func(c safety.Cell) bool { return c.LostLock })
 	if assessment.Outlasting(r.Service, r.Today) > 0 {
-		expiry := fmt.Sprintf("Yes, even without a fault: it expires after %s, before a payment that takes %s is recorded.",
+		expiry := fmt.Sprintf("Yes, even without a fault: it expires after %s, before a payment that takes %s is recorded. "+
+			"A TTL well above that payment stops this, but our retries must then outlast it.",
 			setting(r.Today.LeaseNS), r.longestHold())
 		if lost == nil {
 			return expiry
 		}
-		return expiry + " We can also lose it in " + nouns(lost, "or") + "."
+		return expiry + " We can also lose the lock in " + nouns(lost, "or") + "."
 	}
 	faults := "Redis lost no lock in any conclusive trial."
 	if lost != nil {

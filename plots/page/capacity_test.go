@@ -236,7 +236,7 @@ func TestSave_LimitsAndTheirScope(t *testing.T) {
 		`SETNX, then WAIT.*at least 6,300/s`,
 		`All of them meet the lock's SLO`,
 		`left out for when they were due \(.*\),\s+never\s+for\s+being\s+slow`,
-		`commits a second with .*payment intent \|`,
+		`commits a second with .*intent made in the job \|`,
 	} {
 		if !regexp.MustCompile(want).MatchString(got) {
 			t.Errorf("got\n%s\nwant it to match %q", got, want)

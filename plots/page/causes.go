@@ -32,7 +32,7 @@ func (r review) causeName(cause assessment.Cause) string {
 	case cause == assessment.CausePlannedFailover && r.otherClientsMayStay():
 		return causes[cause].row + ", with a client like go-redis"
 	case cause == assessment.CauseShortLease:
-		return "Payments of up to " + r.longestHold() + " outlast the TTL"
+		return "Payments of " + r.longestHold() + " outlast the TTL"
 	case cause == assessment.CauseReplyLost && s.LostRepliesPerMillion == 0:
 		return "If one provider reply in a million is lost"
 	case cause == assessment.CauseReplyLost:
@@ -221,6 +221,9 @@ func (r review) remainder() text.Section {
 	target := "from reaching the provider"
 	if r.Service.DatabaseOnly {
 		target = "from doing the work a second time"
+	}
+	if assessment.Outlasting(r.Service, r.Today) > 0 {
+		target += ", unless it has expired"
 	}
 	s.Notes = []string{fmt.Sprintf("With these safeguards, the lock is no longer needed for safety. "+
 		"About %s requests a second arrive while their order is being paid, and the lock still keeps those %s.",

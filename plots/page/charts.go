@@ -51,7 +51,8 @@ func (r review) chart(title string, continuous bool) barChart {
 
 // chartTable has the content of the charts for Markdown and the terminal.
 func (r review) chartTable() text.Section {
-	s := text.Section{Title: "The estimated harm of each cause today", Rows: [][]string{{"cause", r.victims()}}}
+	header := []string{"cause", r.victims() + " harmed by one event, or in a day"}
+	s := text.Section{Title: "The estimated harm of each cause today", Rows: [][]string{header}}
 	for i, c := range r.charts() {
 		for _, b := range c.Bars {
 			if i > 0 && b.Twice+b.Unrecorded > 0 {

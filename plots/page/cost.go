@@ -53,8 +53,9 @@ func (r review) cost() text.Section {
 			"The counts are for each order.", r.injected(network))},
 		Rows: [][]string{{"remedy", "still " + r.twice() + "?", "P50" + rate, "P99" + rate, "round trips", "commits"}},
 		Notes: []string{
-			"A payment took no time. A range is the 95 % confidence interval, and \"less than\" marks a difference that " +
-				"could not be told from zero. The database did not fsync, so add our own commit time for each extra commit. " +
+			"These times leave out the provider's. A range is the 95 % confidence interval, and \"less than\" marks a " +
+				"difference that could not be told from zero. " +
+				"The database did not fsync, so add our own commit time for each extra commit. " +
 				"That is an fsync, plus a second one with a synced binary log and a round trip with a synchronous replica.",
 		},
 	}

@@ -90,7 +90,7 @@ func TestSave_Answers(t *testing.T) {
 			"This assumes that 2 % of the orders are requested twice.",
 		}},
 		"slow payments outlast the lock": {func(r *assessment.Review) { shortLease(r, 3) }, []string{
-			"Yes, even without a fault: it expires after 10 s, before a payment that takes 13 s† is recorded. We can also",
+			"Yes, even without a fault: it expires after 10 s, before a payment that takes 13 s† is recorded. A TTL well",
 		}},
 		"all payments outlast the lock": {func(r *assessment.Review) {
 			shortLease(r, 4)
@@ -245,7 +245,7 @@ func TestAlarms_RestOnNoDefault(t *testing.T) {
 func TestSave_WorkOfTheChange(t *testing.T) {
 	got := markdownOf(t, reference(t))
 	for _, want := range []string{
-		`commits a second with .*payment intent \|  \| 6,000 \|`, `calls a second with .*payment intent \|  \| 6,000 \|`,
+		`commits a second with .*intent made in the job \|  \| 6,000 \|`, `calls a second with .*payment intent \|  \| 6,000 \|`,
 		`intent made in the job \| no \| [^|]* \+ 1 provider call \| [^|]* \+ 1 provider call \| \+1 \| \+1 \| \+1 \|\n`,
 		`1 extra round trip, 1 extra commit and 1 extra call .* at only 500 orders a second`,
 	} {

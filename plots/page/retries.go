@@ -72,7 +72,7 @@ func (r review) outlastLock() string {
 	if r.Service.DatabaseOnly {
 		orders = "orders unfinished"
 	}
-	return fmt.Sprintf("Also %s. %s, so killing all instances would still leave an estimated %s %s.",
+	return fmt.Sprintf("Also %s. %s, so killing all instances would leave an estimated %s %s.",
 		advice, reason, amount(r.leftByKill()), orders)
 }
 
