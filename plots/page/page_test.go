@@ -245,7 +245,8 @@ func TestAlarms_RestOnNoDefault(t *testing.T) {
 func TestSave_WorkOfTheChange(t *testing.T) {
 	got := markdownOf(t, reference(t))
 	for _, want := range []string{
-		`commits a second with .*intent made in the job \|  \| 6,000 \|`, `calls a second with .*payment intent \|  \| 6,000 \|`,
+		`commits a second with .*intent made in the job \|  \| 6,000 \|`,
+		`calls a second with .*intent made in the job \|  \| 6,000 \|`,
 		`intent made in the job \| no \| [^|]* \+ 1 provider call \| [^|]* \+ 1 provider call \| \+1 \| \+1 \| \+1 \|\n`,
 		`1 extra round trip, 1 extra commit and 1 extra call .* at only 500 orders a second`,
 	} {

@@ -158,7 +158,8 @@ func TestHiddenVariables_AllowedHostBesideAnother(t *testing.T) {
 		"REDIS_NODES=allowed:6379/0,other:6379/0",
 	} {
 		name, _, _ := strings.Cut(variable, "=")
-		if got := hiddenVariables([]string{variable}, []string{"allowed"})[name]; got == "" || strings.Contains(got, "other") {
+		got := hiddenVariables([]string{variable}, []string{"allowed"})[name]
+		if got == "" || strings.Contains(got, "other") {
 			t.Errorf("%s: got %q, want the other host hidden", variable, got)
 		}
 	}
