@@ -87,7 +87,7 @@ const askForLimit = "We must ask for the provider's rate limit."
 
 // intentCode is the job of the advised form of the intent. It names the other form, which the tables are for.
 const intentCode = "plain lock; read; confirm the stored intent; if it has succeeded, record with UPDATE … WHERE NOT " +
-	"paid. The tables assume that the job also makes the intent"
+	"paid. The tables include making the intent"
 
 // code returns a table that says what the code of each remedy on the first sheet does.
 func (r review) code() text.Section {

@@ -248,7 +248,7 @@ func TestSave_WorkOfTheChange(t *testing.T) {
 		`commits a second with .*intent made in the job \|  \| 6,000 \|`,
 		`calls a second with .*intent made in the job \|  \| 6,000 \|`,
 		`intent made in the job \| no \| [^|]* \+ 1 provider call \| [^|]* \+ 1 provider call \| \+1 \| \+1 \| \+1 \|\n`,
-		`1 extra round trip, 1 extra commit and 1 extra call .* at only 500 orders a second`,
+		`1 extra round trip, 1 extra commit and 1 extra call .* at only 250 orders a second`,
 	} {
 		if !regexp.MustCompile(want).MatchString(got) {
 			t.Errorf("got\n%s\nwant it to match %q", got, want)
