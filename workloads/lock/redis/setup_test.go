@@ -70,6 +70,9 @@ func (s *server) open(t *testing.T, config redis.Config) *redis.Client {
 	if config.PoolSize == 0 {
 		config.PoolSize = 4
 	}
+	if config.ResolveTimeout == 0 { // a busy machine can stall for longer than the default, and the lock then remains
+		config.ResolveTimeout = testTimeout
+	}
 	client := open(t, config)
 	noError(t, client.LoadScripts(t.Context()))
 	return client

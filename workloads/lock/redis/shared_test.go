@@ -62,7 +62,7 @@ func TestShared_RepliesReachTheirCallers(t *testing.T) {
 func TestShared_WaitBlocksTheOtherCallers(t *testing.T) {
 	t.Parallel()
 	s := start(t, env.Spec{})
-	client := s.open(t, redis.Config{Shared: true, ReadTimeout: time.Hour})
+	client := s.open(t, redis.Config{Shared: true, ReadTimeout: time.Hour, ResolveTimeout: time.Second})
 	locker, ended := sequentialWait(t, client, time.Minute), make(chan error)
 	id := must(client.Do(t.Context(), "", "client", "id").Int64())(t)
 	go func() {
