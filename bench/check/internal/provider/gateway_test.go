@@ -143,10 +143,14 @@ var scenarios = map[string]func(*client){
 		c.expect(postIntent, price+automatic+"&payment_method_types[0]=card", 400, Refused, "leave out")
 		c.expect(postIntent, price+automatic+"&confirmation_method=manual", 400, Refused, "leave out")
 		c.expect(postIntent, price+"&return_url=https://shop.example", 400, Refused, "confirm=true")
+		c.expect(postIntent, price+"&mandate_data[customer_acceptance][type]=offline", 400, Refused, "confirm=true")
 		c.expectMoney(400, 0)
 	},
 	"test cards that are declined": func(c *client) {
-		for _, card := range []string{"pm_card_radarBlock", "pm_card_chargeCustomerFail", "pm_card_visa_chargeDeclined"} {
+		for _, card := range []string{
+			"pm_card_radarBlock", "pm_card_chargeCustomerFail", "pm_card_visa_chargeDeclined",
+			"pm_card_threeDSecureRequiredProcessingError",
+		} {
 			c.expect(postIntent, price+"&confirm=true&payment_method="+card, 402, Declined, "card_declined")
 		}
 		c.expect("POST /v1/payment_methods/pm_card_visa_chargeDeclined/attach", "customer=cus_7", 402, Refused, "card_error")
@@ -157,6 +161,15 @@ var scenarios = map[string]func(*client){
 		c.expect("POST /v1/customers/cus_8", "source=tok_chargeCustomerFail", 200, "", "")
 		c.expect(postCharge, price+"&customer=cus_8", 402, Declined, "card_declined")
 		c.expectMoney(0, 0)
+	},
+	"test cards for 3-D Secure": func(c *client) {
+		const pay = price + "&confirm=true&payment_method="
+		c.expect(postIntent, pay+"pm_card_threeDSecure2Required", 200, Challenged, needsAction)
+		c.expect(postIntent, pay+"pm_card_authenticationRequired", 200, Challenged, needsAction)
+		c.expectMoney(0, 0)
+		c.expect(postIntent, pay+"pm_card_threeDSecureOptionalProcessingError", 200, Charged, succeeded)
+		c.expect(postIntent, pay+"pm_card_amex_threeDSecureNotSupported", 200, Charged, succeeded)
+		c.expectMoney(200, 0)
 	},
 	"the provider cancels a declined intent": func(c *client) {
 		decline := func(key string) string {
@@ -308,7 +321,7 @@ func TestGateway_NamesTestMethodsThatItDoesNotSimulate(t *testing.T) {
 			"pm_auBecsDebit_referToCustomer pm_card_riskLevelHighest",
 		"payment_method_data[type]":         "sepa_debit oxxo",
 		"payment_method_data[card][token]":  "tok_visa_chargeDeclined",
-		"payment_method_data[card][number]": "4000000000000002",
+		"payment_method_data[card][number]": "4000000000000002 4000008400001280 4000000000004954 4000582600000045",
 	} {
 		for value := range strings.FieldsSeq(values) {
 			c := newClient(t, Options{})

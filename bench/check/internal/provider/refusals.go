@@ -40,7 +40,9 @@ func checkNewIntent(r *Request) *Reply {
 	case r.flag("confirm", false):
 		return checkConfirmation(r, automaticMethods(r))
 	}
-	for _, name := range []string{"error_on_requires_action", "off_session", "return_url"} {
+	for _, name := range []string{
+		"error_on_requires_action", "off_session", "return_url", "mandate", "mandate_data.customer_acceptance.type",
+	} {
 		if r.isSet(name) {
 			return invalid("", "The parameter "+name+" can only be used with confirm=true.")
 		}
