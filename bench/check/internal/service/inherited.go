@@ -67,12 +67,14 @@ func hideAddress(name, value string, allowed []string) string {
 
 // replace replaces the second group of each match with what f returns for the first two.
 func replace(pattern *regexp.Regexp, text string, f func(first, second string) string) string {
-	for _, m := range slices.Backward(pattern.FindAllStringSubmatchIndex(text, -1)) {
+	var parts []string
+	end := 0
+	for _, m := range pattern.FindAllStringSubmatchIndex(text, -1) {
 		if m[4] >= 0 {
-			text = text[:m[4]] + f(text[m[2]:m[3]], text[m[4]:m[5]]) + text[m[5]:]
+			parts, end = append(parts, text[end:m[4]], f(text[m[2]:m[3]], text[m[4]:m[5]])), m[5]
 		}
 	}
-	return text
+	return strings.Join(parts, "") + text[end:]
 }
 
 // hiddenVariables returns the values that the commands get instead of the shell's. An empty one removes its variable.

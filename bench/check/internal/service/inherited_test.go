@@ -104,6 +104,11 @@ func TestHiddenVariables(t *testing.T) {
 		"KUBERNETES_REDIS_URL=redis://cache:6379":        "redis://@@:6379",
 		`A={"cacheUrl":"cache"}`:                         `{"cacheUrl":"@@"}`,
 		`A={"sentinels":[["a",26379],["b",26379]]}`:      `{"sentinels":[["@@",26379],["@@",26379]]}`,
+		"REDIS_HOME=cache:6379":                          "@@:6379",
+		"APP_SERVER=10.0.0.1:6379":                       "@@:6379",
+		"LOCK_DIR=a:6379,b:6379":                         "@@:6379",
+		"CACHE_SCHEME=cache.example:6380":                "@@:6380",
+		`A={"home":"cache:6379"}`:                        `{"home":"@@:6379"}`,
 		"A={'default': {'HOST': 'db'}}":                  "{'default': {'HOST': '@@'}}",
 	} {
 		name, _, _ := strings.Cut(variable, "=")
@@ -145,6 +150,8 @@ func TestHiddenVariables_KeepsOthers(t *testing.T) {
 		"GOPRIVATE=git.example:8443", "NIX_REMOTE=unix:///nix/socket", "CURL=curl -sS", "CURL_OPTS=-sS", "HOST_CC=gcc",
 		"HOST_PWD=/home/me", "SIGNED_URL_TTL=15m", "GHOST_MODE=fast", "YARN_PROXY=proxy:3128", "CFLAGS=-O2 -DHOST=x86",
 		"KUBERNETES_PORT=tcp://10.0.0.1:443", "TESTCONTAINERS_HOST_OVERRIDE=docker", "SHOP_LISTEN_ADDR=:8080",
+		"APP_SERVER=puma", "RAILS_SERVER=puma", "LOCK_KEY=order:1234", "DB_HOST_TIMEOUT=5s", "REDIS_URL_SCHEME=rediss",
+		"MAC_ADDRESS=02:42:ac:11:00:02", "JAVA_HOME=/usr/lib/jvm/java-17", "TOOL_VERSION=1:2024.1",
 		"A=https://u:1234@a.example:8443/?host=b", `A={"url":"https://a.example:8443","host":null,"server":{"port":80}}`,
 	}, nil); len(got) > 0 {
 		t.Errorf("got %q, want nothing hidden", got)

@@ -25,6 +25,11 @@ var hostVariable = anyOf(
 // This too means a host if the name is that of a store, as HOST_DB is and HOST_CC is not.
 var hostOf = anyOf(`(host|addr|url)_[a-z0-9]+$`)
 
+// These only resemble the name of a host, as DB_HOST_TIMEOUT does.
+var notHost = anyOf(
+	`(^|[_./-])(version|arch|os|dir|home|scheme|timeout|email_host_user|(from|mac)_address)$`, `^(app|web|rails)_server$`,
+)
+
 // Even a web address is hidden under these names. Most others are those of downloads and build caches.
 var databaseVariable = anyOf(
 	`(redis|kv)_rest_\w*(ur[il]|host|endpoint)`, `(^|_)(db|database)_ur[il]$`, `^connectionstrings__`,
@@ -55,11 +60,10 @@ var (
 		`^[^=]*(host|url)_path=[\w./-]*$`,
 	)
 	ofStore = anyOf(`redis|valkey|postgres|mysql|^pg|(^|[_./])(db|database)([_.=]|$)|\.sock$`)
-	// These may contain a URL, but are no address by themselves.
+	// These can look like a host with a port, as order:1234 does, and still lead no client to a server.
 	ordinary = anyOf(
-		`^([^=]*[_./-])?(image|tag|registry|password|basic_auth|key|version|arch|os|dir|home|prefix|scheme|timeout)=`,
-		`^([^=]*[_./-])?(email_host_user|(allowed|trusted)_hosts|(from|mac)_address)=`,
-		`^((app|web)_server|curl)=`, `^host(name)?=[\w.-]*$`,
+		`^([^=]*[_./-])?(image|tag|registry|password|basic_auth|key|prefix|(allowed|trusted)_hosts)=`,
+		`^curl=`, `^host(name)?=[\w.-]*$`,
 		// Where a service listens. Under any other name, a client would take even 0.0.0.0 or :6379 for this machine.
 		`^(listen|bind)(_addr(ess)?)?=`, `^[^=]*[_./-](listen|bind)(_host|_addr(ess)?)?=`+listenAddress,
 		`^([^=]*/-[D-])?((server|https?|grpc|metrics|api|web|app|phx|flask_run|uvicorn|java\.rmi\.server)[_.])?`+
@@ -76,7 +80,8 @@ func isNoAddress(name, value string) bool {
 
 // namesHost reports whether a variable's name says that its value is a host.
 func namesHost(name string) bool {
-	return hostVariable.MatchString(name) || hostOf.MatchString(name) && ofStore.MatchString(name)
+	return !notHost.MatchString(name) &&
+		(hostVariable.MatchString(name) || hostOf.MatchString(name) && ofStore.MatchString(name))
 }
 
 // isOrdinary reports whether only the URLs and connection strings in a variable are hidden.
