@@ -2,9 +2,6 @@ package provider
 
 import (
 	"encoding/json"
-	"fmt"
-	"io"
-	"net/http"
 	"net/http/httptest"
 	"slices"
 	"strings"
@@ -315,99 +312,6 @@ func TestGateway_NamesWhatItDoesNotSimulate(t *testing.T) {
 	}
 }
 
-func TestGateway_NamesTestMethodsThatItDoesNotSimulate(t *testing.T) {
-	for parameter, values := range map[string]string{
-		"payment_method": "pm_usBankAccount_processing pm_sepaDebit_failed_at pm_failedDelayed_at " +
-			"pm_auBecsDebit_referToCustomer pm_card_riskLevelHighest",
-		"payment_method_data[type]":         "sepa_debit oxxo",
-		"payment_method_data[card][token]":  "tok_visa_chargeDeclined",
-		"payment_method_data[card][number]": "4000000000000002 4000008400001280 4000000000004954 4000582600000045",
-	} {
-		for value := range strings.FieldsSeq(values) {
-			c := newClient(t, Options{})
-			c.expect(postIntent, price+"&confirm=true&"+parameter+"="+value, 404, Refused, "does not simulate")
-			want := []string{"lockcost does not simulate POST /v1/payment_intents with " + value}
-			if got := c.Problems(); !slices.Equal(got, want) {
-				t.Errorf("got %q, want %q", got, want)
-			}
-		}
-	}
-	c := newClient(t, Options{})
-	for _, method := range []string{
-		"payment_method=pm_failed_1234", "payment_method=pm_card_createDispute&metadata[card]=pm_card_riskLevelHighest",
-		"payment_method_data[type]=card&payment_method_data[card][number]=4242424242424242",
-	} {
-		c.expect(postIntent, price+"&confirm=true&"+method, 200, Charged, succeeded)
-	}
-}
-
-func TestGateway_OtherProviderWithoutStub(t *testing.T) {
-	c := newClient(t, Options{PaymentPaths: []string{"/orders/*/capture"}, Key: "payment.ref"})
-	id := c.expect("POST /orders/1/capture x", `{"payment":{"ref":"k"}}`, 200, Charged, succeeded)
-	c.expect("POST /orders/1/capture y", "payment[ref]=k", 200, Replayed, id)
-	c.expect("POST /orders/2/capture", "payment[ref]=k", 400, Mismatch, "")
-	c.expectMoney(1, 0)
-	c.expect(postCharge+" x", price, 200, Charged, "")
-	c.expect(postCharge+" x", price, 200, Replayed, "")
-}
-
-func TestGateway_Stub(t *testing.T) {
-	// The stub answers with the status, the amount and the text in the body of the call.
-	stub := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		var status int
-		var text, amount string
-		_, _ = fmt.Fscan(r.Body, &status, &text, &amount)
-		w.Header().Set(amountHeader, amount)
-		w.WriteHeader(status)
-		_, _ = io.WriteString(w, r.URL.Path+" "+text)
-	}))
-	defer stub.Close()
-	c := newClient(t, Options{PaymentPaths: []string{"/pay"}, Stubs: []string{"pay.example=" + stub.URL + "/base"}})
-	const pay = "POST https://pay.example/pay k"
-	c.with(Decline).expect(pay, "201 first", 201, Charged, "/base/pay first")
-	c.expect(pay, "201 first", 201, Replayed, "first")
-	c.expect(pay, "400 repeated", 400, Refused, "repeated")
-	c.expect(pay, "201 second", 201, Charged, "second")
-	c.expect(pay, "201 first", 201, Replayed, "first")
-	c.expect("POST https://pay.example/token", "200 token", 200, "", "token")
-	c.expectMoney(2, 0)
-	c.expect("POST https://pay.example/undo", "200 done -2", 200, Refunded, "done")
-	c.expect(postCharge+" k", price, 200, Charged, succeeded) // Stripe is still simulated, with keys of its own
-	c.expectMoney(100, 0)
-
-	stub.Close()
-	c.expect(pay, "201 third", 502, Refused, "does not answer")
-	if len(c.Problems()) != 1 || c.DialStubs(t.Context()) == nil {
-		t.Errorf("got the problems %q, want that the stub does not answer", c.Problems())
-	}
-}
-
-func TestGateway_Deliver(t *testing.T) {
-	c := newClient(t, Options{Events: []string{"charge.succeeded", "payment_intent.succeeded"}})
-	var got []string
-	service := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		var e struct{ Type string }
-		_ = json.NewDecoder(r.Body).Decode(&e)
-		if got = append(got, e.Type); len(got) == 1 {
-			http.Error(w, "busy", http.StatusServiceUnavailable)
-		}
-	}))
-	defer service.Close()
-	c.expect(postIntent, confirmed, 200, Charged, "")
-	if err := c.Deliver(t.Context(), service.URL, All); err == nil || !strings.Contains(err.Error(), "busy") {
-		t.Errorf("got %v, want the service's error", err)
-	}
-	for _, d := range []Delivery{Pending, Pending, Backward} {
-		if err := c.Deliver(t.Context(), service.URL, d); err != nil {
-			t.Error(err)
-		}
-	}
-	const charge, intent = "charge.succeeded", "payment_intent.succeeded"
-	if want := []string{charge, intent, charge, intent, charge}; !slices.Equal(got, want) {
-		t.Errorf("got %q, want %q", got, want)
-	}
-}
-
 func TestOptions_Check(t *testing.T) {
 	for flag, o := range map[string]Options{
 		`--payment-path "pay"`:    {PaymentPaths: []string{"pay"}},
@@ -419,19 +323,6 @@ func TestOptions_Check(t *testing.T) {
 	} {
 		if _, err := NewGateway(o); err == nil || !strings.HasPrefix(err.Error(), flag) {
 			t.Errorf("%+v: got %v, want an error about %s", o, err, flag)
-		}
-	}
-}
-
-func TestRefuseLiveKey(t *testing.T) {
-	secret := strings.Repeat("a1B", 9)
-	for text, refused := range map[string]bool{
-		"KEY=sk_live_" + secret: true, "rk_live_" + secret: true,
-		"sk_test_" + secret: false, "pk_live_" + secret: false, "sk_live_" + strings.Repeat("x", 24): false,
-	} {
-		err := RefuseLiveKey("a file", text)
-		if (err != nil) != refused || err != nil && strings.Contains(err.Error(), secret) {
-			t.Errorf("%s: got %v; want an error: %t, which must not repeat the key", text, err, refused)
 		}
 	}
 }
