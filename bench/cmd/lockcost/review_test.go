@@ -43,6 +43,7 @@ func TestReview_InterruptedAndResumed(t *testing.T) {
 	if status := run(ctx, []string{
 		"review", "--out", dir, "--ledger-engine", "postgres", "--rate", "400", "--trials", "1", "--down-after", "1s",
 		"--ttl", "10s", "--slow-hold", "12s", "--slo", "p50=500ms", "--pool", "1", "--client-rtt", "200us",
+		"--replica-rtt", "40ms", // the sweep doubles this until WAIT times out, which from 1 ms takes minutes
 	}, log, log); status != exitInterrupted {
 		t.Fatalf("got status %d, want 130", status)
 	}
