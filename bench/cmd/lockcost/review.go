@@ -255,13 +255,16 @@ func (f *reviewFlags) paths() ([]workloads.Path, error) {
 func assumptions(c *cobra.Command) string {
 	var defaults []string
 	for _, name := range []string{
-		"lock", "guard", "provider-key", "ttl", "acquire-timeout", "rate", "slo", "instances", "hold", "slow-payments",
-		"slow-hold", "duplicates", "duplicate-gap", "retries", "retry-delay", "replicas", "client-rtt", "replica-rtt",
-		"ledger-rtt", "replication-lag", "down-after",
+		"lock", "guard", "provider-key", "ttl", "acquire-timeout", "rate", "slo", "hold", "slow-payments", "slow-hold",
+		"duplicates", "duplicate-gap", "retries", "retry-delay", "replicas", "client-rtt", "replica-rtt", "ledger-rtt",
+		"replication-lag", "down-after",
 	} {
 		if flag := c.Flag(name); !flag.Changed {
 			defaults = append(defaults, "--"+name+"="+strings.Trim(flag.Value.String(), "[]"))
 		}
+	}
+	if !c.Flag("instances").Changed { // the flag's 0 stands for the default
+		defaults = append(defaults, "--instances=1")
 	}
 	if !c.Flag("pool").Changed {
 		defaults = append(defaults, "a --pool that is large enough")

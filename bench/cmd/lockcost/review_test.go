@@ -31,6 +31,15 @@ func (c cancelOn) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
+func TestReview_AssumesOneInstance(t *testing.T) {
+	c := newReview(review.DefaultPlan())
+	checkSays(t, assumptions(c), "--instances=1")
+	must(0, c.Flags().Set("instances", "6"))(t)
+	if got := assumptions(c); strings.Contains(got, "--instances") {
+		t.Errorf("got %q, want no assumption about a flag that is set", got)
+	}
+}
+
 // This does not run in parallel, because the load of other tests can make the trials of a review inconclusive.
 func TestReview_InterruptedAndResumed(t *testing.T) {
 	envtest.Long(t)
