@@ -14,7 +14,7 @@ import (
 )
 
 // This file makes sure that a measurement changes and removes only what it has made. It begins only where all of its
-// names are free, so whatever has one of them later is its own.
+// names are free. Others may add files later, so it removes views and logs only if they are those of its saved record.
 
 // markers lists file patterns that show that a directory already holds a record, each with the name of that kind
 // of record.
@@ -99,8 +99,9 @@ func (k Kind[R]) claim(dir string, made bool) (*Dir[R], error) {
 
 // Clear empties the record and removes all that belongs to it, so that a measurement can start afresh.
 func (f *Dir[R]) Clear() error {
-	f.Arguments = nil
-	return errors.Join(f.removeParts(), os.Truncate(f.Path(f.kind.File), 0))
+	err := f.removeParts()
+	f.Arguments, f.saved = nil, nil
+	return errors.Join(err, os.Truncate(f.Path(f.kind.File), 0))
 }
 
 // Discard removes a record in which nothing was measured. It also removes the directory if Create has made it, and
@@ -117,16 +118,22 @@ func (f *Dir[R]) Discard() error {
 }
 
 // removeParts removes the files that belong to the record.
-func (f *Dir[R]) removeParts() (err error) {
-	patterns := append(slices.Collect(maps.Keys(f.kind.Views)), "*"+results.LogExtension, inputFile)
-	if f.kind.Subdir != "" {
-		patterns = append(patterns, f.kind.Subdir+"/*")
-	}
-	for _, pattern := range patterns {
-		found, _ := fs.Glob(os.DirFS(f.dir), pattern)
-		for _, name := range found {
-			err = errors.Join(err, os.Remove(f.Path(name)))
+func (f *Dir[R]) removeParts() (failure error) {
+	names := []string{inputFile}
+	if f.saved != nil {
+		names = slices.AppendSeq(names, maps.Keys(f.kind.Views))
+		if f.kind.Logs != nil {
+			names = append(names, f.kind.Logs(f.saved)...)
 		}
 	}
-	return err
+	if f.kind.Subdir != "" {
+		found, _ := fs.Glob(os.DirFS(f.dir), f.kind.Subdir+"/*")
+		names = append(names, found...)
+	}
+	for _, name := range names {
+		if err := os.Remove(f.Path(name)); !errors.Is(err, fs.ErrNotExist) {
+			failure = errors.Join(failure, err)
+		}
+	}
+	return failure
 }

@@ -25,6 +25,7 @@ type Kind[R any] struct {
 	Earlier      []string                             // the schemas that can still be loaded, but not resumed
 	Noun         string                               // name of the record in errors
 	Views        map[string]func(io.Writer, *R) error // files derived from the record, by name
+	Logs         func(*R) []string                    // the interval logs that belong to a record; optional
 	Subdir       string                               // subdirectory for further files; "" for none
 	Reserved     []string                             // further names that the measurement writes; see Reserving
 	Finalize     func(dir string, r *R) error         // recomputes derived data on load; optional
@@ -37,10 +38,11 @@ type Dir[R any] struct {
 	// Arguments are the command-line flags, saved for resuming.
 	Arguments []string
 
-	kind Kind[R]
-	dir  string
-	made bool // the directory did not exist before
-	lock *flock.Flock
+	kind  Kind[R]
+	dir   string
+	made  bool // the directory did not exist before
+	saved *R   // the record that was last saved or resumed, if any
+	lock  *flock.Flock
 }
 
 // open locks the directory, so that no other command writes to it.
@@ -92,7 +94,7 @@ func (k Kind[R]) Resume(dir string, extend bool) (*Dir[R], *R, error) {
 			dir, shellescape.Quote(dir))
 		return nil, nil, errors.Join(err, out.Close())
 	}
-	out.Arguments = *arguments
+	out.Arguments, out.saved = *arguments, saved
 	return out, saved, out.makeSubdir()
 }
 
@@ -114,7 +116,7 @@ func (f *Dir[R]) Path(name string) string { return filepath.Join(f.dir, filepath
 // every run or trial, so that a crash loses only the current one.
 func (f *Dir[R]) Save(r *R) error {
 	arguments, _ := f.kind.ResumeState(r)
-	*arguments = f.Arguments
+	*arguments, f.saved = f.Arguments, r
 	content, err := json.MarshalIndent(r, "", "  ")
 	if err != nil {
 		return fmt.Errorf("encode the record of %s: %w", f.kind.Noun, err)

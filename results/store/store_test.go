@@ -209,11 +209,28 @@ func TestSameInput_UntilCleared(t *testing.T) {
 	check("a", true)
 	check("b", false)
 	check("a", true)
-	if err := errors.Join(os.WriteFile(f.Path("setnx.hlog"), nil, 0o644), f.Clear()); err != nil {
+	record := &latency.Record{Entries: []latency.Entry{{Path: "setnx"}}}
+	if err := errors.Join(f.Save(record), os.WriteFile(f.Path("setnx.hlog"), nil, 0o644), f.Clear()); err != nil {
 		t.Fatal(err)
 	}
 	if files, _ := os.ReadDir(f.Name()); len(files) != 1 {
 		t.Errorf("got %v after Clear, want only the empty record", files)
 	}
 	check("b", true)
+}
+
+// The user's files appear while the servers are starting, before a record is saved.
+func TestDiscard_KeepsWhatWasAdded(t *testing.T) {
+	f, err := runstore.Runs.Create(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer f.Close()
+	want := []string{f.Path("bench.txt"), f.Path("setnx.hlog")}
+	if err := errors.Join(os.WriteFile(want[0], nil, 0o644), os.WriteFile(want[1], nil, 0o644), f.Discard()); err != nil {
+		t.Fatal(err)
+	}
+	if got, _ := filepath.Glob(f.Path("*")); !cmp.Equal(got, want) {
+		t.Errorf("got %v after Discard, want %v", got, want)
+	}
 }

@@ -5,12 +5,15 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
 	"lockcost/env/process/processtest"
 	"lockcost/plots"
+	"lockcost/results/latency"
 	"lockcost/results/latency/merge"
+	"lockcost/results/latency/runstore"
 	"lockcost/results/safety"
 )
 
@@ -77,6 +80,23 @@ func TestOut_EmptyRecordOwnsNothing(t *testing.T) {
 	must(0, os.WriteFile("bench.txt", []byte("mine"), 0o600))(t)
 	wantUsageError(t, "bench.txt already exists", "run", unreachable, "--out", ".")
 	must(os.Stat("bench.txt"))(t)
+}
+
+// A run was killed in its first round, the user has since added a log, and resuming fails.
+func TestOut_RemovesOnlyItsOwnLogs(t *testing.T) {
+	t.Chdir(t.TempDir())
+	killed := must(runstore.Runs.Create("."))(t)
+	killed.Arguments = []string{unreachable}
+	record := &latency.Record{Schema: latency.Schema, Interrupted: true, Entries: []latency.Entry{{Path: "setnx"}}}
+	must(0, killed.Save(record))(t)
+	must(0, killed.Close())(t)
+	for _, name := range []string{"setnx.hlog", "wrk2.hlog"} {
+		must(0, os.WriteFile(name, nil, 0o600))(t)
+	}
+	status, _, stderr := call(t, "run", "--out", ".")
+	if left := must(filepath.Glob("*"))(t); status != exitFailed || !slices.Equal(left, []string{"wrk2.hlog"}) {
+		t.Errorf("got status %d and %q, and then %v; want only wrk2.hlog", status, stderr, left)
+	}
 }
 
 func TestOut_RemovesOnlyItsOwnDirectory(t *testing.T) {

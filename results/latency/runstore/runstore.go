@@ -14,6 +14,14 @@ var Runs = store.Kind[latency.Record]{
 	File: "run.json", Schema: latency.Schema, Noun: "a run",
 	Earlier:     []string{"lockcost/run/v8", "lockcost/run/v9"},
 	Views:       map[string]func(io.Writer, *latency.Record) error{"bench.txt": writeBench, "summary.csv": WriteCSV},
+	Logs:        logNames,
 	Finalize:    func(_ string, r *latency.Record) error { return analysis.SummarizeRecord(r) },
 	ResumeState: func(r *latency.Record) (*[]string, bool) { return &r.Arguments, r.Interrupted },
+}
+
+func logNames(r *latency.Record) (names []string) {
+	for _, e := range r.Entries {
+		names = append(names, e.FileName())
+	}
+	return names
 }
