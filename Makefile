@@ -181,7 +181,7 @@ driver-image: ## an image with the command, for bench/kubernetes (DRIVER_IMAGE=n
 ##@ Develop
 
 # If root runs the tests, the servers run as nobody, who must be able to read the scripts that the tests write.
-test: servers ## the everyday tests, on real servers (3 min)
+test: servers ## the everyday tests, on real servers (3 to 4 min)
 	umask 022; go test ./...
 	@go list -f '{{.GoFiles}}' ./env | grep -q system_linux || \
 		echo "This is not Linux, so the tests of network faults, failover trials, CPU pinning and noise were left out."
