@@ -44,10 +44,10 @@ override LONG  := $(filter-out $(NO),$(LONG))
 # Exit status 3 means saturated or inconclusive. The figures say so, and are still drawn.
 OR_INCONCLUSIVE = || [ $$? -eq 3 ]
 
-# Every server is 1 ms away. The rounds are short, because a small machine measures four things: the acquire, the job,
-# the acquire after the replica has reconnected, and the job with a ledger that syncs.
+# Every server is 1 ms away. The rounds are short, because there are three sets of them: the second is after the
+# replica has reconnected, and the third with a ledger that syncs.
 RUN_FLAGS ?= --client-rtt 1ms --replica-rtt 1ms --ledger-rtt 1ms --ledger-sync $(if $(LONG),$(LONG_ROUNDS),$(ROUNDS))
-ROUNDS      = --rounds $(if $(QUICK),6,7) --duration 350ms,job=200ms
+ROUNDS      = --rounds $(if $(QUICK),6,7) --duration 700ms,job=150ms
 LONG_ROUNDS = --rounds 16 --duration 1s,job=600ms
 
 plots: build ## latency of the seven paths, with figures (80 s; LONG=1 for narrower intervals in 7 min)

@@ -108,7 +108,7 @@ func benchmark(b *testing.B, metric latency.SpanName) {
 	printed := map[string]bool{} // -bench can select fewer paths than were measured
 	for _, path := range plan.Paths {
 		repetition := 0
-		b.Run(runstore.BenchName(entryOf(plan, path)), func(b *testing.B) {
+		b.Run(runstore.BenchName(entryOf(plan, path), metric), func(b *testing.B) {
 			for b.Loop() { // only sets b.N, and makes testing call this function once per repetition
 			}
 			if repetition == len(records) {
@@ -132,7 +132,7 @@ func benchmark(b *testing.B, metric latency.SpanName) {
 			notes = slices.Insert(notes, 0, forms)
 		}
 		for j := range record.Entries { // the notes about a job are to leave out its acquire
-			record.Entries[j].JobOnly = metric == latency.SpanJob
+			record.Entries[j].NoAcquire = metric == latency.SpanJob
 		}
 		note := text.JoinNonEmpty(" ",
 			latencytext.Problems(record), latencytext.Noise(record), latencytext.IntentNote(record))
@@ -161,7 +161,7 @@ func selectedPaths(b testing.TB) (paths []workloads.Path) {
 // benchPlan returns a plan for the paths that have a metric, with as many jobs of each as -benchtime has iterations.
 func benchPlan(b testing.TB, metric latency.SpanName) cost.Plan {
 	plan := cost.DefaultPlan()
-	plan.JobRate, plan.OneRate = plan.Rate, true // benchstat pairs two runs by their names, which include the rate
+	plan.JobRate = plan.Rate // benchstat pairs two runs by their names, which include the rate
 	plan.RelaxedLedger, plan.SkipUnsupported = true, true
 	plan.Ledger = hasLedger(b)
 	for _, path := range selectedPaths(b) {

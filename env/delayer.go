@@ -21,6 +21,9 @@ type Delayer interface {
 	// partial resynchronization. Otherwise they behave as if they had it, whatever their sockets say. Call it after Set.
 	// Turning it on needs Linux and an RTT to the replicas.
 	SetNagle(ctx context.Context, on bool) error
+	// RelayInProcess has the caller's process relay the replicas' traffic from the next Set on, which then takes no CPU
+	// time from the servers. The RTT is exact only while that process busy-polls the network, also during Set.
+	RelayInProcess()
 	// NATMap maps the real and announced addresses of servers to the addresses that clients must
 	// dial, as in Redis.NATMap. It is nil if no mapping is needed.
 	NATMap() map[string]string

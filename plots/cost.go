@@ -36,14 +36,15 @@ func (v series) measured() bool {
 	return slices.ContainsFunc(v.Entries, func(e *latency.Entry) bool { return e.Measures(v.metric) })
 }
 
-func (v series) rate() string { return fmt.Sprintf("%s %ss/s", units.Rate(v.RatePerS), v.metric) }
+func (v series) rate() string { return latencytext.Rate(v.Conditions, v.metric) }
 
 // cost draws a slide about the first network, and a second page if there are other networks or a job.
 func (s *runPlotter) cost() (all []chart.Page) {
 	var rest chart.Stack
 	for i, t := range latency.Tables(s.record.Entries) {
 		network, paths := text.Capitalize(latencytext.Network(s.record.Plan, t.Job.Network)), rowPaths(t.Acquire, t.Job)
-		body := s.rows(paths, paths.acquire(t), paths.addedToAcquire(t), s.ofJob(paths, t, paths.jobMedian(t)))
+		body := s.rows(paths, paths.latencies(t.Acquire, t.Reconnected, latency.SpanAcquire),
+			paths.addedInBothStates(t.Acquire, t.Reconnected, latency.SpanAcquire), s.ofJob(paths, t, paths.jobMedian(t)))
 		if i == 0 {
 			title, caption := s.findings(t)
 			page := s.slide(title, network, body)
@@ -53,7 +54,8 @@ func (s *runPlotter) cost() (all []chart.Page) {
 			rest = append(rest, chart.Titled{Title: network, Body: body})
 		}
 		if job := tailOf(t.Job, latency.SpanJob); job.measured() && !job.LedgerSync {
-			body = s.rows(paths, s.ofJob(paths, t, paths.latency(job)), s.ofJob(paths, t, paths.added(job)))
+			body = s.rows(paths, s.ofJob(paths, t, paths.latencies(t.Job, t.Reconnected, latency.SpanJob)),
+				s.ofJob(paths, t, paths.addedInBothStates(t.Job, t.Reconnected, latency.SpanJob)))
 			rest = append(rest, chart.Titled{Title: network + ": the whole job", Body: body})
 		}
 	}
@@ -145,21 +147,21 @@ func (r pathRows) latency(v series, more ...series) chart.Column {
 	return r.column(text.Capitalize(string(v.metric))+" latency", series.total, append(all, more...)...)
 }
 
-// acquire shows the latencies of the acquire, with its P99 in each state of the replica.
-func (r pathRows) acquire(t latency.Table) chart.Column {
-	before := tailOf(t.Acquire, latency.SpanAcquire)
-	if t.Reconnected.Entries == nil {
+// latencies shows the P50 of a metric, and its P99 in each state of the replica.
+func (r pathRows) latencies(c, reconnected latency.Comparison, metric latency.SpanName) chart.Column {
+	before, after := tailOf(c, metric), series{reconnected, metric, results.P99, "P99 after"}
+	if !after.measured() {
 		return r.latency(before)
 	}
-	column := r.latency(before, series{t.Reconnected, latency.SpanAcquire, results.P99, "P99 after"})
+	column := r.latency(before, after)
 	column.Note = "“after”: the replica has reconnected"
 	return column
 }
 
-// addedToAcquire shows what each path adds to the acquire's P99, in each state of the replica.
-func (r pathRows) addedToAcquire(t latency.Table) chart.Column {
-	before, after := tailOf(t.Acquire, latency.SpanAcquire), tailOf(t.Reconnected, latency.SpanAcquire)
-	if after.Entries == nil {
+// addedInBothStates shows what each path adds to the P99 of a metric, in each state of the replica.
+func (r pathRows) addedInBothStates(c, reconnected latency.Comparison, metric latency.SpanName) chart.Column {
+	before, after := tailOf(c, metric), tailOf(reconnected, metric)
+	if !after.measured() {
 		return r.added(before)
 	}
 	before.tag, after.tag = "before", "after"
@@ -175,7 +177,7 @@ func (r pathRows) addedToAcquire(t latency.Table) chart.Column {
 
 // ofJob adds to a column about the job what its times leave out.
 func (s *runPlotter) ofJob(paths pathRows, t latency.Table, column chart.Column) chart.Column {
-	column.Note = latencytext.BeforeReconnection(t)
+	column.Note = cmp.Or(column.Note, latencytext.BeforeReconnection(t))
 	for i, bars := range column.Cells {
 		for j, bar := range bars {
 			bars[j].Note = text.JoinNonEmpty(", ", latencytext.UntimedCalls(s.record.Plan, paths[i].Name()), bar.Note)
@@ -208,12 +210,12 @@ func (r pathRows) jobMedian(t latency.Table) chart.Column {
 func (r pathRows) column(title string, draw func(series, *latency.Entry) chart.Bar, all ...series) chart.Column {
 	column := chart.Column{Title: title, Detail: "at " + all[0].rate(), Cells: make([][]chart.Bar, len(r))}
 	for _, v := range all {
-		if v.RatePerS != all[0].RatePerS {
+		if rate := v.RateOf(v.metric); rate != all[0].RateOf(v.metric) {
 			when := "after"
 			if v.LedgerSync {
 				when = "with " + v.tag
 			}
-			column.Detail += fmt.Sprintf(" (%s/s %s)", units.Rate(v.RatePerS), when)
+			column.Detail += fmt.Sprintf(" (%s/s %s)", units.Rate(rate), when)
 		}
 		for i, row := range r {
 			if v.Network != all[0].Network && v.Find(row.Name()) == nil { // it does not wait for replicas
@@ -237,7 +239,7 @@ func (r pathRows) column(title string, draw func(series, *latency.Entry) chart.B
 
 // total draws the percentile of a path.
 func (v series) total(e *latency.Entry) chart.Bar {
-	measured, problem := e.Summary[v.metric][v.at], analysis.ProblemOf(*e, v.metric)
+	measured, problem := e.Summary[v.metric][v.at], analysis.ProblemAt(*e, v.metric, v.at)
 	bar := barOf(latencytext.QuoteLatency(measured), measured.ValueNS, measured.Interval)
 	switch {
 	case problem != nil:
@@ -254,7 +256,7 @@ func (v series) total(e *latency.Entry) chart.Bar {
 // such bars would rank the paths by chance.
 func (v series) added(e *latency.Entry) chart.Bar {
 	if e == v.Baseline() {
-		if analysis.ProblemOf(*e, v.metric) != nil {
+		if analysis.ProblemAt(*e, v.metric, v.at) != nil {
 			return v.total(e)
 		}
 		return chart.Bar{Text: "baseline: " + v.total(e).Text}
@@ -269,7 +271,7 @@ func (v series) added(e *latency.Entry) chart.Bar {
 	bar := barOf(quote, cost.DiffNS, cost.Interval)
 	if bar.Fill = chart.SkyBlue; v.LedgerSync {
 		bar.Fill = chart.Blue
-	} else if e.Reconnected {
+	} else if v.tag == "after" {
 		bar.Fill = chart.Orange
 	}
 	if cost.DiffNS > 0 {
@@ -280,7 +282,7 @@ func (v series) added(e *latency.Entry) chart.Bar {
 
 // known reports whether a path has a cost, or at least a bound for it.
 func (v series) known(e *latency.Entry) bool {
-	return e.Cost[v.metric][v.at].Interval != nil && latencytext.Comparable(v.Comparison, e, v.metric)
+	return e.Cost[v.metric][v.at].Interval != nil && latencytext.Comparable(v.Comparison, e, v.metric, v.at)
 }
 
 // barOf returns a bar without a fill. The interval may be nil.

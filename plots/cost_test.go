@@ -147,7 +147,7 @@ func TestCost_PanelsHaveTheirOwnRates(t *testing.T) {
 		for i, e := range r.Entries {
 			if e.LedgerSync {
 				r.Entries[i].RatePerS = 70
-			} else if e.JobOnly && !e.JobQueued {
+			} else if e.NoAcquire && !e.NoJob {
 				r.Entries[i].RatePerS = 300
 			}
 		}
@@ -190,11 +190,11 @@ func TestCost_BothStatesAndTheCallOfTheIntent(t *testing.T) {
 	}
 }
 
-// A path that needs the ledger for its lock lowers the rate of the reconnected replica along with that of the job.
+// A record from before run/v11 can have a lower rate after the reconnection.
 func TestCost_OtherRateAfterTheReconnection(t *testing.T) {
 	record := edited(t, func(r *latency.Record) {
 		for i, e := range r.Entries {
-			if e.Reconnected {
+			if e.ReplicaNagle {
 				r.Entries[i].RatePerS = 250
 			}
 		}
@@ -213,7 +213,7 @@ func TestCost_OtherRateAfterTheReconnection(t *testing.T) {
 func TestCost_FurtherNetworks(t *testing.T) {
 	record := edited(t, func(r *latency.Record) {
 		for _, e := range r.Entries {
-			if !e.Reconnected && !e.LedgerSync {
+			if !e.ReplicaNagle && !e.LedgerSync {
 				e.Network = results.Network{}
 				r.Entries = append(r.Entries, e)
 			}

@@ -18,7 +18,7 @@ import (
 // testPlanner returns a planner for six rounds of the paths at 1000 jobs a second, on a large machine.
 func testPlanner(t *testing.T, paths ...string) planner {
 	plan := runPlan(t, paths...)
-	plan.Rate, plan.Ledger = 1000, true
+	plan.Rate, plan.JobRate, plan.Ledger = 1000, 1000, true
 	return planner{Plan: plan, ownServers: true, newEntries: func(c latency.Conditions) (entries []latency.Entry) {
 		for _, path := range plan.Measured() {
 			if c.Effect == latency.EffectCharge || !path.NeedsLedger() {
@@ -30,8 +30,8 @@ func testPlanner(t *testing.T, paths ...string) planner {
 }
 
 // outcome returns a run whose jobs take 1 ms at the ledger. A letter says what else happens: "D" the machine is
-// busy throughout, "q" jobs wait 4 ms, "Q" both, "w" they wait 16 ms, "W" 64 ms, "d" the disk takes 3 ms, "s" the
-// ledger is saturated, "S" on a busy machine, "l" the lock is, "i" the round is invalid, and "." nothing.
+// busy throughout, "d" the disk takes 3 ms, "s" the ledger is saturated, "S" on a busy machine, "l" the lock is, "i"
+// the round is invalid, and "." nothing.
 func outcome(number int, letter byte) latency.Round {
 	const ms = int64(time.Millisecond)
 	round := latency.Round{
@@ -40,9 +40,6 @@ func outcome(number int, letter byte) latency.Round {
 	}
 	effect := resultstest.SpanOf(ms)
 	switch letter {
-	case 'q', 'Q', 'w', 'W':
-		effect = resultstest.SpanOf(ms + map[byte]int64{'q': 4, 'Q': 4, 'w': 16, 'W': 64}[letter]*ms)
-		effect.MinNS = ms
 	case 'd':
 		effect = resultstest.SpanOf(3 * ms)
 	case 's', 'S':
@@ -52,7 +49,7 @@ func outcome(number int, letter byte) latency.Round {
 	case 'i':
 		round.Verdict, round.AcquireVerdict = latency.Invalid, latency.Invalid
 	}
-	if letter == 'D' || letter == 'Q' || letter == 'S' {
+	if letter == 'D' || letter == 'S' {
 		round.Noise = latency.Noise{WindowNS: 1e9, CPUs: 2, StealRatio: 0.1, DisturbedRatio: 1}
 		round.Disturbance = latency.Steal
 	}
@@ -63,7 +60,7 @@ func outcome(number int, letter byte) latency.Round {
 	return round
 }
 
-// describe names what an entry measures, and at which rate.
+// describe names what an entry measures, and at which rate of whole jobs.
 func describe(e latency.Entry) string {
 	kind := "both"
 	switch {
@@ -71,13 +68,8 @@ func describe(e latency.Entry) string {
 		kind = "synced"
 	case e.Effect == latency.EffectNone:
 		kind = "acquire"
-	case e.JobOnly:
-		kind = "job"
 	}
-	if e.SecondAttempt {
-		kind = "again"
-	}
-	return fmt.Sprintf("%s@%v", kind, e.RatePerS)
+	return fmt.Sprintf("%s@%v", kind, e.JobRate())
 }
 
 // play follows a planner to the end of a run. The i-th letters of solos and outcomes are the outcomes of the i-th solo
@@ -94,10 +86,13 @@ func play(t *testing.T, p planner, solos, outcomes string) (gotSolos, gotRounds 
 		switch entries = s.entries; {
 		case s.solo != nil:
 			round := outcome(0, letter(solos, len(done)))
-			round.RatePerS = s.solo.RatePerS
+			round.RatePerS, round.JobRatePerS = s.solo.RatePerS, s.solo.JobRatePerS
 			s.solo.Solo = &round
-			done, gotSolos = append(done, *s.solo), append(gotSolos, fmt.Sprint(s.solo.RatePerS))
+			done, gotSolos = append(done, *s.solo), append(gotSolos, fmt.Sprint(s.solo.JobRate()))
 		case s.round != nil:
+			if p.Keys == 0 && s.round.RatePerS != p.Rate {
+				t.Errorf("the locks are taken at %v/s, want %v/s", s.round.RatePerS, p.Rate)
+			}
 			for _, e := range s.round.Entries {
 				e.Rounds = append(e.Rounds, outcome(len(e.Rounds), letter(outcomes, len(gotRounds))))
 			}
@@ -125,10 +120,9 @@ func summarize(words []string) string {
 }
 
 func TestPlanner_Next(t *testing.T) {
-	oneCPU := func(p *planner) { p.oneServerCPU = true }
+	oneCore := func(p *planner) { p.JobRate = 250 }
 	users := func(p *planner) { p.ownServers = false }
 	synced := func(p *planner) { p.LedgerSync = true }
-	const lowered = "acquire@1000*6 job@500*6"
 	for _, c := range []struct {
 		name                  string
 		paths                 []string // setnx if nil
@@ -137,55 +131,42 @@ func TestPlanner_Next(t *testing.T) {
 		wantSolos, wantRounds string
 	}{
 		{name: "quiet", wantSolos: "1000", wantRounds: "both@1000*6"},
-		{name: "one CPU", change: oneCPU, wantSolos: "1000", wantRounds: "acquire@1000*6 job@1000*6"},
-		{name: "one CPU at a low rate", change: func(p *planner) { p.oneServerCPU, p.Rate = true, 500 },
-			wantSolos: "500", wantRounds: "both@500*6"},
-		{name: "a baseline that needs the ledger", paths: []string{"row-lock", "setnx"}, change: oneCPU,
-			wantSolos: "1000*2", wantRounds: "both@1000*6"},
+		{name: "one core", change: oneCore, wantSolos: "1000", wantRounds: "both@250*6"},
+		{name: "one core that cannot take all jobs", change: oneCore, paths: []string{"setnx", "fencing"}, solos: "sss",
+			wantSolos: "1000*3 250 1000", wantRounds: "both@250*6"},
+		{name: "one core that cannot take its share", change: oneCore, solos: "ssssss",
+			wantSolos: "1000*3 250*3 125", wantRounds: "both@125*6"},
 		{name: "no ledger", change: func(p *planner) { p.Ledger = false }, solos: "sss",
 			wantSolos: "1000*3", wantRounds: "acquire@1000*6"},
 
-		{name: "a wait in the solo round", solos: "WWW", wantSolos: "1000", wantRounds: "both@1000*6"},
 		{name: "two failed attempts", solos: "ss", wantSolos: "1000*3", wantRounds: "both@1000*6"},
-		{name: "three failed attempts", solos: "sss", wantSolos: "1000*3 500 1000", wantRounds: lowered},
+		{name: "three failed attempts", solos: "sss", wantSolos: "1000*3 500", wantRounds: "both@500*6"},
 		{name: "disturbed attempts", solos: "SSSS", wantSolos: "1000*5", wantRounds: "both@1000*6"},
-		{name: "always disturbed", solos: "SSSSSSSSSSS", wantSolos: "1000*11 500 1000", wantRounds: lowered},
+		{name: "always disturbed", solos: "SSSSSSSSSSS", wantSolos: "1000*11 500", wantRounds: "both@500*6"},
 		{name: "the first slow path ends a rate", paths: []string{"setnx", "fencing", "idempotent"}, solos: ".sss",
-			wantSolos: "1000*4 500*3 1000*3", wantRounds: lowered},
-		{name: "the driver fails at every rate", solos: "iiiiiiiii",
-			wantSolos: "1000*3 500*3 250*3 1000", wantRounds: "acquire@1000*6 job@250*6"},
+			wantSolos: "1000*4 500*3", wantRounds: "both@500*6"},
+		{name: "the driver fails", solos: "iii", wantSolos: "1000*3", wantRounds: "both@1000*6"},
+		{name: "the lock is saturated", solos: "lll", wantSolos: "1000*3", wantRounds: "both@1000*6"},
 		{name: "saturated at every rate", solos: strings.Repeat("s", 21),
-			wantSolos:  "1000*3 500*3 250*3 125*3 62.5*3 31.25*3 15.625*3 1000",
-			wantRounds: "acquire@1000*6 job@15.625*6"},
+			wantSolos: "1000*3 500*3 250*3 125*3 62.5*3 31.25*3 15.625*3", wantRounds: "both@15.625*6"},
 
 		{name: "too few calm rounds", rounds: ".D", wantSolos: "1000", wantRounds: "both@1000*7"},
-		{name: "a queue in one round", rounds: "q", wantSolos: "1000", wantRounds: "both@1000*6"},
 		{name: "an invalid round", rounds: ".i", wantSolos: "1000", wantRounds: "both@1000*7"},
-		{name: "a passing queue", rounds: "qqqqqq", wantSolos: "1000", wantRounds: "both@1000*6 again@1000*6"},
-		{name: "a queue in both attempts", change: oneCPU, rounds: "......qqqqqqqq",
-			wantSolos: "1000", wantRounds: "acquire@1000*6 job@1000*4 again@1000*4 job@500*6"},
-		{name: "a queue that shrinks with the rate", rounds: "WWWWWWWWWWwwwwqqqq",
-			wantSolos: "1000", wantRounds: "both@1000*6 again@1000*4 job@500*4 job@250*4 job@125*6"},
-		{name: "the same wait at half the rate", rounds: strings.Repeat("q", 30),
-			wantSolos: "1000", wantRounds: "both@1000*6 again@1000*4 job@500*4 again@1000*2"},
 
-		{name: "a queue on the user's servers", change: users, solos: "q", rounds: "qqqqqq",
-			wantSolos: "1000", wantRounds: "both@1000*6"},
 		{name: "the user's lock is saturated", change: users, solos: "lll", wantSolos: "1000*3", wantRounds: "both@1000*6"},
 		{name: "the user's ledger is saturated", change: users, solos: "sss",
-			wantSolos: "1000*3 500 1000", wantRounds: lowered},
+			wantSolos: "1000*3 500", wantRounds: "both@500*6"},
 
 		{name: "synced commits", change: synced, wantSolos: "1000 250", wantRounds: "both@1000*6 synced@250*6"},
-		{name: "a wait with synced commits", change: synced, rounds: "......WWWWWW",
-			wantSolos: "1000 250", wantRounds: "both@1000*6 synced@250*6"},
 		{name: "a slow disk", change: synced, solos: ".dddd",
 			wantSolos: "1000 250*3 125", wantRounds: "both@1000*6 synced@125*6"},
 
-		{name: "a given rate of the job", change: func(p *planner) { p.JobRate = 500 }, solos: "sss", rounds: "......qqqqqq",
-			wantSolos: "500*3 1000", wantRounds: lowered},
-		{name: "one rate", change: func(p *planner) { p.OneRate = true }, solos: "sss",
-			wantSolos: "1000*3 500", wantRounds: "both@500*6"},
-		{name: "several drivers", change: func(p *planner) { p.Share.Count = 2 }, rounds: "DDqqqq",
+		{name: "a given rate of the job", change: func(p *planner) { p.JobRate, p.fixedJobRate = 500, true },
+			solos: "ssssss", wantSolos: "1000*3 500*3", wantRounds: "both@500*6"},
+		{name: "the user's ledger gets no more than the given rate",
+			change:    func(p *planner) { p.JobRate, p.fixedJobRate, p.ownServers = 500, true, false },
+			wantSolos: "500", wantRounds: "both@500*6"},
+		{name: "several drivers", change: func(p *planner) { p.Share.Count = 2 }, rounds: "DD",
 			wantRounds: "both@1000*6"},
 		{name: "a hot key that is held for 4 ms",
 			change:    func(p *planner) { p.Keys, p.Utilizations = 1, []float64{0.4, 0.8} },
@@ -210,39 +191,32 @@ func TestPlanner_Next(t *testing.T) {
 	}
 }
 
-// The record alone has to show which rounds count, and why their rate is lower than planned.
-func TestPlanner_RecordsWhyItLowersTheRate(t *testing.T) {
+// The record alone has to show why fewer jobs are whole than planned.
+func TestPlanner_RecordsWhyItHalves(t *testing.T) {
 	for _, c := range []struct {
-		name          string
-		synced        bool
-		solos, rounds string // see outcome
-		wantRate      float64
-		want          analysis.ProblemKind
+		name     string
+		synced   bool
+		solos    string // see outcome
+		wantRate float64
+		want     analysis.ProblemKind
 	}{
-		{name: "not lowered", wantRate: 1000},
+		{name: "not halved", wantRate: 1000},
 		{name: "saturated twice", solos: "ssssss", wantRate: 250, want: analysis.Overloaded},
-		{name: "the driver", solos: "iii", wantRate: 500, want: analysis.InvalidRounds},
 		{name: "the disk", synced: true, solos: ".dddd", wantRate: 125, want: analysis.BusyDisk},
-		{name: "a queue", rounds: "qqqqqqqqqq", wantRate: 500, want: analysis.NoHeadroom},
-		{name: "the driver and then a queue", solos: "iii", rounds: "......qqqqqqqq", wantRate: 250,
-			want: analysis.NoHeadroom},
-		{name: "a passing queue", rounds: "qqqqqq", wantRate: 1000},
-		{name: "a longer wait at half the rate", rounds: "qqqqqqqqqqwwwwqq", wantRate: 1000},
-		{name: "a queue above a constant wait", rounds: "wwwwwwwwwwqqqqqqqqqq", wantRate: 500, want: analysis.NoHeadroom},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			p := testPlanner(t, "setnx")
 			p.LedgerSync = c.synced
-			_, _, entries := play(t, p, c.solos, c.rounds)
+			_, _, entries := play(t, p, c.solos, "")
 			job := latency.Tables(entries)[0].Job
 			if c.synced {
 				job = latency.Tables(entries)[0].Synced
 			}
-			if e := job.Baseline(); e.RatePerS != c.wantRate || len(e.Rounds) != p.Rounds || analysis.Queued(*e) {
-				t.Errorf("got %d rounds at %v/s, want all at %v/s and no queue", len(e.Rounds), e.RatePerS, c.wantRate)
+			if e := job.Baseline(); e.JobRate() != c.wantRate || len(e.Rounds) != p.Rounds {
+				t.Errorf("got %d rounds at %v/s, want all at %v/s", len(e.Rounds), e.JobRate(), c.wantRate)
 			}
-			got := analysis.WhyLowered(entries, job)
-			if got == nil && c.want != "" || got != nil && (got.Kind != c.want || got.Entry.RatePerS != 2*c.wantRate) {
+			got := analysis.WhyHalved(job)
+			if got == nil && c.want != "" || got != nil && (got.Kind != c.want || got.Entry.JobRate() != 2*c.wantRate) {
 				t.Errorf("got the reason %+v, want %q at twice the rate", got, c.want)
 			}
 		})

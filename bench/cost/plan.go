@@ -2,8 +2,8 @@
 // limits instead, and package testbed explains the words that both use.
 //
 // Start reading at Plan.Run, which asks planner.next what is measured next until nothing is left. That is a pure
-// function of the plan and of what has been measured. It chooses the job's rate (rates.go), and lowers it if jobs queue
-// (queue.go). Package rounds measures each round on a testbed, and saves it.
+// function of the plan and of what has been measured. It chooses how many of the jobs are whole (rates.go).
+// Package rounds measures each round on a testbed, and saves it.
 package cost
 
 import (
@@ -30,20 +30,15 @@ type Plan struct {
 	// Utilizations, if set, replaces Rate by one rate for each element. An element is the share of the time for
 	// which the first path should keep each hot key locked.
 	Utilizations []float64
-	// BothStates measures the acquire of the paths that wait for a distant replica a second time, as if with
+	// BothStates measures the paths that wait for a distant replica a second time, as if with
 	// ReplicaNagle. It has no effect with hot keys, or on a system that cannot simulate that state.
 	BothStates bool
 
-	// JobRate, if not 0, is the rate at which whole jobs are measured. If it is 0, they are measured at Rate,
-	// halved until the ledger can keep up. If the two rates differ, or if a busy ledger shares one CPU with
-	// Redis, the acquire is measured separately, at Rate and without the ledger.
+	// JobRate, if not 0, is the rate of whole jobs: see latency.Conditions. If it is 0, the ledger gets as many as it has
+	// room for. Every arrival takes its lock in either case.
 	JobRate float64
-	// JobDuration, if not 0, replaces Duration in the rounds that measure only the job, which include those of
-	// LedgerSync. If their rate is lowered, they are lengthened up to Duration, or as far as a P99 needs.
+	// JobDuration, if not 0, replaces Duration in the rounds of LedgerSync, which measure only the job.
 	JobDuration time.Duration
-	// OneRate omits the separate measurement of the acquire, which then runs at the same rate as the job. If
-	// the rate is lowered, the rounds become longer, so that each still has enough samples for a P99.
-	OneRate bool
 }
 
 // DefaultPlan returns the defaults of `lockcost run`, without paths.
@@ -85,8 +80,25 @@ func (p Plan) Check() error {
 	if err := cmp.Or(p.CheckSettings(), p.checkHotKeys()); err != nil {
 		return err
 	}
-	noJob := p.JobDuration != 0 && min(p.Rate, MaxSyncedRate)*p.JobDuration.Seconds() < 1
-	return cmp.Or(p.CheckLoad(), experiment.ErrorIf(noJob, "--duration job=%v: no job would be scheduled", p.JobDuration))
+	jobRate := cmp.Or(p.JobRate, p.Rate)
+	return cmp.Or(p.CheckLoad(), p.checkJobRate(),
+		experiment.ErrorIf(p.JobDuration != 0 && min(jobRate, latency.MaxSyncedRate)*p.JobDuration.Seconds() < 1,
+			"--duration job=%v: no job would be scheduled", p.JobDuration))
+}
+
+func (p Plan) checkJobRate() error {
+	if p.JobRate == 0 {
+		return nil
+	}
+	return cmp.Or(
+		experiment.ErrorIf(p.Keys > 0, "--job-rate: not with --keys, where the wait for a key depends on every job"),
+		experiment.ErrorIf(!(p.JobRate > 0 && p.JobRate <= p.Rate),
+			"--job-rate %v: must be above 0, and at most --rate %v", p.JobRate, p.Rate),
+		experiment.ErrorIf(p.JobRate < p.Rate && !p.Ledger, "--job-rate: requires a ledger"),
+		experiment.ErrorIf(p.JobRate < p.Rate && p.Share.Count > 0, "--job-rate: not with --driver"),
+		experiment.ErrorIf(p.JobRate*p.Duration.Seconds() < 1, "--job-rate %v --duration %v: no job would be scheduled",
+			p.JobRate, p.Duration),
+	)
 }
 
 const (

@@ -1,49 +1,54 @@
 package cost
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"time"
 
 	"lockcost/bench/cost/internal/rounds"
-	"lockcost/bench/cost/testbed"
+	"lockcost/env"
+	"lockcost/env/placement"
 	"lockcost/results"
 	"lockcost/results/latency"
 	"lockcost/results/latency/analysis"
 )
 
-// MaxSyncedRate is the highest rate, in jobs per second, that is used while the ledger syncs its commits (see
-// Plan.LedgerSync).
-const MaxSyncedRate = 250
-
-// minSyncedRate is the lowest rate to which a busy disk lowers it.
-const minSyncedRate = 25
-
-// plannedRate returns the rate before it is lowered.
-func (p Plan) plannedRate(synced bool) float64 {
-	if synced && p.Keys == 0 {
-		return min(p.Rate, MaxSyncedRate)
+// withJobRate returns the plan with the rate of whole jobs that the servers have room for, unless it has one. A CPU of
+// a shared VM changes its speed by a factor of two, so the ledger needs far more headroom than keeping up takes.
+func (p Plan) withJobRate(stack *env.Stack) Plan {
+	const oneCore, perCore = 250, 500 // whole jobs a second; on one core, Redis takes its share too
+	switch cores := placement.ServerCores(stack.Pinned); {
+	case p.JobRate > 0:
+		p.JobRate = min(p.JobRate, p.Rate)
+	case !stack.Owned || !p.Ledger || p.Keys > 0 || p.Share.Count > 0 || p.Durability == env.Strict:
+		p.JobRate = p.Rate
+	case cores == 1:
+		p.JobRate = min(oneCore, p.Rate)
+	default:
+		p.JobRate = min(perCore*float64(cores), p.Rate)
 	}
-	return p.Rate
+	return p
 }
 
 // plannedConditions returns the conditions to measure, in order. Synced commits come last, because their disk writes
 // can disturb whatever follows.
 func (p Plan) plannedConditions() (all []latency.Conditions) {
 	for _, network := range p.Networks() {
-		all = append(all, p.Conditions(network))
+		all = append(all, p.Conditions(network).WithJobRate(p.JobRate))
 	}
-	if p.LedgerSync {
-		synced := all[0]
-		synced.LedgerSync, synced.RatePerS = true, p.plannedRate(true)
+	if synced := all[0]; p.LedgerSync {
+		if synced.LedgerSync = true; p.Keys == 0 {
+			synced = synced.WithJobRate(min(p.JobRate, latency.MaxSyncedRate))
+		}
 		all = append(all, synced)
 	}
 	return all
 }
 
-// chooseEntries returns the entries of a new record, in the order in which they are measured. The choice is final
-// only if there are no untested entries, which have to run alone first.
-func (p planner) chooseEntries(solos rounds.Solos) (all, untested []latency.Entry) {
+// chooseEntries returns the entries of a new record, in the order in which they are measured. Until that is decided,
+// it returns an entry that has to run alone first.
+func (p planner) chooseEntries(solos rounds.Solos) (all []latency.Entry, untested *latency.Entry) {
 	for _, c := range p.plannedConditions() {
 		if p.Share.Count > 0 { // all drivers must follow the same plan
 			all = append(all, p.newEntries(c)...)
@@ -54,31 +59,24 @@ func (p planner) chooseEntries(solos rounds.Solos) (all, untested []latency.Entr
 			const minRate = 50 // enough jobs for a median
 			estimate, _ := p.rateRange()
 			c.RatePerS = max(estimate, minRate)
-			first := p.entries(c, solos)[0]
+			first := p.withSolo(p.newEntries(c)[0], solos)
 			if first.Solo == nil {
-				return nil, append(untested, first)
+				return nil, &first
 			}
 			rates = p.utilizationRates(*first.Solo)
 		}
-		for _, rate := range rates {
-			c.RatePerS = rate
-			jobs := p.jobEntries(c, solos)
-			acquires := p.acquireEntries(c, jobs, solos)
-			untested = append(untested, withoutSolo(jobs)...)
-			// A path that keeps up with whole jobs also keeps up with their acquires.
-			if jobs[0].RatePerS < rate || slices.ContainsFunc(jobs, tooHighAlone) {
-				untested = append(untested, withoutSolo(acquires)...)
+		for _, c.RatePerS = range rates {
+			entries, untested := p.entriesWithRoom(c, solos)
+			if untested != nil {
+				return nil, untested
 			}
-			// Two rates may have been lowered to the same one.
-			if !slices.ContainsFunc(all, func(e latency.Entry) bool { return e.Conditions == jobs[0].Conditions }) {
-				all = slices.Concat(all, acquires, jobs, p.reconnectedEntries(jobs[0].Conditions))
-			}
+			all = slices.Concat(all, entries, p.reconnectedEntries(entries[0].Conditions))
 		}
 	}
-	return all, untested
+	return all, nil
 }
 
-// utilizationRates returns a rate for each of p.Utilizations, given a solo round of the first path.
+// utilizationRates returns the different rates for p.Utilizations, given a solo round of the first path.
 func (p Plan) utilizationRates(solo latency.Round) (rates []float64) {
 	job, _ := solo.Spans[latency.SpanJob].At(results.P50) // use medians, because one stall could double a mean
 	acquire, _ := solo.Spans[latency.SpanAcquire].At(results.P50)
@@ -86,99 +84,104 @@ func (p Plan) utilizationRates(solo latency.Round) (rates []float64) {
 	for _, utilization := range p.Utilizations {
 		rate := p.rateFor(utilization, service)
 		digits := math.Pow(10, 1-math.Floor(math.Log10(rate))) // round to two significant digits
-		rates = append(rates, math.Round(rate*digits)/digits)
+		if rate = math.Round(rate*digits) / digits; !slices.Contains(rates, rate) {
+			rates = append(rates, rate)
+		}
 	}
 	return rates
 }
 
-// jobEntries returns the entries for the planned conditions, at a rate that is halved until no solo round shows it to
-// be too high.
-func (p planner) jobEntries(c latency.Conditions, solos rounds.Solos) []latency.Entry {
+// entriesWithRoom returns the entries for the planned conditions, each with its solo round. Their share of whole jobs is
+// halved until no solo round shows it to be too high. If a solo round is missing, it returns only the entry for that.
+func (p planner) entriesWithRoom(c latency.Conditions, solos rounds.Solos) (_ []latency.Entry, untested *latency.Entry) {
 	const maxHalvings = 6
-	if p.JobRate > 0 {
-		c.RatePerS = p.JobRate
-	}
-	tooHigh := func(e latency.Entry) bool { return p.decidesRate(e) && tooHighAlone(e) }
-	entries := p.entries(c, solos)
-	for range maxHalvings {
-		i := slices.IndexFunc(entries, tooHigh)
-		if i < 0 || !p.mayHalve(c) {
-			break
+	var failed latency.Entry
+	for halvings := 0; ; halvings++ {
+		entries := p.newEntries(c)
+		tooMany := false
+		for i := 0; i < len(entries) && !tooMany; i++ {
+			if entries[i].Control {
+				continue
+			}
+			tried := p.tryAlone(entries[i], solos, halvings == 0)
+			if tried.Solo == nil {
+				return nil, &tried
+			}
+			if entries[i].Solo = tried.Solo; tried.Name() == failed.Name() {
+				entries[i].FailedSolo = failed.Solo
+			}
+			if tooMany = halvings < maxHalvings && p.needsFewerJobs(tried); tooMany {
+				failed = tried
+			}
 		}
-		failed := entries[i].Solo
-		c.RatePerS /= 2
-		entries = p.entries(c, solos)
-		entries[i].FailedSolo = failed
+		if !tooMany {
+			return entries, nil
+		}
+		c = c.WithJobRate(c.JobRate() / 2)
 	}
-	return entries
 }
 
-// acquireEntries returns entries that measure only the acquire, at the planned rate and without the ledger, and marks
-// the same paths in jobs as JobOnly. It returns nil if the jobs can measure their acquires themselves, or have to.
-func (p planner) acquireEntries(c latency.Conditions, jobs []latency.Entry, solos rounds.Solos) []latency.Entry {
-	// On a single CPU, an acquire may have to wait for the job before it. How often it does drifts with the speed of the
-	// machine, and a path with a longer job would seem to have a slower lock.
-	const maxSharedRate = 500 // up to this rate, the acquire's P99 was the same with the ledger and without it
-	needed := jobs[0].RatePerS != c.RatePerS || p.oneServerCPU && c.RatePerS > maxSharedRate
-	if !needed || c.Effect != latency.EffectCharge || c.LedgerSync || p.Keys > 0 || p.OneRate {
-		return nil
+// tryAlone returns an entry with the solo round that stands for e, or without one if that is yet to be measured. With
+// allJobs it has only whole jobs, if the path keeps up with those. No disk is asked to sync more than its share.
+func (p planner) tryAlone(e latency.Entry, solos rounds.Solos, allJobs bool) latency.Entry {
+	if whole := e; allJobs && !e.LedgerSync && p.ownServers {
+		whole.JobRatePerS = 0
+		if whole = p.withSolo(whole, solos); whole.Solo == nil || !analysis.Saturated(whole) && !p.diskTooBusy(whole) {
+			return whole
+		}
 	}
-	c.Effect = latency.EffectNone
-	acquires := p.entries(c, solos)
-	hasAcquire := func(job latency.Entry) bool {
-		return slices.ContainsFunc(acquires, func(e latency.Entry) bool { return e.Name() == job.Name() })
-	}
-	if baseline := latency.Comparisons(jobs)[0].Baseline(); baseline != nil && !hasAcquire(*baseline) {
-		return nil // the path with which the others are compared cannot run without the ledger
-	}
-	for i := range jobs {
-		jobs[i].JobOnly = hasAcquire(jobs[i])
-	}
-	return acquires
+	return p.withSolo(e, solos)
 }
 
-// entries returns an entry for each path under the conditions, with its solo round if it has had one that counts.
-func (p planner) entries(c latency.Conditions, solos rounds.Solos) []latency.Entry {
+// withSolo returns the entry with its solo round, if it has had one that counts.
+func (p planner) withSolo(e latency.Entry, solos rounds.Solos) latency.Entry {
 	const excuses = 8
-	entries := p.newEntries(c)
-	for i, e := range entries {
-		entries[i].NeedsHeadroom = !e.Control && p.ownServers && p.Keys == 0 && c.Effect == latency.EffectCharge
-		entries[i].RarelyIdle = entries[i].NeedsHeadroom && c.RatePerS > maxIdleRate
-		entries[i].Solo = solos.Find(e, tooHighAlone, excuses)
-	}
-	return entries
+	e.Solo = solos.Find(e, p.diskTooBusy, excuses)
+	return e
 }
 
-func withoutSolo(entries []latency.Entry) []latency.Entry {
-	return slices.DeleteFunc(slices.Clone(entries), func(e latency.Entry) bool { return e.Control || e.Solo != nil })
+// diskTooBusy reports whether the disk of this machine would be better off with half the whole jobs of an entry.
+func (p planner) diskTooBusy(e latency.Entry) bool {
+	const minRate = 25
+	return p.ownServers && p.Keys == 0 && e.JobRate()/2 >= minRate && analysis.DiskTooBusy(e)
 }
 
-// mayHalve reports whether the rate may be lowered at all, and would still leave a job for each round.
-func (p Plan) mayHalve(c latency.Conditions) bool {
-	return c.Effect == latency.EffectCharge && p.JobRate == 0 && c.RatePerS/2*p.Duration.Seconds() >= 1
-}
-
-// decidesRate reports whether all paths are measured at a lower rate if that of an entry is too high. If a path holds a
-// connection while it pays, that is its own result on the user's servers. On lockcost's it is only the limit of this
-// machine, but a lower rate would leave an SLO of the job open for the other paths too.
-func (p planner) decidesRate(e latency.Entry) bool {
-	ofJob := func(slo latency.SLO) bool { return slo.Span == latency.SpanJob }
-	return e.HeldNS == 0 || p.ownServers && !slices.ContainsFunc(p.SLOs, ofJob)
-}
-
-// tooHighAlone reports whether the solo round of an entry shows that its rate has to be lowered.
-func tooHighAlone(e latency.Entry) bool {
+// needsFewerJobs reports whether the solo round of an entry shows that all paths need a lower rate of whole jobs. If the
+// lock is the bottleneck, that is a result. So is a ledger that lacks the connections that a path holds while it pays,
+// unless that is only the limit of this machine and no SLO of the job is to be decided for the other paths.
+func (p planner) needsFewerJobs(e latency.Entry) bool {
 	switch {
-	// On the user's servers, lower the rate only if the ledger is the bottleneck. If the lock is, that is a
-	// result to report.
-	case analysis.Saturated(e):
-		return e.NeedsHeadroom || e.Solo.AcquireVerdict == latency.Valid ||
-			e.Solo.Spans[latency.SpanEffect].MeanNS > e.Solo.Spans[latency.SpanAcquireService].MeanNS
-	case e.Solo == nil || !e.NeedsHeadroom:
+	case p.fixedJobRate, p.Keys > 0, e.Effect != latency.EffectCharge, e.JobRate()/2*p.Duration.Seconds() < 1,
+		e.HeldNS > 0 && (!p.ownServers || len(p.jobSLOs()) > 0):
 		return false
-	case analysis.DiskTooBusy(e):
-		return e.RatePerS/2 >= minSyncedRate
+	case analysis.Saturated(e):
+		return e.Solo.AcquireVerdict == latency.Valid ||
+			e.Solo.Spans[latency.SpanEffect].MeanNS > e.Solo.Spans[latency.SpanAcquireService].MeanNS
 	}
-	// A round that the driver has spoiled cannot show that the path keeps up.
-	return e.RatePerS/2 >= testbed.LowRate && e.Solo.Verdict == latency.Invalid
+	return p.diskTooBusy(e)
+}
+
+func (p Plan) jobSLOs() []latency.SLO {
+	return slices.DeleteFunc(slices.Clone(p.SLOs), func(slo latency.SLO) bool { return slo.Span != latency.SpanJob })
+}
+
+// duration returns the measured time of each path in a round of the comparison. If only some jobs are whole, it grows
+// so far that they yield the P99, and the percentiles of the SLOs, that all jobs would have.
+func (p Plan) duration(c latency.Comparison) time.Duration {
+	if c.LedgerSync && p.Keys == 0 { // only its P50 is reported
+		usual := cmp.Or(p.JobDuration, p.Duration)
+		sameJobs := time.Duration(float64(usual) * min(p.JobRate, latency.MaxSyncedRate) / c.JobRate())
+		return max(usual, min(sameJobs, p.Duration))
+	}
+	const noise, longest = 1.5, 5 * time.Second // noise may take a third of the samples
+	needed := float64(results.MinSamples(results.P99))
+	for _, slo := range p.jobSLOs() {
+		needed = max(needed, float64(results.MinSamples(slo.Percentile)))
+	}
+	all := c.RatePerS * p.Duration.Seconds() * float64(p.Rounds)
+	if c.JobRatePerS == 0 || all < needed {
+		return p.Duration
+	}
+	seconds := min(all, noise*needed) / c.JobRatePerS / float64(p.Rounds)
+	return max(p.Duration, min(time.Duration(seconds*float64(time.Second)).Round(time.Millisecond), longest))
 }

@@ -1,186 +1,144 @@
 package cost
 
 import (
-	"errors"
+	"math"
+	"regexp"
 	"strings"
-	"sync"
-	"sync/atomic"
 	"testing"
 	"time"
 
 	"lockcost/bench/cost/internal/costtest"
-	"lockcost/bench/cost/testbed"
-	"lockcost/bench/internal/experiment"
 	"lockcost/env"
 	"lockcost/env/envtest"
 	"lockcost/env/process/processtest"
 	"lockcost/plots/latencytext"
 	"lockcost/results"
 	"lockcost/results/latency"
+	"lockcost/results/latency/analysis"
 )
 
-// A job of five round trips of 10 ms limits 12 workers to 240 jobs a second.
-func TestRun_JobAtLowerRate(t *testing.T) {
+func TestPlan_WithJobRate(t *testing.T) {
+	own := func(cores int) *env.Stack {
+		stack := &env.Stack{Owned: true}
+		for i := range cores {
+			stack.Pinned = append(stack.Pinned, 10_000+i) // no machine has these, so each is a core of its own
+		}
+		return stack
+	}
+	for name, c := range map[string]struct {
+		stack  *env.Stack
+		change func(*Plan)
+		want   float64
+	}{
+		"one core":           {own(1), func(*Plan) {}, 250},
+		"two cores":          {own(2), func(*Plan) {}, 1000},
+		"a higher rate":      {own(3), func(p *Plan) { p.Rate = 5000 }, 1500},
+		"a low rate":         {own(1), func(p *Plan) { p.Rate = 100 }, 100},
+		"by hand":            {own(1), func(p *Plan) { p.JobRate = 600 }, 600},
+		"the user's servers": {&env.Stack{}, func(*Plan) {}, 1000},
+		"hot keys":           {own(1), func(p *Plan) { p.Keys = 1 }, 1000},
+		"several drivers":    {own(1), func(p *Plan) { p.Share.Count = 2 }, 1000},
+		"strict":             {own(1), func(p *Plan) { p.Durability = env.Strict }, 1000},
+	} {
+		plan := DefaultPlan()
+		c.change(&plan)
+		if got := plan.withJobRate(c.stack).JobRate; got != c.want {
+			t.Errorf("%s: got %v whole jobs a second, want %v", name, got, c.want)
+		}
+	}
+}
+
+// The audit, the counts of work and the spans must all know which jobs were whole.
+func TestRun_ShareOfTheJobs(t *testing.T) {
+	t.Parallel()
+	plan := runPlan(t, "setnx", "intent")
+	plan.Rate, plan.JobRate, plan.Rounds, plan.Duration, plan.Ledger = 200, 50, 1, time.Second, true
+	plan.OpTimeout = 10 * time.Second
+	record := costtest.Record(t, plan.Run, processtest.Start(t, plan.Spec()))
+	if record.Anomalies != nil {
+		t.Errorf("got %v, want no anomaly", record.Anomalies)
+	}
+	job := latency.Tables(record.Entries)[0].Job
+	for _, e := range job.Subjects() {
+		round := e.Rounds[0]
+		acquires, jobs := round.Spans[latency.SpanAcquireIntended].Count, round.Spans[latency.SpanJobIntended].Count
+		if whole := round.Whole.Granted; round.Granted != 200 || acquires != 200 || jobs != whole || whole < 25 || whole > 75 {
+			t.Errorf("%s: got %d acquires and %d jobs of %+v, want 200 and about 50", e.Name(), acquires, jobs, round.Whole)
+		}
+		if round.ServersBusyRatio <= 0 && env.RequireLinux("") == nil {
+			t.Errorf("%s: the servers' CPU time is unknown", e.Name())
+		}
+	}
+	const want = "adds 1 ledger round trip, 1 commit and 1 provider call"
+	if got := latencytext.ExtraWork(*job.Find("intent"), *job.Baseline()); got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+// A job of five round trips of 10 ms limits 8 workers to 160 whole jobs a second.
+func TestRun_HalvesTheJobsAndNotTheLocks(t *testing.T) {
 	envtest.Long(t)
 	envtest.Idle(t)
 	plan := runPlan(t, "setnx")
-	plan.Rate = 300
-	plan.Rounds = 1
-	plan.Ledger = true
-	plan.Workers = 12
+	plan.Rate, plan.Rounds, plan.Ledger, plan.Workers = 240, 1, true, 8
 	plan.OpTimeout = 5 * time.Second // so that a stall of the machine costs no grant
 	plan.LedgerRTTs = []time.Duration{10 * time.Millisecond}
-	stack := processtest.Start(t, plan.Spec())
-	record, err := plan.Run(t.Context(), stack, costtest.NewDir(t), nil, func(experiment.Progress) {})
-	if err != nil {
-		t.Fatal(err)
+	record := costtest.Record(t, plan.Run, processtest.Start(t, plan.Spec()))
+	e := latency.Tables(record.Entries)[0].Job.Baseline()
+	if e.RatePerS != 240 || e.JobRate() > 120 || e.Rounds[0].Granted != 120 {
+		t.Errorf("got %+v with %d grants, want 120 at 240/s, and at most half of them whole", e.Conditions, e.Rounds[0].Granted)
 	}
-	table := latency.Tables(record.Entries)[0]
-	acquire, job := table.Acquire.Baseline(), table.Job.Baseline()
-	if acquire.RatePerS != 300 || acquire.Effect != latency.EffectNone || acquire.Rounds[0].Granted != 150 {
-		t.Errorf("acquire: %+v with %d grants, want 150 at 300/s without a job",
-			acquire.Conditions, acquire.Rounds[0].Granted)
+	if commits := analysis.WorkOf(*e).Commits; commits == nil || math.Round(*commits) != 1 {
+		t.Errorf("got %+v, want one commit for each whole job", analysis.WorkOf(*e))
 	}
 	var summary strings.Builder
 	costtest.NoError(t, latencytext.WriteSummary(&summary, record))
-	noted := strings.Contains(summary.String(), "(lowered from 300/s)") &&
-		strings.Contains(strings.Join(latencytext.Notes(record), " "), "/s was too much: ")
-	if job.RatePerS > 150 || job.Measures(latency.SpanAcquire) || !noted {
-		t.Errorf("job: %+v, want it alone at half the rate or less, and a note", job.Conditions)
+	if !regexp.MustCompile(`among 240 locks/s, .* \(lowered from 240/s\)`).MatchString(summary.String()) {
+		t.Errorf("got\n%s\nwant both rates in the job's heading", &summary)
 	}
+	costtest.CheckWarning(t, record, "among 240 locks/s. For setnx, .*/s was too much: ")
 }
 
-func TestRun_AcquireIsNotMeasuredBesideABusyLedger(t *testing.T) {
+// The two calls of an intent need a slice that is longer than a round.
+func TestRun_SlowPathLeavesTheOthersTakingTurns(t *testing.T) {
 	envtest.Long(t)
-	envtest.Idle(t)
-	plan := runPlan(t, "setnx")
-	plan.Rate, plan.JobRate, plan.Rounds, plan.Duration, plan.Ledger = 1000, 1000, 1, 100*time.Millisecond, true
-	stack := processtest.Start(t, plan.Spec())
-	record, err := plan.Run(t.Context(), stack, costtest.NewDir(t), nil, func(experiment.Progress) {})
-	if err != nil {
-		t.Fatal(err)
-	}
-	table := latency.Tables(record.Entries)[0]
-	shared := len(record.Environment.Placement.ServerCPUs) == 1
-	if apart := table.Acquire.Effect == latency.EffectNone; apart != shared || table.Job.Baseline().JobOnly != shared {
-		t.Errorf("acquire measured without a job: %t; want that only if the servers share one CPU: %t", apart, shared)
-	}
-	if table.Job.RatePerS < table.Acquire.RatePerS || latencytext.LowerRate(record) != "" {
-		t.Errorf("job at %v/s, want it at the planned rate", table.Job.RatePerS)
-	}
-}
-
-// crowdOut takes half of the ledger's time, as another process on its CPU would, until the test ends.
-// It does so only while on is set.
-func crowdOut(t *testing.T, stack *env.Stack, on *atomic.Bool) {
-	const turn = 8 * time.Millisecond
-	var wg sync.WaitGroup
-	t.Cleanup(wg.Wait)
-	wg.Go(func() {
-		for ; t.Context().Err() == nil; time.Sleep(turn) {
-			if !on.Load() {
-				continue
-			}
-			err := stack.Faults.Pause("ledger")
-			time.Sleep(turn)
-			if err := errors.Join(err, stack.Faults.Resume("ledger")); err != nil {
-				t.Error(err)
-				return
-			}
+	t.Parallel()
+	plan := runPlan(t, "setnx", "fencing", "intent")
+	plan.Rate, plan.Rounds, plan.Ledger, plan.Hold, plan.OpTimeout = 50, 1, true, 40*time.Millisecond, 10*time.Second
+	record := costtest.Record(t, plan.Run, processtest.Start(t, plan.Spec()))
+	for _, e := range record.Entries {
+		if alone := e.Rounds[0].Interleaved == 1; alone != (e.Path == "intent") && !analysis.Saturated(e) {
+			t.Errorf("%s was one of %d paths in its schedule", e.Name(), e.Rounds[0].Interleaved)
 		}
-	})
-}
-
-// The ledger is slow from the start until some rounds are done. Each attempt has two.
-func TestRun_WaitAtTheLedger(t *testing.T) {
-	envtest.Long(t)
-	envtest.Idle(t)
-	for _, c := range []struct {
-		name       string
-		slowRounds int
-		wantRate   float64
-		wantNote   string // "" if the rounds that count are the first ones
-	}{
-		{"only in the solo rounds", 0, 400, ""},
-		{"in the first attempt", 2, 400, "was measured a second time"},
-		{"at the planned rate", 4, 200, "400/s was too much: the median job waited"},
-		{"at every rate", 100, 400, "no queue"},
-	} {
-		t.Run(c.name, func(t *testing.T) {
-			envtest.Retry(t, func(t *testing.T, times *envtest.Times) {
-				plan := runPlan(t, "setnx", "setnx-wait")
-				plan.Rate, plan.Rounds, plan.Duration, plan.Ledger = 400, 2, 500*time.Millisecond, true
-				plan.LedgerRTTs = []time.Duration{time.Millisecond} // so that most jobs meet a pause
-				stack := processtest.Start(t, plan.Spec())
-				var busy atomic.Bool
-				busy.Store(true)
-				crowdOut(t, stack, &busy)
-				record, err := plan.Run(t.Context(), stack, costtest.NewDir(t), nil, func(p experiment.Progress) {
-					if p.Unit == "rounds" {
-						busy.Store(p.Done < c.slowRounds)
-					}
-				})
-				if err != nil {
-					t.Fatal(err)
-				}
-				table, notes := latency.Tables(record.Entries)[0], strings.Join(latencytext.Notes(record), " ")
-				acquire, job := table.Acquire.Find("setnx-wait"), table.Job.Find("setnx-wait")
-				if acquire.RatePerS != plan.Rate || acquire.JobQueued && acquire.Cost[latency.SpanJob] != nil {
-					t.Errorf("got %v at %v/s, want the acquire at %v/s, and no cost of a job that was given up",
-						acquire.Cost, acquire.RatePerS, plan.Rate)
-				}
-				if job.RatePerS != c.wantRate || job.Cost[latency.SpanJob][results.P50].Rounds == 0 ||
-					acquire.JobQueued != (c.wantNote != "") || !strings.Contains(notes, c.wantNote) {
-					times.Errorf("job at %v/s costs %v, with the notes %q; want a cost at %v/s and %q",
-						job.RatePerS, job.Cost, notes, c.wantRate, c.wantNote)
-				}
-			})
-		})
 	}
 }
 
 func TestPlan_Duration(t *testing.T) {
 	const ms = time.Millisecond
-	plan := DefaultPlan()
-	plan.Duration, plan.JobDuration = 400*ms, 200*ms
+	p999 := latency.SLO{Span: latency.SpanJob, Percentile: results.P999}
 	for _, c := range []struct {
-		name            string
-		rate            float64
-		jobOnly, synced bool
-		want            time.Duration
+		name    string
+		rounds  int
+		jobRate float64
+		synced  bool
+		slos    []latency.SLO
+		want    time.Duration
 	}{
-		{name: "the acquire", rate: 1000, want: 400 * ms},
-		{name: "the job", rate: 1000, jobOnly: true, want: 200 * ms},
-		{name: "the job at half the rate", rate: 500, jobOnly: true, want: 400 * ms},
-		{name: "the job at a low rate", rate: 125, jobOnly: true, want: 400 * ms},
-		{name: "synced commits", rate: 250, synced: true, want: 200 * ms},
-		{name: "synced commits on a slow disk", rate: 125, synced: true, want: 400 * ms},
+		{name: "all jobs", rounds: 1, want: 400 * ms},
+		{name: "a share with enough samples", rounds: 20, jobRate: 250, want: 400 * ms},
+		{name: "a share that would lose its P99", rounds: 4, jobRate: 250, want: 552 * ms},
+		{name: "no more jobs than were asked for", rounds: 1, jobRate: 250, want: 1600 * ms},
+		{name: "an SLO that needs more", rounds: 20, jobRate: 250, slos: []latency.SLO{p999}, want: 1106 * ms},
+		{name: "a very low rate", rounds: 1, jobRate: 15, want: 5000 * ms},
+		{name: "synced commits", rounds: 6, jobRate: 250, synced: true, want: 200 * ms},
+		{name: "synced commits on a slow disk", rounds: 6, jobRate: 62.5, synced: true, want: 400 * ms},
 	} {
-		entry := latency.Entry{JobOnly: c.jobOnly, Conditions: latency.Conditions{RatePerS: c.rate, LedgerSync: c.synced}}
-		if got := plan.duration(latency.Comparisons([]latency.Entry{entry})[0]); got != c.want {
-			t.Errorf("%s is measured for %v, want %v", c.name, got, c.want)
-		}
-	}
-}
-
-// Random arrivals can lower the job's rate in make plots so far that its short rounds would have no P99.
-func TestPlan_DurationLeavesAP99(t *testing.T) {
-	plan := DefaultPlan()
-	plan.Rounds, plan.Duration, plan.JobDuration = 7, 400*time.Millisecond, 200*time.Millisecond
-	entry := latency.Entry{JobOnly: true, Conditions: latency.Conditions{RatePerS: 125}}
-	duration := plan.duration(latency.Comparisons([]latency.Entry{entry})[0])
-	if jobs := 125 * float64(plan.Rounds) * duration.Seconds(); jobs < 1.4*float64(results.MinSamples(results.P99)) {
-		t.Errorf("got rounds of %v, with %.0f jobs in all; want enough for a P99, with a margin", duration, jobs)
-	}
-}
-
-func TestPlan_DurationWithOneRate(t *testing.T) {
-	const ms = time.Millisecond
-	plan := Plan{Plan: testbed.Plan{Rate: 500, Duration: 1250 * ms}, OneRate: true}
-	for rate, want := range map[float64]time.Duration{500: 1250 * ms, 250: 2500 * ms, 125: 3125 * ms} {
-		entry := latency.Entry{Conditions: latency.Conditions{RatePerS: rate}}
-		if got := plan.duration(latency.Comparisons([]latency.Entry{entry})[0]); got != want {
-			t.Errorf("%v/s is measured for %v, want %v", rate, got, want)
+		plan := DefaultPlan()
+		plan.JobRate, plan.Rounds, plan.Duration, plan.JobDuration = 250, c.rounds, 400*ms, 200*ms
+		plan.SLOs = c.slos
+		conditions := latency.Conditions{RatePerS: 1000, JobRatePerS: c.jobRate, LedgerSync: c.synced}
+		if got := plan.duration(latency.Comparison{Conditions: conditions}); got != c.want {
+			t.Errorf("%s: got %v, want %v", c.name, got, c.want)
 		}
 	}
 }

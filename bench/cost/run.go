@@ -19,35 +19,36 @@ import (
 func (p Plan) Run(ctx context.Context, stack *env.Stack, dir *store.Dir[latency.Record], previous *latency.Record,
 	watch func(experiment.Progress),
 ) (*latency.Record, error) {
-	demands := testbed.Demands{PeakRate: p.Rate, SkipJobs: true}
-	_, demands.PaymentRate = p.rateRange()
+	fixedJobRate := p.JobRate > 0
+	p = p.withJobRate(stack)
+	demands := testbed.Demands{PeakRate: p.Rate, SkipJobs: true, RelayInDriver: true}
+	if _, demands.PaymentRate = p.rateRange(); !stack.Owned && fixedJobRate {
+		demands.PaymentRate = p.JobRate
+	}
 	for _, network := range p.Networks() { // so that a later one does not fail after the first has been measured
 		demands.Connections = append(demands.Connections, p.Conditions(network))
 	}
 	return rounds.Experiment{
 		Plan: p.Plan, Demands: demands, SLOs: p.SLOs, SoloDuration: p.soloDuration(), Duration: p.duration,
 		Describe: func(t *testbed.Testbed) latency.Plan { return p.describe(t.StoredPlan()) },
-		Measure:  p.measure,
+		Measure:  planner{Plan: p, ownServers: stack.Owned, fixedJobRate: fixedJobRate}.measure,
 	}.Run(ctx, stack, dir, previous, watch)
 }
 
 // measure takes the planner's actions until the record is complete.
-func (p Plan) measure(ctx context.Context, r *rounds.Runner) (err error) {
+func (p planner) measure(ctx context.Context, r *rounds.Runner) (err error) {
 	t := r.Testbed
 	if loop := t.KeepAwake(ctx); loop != nil { // waking a CPU is no cost of a path
 		defer loop.Close()
 		r.Record.Environment.Placement.KeptAwake = true
 	}
-	planner := planner{
-		Plan: p, runnable: t.Paths, newEntries: t.Entries, ownServers: t.Stack.Owned,
-		oneServerCPU: t.Stack.Owned && len(t.Environment.Placement.ServerCPUs) == 1,
-	}
+	p.runnable, p.newEntries = t.Paths, t.Entries
 	for err == nil && ctx.Err() == nil {
-		next := planner.next(r.Record.Entries, r.Solos)
+		next := p.next(r.Record.Entries, r.Solos)
 		r.Record.Entries = next.entries
 		switch {
 		case next.solo != nil:
-			step := fmt.Sprintf("trying %s alone at %s/s", next.solo.Name(), units.Rate(next.solo.RatePerS))
+			step := fmt.Sprintf("trying %s alone at %s/s", next.solo.Name(), units.Rate(next.solo.JobRate()))
 			r.Watch(experiment.Progress{Step: step})
 			err = r.Solo(ctx, *next.solo)
 		case next.round != nil:
@@ -65,6 +66,9 @@ func (p Plan) measure(ctx context.Context, r *rounds.Runner) (err error) {
 // describe adds the settings of a run to the stored plan of its testbed.
 func (p Plan) describe(stored latency.Plan) latency.Plan {
 	stored.JobDurationNS, stored.Utilizations = int64(p.JobDuration), p.Utilizations
+	if p.JobRate < p.Rate {
+		stored.JobRatePerS = p.JobRate
+	}
 	if p.Utilizations != nil {
 		stored.RatePerS, stored.Workers = 0, p.Workers
 	}
@@ -72,15 +76,18 @@ func (p Plan) describe(stored latency.Plan) latency.Plan {
 }
 
 // Announcement says what load the user's servers will get, and for how long if the run needs no further rounds.
-func (p Plan) Announcement(*env.Stack) string {
+func (p Plan) Announcement(stack *env.Stack) string {
 	var total time.Duration
+	p = p.withJobRate(stack)
 	n, paths := time.Duration(p.Rounds), time.Duration(len(p.Measured()))
 	for _, c := range p.plannedConditions() {
-		overhead, schedules := p.Overhead(c), time.Duration(1)
-		if p.Slice(c) > p.Duration || p.Keys > 0 { // the paths cannot take turns
-			schedules = paths
+		overhead, each, schedules := p.Overhead(c), p.duration(latency.Comparison{Conditions: c}), time.Duration(1)
+		for _, path := range p.Measured() {
+			if p.Slice(c, path) > each || p.Keys > 0 { // it cannot take turns
+				schedules = min(schedules+1, paths)
+			}
 		}
-		total += time.Duration(len(p.Paths))*(p.soloDuration()+overhead) + n*(paths*p.Duration+schedules*overhead)
+		total += time.Duration(len(p.Paths))*(p.soloDuration()+overhead) + n*(paths*each+schedules*overhead)
 	}
 	low, high := p.rateRange()
 	return rounds.Announcement(low, high, total*time.Duration(max(len(p.Utilizations), 1)), "")

@@ -35,6 +35,9 @@ const MaxStages = 8
 // operation must not retain it.
 type Op struct {
 	Slot int64 // the slot's number in the schedule, from 0, including the warm-up
+	// Partial is set if the operation counts for the acquire and for no span of the job. It should then leave out the
+	// work that only a whole one does, and end no stage but the first.
+	Partial bool
 	// PoolWait is how long the operation waited for connections. The operation
 	// sets it.
 	PoolWait time.Duration

@@ -3,6 +3,7 @@ package load
 import (
 	"fmt"
 	"math"
+	"math/rand/v2"
 	"time"
 
 	"lockcost/env/timer"
@@ -36,6 +37,10 @@ type Plan struct {
 	// Slice is the minimum length of a job's turn in Interleave. With 0, each job has
 	// a single turn.
 	Slice time.Duration
+
+	// PartialRatio is the share of the operations, 0 to 1, that have only their first stage timed (see Op.Partial). They
+	// are drawn at random, because every n-th arrival would be spaced more evenly than real requests are.
+	PartialRatio float64
 
 	// Share selects this driver's arrivals if several share the schedule. Rate and Seed apply
 	// to the whole schedule.
@@ -76,6 +81,13 @@ type Plan struct {
 
 // ownRate is this driver's part of the rate.
 func (p Plan) ownRate() float64 { return p.Rate / float64(p.Share.stride()) }
+
+// partial reports whether the operation of a slot is drawn to be partial.
+func (p *Plan) partial(slot int64) bool {
+	var random rand.PCG
+	random.Seed(^p.Seed, uint64(slot)) // the plain seed and the slot choose a hot key
+	return float64(random.Uint64()>>11)/(1<<53) < p.PartialRatio
+}
 
 // Check validates the plan. Its errors name fields by their command-line flags.
 func (p Plan) Check() error {

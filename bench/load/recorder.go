@@ -44,7 +44,7 @@ const (
 
 func newRecorder(job int, plan Plan, start time.Time) *recorder {
 	r := &recorder{
-		recording: Recording{WindowStart: start, Refused: map[string]int64{}, Failed: map[string]int64{}},
+		recording: Recording{WindowStart: start, Counts: newCounts(), Whole: newCounts()},
 		interval:  Interval{Job: job, WindowStart: start, Samples: map[latency.SpanName][]int64{}},
 		watched:   plan.Noise != nil,
 		stages:    plan.Stages,
@@ -97,7 +97,8 @@ func (r *recorder) endInterval(step func(samples int)) Interval {
 	return r.interval
 }
 
-// add records an operation in exactly one of spanJob, spanExcluded and spanRefused, and in the spans of its parts.
+// add records an operation in exactly one of spanJob, spanExcluded and spanRefused, and in the spans of its parts. A
+// partial one is left out of the spans of the job.
 func (r *recorder) add(s sample, lag, queueing time.Duration, stalls []driverStall) {
 	r.count(s, queueing)
 	if s.expired {
@@ -128,14 +129,18 @@ func (r *recorder) add(s sample, lag, queueing time.Duration, stalls []driverSta
 
 	switch measured := queueing + s.done - s.started; {
 	case s.outcome == Done:
-		r.jobs = append(r.jobs, until(s.done, latency.SpanEffect))
-		r.spans[spanJobIntended].add(s.done-s.intended, 0)
+		if !s.partial {
+			r.jobs = append(r.jobs, until(s.done, latency.SpanEffect))
+			r.spans[spanJobIntended].add(s.done-s.intended, 0)
+		}
 		if s.excluded {
 			r.excluded++
 			r.spans[spanExcluded].add(measured, 0)
 			return
 		}
-		r.spans[spanJob].add(measured, stallOverlap(stalls, s.started, s.done))
+		if !s.partial {
+			r.spans[spanJob].add(measured, stallOverlap(stalls, s.started, s.done))
+		}
 	case s.outcome == TimedOut: // the timeout counts from the intended start
 		r.addFailure(s, s.done-s.intended)
 	case s.outcome == GaveUp || measured >= latency.MinWait:
@@ -162,47 +167,31 @@ func (r *recorder) addQuiet(span, partSpan int, all []timing, noise disturbances
 }
 
 func (r *recorder) count(s sample, queueing time.Duration) {
-	all := &r.recording
-	in := &r.interval
-	all.Offered++
+	r.recording.add(s)
+	if !s.partial {
+		r.recording.Whole.add(s)
+	}
 	if queueing > 0 {
 		r.queued++
 	}
 	if s.expired {
-		all.Expired++
-		in.Expired++
-		return
-	}
-	all.Completed++
-	in.Completed++
-	switch s.outcome {
-	case Refused, GaveUp:
-		all.Refused[s.kind]++
-	case Failed, TimedOut:
-		all.Failed[s.kind]++
-		if s.outcome == TimedOut {
-			all.TimedOut++
-		}
-		if s.acquired() {
-			all.FailedLate++
-			if s.outcome == TimedOut {
-				all.TimedOutLate++
-			}
-		}
-	default:
-		all.Done++
+		r.interval.Expired++
+	} else {
+		r.interval.Completed++
 	}
 }
 
 // addFailure records an operation that waited in vain. Neither noise nor a driver stall excludes or shortens it.
 func (r *recorder) addFailure(s sample, latency time.Duration) {
 	lowerBound := s.expired || s.outcome == TimedOut
-	r.spans[spanJob].addFailure(latency, lowerBound)
-	if r.watched {
-		r.spans[spanJobQuiet].addFailure(latency, lowerBound)
+	if !s.partial {
+		r.spans[spanJob].addFailure(latency, lowerBound)
+		if r.watched {
+			r.spans[spanJobQuiet].addFailure(latency, lowerBound)
+		}
+		r.spans[spanJobFailed].addFailure(latency, lowerBound)
+		r.spans[spanJobIntended].add(s.done-s.intended, 0)
 	}
-	r.spans[spanJobFailed].addFailure(latency, lowerBound)
-	r.spans[spanJobIntended].add(s.done-s.intended, 0)
 	if s.acquired() {
 		return
 	}

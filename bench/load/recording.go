@@ -21,10 +21,9 @@ type Interval struct {
 	Expired       int64
 }
 
-// Recording is the outcome of a run for one job. Offered = Completed + Expired, and Completed = Done + the sums
-// of Refused and Failed. If several jobs were interleaved, the fields Slots, InWindow and Window describe the
-// whole schedule, and not only this job.
-type Recording struct {
+// Counts says how some operations have ended. Offered = Completed + Expired, and Completed = Done + the sums of
+// Refused and Failed.
+type Counts struct {
 	Offered   int64
 	Completed int64
 	Expired   int64 // not started within the timeout
@@ -35,6 +34,41 @@ type Recording struct {
 	// FailedLate and TimedOutLate count the operations in Failed and TimedOut that had completed their first
 	// stage.
 	FailedLate, TimedOutLate int64
+}
+
+func newCounts() Counts { return Counts{Refused: map[string]int64{}, Failed: map[string]int64{}} }
+
+func (c *Counts) add(s sample) {
+	c.Offered++
+	if s.expired {
+		c.Expired++
+		return
+	}
+	c.Completed++
+	switch s.outcome {
+	case Refused, GaveUp:
+		c.Refused[s.kind]++
+	case Failed, TimedOut:
+		c.Failed[s.kind]++
+		if s.outcome == TimedOut {
+			c.TimedOut++
+		}
+		if s.acquired() {
+			c.FailedLate++
+			if s.outcome == TimedOut {
+				c.TimedOutLate++
+			}
+		}
+	default:
+		c.Done++
+	}
+}
+
+// Recording is the outcome of a run for one job. If several jobs were interleaved, the fields Slots, InWindow and
+// Window describe the whole schedule, and not only this job.
+type Recording struct {
+	Counts        // of all operations
+	Whole  Counts // of those that were not partial
 	// Slots is how many operations started or expired, including the warm-up.
 	Slots int64
 	// InWindow counts operations that completed inside the measured window, whatever their

@@ -12,6 +12,7 @@ type sample struct {
 	intended, started, done time.Duration // since the start of the run
 	queued                  bool          // claimed late, because all workers were busy
 	excluded                bool          // part of a burst after a driver stall; see backlog
+	partial                 bool          // see Op.Partial
 	expired                 bool
 	outcome                 Outcome
 	kind                    string // the kind of refusal or failure

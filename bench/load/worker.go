@@ -68,7 +68,7 @@ func (w *worker) run() {
 		}
 		job := w.jobs[s.job]
 		ctx, cancel := context.WithDeadline(job.ctx, d.clock.Base.Add(s.intended+d.plan.Timeout+d.plan.Hold))
-		o.Slot = s.slot
+		o.Slot, o.Partial = s.slot, s.partial
 		o.PoolWait = 0
 		for i := range o.stages {
 			o.stages[i], o.ends[i] = notReached, 0
@@ -95,7 +95,7 @@ func (w *worker) claim() (s sample, ok bool) {
 	d := w.driver
 	if !d.stopped.Load() {
 		s.slot, s.intended, ok = d.schedule.next()
-		s.job = w.rotation.job(s.intended)
+		s.job, s.partial = w.rotation.job(s.intended), d.plan.partial(s.slot)
 	}
 	s.started = d.clock.Now()
 	if ok && s.started >= s.intended {

@@ -237,7 +237,7 @@ func (p Plan) spec(plan latencyPlan) env.Spec {
 // settings.
 func (p Plan) run(paths []workloads.Path, rate float64) cost.Plan {
 	c := cost.DefaultPlan()
-	c.Paths, c.Rate, c.OneRate, c.Seed, c.LockSettings = paths, rate, true, p.Seed, p.lockSettings()
+	c.Paths, c.Rate, c.Seed, c.LockSettings = paths, rate, p.Seed, p.lockSettings()
 	c.WaitReplicas = p.WaitReplicas
 	c.RelaxedLedger = true // do not sync commits: this machine's disk says nothing about the user's
 	c.ClientRTTs = []time.Duration{time.Duration(p.ClientRTTNS)}

@@ -227,7 +227,7 @@ func (r *review) measureCost(ctx context.Context) error {
 	for i, entry := range comparison.Subjects() {
 		r.record.Costs()[i].SetCost(*entry)
 	}
-	r.record.CostRatePerS = comparison.RatePerS
+	r.record.CostRatePerS = comparison.JobRate()
 	r.record.Anomalies = append(r.record.Anomalies, run.Anomalies...)
 	return nil
 }

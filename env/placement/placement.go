@@ -55,12 +55,7 @@ func Environ() []string {
 // the cores, but at least one, and the servers get the rest. They share a core only if there is no other, because a
 // driver that polls would slow its sibling down.
 func split(cpus []int, coreOf func(cpu int) string) (driver, servers []int) {
-	var cores []string
-	for _, cpu := range cpus {
-		if core := coreOf(cpu); !slices.Contains(cores, core) {
-			cores = append(cores, core)
-		}
-	}
+	cores := coresOf(cpus, coreOf)
 	if len(cores) < 2 {
 		return cpus[:1], cpus[1:]
 	}
@@ -73,6 +68,21 @@ func split(cpus []int, coreOf func(cpu int) string) (driver, servers []int) {
 	}
 	return driver, servers
 }
+
+func coresOf(cpus []int, coreOf func(cpu int) string) (cores []string) {
+	for _, cpu := range cpus {
+		if core := coreOf(cpu); !slices.Contains(cores, core) {
+			cores = append(cores, core)
+		}
+	}
+	return cores
+}
+
+// ServerCPUs returns how many CPUs the servers have if they are pinned to some. If they are not, the driver takes one.
+func ServerCPUs(pinned []int) int { return cmp.Or(len(pinned), max(runtime.NumCPU()-1, 1)) }
+
+// ServerCores is ServerCPUs with SMT siblings counted once, if the servers are pinned.
+func ServerCores(pinned []int) int { return cmp.Or(len(coresOf(pinned, coreOf)), ServerCPUs(nil)) }
 
 // coreOf names the core of a CPU. If Linux does not tell, each CPU is a core of its own.
 func coreOf(cpu int) string {

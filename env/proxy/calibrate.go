@@ -29,7 +29,7 @@ const (
 	probeJitter   = 400 * time.Microsecond
 )
 
-// controller executes commands in the proxy process.
+// controller executes the commands of a Process.
 type controller struct {
 	relay     *relay
 	targets   probeTargets

@@ -12,6 +12,9 @@ import (
 type Options struct {
 	Targets []string // IPv4 addresses with their ports; each gets a listener
 	CPUs    []int    // CPU affinity; empty means all CPUs
+	// InProcess runs the proxy on goroutines of the caller's process, and ignores CPUs. It then takes no CPU time from
+	// the servers, but its delays are exact only while that process busy-polls the network.
+	InProcess bool
 	// Probe is sent to the first target to measure round trips. Calibrate and
 	// StartWatch need it.
 	Probe Probe

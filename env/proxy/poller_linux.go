@@ -3,7 +3,11 @@
 package proxy
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
+	"os"
+	"syscall"
 	"time"
 	"unsafe"
 
@@ -12,8 +16,11 @@ import (
 
 // poller waits for events on file descriptors, or until a timeout.
 type poller struct {
-	fd      int
-	timer   int // a timerfd if epoll_pwait2 is unavailable, otherwise none
+	fd    int
+	timer int // a timerfd if epoll_pwait2 is unavailable or file is set, otherwise none
+	// file is fd as Go's network poller knows it. If it is set, a wait parks the goroutine, and blocks no thread.
+	file    *os.File
+	conn    syscall.RawConn // of file
 	timeout kernelTimespec
 	events  [64]unix.EpollEvent
 }
@@ -30,13 +37,15 @@ const maxRawWait = 5 * time.Millisecond
 type kernelTimespec struct{ sec, nsec int64 }
 
 // newPoller makes a poller with epoll_pwait2 (Linux 5.11 and later), otherwise
-// with a timerfd.
-func newPoller() (*poller, error) {
+// with a timerfd. With park, it waits in Go's network poller.
+func newPoller(park bool) (*poller, error) {
 	p, err := openPoller()
 	if err != nil {
 		return nil, err
 	}
-	if _, errno := p.waitPwait2(0, true); errno == unix.ENOSYS || errno == unix.EPERM { // seccomp returns EPERM
+	if park {
+		err = cmp.Or(p.addTimer(), p.register())
+	} else if _, errno := p.waitPwait2(0, true); errno == unix.ENOSYS || errno == unix.EPERM { // seccomp returns EPERM
 		err = p.addTimer()
 	} else if errno != 0 {
 		err = fmt.Errorf("epoll_pwait2: %w", errno)
@@ -63,6 +72,16 @@ func (p *poller) addTimer() (err error) {
 	return p.watch(p.timer, 0, unix.EPOLLIN)
 }
 
+// register adds the epoll descriptor to Go's network poller, which takes only those that do not block.
+func (p *poller) register() (err error) {
+	if err := unix.SetNonblock(p.fd, true); err != nil {
+		return fmt.Errorf("making epoll nonblocking: %w", err)
+	}
+	p.file = os.NewFile(uintptr(p.fd), "epoll")
+	p.conn, err = p.file.SyscallConn()
+	return err
+}
+
 // watch changes the events that are watched for a file descriptor. With no
 // events the descriptor is removed, because otherwise epoll would report a
 // closed connection again and again.
@@ -85,6 +104,9 @@ func (p *poller) watch(fd int, before, events uint32) error {
 // wait waits for events and may return early with none. A negative timeout waits
 // indefinitely.
 func (p *poller) wait(timeout time.Duration) ([]unix.EpollEvent, error) {
+	if p.file != nil {
+		return p.park(timeout)
+	}
 	wait := p.waitPwait2
 	if p.timer != none {
 		wait = p.waitTimer
@@ -129,15 +151,43 @@ func (p *poller) waitPwait2(timeout time.Duration, raw bool) (int, unix.Errno) {
 	return int(n), errno
 }
 
-// waitTimer emulates waitPwait2 with a timerfd.
-func (p *poller) waitTimer(timeout time.Duration, raw bool) (int, unix.Errno) {
-	var spec unix.ItimerSpec // the zero value disarms the timer
+// park is wait for a poller that has a file.
+func (p *poller) park(timeout time.Duration) ([]unix.EpollEvent, error) {
+	var n uintptr
+	errno := p.setTimer(timeout)
+	err := p.conn.Read(func(fd uintptr) (done bool) {
+		if errno == 0 {
+			n, _, errno = unix.RawSyscall6(unix.SYS_EPOLL_PWAIT, fd,
+				uintptr(unsafe.Pointer(&p.events[0])), uintptr(len(p.events)), 0, 0, 0)
+		}
+		return n > 0 || errno != 0
+	})
+	switch {
+	case err != nil:
+	case errno == 0:
+		return p.events[:n], nil
+	case errno == unix.EINTR:
+		return nil, nil
+	default:
+		err = errno
+	}
+	return nil, fmt.Errorf("waiting for events: %w", err)
+}
+
+// setTimer arms the timerfd, or disarms it if the timeout is negative. That also clears an earlier expiry.
+func (p *poller) setTimer(timeout time.Duration) unix.Errno {
+	var spec unix.ItimerSpec
 	if timeout >= 0 {
 		spec.Value = unix.NsecToTimespec(int64(max(timeout, 1)))
 	}
-	// This also clears an earlier expiry of the timer.
-	if err := unix.TimerfdSettime(p.timer, 0, &spec, nil); err != nil {
-		return 0, err.(unix.Errno) //nolint:errorlint // a system call returns a bare Errno
+	errno, _ := errors.AsType[unix.Errno](unix.TimerfdSettime(p.timer, 0, &spec, nil))
+	return errno
+}
+
+// waitTimer emulates waitPwait2 with a timerfd.
+func (p *poller) waitTimer(timeout time.Duration, raw bool) (int, unix.Errno) {
+	if errno := p.setTimer(timeout); errno != 0 {
+		return 0, errno
 	}
 	var n uintptr
 	var errno unix.Errno
@@ -155,5 +205,9 @@ func (p *poller) close() {
 	if p.timer != none {
 		_ = unix.Close(p.timer)
 	}
-	_ = unix.Close(p.fd)
+	if p.file != nil {
+		_ = p.file.Close()
+	} else {
+		_ = unix.Close(p.fd)
+	}
 }

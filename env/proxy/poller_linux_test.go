@@ -9,16 +9,21 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// The poller uses epoll_pwait2, or a timerfd on older kernels. Both must wait in
-// the same way.
+// The poller uses epoll_pwait2, or a timerfd on older kernels, or it parks in Go's network poller. All must wait in the
+// same way.
 func TestPoller_EventsAndTimeouts(t *testing.T) {
-	for name, timed := range map[string]bool{"epoll_pwait2": false, "timerfd": true} {
+	for name, timed := range map[string]bool{"epoll_pwait2": false, "timerfd": true, "parked": true} {
 		t.Run(name, func(t *testing.T) {
 			p, err := openPoller()
 			if err != nil {
 				t.Fatal(err)
 			}
 			defer p.close()
+			if name == "parked" {
+				if err := p.register(); err != nil {
+					t.Fatal(err)
+				}
+			}
 			if timed {
 				if err := p.addTimer(); err != nil {
 					t.Fatal(err)

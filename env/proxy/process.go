@@ -1,35 +1,51 @@
 // Package proxy is a TCP proxy that injects latency and network faults.
 //
-// It runs in a separate process, off the driver's CPUs, with one listener per target. It
-// can calibrate its delay to a requested RTT and monitor the RTT that it actually adds.
+// It runs in a separate process, off the driver's CPUs, or else in that of a driver that polls anyway. It has one
+// listener per target. It can calibrate its delay to a requested RTT and monitor the RTT that it actually adds.
 // Faults are set per target, and need Linux: see State.
 package proxy
 
 import (
 	"context"
+	"os"
 	"time"
 
 	"lockcost/env"
 	"lockcost/env/reexec"
 )
 
-// Process is a running proxy. It has a short time slice, because server load does not slow down a real network.
+// Process is a running proxy.
 type Process struct {
-	*reexec.Process
+	host
+	PID        int // of the process in which it runs
 	addrs      []string
 	calibrated map[time.Duration]Calibration
+}
+
+// A host runs the relay and its controller. It is a reexec.Process or a local.
+type host interface {
+	Call(ctx context.Context, request, reply any) error
+	Done() <-chan struct{}
+	Close() error
 }
 
 // Start starts a proxy with no delay. The program must pass Worker to reexec.Main.
 func Start(ctx context.Context, o Options) (*Process, error) {
 	p := &Process{calibrated: make(map[time.Duration]Calibration)}
-	var err error
-	p.Process, err = reexec.Start(ctx, reexec.Options{
-		Worker: workerName, Config: o, CPUs: o.CPUs, ShortSlice: true,
-	}, &p.addrs)
+	if o.InProcess {
+		ctl, err := newController(o)
+		if err != nil {
+			return nil, err
+		}
+		p.host, p.PID, p.addrs = local{ctl}, os.Getpid(), ctl.relay.addrs
+		return p, nil
+	}
+	// It has a short time slice, because server load does not slow down a real network.
+	child, err := reexec.Start(ctx, reexec.Options{Worker: workerName, Config: o, CPUs: o.CPUs, ShortSlice: true}, &p.addrs)
 	if err != nil {
 		return nil, err
 	}
+	p.host, p.PID = child, child.PID
 	return p, nil
 }
 

@@ -71,7 +71,7 @@ func newRelay(o Options) (*relay, error) {
 }
 
 func (r *relay) open(o Options) (err error) {
-	if r.poller, err = newPoller(); err != nil {
+	if r.poller, err = newPoller(o.InProcess); err != nil {
 		return err
 	}
 	if r.wakeFD, err = unix.Eventfd(0, unix.EFD_NONBLOCK|unix.EFD_CLOEXEC); err != nil {
@@ -134,9 +134,11 @@ func (r *relay) do(task func()) error {
 }
 
 func (r *relay) loop() error {
-	runtime.LockOSThread() // never unlocked, so that the thread and its settings end with this goroutine
-	// The kernel may wake a thread late by the timer slack (PR_SET_TIMERSLACK(2const)), so make that 1 ns.
-	_ = unix.Prctl(unix.PR_SET_TIMERSLACK, 1, 0, 0, 0)
+	if r.poller.file == nil {
+		runtime.LockOSThread() // never unlocked, so that the thread and its settings end with this goroutine
+		// The kernel may wake a thread late by the timer slack (PR_SET_TIMERSLACK(2const)), so make that 1 ns.
+		_ = unix.Prctl(unix.PR_SET_TIMERSLACK, 1, 0, 0, 0)
+	}
 	for !r.closing {
 		events, err := r.poller.wait(r.forward())
 		if err != nil {

@@ -44,15 +44,11 @@ func run(ctx context.Context, o Options, c *reexec.Child) error {
 	runtime.GOMAXPROCS(2)
 	debug.SetGCPercent(-1)
 	debug.SetMemoryLimit(memoryBytes)
-	if len(o.Targets) == 0 {
-		return errors.New("no target")
-	}
-	r, err := newRelay(o)
+	ctl, err := newController(o)
 	if err != nil {
 		return err
 	}
-	ctl := &controller{relay: r, targets: probeTargets{proxied: r.addrs[0], direct: o.Targets[0], probe: o.Probe}}
-	ctl.stopWatch = func() env.RTT { return env.RTT{} }
+	r := ctl.relay
 	served := make(chan error, 1)
 	go func() {
 		served <- reexec.Serve(c, r.addrs, func(o command) (any, error) { return ctl.handle(ctx, o) })
@@ -63,6 +59,20 @@ func run(ctx context.Context, o Options, c *reexec.Child) error {
 	case <-r.done: // the relay has failed
 		return r.Close()
 	}
+}
+
+func newController(o Options) (*controller, error) {
+	if len(o.Targets) == 0 {
+		return nil, errors.New("no target")
+	}
+	r, err := newRelay(o)
+	if err != nil {
+		return nil, err
+	}
+	return &controller{
+		relay: r, targets: probeTargets{proxied: r.addrs[0], direct: o.Targets[0], probe: o.Probe},
+		stopWatch: func() env.RTT { return env.RTT{} },
+	}, nil
 }
 
 func (ctl *controller) handle(ctx context.Context, o command) (any, error) {

@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/redis/go-redis/v9"
 
@@ -107,6 +108,15 @@ func (m *Meter) Read(ctx context.Context) Usage {
 	}
 	wg.Wait()
 	return u
+}
+
+// CPUTime returns the user and system time that all servers of a stack have used, as far as the kernel reports it.
+func CPUTime(s *env.Stack) (total time.Duration) {
+	for _, n := range s.Nodes {
+		used, _ := cpuTime(n.PID, n.Service != nil)
+		total += used
+	}
+	return total
 }
 
 func readRedis(ctx context.Context, client *redis.Client, owned bool, set func(Kind, float64)) {

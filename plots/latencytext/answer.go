@@ -10,7 +10,6 @@ import (
 	"lockcost/results"
 	"lockcost/results/latency"
 	"lockcost/results/latency/analysis"
-	"lockcost/results/units"
 )
 
 // answer says what each path adds to the acquire's P99 on the first network, in each state of the replica.
@@ -21,8 +20,9 @@ func answer(r *latency.Record) string {
 		return ""
 	}
 	g := groups[0]
-	first := g.costs(fmt.Sprintf("At %s/s%s", units.Rate(g.RatePerS), networkPhrase(r, g.Network)))
-	if len(groups) == 1 || !groups[1].Entries[0].Reconnected || first == "" {
+	rate := g.RateOf(g.metric)
+	first := g.costs("At " + perSecond(rate) + amongLocks(rate, g.RatePerS) + networkPhrase(r, g.Network))
+	if len(groups) == 1 || groups[1].state != AfterReconnection || first == "" {
 		return first
 	}
 	after := text.Capitalize(AfterReconnection)
@@ -37,9 +37,9 @@ func (g metricGroup) costs(conditions string) string {
 	const at = results.P99
 	var costs, unknown []string
 	for _, e := range g.Subjects()[1:] {
-		if cost := e.Cost[g.metric][at]; cost.Interval != nil && Comparable(g.Comparison, e, g.metric) {
+		if cost := e.Cost[g.metric][at]; cost.Interval != nil && Comparable(g.Comparison, e, g.metric, at) {
 			costs = append(costs, rowName(g.plan, e, g.metric)+" adds "+Cost(cost))
-		} else if analysis.ProblemOf(*e, g.metric) == nil { // a problem has a sentence of its own
+		} else if analysis.ProblemAt(*e, g.metric, at) == nil { // a problem has a sentence of its own
 			unknown = append(unknown, e.Name())
 		}
 	}

@@ -120,15 +120,15 @@ func Network(plan latency.Plan, n results.Network) string {
 // Conditions describes the rate and the network of a comparison, such as
 // "1,000 jobs/s, loopback".
 func Conditions(plan latency.Plan, c latency.Conditions) string {
-	unit := " jobs/s, "
+	unit := " jobs/s" + amongLocks(c.JobRate(), c.RatePerS) + ", "
 	if c.Effect != latency.EffectCharge {
 		unit = " acquires/s without a job, "
 	}
-	text := units.Rate(c.RatePerS) + unit + Network(plan, c.Network)
+	text := units.Rate(c.JobRate()) + unit + Network(plan, c.Network)
 	if c.LedgerSync {
 		text += ", commits synced"
 	}
-	if c.SecondAttempt {
+	if c.Repeated {
 		text += ", second attempt"
 	}
 	return text

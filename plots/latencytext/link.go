@@ -25,7 +25,7 @@ func BeforeReconnection(t latency.Table) string {
 
 // hasBothStates reports whether a run has measured WAIT before and after the replica has reconnected.
 func hasBothStates(r *latency.Record) bool {
-	return slices.ContainsFunc(r.Entries, func(e latency.Entry) bool { return e.Reconnected })
+	return slices.ContainsFunc(r.Entries, func(e latency.Entry) bool { return r.Plan.SecondState(e.Network) })
 }
 
 // SimulatedNagle returns a sentence about a run with --replica-nagle, and "" for any other.
@@ -42,7 +42,7 @@ func linkNote(r *latency.Record) string {
 	switch {
 	case hasBothStates(r) && alwaysNagle(r):
 		return "Both states of the replica are simulated, with no other writers. This Valkey always answers WAIT as " +
-			"slowly as after a reconnection, so measure its job with --replica-nagle."
+			"slowly as after a reconnection."
 	case hasBothStates(r):
 		return "Both states of the replica are simulated, with no other writers. Nagle's algorithm delays its answers to " +
 			"WAIT once it has reconnected, and always on Valkey 8.1 or later."

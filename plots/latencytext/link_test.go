@@ -19,8 +19,8 @@ func bothStates(t *testing.T) *latency.Record {
 	r.Plan.Networks, r.Entries = []results.Network{network}, nil
 	for i, micros := range []int64{1000, 3000, 1100, 5000} {
 		e := resultstest.Entry([]string{"setnx", "setnx-wait"}[i%2], slices.Repeat([]int64{micros}, 6)...)
-		e.Network, e.Reconnected = network, i >= 2
-		e.ReplicaNagle = e.Reconnected
+		e.Network = network
+		e.ReplicaNagle = i >= 2
 		r.Entries = append(r.Entries, e)
 	}
 	if err := analysis.Summarize(r.Entries); err != nil {
@@ -46,6 +46,7 @@ func TestSummary_EachStateHasItsOwnBaseline(t *testing.T) {
 		"acquire at 1,000/s, before the replica has reconnected setnx 1.00",
 		"acquire at 1,000/s, after the replica has reconnected setnx 1.10",
 		"job at 1,000/s, before the replica has reconnected",
+		"job at 1,000/s, after the replica has reconnected setnx 1.10",
 		"At 1,000/s, setnx-wait adds 2.00 ms",
 		"After the replica has reconnected, setnx-wait adds 3.90 ms",
 	} {
@@ -53,8 +54,8 @@ func TestSummary_EachStateHasItsOwnBaseline(t *testing.T) {
 			t.Errorf("got %q, want it to say %q", got, want)
 		}
 	}
-	if strings.Count(got, "job at") != 1 || strings.Contains(got, "--replica-nagle") {
-		t.Errorf("got %q, want one job, and no advice to measure the other state", got)
+	if strings.Count(got, "job at") != 2 || strings.Contains(got, "--replica-nagle") {
+		t.Errorf("got %q, want two jobs, and no advice to measure the other state", got)
 	}
 }
 
@@ -84,7 +85,9 @@ func TestSLO_MustHoldInBothStates(t *testing.T) {
 			"The SLO p99=4ms is met by setnx.",
 		"p99=2ms": "The SLO p99=2ms is missed by setnx-wait before the replica has reconnected (P99 3.00 ms) and " +
 			"setnx-wait after the replica has reconnected (P99 5.00 ms). The SLO p99=2ms is met by setnx.",
-		"job:p99=1s": "The SLO job:p99=1s is met by setnx and setnx-wait before the replica has reconnected.",
+		"job:p99=1s": "The SLO job:p99=1s is met by setnx and setnx-wait.",
+		"job:p99=4ms": "The SLO job:p99=4ms is missed by setnx-wait after the replica has reconnected (P99 5.00 ms). " +
+			"The SLO job:p99=4ms is met by setnx.",
 	} {
 		r := bothStates(t)
 		parsed, err := latency.ParseSLO(slo)
@@ -94,6 +97,22 @@ func TestSLO_MustHoldInBothStates(t *testing.T) {
 		r.SLOChecks = analysis.CheckSLOs(r, []latency.SLO{parsed})
 		if got := strings.Join(sloNotes(r), " "); got != want {
 			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestSummary_NamesBothRatesOfTheJob(t *testing.T) {
+	r := bothStates(t)
+	r.Plan.JobRatePerS = 250
+	eachPath(r, func(e *latency.Entry) { e.JobRatePerS = 250 })
+	r.SLOChecks = analysis.CheckSLOs(r, []latency.SLO{{Span: latency.SpanJob, Percentile: results.P99, LimitNS: 1e9}})
+	got := summaryOf(t, r)
+	for _, want := range []string{
+		"acquire at 1,000/s, before", "job at 250/s among 1,000 locks/s, before", "job at 250/s among 1,000 locks/s, after",
+		"is met at 250 jobs/s among 1,000 locks/s by setnx and setnx-wait.",
+	} {
+		if !strings.Contains(got, want) {
+			t.Errorf("got %q, want it to say %q", got, want)
 		}
 	}
 }

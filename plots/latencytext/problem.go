@@ -23,19 +23,23 @@ func problemNotes(r *latency.Record) (notes []string) {
 		var others []string
 		problems = slices.DeleteFunc(problems[1:], func(p *analysis.Problem) bool {
 			alike := p.Kind == first.Kind && p.Bottleneck == first.Bottleneck && holdsUpLedger(p) == holdsUpLedger(first) &&
-				p.Entry.Reconnected == first.Entry.Reconnected
+				p.Entry.ReplicaNagle == first.Entry.ReplicaNagle
 			if alike && p.Entry.Name() != first.Entry.Name() && !slices.Contains(others, p.Entry.Name()) {
 				others = append(others, p.Entry.Name())
 			}
 			return alike
 		})
-		note := fmt.Sprintf("The %s of %s%s is %s: %s.", first.Metric, first.Entry.Name(),
+		metric := string(first.Metric)
+		if first.Kind == analysis.BusyServers {
+			metric = "job P99"
+		}
+		note := fmt.Sprintf("The %s of %s%s is %s: %s.", metric, first.Entry.Name(),
 			networkPhrase(r, first.Entry.Network), ProblemWord(first), explainProblem(first))
 		if first.Bottleneck == latency.BottleneckPool && first.Entry.Options["pool"] == "" && r.Plan.Pool == 0 {
 			note += " lockcost chose that size; set another with --pool."
 		}
 		if holdsUpLedger(first) {
-			note += " It " + holds(first.Entry.RatePerS, first.Entry.HeldNS) + "."
+			note += " It " + holds(first.Entry.JobRate(), first.Entry.HeldNS) + "."
 		}
 		if others != nil {
 			note += " The same goes for " + text.List(others, "and") + "."
@@ -70,7 +74,9 @@ func explainProblem(p *analysis.Problem) string {
 	case analysis.Unaudited:
 		return p.Round.AuditFailure
 	case analysis.NoHeadroom:
-		return explainWait(p.Entry)
+		return p.Entry.LedgerQueue
+	case analysis.BusyServers:
+		return explainBusy(p.Entry)
 	case analysis.BusyDisk:
 		return explainDisk(p.Entry)
 	case analysis.InvalidRounds:

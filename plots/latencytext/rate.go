@@ -2,61 +2,90 @@ package latencytext
 
 import (
 	"fmt"
-	"slices"
+	"strings"
 
 	"lockcost/plots/text"
 	"lockcost/results/latency"
 	"lockcost/results/latency/analysis"
-	"lockcost/results/stats"
 	"lockcost/results/units"
 )
 
-// LowerRate says that the user's servers did not sustain the planned rate, or returns "" if they did. On servers that
-// lockcost has started, a lower rate only reflects this machine.
-func LowerRate(r *latency.Record) string {
-	lowered := func(e latency.Entry) bool { return e.RatePerS < r.Plan.RatePerS && !e.Control }
-	if !r.Plan.External() || !slices.ContainsFunc(r.Entries, lowered) {
-		return ""
-	}
-	return fmt.Sprintf("the ledger did not sustain %s jobs/s", units.Rate(r.Plan.RatePerS))
+// Rate names the rate of a metric, such as "1,000 acquires/s" or "250 jobs/s among 1,000 locks/s".
+func Rate(c latency.Conditions, metric latency.SpanName) string {
+	return fmt.Sprintf("%s %ss/s", units.Rate(c.RateOf(metric)), metric) + amongLocks(c.RateOf(metric), c.RatePerS)
 }
 
-// rateNote has a sentence for each job that was not simply measured at its planned rate, with the evidence.
-func rateNote(r *latency.Record) string {
+// amongLocks returns the end of a phrase about the rate of whole jobs, or "" if that is the rate of the locks too.
+func amongLocks(jobsPerS, locksPerS float64) string {
+	if jobsPerS >= locksPerS {
+		return ""
+	}
+	return " among " + units.Rate(locksPerS) + " locks/s"
+}
+
+// Unsustained says why the user's servers got fewer whole jobs than planned, or returns "" if they got all. On servers
+// that lockcost has started, that only reflects this machine.
+func Unsustained(r *latency.Record) string {
+	if !r.Plan.External() {
+		return ""
+	}
+	return halvedNote(r)
+}
+
+// halvedNote has a sentence for each job that was measured below its planned rate, with the evidence.
+func halvedNote(r *latency.Record) string {
 	var sentences []string
 	for _, c := range latency.Comparisons(r.Entries) {
-		if c.Baseline() == nil || !c.Baseline().Measures(latency.SpanJob) {
+		p := analysis.WhyHalved(c)
+		if p == nil || c.Entries[0].NoJob {
 			continue
 		}
-		job, rate := "The job"+networkPhrase(r, c.Network), perSecond(c.RatePerS)
+		job := "The job" + networkPhrase(r, c.Network)
 		if c.LedgerSync {
 			job = "With commits synced, the job"
 		}
-		if p := analysis.WhyLowered(r.Entries, c); p != nil {
-			sentences = append(sentences, fmt.Sprintf("%s was measured at %s. For %s, %s was too much: %s.",
-				job, rate, p.Entry.Name(), perSecond(p.Entry.RatePerS), explainProblem(p)))
-		} else if reason := LowerRate(r); reason != "" && c.RatePerS < r.Plan.RatePerS {
-			sentences = append(sentences, fmt.Sprintf("%s was measured at %s, because %s.", job, rate, reason))
-		}
-		if half := analysis.GivenUp(r.Entries, c, c.RatePerS/2); half != nil {
-			sentences = append(sentences, fmt.Sprintf("%s includes a wait of about %s at the ledger. That is a delay of "+
-				"this machine and no queue, since it was %s at half the rate.", job,
-				units.Duration(int64(analysis.TypicalWait(c))), units.Duration(int64(analysis.TypicalWait(*half)))))
-		} else if c.SecondAttempt {
-			sentences = append(sentences, job+" was measured a second time, because jobs waited too long at the ledger.")
-		}
+		sentences = append(sentences, fmt.Sprintf("%s was measured at %s%s. For %s, %s was too much: %s.",
+			job, perSecond(c.JobRate()), amongLocks(c.JobRate(), c.RatePerS), p.Entry.Name(),
+			perSecond(p.Entry.JobRate()), explainProblem(p)))
 	}
-	return text.JoinNonEmpty(" ", sentences...)
+	return strings.Join(sentences, " ")
 }
 
-func explainWait(e latency.Entry) string {
-	waits := analysis.LongWaits(e)
-	return fmt.Sprintf("the median job waited about %s at the ledger in %d of %s",
-		units.Duration(int64(stats.Median(waits))), len(waits), units.Count(len(e.Usable()), "round"))
+// keptUpNote says whether each path, alone, has sustained the rate with all its jobs whole. It returns "" if the rounds
+// themselves show that, or if halvedNote does.
+func keptUpNote(r *latency.Record) string {
+	if r.Plan.JobRatePerS == 0 || r.Plan.External() {
+		return ""
+	}
+	var slow, unknown []string
+	for _, e := range r.Entries {
+		switch name := e.Name() + networkPhrase(r, e.Network); {
+		case e.Solo == nil || e.LedgerSync:
+		case r.Plan.Halved(e.Conditions):
+			return ""
+		case e.Solo.Whole != nil || analysis.Saturated(e):
+			slow = append(slow, name)
+		case e.Solo.Verdict != latency.Valid:
+			unknown = append(unknown, name)
+		}
+	}
+	rate := units.Rate(r.Plan.RatePerS) + " whole jobs/s"
+	switch {
+	case slow != nil:
+		return "Alone, " + text.List(slow, "and") + " did not keep up with " + rate + " on this machine."
+	case unknown != nil:
+		return "Whether " + text.List(unknown, "and") + " would keep up with " + rate + " is unknown."
+	}
+	return "Alone, every path kept up with " + rate + "."
+}
+
+func explainBusy(e latency.Entry) string {
+	return fmt.Sprintf("the servers used %.0f %% of their CPU time, and above %.0f %% that tail is this machine's queue",
+		100*analysis.ServersBusy(e), 100*analysis.MaxServersBusy)
 }
 
 func explainDisk(e latency.Entry) string {
-	service := analysis.ServiceTime(e)
+	service := e.ServiceTime()
 	return fmt.Sprintf("the disk has to be idle half of the time, and %s × %s with synced commits is %.0f %%",
-		perSecond(e.RatePerS), units.Duration(int64(service)), 100*e.RatePerS*service.Seconds())
+		perSecond(e.JobRate()), units.Duration(int64(service)), 100*e.JobRate()*service.Seconds())
 }

@@ -163,9 +163,9 @@ func notes(r *latency.Record) (notes []string) {
 		if o.Errors > 0 {
 			notes = append(notes, fmt.Sprintf("Errors of %s: %s.", e.Label(), o.Kinds()))
 		}
-		if e.JobQueued && analysis.Waited(e) {
+		if e.NoJob && e.LedgerQueue != "" {
 			notes = append(notes, fmt.Sprintf("The job of %s at %s/s is not shown, because %s.",
-				e.Label(), units.Rate(e.RatePerS), explainWait(e)))
+				e.Label(), units.Rate(e.RatePerS), e.LedgerQueue))
 		}
 	}
 	notes = append(notes, "“Intended start” measures from the time at which a job was due, as wrk2 does. It "+

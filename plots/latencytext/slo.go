@@ -26,7 +26,7 @@ func SLOVerdicts(r *latency.Record, outcome latency.SLOOutcome) (verdicts []stri
 		first := checks[0]
 		var paths []string
 		checks = slices.DeleteFunc(checks, func(c latency.SLOCheck) bool {
-			alike := c.SLO == first.SLO && c.Doubt == first.Doubt
+			alike := c.SLO == first.SLO && c.Doubt == first.Doubt && bothRates(c) == bothRates(first)
 			if alike && c.Doubt != latency.DoubtNotRun && isListed(r, c) {
 				paths = append(paths, checkedPath(r, c))
 			}
@@ -39,11 +39,19 @@ func SLOVerdicts(r *latency.Record, outcome latency.SLOOutcome) (verdicts []stri
 		if outcome == latency.SLOInconclusive {
 			preposition = "for"
 		}
-		verdict := text.JoinNonEmpty(" ", "The SLO", first.SLO.String(), "is", string(outcome),
+		verdict := text.JoinNonEmpty(" ", "The SLO", first.SLO.String(), "is", string(outcome), bothRates(first),
 			clause(preposition, paths)) + "."
 		verdicts = append(verdicts, text.JoinNonEmpty(" ", verdict, whatDecides(first)))
 	}
 	return verdicts
+}
+
+// bothRates names the rates of a check, or returns "" if all its jobs were whole.
+func bothRates(c latency.SLOCheck) string {
+	if c.LockRatePerS == 0 {
+		return ""
+	}
+	return "at " + units.Rate(c.RatePerS) + " jobs/s" + amongLocks(c.RatePerS, c.LockRatePerS)
 }
 
 // otherState returns the check of the same SLO, path and network in the other state of the replica, or nil.
@@ -100,8 +108,10 @@ func checkedPath(r *latency.Record, c latency.SLOCheck) string {
 func jobConditions(r *latency.Record, c latency.SLOCheck) string {
 	path, _, _ := strings.Cut(c.Path, "@")
 	var conditions []string
-	waits := path != BaselineName(r) || r.Plan.Form(path).Wait != results.NoWait // the baseline is in both states anyway
-	if waits && slices.ContainsFunc(r.Entries, func(e latency.Entry) bool { return e.Reconnected && e.Name() == path }) {
+	twice := func(e latency.Entry) bool {
+		return e.Name() == path && r.Plan.SecondState(e.Network) && analysis.MayWait(r.Plan, e)
+	}
+	if otherState(r, c) == nil && slices.ContainsFunc(r.Entries, twice) { // as with synced commits
 		conditions = append(conditions, beforeReconnection)
 	}
 	if n := r.Plan.UntimedCalls(path); n > 0 {

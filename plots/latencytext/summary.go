@@ -70,7 +70,7 @@ func load(r *latency.Record) string {
 	var parts []string
 	rounds := r.Plan.Rounds
 	for _, c := range latency.Comparisons(r.Entries) {
-		if !c.Superseded() {
+		if !c.Discarded() {
 			rounds = min(rounds, c.Rounds())
 		}
 	}
@@ -122,14 +122,15 @@ type metricGroup struct {
 	state  string // of the replica, if the network was measured in both
 }
 
-// metricGroups returns the acquire in each state of the replica, the job and the job with synced commits of each
+// metricGroups returns the acquire and the job in each state of the replica, and the job with synced commits, of each
 // network, as far as they were measured. Only the acquire has the control.
 func metricGroups(r *latency.Record) (groups []metricGroup) {
 	for _, t := range latency.Tables(r.Entries) {
 		before := BeforeReconnection(t)
 		for _, g := range []metricGroup{
 			{t.Acquire, latency.SpanAcquire, r.Plan, before}, {t.Reconnected, latency.SpanAcquire, r.Plan, AfterReconnection},
-			{t.Job, latency.SpanJob, r.Plan, before}, {t.Synced, latency.SpanJob, r.Plan, before},
+			{t.Job, latency.SpanJob, r.Plan, before}, {t.Reconnected, latency.SpanJob, r.Plan, AfterReconnection},
+			{t.Synced, latency.SpanJob, r.Plan, before},
 		} {
 			g.Entries = slices.DeleteFunc(slices.Clone(g.Entries), func(e *latency.Entry) bool {
 				return !e.Measures(g.metric) || e.Control && g.metric == latency.SpanJob
@@ -144,11 +145,13 @@ func metricGroups(r *latency.Record) (groups []metricGroup) {
 
 // heading names the state of the replica in place of the network, if there are two.
 func (g metricGroup) heading() string {
-	heading := fmt.Sprintf("%s at %s/s, %s", g.metric, units.Rate(g.RatePerS), cmp.Or(g.state, Network(g.plan, g.Network)))
+	rate := g.RateOf(g.metric)
+	heading := fmt.Sprintf("%s at %s%s, %s", g.metric, perSecond(rate), amongLocks(rate, g.RatePerS),
+		cmp.Or(g.state, Network(g.plan, g.Network)))
 	if g.LedgerSync {
 		heading += ", commits synced"
-	} else if g.RatePerS < g.plan.RatePerS {
-		heading += fmt.Sprintf(" (lowered from %s/s)", units.Rate(g.plan.RatePerS))
+	} else if g.plan.Halved(g.Conditions) && (g.metric == latency.SpanJob || g.RatePerS < g.plan.RatePerS) {
+		heading += fmt.Sprintf(" (lowered from %s)", perSecond(cmp.Or(g.plan.JobRatePerS, g.plan.RatePerS)))
 	}
 	return heading
 }
@@ -186,17 +189,21 @@ func (g metricGroup) row(e *latency.Entry, columns summaryColumns) []string {
 	return columns.row(rowName(g.plan, e, g.metric), levels, costs, units.Percent(analysis.FailedRatio(*e, g.metric)))
 }
 
-// Comparable reports whether neither a path nor the baseline of its comparison has a problem in a metric.
-func Comparable(c latency.Comparison, e *latency.Entry, metric latency.SpanName) bool {
-	return analysis.ProblemOf(*e, metric) == nil && analysis.ProblemOf(*c.Baseline(), metric) == nil
+// Comparable reports whether neither a path nor the baseline of its comparison has a problem in a percentile.
+func Comparable(c latency.Comparison, e *latency.Entry, metric latency.SpanName, at results.Percentile) bool {
+	return analysis.ProblemAt(*e, metric, at) == nil && analysis.ProblemAt(*c.Baseline(), metric, at) == nil
 }
 
 // QuoteAdded quotes what a path adds to a percentile of the baseline. If they are not Comparable, a word says why.
 func QuoteAdded(c latency.Comparison, e *latency.Entry, metric latency.SpanName, at results.Percentile) Quote {
-	switch problem := analysis.ProblemOf(*e, metric); {
-	case problem != nil:
-		return Quote{Value: ProblemWord(problem)}
-	case !Comparable(c, e, metric):
+	own := analysis.ProblemAt(*e, metric, at)
+	switch problem := cmp.Or(own, analysis.ProblemAt(*c.Baseline(), metric, at)); {
+	case problem == nil:
+	case problem.Kind == analysis.BusyServers:
+		return Quote{Value: "servers too busy"}
+	case own != nil:
+		return Quote{Value: ProblemWord(own)}
+	default:
 		return Quote{Value: "inconclusive"}
 	}
 	return QuoteCost(e.Cost[metric][at])

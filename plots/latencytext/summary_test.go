@@ -51,17 +51,6 @@ func stallRound(r *latency.Record, noise latency.Noise) {
 	})
 }
 
-// waitAtLedger makes the median job of every round take ns longer at the ledger than the fastest.
-func waitAtLedger(r *latency.Record, ns int64) {
-	effect := resultstest.SpanOf(500e3 + ns)
-	effect.MinNS = 500e3
-	eachPath(r, func(e *latency.Entry) {
-		for _, round := range e.Rounds {
-			round.Spans[latency.SpanEffect] = effect
-		}
-	})
-}
-
 func TestDetails_Bursts(t *testing.T) {
 	r := fourPaths()
 	r.Entries = r.Entries[:2]
@@ -87,19 +76,17 @@ func TestSummary_Golden(t *testing.T) {
 		"stalled-in-snapshot": func(r *latency.Record) {
 			stallRound(r, latency.Noise{WindowNS: 2e9, CPUs: 2, StealRatio: 0.005, Strained: true})
 		},
-		"job-queued": func(r *latency.Record) {
-			jobs := fourPaths()
-			waitAtLedger(r, 4e6)
-			eachPath(r, func(e *latency.Entry) { e.JobQueued = true })
-			eachPath(jobs, func(e *latency.Entry) { e.RatePerS, e.JobOnly = 500, true })
-			r.Entries = append(r.Entries, jobs.Entries...)
+		"busy-servers": func(r *latency.Record) {
+			eachPath(r, func(e *latency.Entry) {
+				for i := range e.Rounds {
+					e.Rounds[i].ServersBusyRatio = 0.65
+				}
+			})
 		},
-		"no-queue": func(r *latency.Record) {
-			jobs := fourPaths()
-			waitAtLedger(r, 2e6)
-			waitAtLedger(jobs, 3e6)
-			eachPath(jobs, func(e *latency.Entry) { e.RatePerS, e.JobOnly, e.JobQueued = 500, true, true })
-			r.Entries = append(r.Entries, jobs.Entries...)
+		"slow-with-all-jobs": func(r *latency.Record) {
+			r.Plan.JobRatePerS = 250
+			eachPath(r, func(e *latency.Entry) { e.JobRatePerS, e.Solo = 250, new(resultstest.Round(0, 1e6)) })
+			r.Entries[2].Solo.Whole = &r.Entries[2].Solo.Counts
 		},
 		"busy-disk": func(r *latency.Record) {
 			synced := fourPaths()
@@ -164,7 +151,7 @@ func TestSummary_Golden(t *testing.T) {
 		"lower-rate": func(r *latency.Record) {
 			jobs := fourPaths()
 			eachPath(r, func(e *latency.Entry) { e.Effect = latency.EffectNone })
-			eachPath(jobs, func(e *latency.Entry) { e.RatePerS, e.JobOnly, e.NeedsHeadroom = 500, true, true })
+			eachPath(jobs, func(e *latency.Entry) { e.RatePerS, e.NoAcquire = 500, true })
 			r.Entries = append(r.Entries, jobs.Entries...)
 		},
 		"client": func(r *latency.Record) {

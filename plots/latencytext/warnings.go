@@ -26,7 +26,8 @@ func Warnings(r *latency.Record) []string {
 		stalls = stallNote(r)
 	}
 	return text.NonEmpty([]string{
-		errorNote(entries), abortedNote(r), failoverNote(r), rateNote(r),
+		errorNote(entries), abortedNote(r), failoverNote(r),
+		text.JoinNonEmpty(" ", halvedNote(r), r.RateNote, keptUpNote(r)),
 		utilizationNote(r, entries), rttNote(entries), stalls, heldUpNote(r),
 		Disturbed(r), leftOutOfSummary(r.Entries),
 		SkippedJobs(r), notRunNote(r.Plan), unavailableNote(r.Environment), releaseNote(r),
@@ -71,12 +72,12 @@ func failoverNote(r *latency.Record) string {
 }
 
 // utilizationNote warns if the lock servers were busy enough for acquires to queue for their CPUs. Jobs that queue
-// at the ledger are reported by analysis.Queued instead.
+// at the ledger are reported by analysis.TooBusy instead.
 func utilizationNote(r *latency.Record, entries []*latency.Entry) string {
 	const busy = 0.7
 	cpus, highest := float64(len(r.Environment.Placement.ServerCPUs)), 0.0
 	for _, e := range entries {
-		if !e.NeedsHeadroom {
+		if e.Effect != latency.EffectCharge || r.Plan.Keys > 0 || r.Plan.External() {
 			highest = max(highest, analysis.ServerCPUs(*e))
 		}
 	}

@@ -69,8 +69,8 @@ func conditionsTag(c latency.Conditions) string {
 	if c.LedgerSync {
 		tag += ";ledger-sync=true"
 	}
-	if c.SecondAttempt {
-		tag += ";second-attempt=true"
+	if c.JobRatePerS > 0 {
+		tag += ";job-rate=" + strconv.FormatFloat(c.JobRatePerS, 'f', -1, 64)
 	}
 	return tag
 }

@@ -1,6 +1,7 @@
 package latency
 
 import (
+	"cmp"
 	"math"
 	"slices"
 
@@ -11,13 +12,35 @@ import (
 // Conditions are what two paths must have in common to be compared.
 type Conditions struct {
 	RatePerS float64 `json:"rate_per_s"` // offered, by all drivers together
-	Effect   Effect  `json:"effect"`
+	// JobRatePerS, if not 0, is the rate of the whole jobs, which is then lower. The other operations take their lock, hold
+	// it for as long as a payment takes, and release it. They count only for the acquire.
+	JobRatePerS float64 `json:"job_rate_per_s,omitempty"`
+	Effect      Effect  `json:"effect"`
 	results.Network
 	// LedgerSync is set if the paths were measured a second time on the same network, with a ledger that syncs
-	// each commit to disk. That measurement has its own rate, and reports only the latency of the whole job.
+	// each commit to disk. That measurement has its own rate of whole jobs, and reports only their latency.
 	LedgerSync bool `json:"ledger_sync,omitempty"`
-	// SecondAttempt is set if the job was measured again under the same other conditions (see Entry.JobQueued).
-	SecondAttempt bool `json:"second_attempt,omitempty"`
+	// Repeated is set only in a record from before run/v11, if that has earlier rounds with the same other conditions.
+	Repeated bool `json:"repeated,omitempty"`
+}
+
+// JobRate returns the rate of the whole jobs, per second.
+func (c Conditions) JobRate() float64 { return cmp.Or(c.JobRatePerS, c.RatePerS) }
+
+// WithJobRate returns the conditions with at most so many whole jobs a second.
+func (c Conditions) WithJobRate(perS float64) Conditions {
+	if c.JobRatePerS = 0; perS < c.RatePerS {
+		c.JobRatePerS = perS
+	}
+	return c
+}
+
+// RateOf returns the rate of the operations that count for a span, per second.
+func (c Conditions) RateOf(span SpanName) float64 {
+	if span.InAcquire() {
+		return c.RatePerS
+	}
+	return c.JobRate()
 }
 
 // suffix returns the end of a label, such as @ledger=1ms,synced.
@@ -71,13 +94,6 @@ func (c Comparison) Baseline() *Entry {
 // Subjects returns the paths without the control.
 func (c Comparison) Subjects() []*Entry {
 	return slices.DeleteFunc(slices.Clone(c.Entries), func(e *Entry) bool { return e.Control })
-}
-
-// Superseded reports whether another comparison replaces all results of this one (see Entry.JobQueued).
-func (c Comparison) Superseded() bool {
-	return c.Entries[0].JobQueued && !slices.ContainsFunc(c.Entries, func(e *Entry) bool {
-		return e.Measures(SpanAcquire)
-	})
 }
 
 // Rounds returns how many rounds every path has completed.

@@ -21,32 +21,21 @@ type Entry struct {
 	// network take by themselves, so no Cost is computed for them.
 	Control bool         `json:"control"`
 	Kind    results.Kind `json:"kind"`
-	// NeedsHeadroom is set if the result is valid only as long as jobs do not queue at the ledger, because such a
-	// queue would be an artifact of running all servers on one machine. It is not set in a sweep, with hot keys or
-	// on the user's servers, where a queue is part of the result, or once the jobs' wait has proved to be no queue.
-	NeedsHeadroom bool `json:"needs_headroom,omitempty"`
-	// RarelyIdle is set at rates that keep the ledger's CPU awake. A wait at the ledger is then a queue, and not the
-	// slow start of a halted CPU.
-	RarelyIdle bool `json:"rarely_idle,omitempty"`
-	// JobOnly is set if another Entry in the record has the latency of the acquire, at the planned rate. Either the job
-	// had to be measured at a lower rate, or the ledger would have delayed the acquire on a CPU that they share.
-	JobOnly bool `json:"job_only,omitempty"`
-	// JobQueued is set if jobs waited too long at the ledger during the rounds, so that their latency is not reported.
-	// Another Entry in the record has the job.
-	JobQueued bool `json:"job_queued,omitempty"`
-	// Reconnected is set if the entry only repeats the acquire of another one, with ReplicaNagle.
-	Reconnected bool `json:"reconnected,omitempty"`
+	Scope   `json:"scope,omitzero"`
+	// LedgerQueue is set only in a record from before run/v11 (see migrate.go). It says how long the jobs have queued at
+	// the ledger, if that was too long for their latency to be reported.
+	LedgerQueue string `json:"ledger_queue,omitempty"`
 	// HeldNS is the time of the payment if the job holds a connection to the ledger meanwhile, and 0 otherwise.
 	HeldNS int64 `json:"held_ns,omitempty"`
 	// Durability is nil for the controls.
 	Durability *Durability `json:"durability,omitempty"`
-	// Solo is a round of the path alone, before the others. It checks that the path sustains the
-	// rate and measures its resource usage, and counts in no percentile. It is nil for controls, in a sweep at other
-	// rates than the user's, in a run with several drivers, and for the acquires of a path whose jobs have sustained the
-	// rate.
+	// Solo is a round of the path alone, before the others. It checks that the path sustains the rate and measures its
+	// resource usage, and counts in no percentile. All its jobs are whole, unless that was too much for the path. It is
+	// nil for controls, in a sweep at other rates than the user's, in a run with several drivers, and in the second state
+	// of the replica.
 	Solo   *Round  `json:"solo,omitempty"`
 	Rounds []Round `json:"runs"` // one for each round
-	// FailedSolo is the solo round at twice the rate, if this path is the one for which the rate was lowered.
+	// FailedSolo is the solo round with twice as many whole jobs, if this path is the one for which they were halved.
 	FailedSolo *Round `json:"failed_solo,omitempty"`
 	// IdleStalls are those of Redis without any load, right after a step in most of whose rounds it has stalled.
 	IdleStalls ServerStalls `json:"idle_stalls,omitzero"`
@@ -96,9 +85,9 @@ func (e Entry) IsClient() bool { return len(e.Summary[SpanClientCall]) > 0 }
 func (e Entry) Measures(span SpanName) bool {
 	switch span {
 	case SpanAcquire, SpanAcquireIntended, SpanAcquireQuiet:
-		return !e.Lockless() && !e.LedgerSync && !e.JobOnly
+		return !e.Lockless() && !e.LedgerSync && !e.NoAcquire
 	case SpanJob, SpanJobIntended, SpanJobQuiet, SpanEffect:
-		return e.Effect == EffectCharge && !e.JobQueued && !e.Reconnected
+		return e.Effect == EffectCharge && !e.NoJob
 	}
 	return true
 }

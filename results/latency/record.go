@@ -11,9 +11,11 @@
 package latency
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"reflect"
+	"slices"
 	"strings"
 	"time"
 
@@ -22,7 +24,7 @@ import (
 
 // Schema names the layout of run.json. It gets a new number when a change breaks
 // existing readers.
-const Schema = "lockcost/run/v10"
+const Schema = "lockcost/run/v11"
 
 // Record is the content of run.json: the record of one `lockcost run` or `lockcost sweep`. All times
 // are in nanoseconds.
@@ -40,7 +42,9 @@ type Record struct {
 	Capacity    []Capacity          `json:"capacity,omitempty"`   // for each path of a sweep
 	CutShort    string              `json:"cut_short,omitempty"`  // why a sweep could not climb to a limit
 	SkippedJobs []SkippedJob        `json:"skipped_jobs,omitempty"`
-	Entries     []Entry             `json:"paths"`
+	// RateNote is set only in a record from before run/v11. It says why the job was measured again (see migrate.go).
+	RateNote string  `json:"rate_note,omitempty"`
+	Entries  []Entry `json:"paths"`
 }
 
 // Driver records whether the driver, which is the process that generates the load, busy-polled or slept while
@@ -81,8 +85,9 @@ type Plan struct {
 // Load says when the operations of a run start.
 type Load struct {
 	RatePerS      float64 `json:"rate_per_s"`
+	JobRatePerS   float64 `json:"job_rate_per_s,omitempty"`  // see Conditions; as planned, before it is halved
 	DurationNS    int64   `json:"duration_ns"`               // measured time of each path in a round
-	JobDurationNS int64   `json:"job_duration_ns,omitempty"` // if set, its minimum in job-only rounds
+	JobDurationNS int64   `json:"job_duration_ns,omitempty"` // if set, its minimum in rounds that measure only the job
 	WarmupNS      int64   `json:"warmup_ns"`                 // load before the measured window; longer with long RTTs
 	SliceNS       int64   `json:"slice_ns"`                  // shortest turn of a path within a round
 	Rounds        int     `json:"rounds"`                    // number of rounds on each network
@@ -90,6 +95,23 @@ type Load struct {
 	Workers       int     `json:"workers"`                   // maximum number of operations in flight
 	OpTimeoutNS   int64   `json:"op_timeout_ns"`
 	Seed          uint64  `json:"seed"`
+}
+
+// MaxSyncedRate is the highest rate of whole jobs, per second, with Conditions.LedgerSync.
+const MaxSyncedRate = 250
+
+// Halved reports whether conditions have fewer whole jobs than the plan asks for, because a path did not keep up.
+func (p Plan) Halved(c Conditions) bool {
+	planned := cmp.Or(p.JobRatePerS, p.RatePerS)
+	if c.LedgerSync && p.Keys == 0 {
+		planned = min(planned, MaxSyncedRate)
+	}
+	return p.Sweep == nil && c.JobRate() < planned
+}
+
+// SecondState reports whether a run repeats one of its networks as n, as it is after the replica has reconnected.
+func (p Plan) SecondState(n results.Network) bool {
+	return p.Sweep == nil && n.ReplicaNagle && !slices.Contains(p.Networks, n)
 }
 
 // Locking says which locks the jobs take, and how.

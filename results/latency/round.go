@@ -20,6 +20,9 @@ type Round struct {
 	Aborted     string    `json:"aborted,omitempty"` // the error that interrupted it, such as a dead server
 	Judgment
 	Counts
+	// Whole counts only the whole jobs, and JobRatePerS is their planned rate. Both are unset if all jobs were whole.
+	Whole        *Counts                   `json:"whole_jobs,omitempty"`
+	JobRatePerS  float64                   `json:"job_rate_per_s,omitempty"`
 	RatePerS     float64                   `json:"rate_per_s"`     // planned, for the drivers that made this round
 	AchievedPerS float64                   `json:"achieved_per_s"` // completions within the window
 	Spans        map[SpanName]results.Span `json:"spans"`
@@ -77,6 +80,9 @@ type Proxies struct {
 
 // Usage is what the operations of a round have asked of the servers.
 type Usage struct {
+	// ServersBusyRatio is the share of the time of their CPUs, 0 to 1, that lockcost's own servers used for all the paths
+	// that took turns. It is 0 if that is unknown.
+	ServersBusyRatio float64 `json:"servers_busy_ratio,omitempty"`
 	// CPUNS is the mean CPU time that an operation took on each server. If several paths were interleaved, CPUNS
 	// is nil and Work is zero.
 	CPUNS      map[string]float64 `json:"cpu_ns_per_op,omitempty"`
@@ -84,7 +90,7 @@ type Usage struct {
 	ServerCPUs int                `json:"server_cpus,omitempty"` // how many the servers shared; 0 if unknown
 }
 
-// Work is the mean number of round trips, commits and calls of an operation. A count is nil if it
+// Work is the mean number of round trips, commits and calls of a whole job. A count is nil if it
 // is unknown.
 type Work struct {
 	RedisRoundTrips *float64 `json:"redis_round_trips"` // counted by the client
@@ -204,11 +210,19 @@ type DriverStats struct {
 }
 
 // Failed counts the errors of all kinds.
-func (r Round) Failed() (n int64) {
-	for _, count := range r.Errors {
+func (c Counts) Failed() (n int64) {
+	for _, count := range c.Errors {
 		n += count
 	}
 	return n
+}
+
+// CountsOf returns the counts of the operations that a span applies to.
+func (r Round) CountsOf(span SpanName) Counts {
+	if r.Whole != nil && !span.InAcquire() {
+		return *r.Whole
+	}
+	return r.Counts
 }
 
 // VerdictOf returns the verdict of a span, and its reasons. What goes wrong under the lock,
@@ -226,7 +240,7 @@ func (r Round) FailedIn(span SpanName) (failed, timedOut int64) {
 	if span.InAcquire() {
 		return r.Failed() - r.FailedAfterAcquire, r.TimedOut - r.TimedOutAfterAcquire
 	}
-	return r.Failed(), r.TimedOut
+	return r.CountsOf(span).Failed(), r.CountsOf(span).TimedOut
 }
 
 // Failures counts the operations that did not reach the end of a span, whatever the reason was, and all operations
@@ -236,7 +250,8 @@ func (r Round) Failures(span SpanName) (failed, offered int64) {
 		return c.Jobs - c.Granted, c.Jobs
 	}
 	errors, _ := r.FailedIn(span)
-	return errors + r.Expired + r.Unreplicated + r.Held, r.Offered
+	c := r.CountsOf(span)
+	return errors + c.Expired + c.Unreplicated + c.Held, c.Offered
 }
 
 // Censored counts the operations whose latency is unknown because they never started or timed out.

@@ -96,7 +96,7 @@ const (
 	DoubtBacklog  Doubt = "backlog"  // the path did not keep up, so a longer run may be slower
 	DoubtStall    Doubt = "stall"    // it depends on stalls, of which the samples may not have their true share
 	DoubtHeadroom Doubt = "headroom" // jobs queued because the servers share this machine
-	DoubtRate     Doubt = "rate"     // the SLO was met, but below the planned rate
+	DoubtRate     Doubt = "rate"     // the SLO was met, but with fewer whole jobs than planned
 	DoubtSkipped  Doubt = "skipped"  // see SkippedJob
 )
 
@@ -106,14 +106,16 @@ const Never int64 = 1<<53 - 1
 
 // SLOCheck is the verdict on one SLO for one path on one network, with the evidence.
 type SLOCheck struct {
-	SLO         SLO         `json:"slo"`
-	Path        string      `json:"path"` // see Entry.Label; "" with DoubtNotRun
-	Span        SpanName    `json:"span"` // that of the SLO, or what replaces the acquire for this path
-	RatePerS    float64     `json:"rate_per_s"`
-	Outcome     SLOOutcome  `json:"outcome"`
-	Doubt       Doubt       `json:"doubt,omitempty"`
-	Disturbance Disturbance `json:"disturbance,omitempty"` // the main kind of noise, which matters with DoubtNoise
-	Reconnected bool        `json:"reconnected,omitempty"` // see Entry.Reconnected
+	SLO      SLO      `json:"slo"`
+	Path     string   `json:"path"`       // see Entry.Label; "" with DoubtNotRun
+	Span     SpanName `json:"span"`       // that of the SLO, or what replaces the acquire for this path
+	RatePerS float64  `json:"rate_per_s"` // of the operations that count for Span
+	// LockRatePerS is set if the locks were taken at a higher rate, because only some jobs were whole.
+	LockRatePerS float64     `json:"lock_rate_per_s,omitempty"`
+	Outcome      SLOOutcome  `json:"outcome"`
+	Doubt        Doubt       `json:"doubt,omitempty"`
+	Disturbance  Disturbance `json:"disturbance,omitempty"` // the main kind of noise, which matters with DoubtNoise
+	Reconnected  bool        `json:"reconnected,omitempty"` // see Plan.SecondState
 	// OnlyWhenQuiet is set if the SLO is met, but the percentile is above the limit with the disturbed moments.
 	OnlyWhenQuiet bool `json:"only_when_quiet,omitempty"`
 	// ValueNS is the SLO's percentile if each failed operation counts as Never, or 0 with too few samples. Interval is

@@ -4,27 +4,29 @@ import (
 	"slices"
 )
 
-// Table holds the results for one network as the reports show them, with a row for each path. It joins
-// up to four comparisons, which may differ in their rates. If the job was measured again, it has the result that
-// counts.
+// Table holds the results for one network as the reports show them, with a row for each path.
 type Table struct {
-	// Acquire and Job are the same comparison, unless they were measured separately (see Entry.JobOnly).
+	// Acquire and Job are the same comparison, unless a Scope says otherwise.
 	Acquire, Job Comparison
 	Synced       Comparison // the job with synced commits; it has no paths if that was not measured
-	Reconnected  Comparison // the acquire after the replica has reconnected, likewise; see Entry.Reconnected
+	// Reconnected has the paths that wait for replicas, and the baseline, in the second state of the replica. It has none
+	// if only one state was measured.
+	Reconnected Comparison
 }
 
 // Tables groups the comparisons of a run without hot keys by their network.
 func Tables(entries []Entry) (tables []Table) {
 	for _, c := range Comparisons(entries) {
-		network := c.Network
-		network.ReplicaNagle = network.ReplicaNagle && !c.Entries[0].Reconnected
-		i := slices.IndexFunc(tables, func(t Table) bool { return t.Job.Network == network })
+		i := slices.IndexFunc(tables, func(t Table) bool {
+			n := t.Job.Network
+			n.ReplicaNagle = c.ReplicaNagle
+			return n == c.Network
+		})
 		switch {
 		case i < 0:
 			tables = append(tables, Table{Acquire: c, Job: c})
-		case c.Superseded():
-		case c.Entries[0].Reconnected:
+		case c.Discarded():
+		case c.Network != tables[i].Job.Network:
 			tables[i].Reconnected = c
 		case c.LedgerSync:
 			tables[i].Synced = c

@@ -50,10 +50,10 @@ func TestRun_StatesOfTheReplica(t *testing.T) {
 			"--op-timeout 10s --wait-timeout 5s --nodes sentinel=0 --quiet --out "+dir+" "+flags)...)
 		var got []string
 		for _, e := range must(runstore.Runs.Load(dir))(t).Entries {
-			if e.ReplicaNagle && e.Measures(latency.SpanAcquire) && !e.Measures(latency.SpanJob) && len(e.Rounds) == 1 {
+			if e.ReplicaNagle && e.Measures(latency.SpanAcquire) && e.Measures(latency.SpanJob) && len(e.Rounds) == 1 {
 				got = append(got, e.Name())
 			} else if e.ReplicaNagle {
-				t.Errorf("%s: %s is not one round of only the acquire", flags, e.Label())
+				t.Errorf("%s: %s is not one round of the acquire and the job", flags, e.Label())
 			}
 		}
 		if !slices.Equal(got, want) || strings.Contains(summary, "the best case for WAIT") != (want == nil) {

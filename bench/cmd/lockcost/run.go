@@ -76,7 +76,9 @@ With its own servers, it leaves out what other work disturbed, unless LOCKCOST_N
 	group(c, groupLoad, func(set *pflag.FlagSet) {
 		set.Var(roundDuration{&plan.Duration, &plan.JobDuration}, "duration",
 			"time for which each path is measured in a round; the default is longer if --rate is below 1000; "+
-				"with 400ms,job=2s, rounds that measure only the job have a time of their own")
+				"with 400ms,job=2s, the rounds of --ledger-sync have a time of their own")
+		set.Float64Var(&plan.JobRate, "job-rate", 0, "`number` of the jobs per second that also use the ledger; "+
+			"the others only hold their lock (default: all on your ledger, and as many as lockcost's own has room for)")
 	})
 	group(c, "Hot keys (one long round; --hold is 5ms unless set)", func(set *pflag.FlagSet) {
 		hotKeyFlags(set, &plan.Keys, &plan.HotShare)
@@ -88,9 +90,9 @@ With its own servers, it leaves out what other work disturbed, unless LOCKCOST_N
 	group(c, groupStarted, func(set *pflag.FlagSet) {
 		set.BoolVar(&plan.ReplicaNagle, "replica-nagle", false,
 			"with --replica-rtt, simulate only a replica that has reconnected, whose answers to WAIT Nagle's algorithm "+
-				"delays; with =false, only one that never has (default: WAIT's acquire in both states)")
+				"delays; with =false, only one that never has (default: WAIT in both states)")
 		set.BoolVar(&plan.LedgerSync, "ledger-sync", false,
-			"also measure with a ledger that fsyncs every commit, using the first RTTs and a rate that the disk can sustain")
+			"also measure with a ledger that fsyncs every commit, using the first RTTs and as many jobs as the disk sustains")
 	})
 	return c
 }
@@ -252,7 +254,7 @@ func (f *runFlags) run(c *cobra.Command, _ []string) error {
 			if problem := unmeasuredPaths(r); problem != "" && !f.plan.SkipUnsupported { // the user has asked for them
 				return problem
 			}
-			return cmp.Or(latencytext.Problems(r), latencytext.LowerRate(r))
+			return cmp.Or(latencytext.Problems(r), latencytext.Unsustained(r))
 		},
 	})
 }

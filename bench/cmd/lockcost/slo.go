@@ -27,17 +27,17 @@ func parseSLOs(args []string) (slos []latency.SLO, err error) {
 // checkSLOs rejects the SLOs that the planned run could not verify, for example because it has too few samples.
 func checkSLOs(p *cost.Plan) error {
 	for _, slo := range p.SLOs {
-		duration := p.Duration
-		if slo.Span == latency.SpanJob && p.JobDuration > 0 { // the machine decides which of the two applies
-			duration = min(duration, p.JobDuration)
+		rate := p.Rate
+		if slo.Span == latency.SpanJob {
+			rate = cmp.Or(p.JobRate, rate)
 		}
-		samples := int64(p.Rate * duration.Seconds() * float64(p.Rounds))
+		samples := int64(rate * p.Duration.Seconds() * float64(p.Rounds))
 		// Whatever the SLO's percentile, a run with too few samples for a P99 is inconclusive.
 		need := max(results.MinSamples(slo.Percentile), results.MinSamples(results.P99))
 		if err := cmp.Or(
 			experiment.ErrorIf(p.Share.Count > 0, "--slo cannot be used with --driver: one driver sees only part of the load"),
 			experiment.ErrorIf(slo.Span == latency.SpanJob && !p.Ledger, "--slo %s: needs a ledger", slo),
-			experiment.ErrorIf(slo.Span == latency.SpanJob && p.LedgerSync && p.Rate > cost.MaxSyncedRate && p.Keys == 0,
+			experiment.ErrorIf(slo.Span == latency.SpanJob && p.LedgerSync && rate > latency.MaxSyncedRate && p.Keys == 0,
 				"--slo %s: --ledger-sync measures at a lower rate; use --durability strict to sync at --rate", slo),
 			experiment.ErrorIf(samples < need, "--slo %s: needs %d samples, but the run has %d: raise --rounds or --duration",
 				slo, need, samples),

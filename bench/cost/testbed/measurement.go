@@ -139,7 +139,7 @@ func (m *measurement) run(ctx context.Context) ([]latency.Round, error) {
 		return job.Classify(err)
 	}
 	plan.Observe = m.observe
-	var endCount func(context.Context, *latency.Round, int64, int)
+	var endCount func(context.Context, *latency.Round, monitor.Operations)
 	if len(m.schedule.Paths) == 1 { // the servers' counters cannot be split among paths
 		endCount = monitor.CountWork(ctx, m.meter, m.sessions[0])
 	}
@@ -157,13 +157,15 @@ func (m *measurement) run(ctx context.Context) ([]latency.Round, error) {
 	if watcher != nil {
 		plan.Noise = watcher.Moments
 	}
+	serversBusy := monitor.WatchCPUs(m.Stack)
 	recordings, err := load.Interleave(ctx, plan, jobs)
+	busy := serversBusy(plan.Warmup + plan.Duration)
 	seen := watcher.Stop()
 	stopSeeding()
 
 	cleanup, cancel := context.WithTimeout(context.WithoutCancel(ctx), dataset.CleanupTimeout)
 	defer cancel()
-	rounds := toRounds(recordings, m.schedule.Round)
+	rounds := toRounds(recordings, m.schedule.Conditions, m.schedule.Round)
 	failovers := m.primary.Changes(cleanup)
 	err = errors.Join(err, stopProxies(cleanup, rounds), m.sessions.err())
 	if len(rounds) == 0 {
@@ -172,9 +174,13 @@ func (m *measurement) run(ctx context.Context) ([]latency.Round, error) {
 	// After Ctrl-C, fewer slots have run than planned, and only those have keys to remove.
 	m.data.Slots = recordings[0].Slots
 	if endCount != nil {
-		endCount(cleanup, &rounds[0], recordings[0].Slots, max(plan.Share.Count, 1))
-		if m.data.HasOrders() && recordings[0].Slots > 0 {
-			rounds[0].Work.ProviderCalls = new(float64(m.tasks[0].Calls.Load()) / float64(recordings[0].Slots))
+		all := monitor.Operations{All: recordings[0].Slots, Whole: recordings[0].Slots, Drivers: max(plan.Share.Count, 1)}
+		if plan.PartialRatio > 0 {
+			all.Whole = m.tasks[0].Jobs.Load()
+		}
+		endCount(cleanup, &rounds[0], all)
+		if m.data.HasOrders() && all.Whole > 0 {
+			rounds[0].Work.ProviderCalls = new(float64(m.tasks[0].Calls.Load()) / float64(all.Whole))
 		}
 	}
 	err = errors.Join(err, m.logs.Close())
@@ -185,7 +191,7 @@ func (m *measurement) run(ctx context.Context) ([]latency.Round, error) {
 		hot.Record(&rounds[0], recordings[0])
 	}
 	seen.DisturbedRatio = recordings[0].DisturbedRatio
-	m.annotate(rounds, failovers, seen)
+	m.annotate(rounds, failovers, seen, busy)
 	m.addStalls(rounds)
 	m.audit(ctx, rounds)
 	return rounds, err
@@ -224,7 +230,7 @@ func (m *measurement) audit(ctx context.Context, rounds []latency.Round) {
 	var done int64
 	var subjects []string
 	for i, path := range m.schedule.Paths {
-		done += rounds[i].Granted
+		done += rounds[i].CountsOf(latency.SpanJob).Granted
 		add(latency.Anomaly{
 			Kind: latency.LostLock, Count: rounds[i].Errors[lock.Kind(lock.ErrLost)], Paths: []string{path.Label()},
 			Cause: m.plan.CauseOfLoss(path),
@@ -263,15 +269,15 @@ func (p Plan) CauseOfLoss(path workloads.Path) string {
 	}
 }
 
-// annotate adds the failovers, the noise and each session's pool statistics to the rounds. It also
+// annotate adds the failovers, the noise, the servers' load and each session's pool statistics to the rounds. It also
 // warns of lost sessions.
-func (m *measurement) annotate(rounds []latency.Round, failovers []string, seen latency.Noise) {
+func (m *measurement) annotate(rounds []latency.Round, failovers []string, seen latency.Noise, serversBusy float64) {
 	for i, session := range m.sessions {
 		round := &rounds[i]
 		round.RatePerS, round.ServerCPUs = m.schedule.RatePerS/float64(max(m.plan.Share.Count, 1)), len(m.Stack.Pinned)
 		round.Driver.MinUseNS, round.Driver.MeanUseNS = m.tasks[i].Use.Nanoseconds()
 		round.Driver.BlocksConnection = m.schedule.Paths[i].BlocksConnection(m.plan.Settings())
-		round.Failovers = failovers
+		round.Failovers, round.ServersBusyRatio = failovers, serversBusy
 		round.Noise, round.Disturbance = seen, analysis.Disturbance(seen)
 		lockWait, ledgerWait := session.PoolWaits()
 		round.Driver.PoolSize, round.Driver.PoolWaitNS = session.PoolSize, int64(lockWait)

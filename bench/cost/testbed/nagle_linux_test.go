@@ -59,7 +59,11 @@ func TestProxy_AgreesWithDelayedPackets(t *testing.T) {
 	const rtt, rate = 8 * time.Millisecond, 125
 	delayPackets(t, rtt)
 	envtest.Retry(t, func(t *testing.T, times *envtest.Times) {
-		proxied := processtest.StartWith(t, backend, env.Spec{Replicas: 1, Delays: true})
+		proxied := map[string]*env.Stack{}
+		for _, relay := range []string{"its own process", "the driver"} {
+			proxied[relay] = processtest.StartWith(t, backend, env.Spec{Replicas: 1, Delays: true})
+		}
+		proxied["the driver"].Delayer.RelayInProcess()
 		primary := processtest.RedisOf(t, version, "bind 127.0.0.1 "+nearIP, "protected-mode no", "repl-diskless-sync no")
 		processtest.RedisOf(t, version, "replicaof "+strings.Replace(primary, "127.0.0.1:", farIP+" ", 1))
 		awaitAcknowledgment(t, primary)
@@ -76,16 +80,18 @@ func TestProxy_AgreesWithDelayedPackets(t *testing.T) {
 				network := results.Network{ClientRTTNS: int64(rtt)}
 				packets := measureOnNetwork(t, distant, plan, network, beforeRun, func() {})
 				network.ReplicaRTTNS, network.ReplicaNagle = int64(rtt), nagle
-				proxy := measureOnNetwork(t, proxied, plan, network, beforeRun, func() {})
-				for at, tolerance := range map[results.Percentile]float64{results.P50: 0.1, results.P90: 0.2} {
-					got, _ := proxy.Spans[latency.SpanAcquire].At(at)
-					want, _ := packets.Spans[latency.SpanAcquire].At(at)
-					report := t.Logf
-					if !(math.Abs(float64(got)/float64(want)-1) <= tolerance) {
-						report = times.Errorf
+				for relay, stack := range proxied {
+					proxy := measureOnNetwork(t, stack, plan, network, beforeRun, func() {})
+					for at, tolerance := range map[results.Percentile]float64{results.P50: 0.1, results.P90: 0.2} {
+						got, _ := proxy.Spans[latency.SpanAcquire].At(at)
+						want, _ := packets.Spans[latency.SpanAcquire].At(at)
+						report := t.Logf
+						if !(math.Abs(float64(got)/float64(want)-1) <= tolerance) {
+							report = times.Errorf
+						}
+						report("%s%s: the %s is %v with the proxy in %s, and %v with delayed packets",
+							path, network.Suffix(), at.Title(), time.Duration(got), relay, time.Duration(want))
 					}
-					report("%s%s: the %s is %v with the proxy, and %v with delayed packets",
-						path, network.Suffix(), at.Title(), time.Duration(got), time.Duration(want))
 				}
 			}
 		}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"sync"
 	"time"
 
 	"lockcost/bench/cost/internal/delayserver"
@@ -132,4 +133,18 @@ func referenceError(h *hlog.Histogram) (ns int64) {
 		ns += max(diff, -diff)
 	}
 	return ns
+}
+
+// keepPolling has the driver poll as it does under load, but without any, until stop is called.
+func keepPolling(ctx context.Context) (stop func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	var wg sync.WaitGroup
+	wg.Go(func() {
+		plan := load.Plan{Rate: 1, Duration: time.Hour, Workers: 1, Timeout: time.Second, NoStallDetection: true}
+		_, _ = load.Run(ctx, plan, load.Operation(func(context.Context, *load.Op) error { return nil }).Job)
+	})
+	return func() {
+		cancel()
+		wg.Wait()
+	}
 }

@@ -112,6 +112,9 @@ func (s servers) redisDemand(c latency.Conditions, paths []workloads.Path) workl
 }
 
 func (s servers) ledgerDemand(c latency.Conditions, paths []workloads.Path) workloads.Demand {
+	if !slices.ContainsFunc(paths, workloads.Path.NeedsLedger) { // whose locks may come from the ledger
+		c.RatePerS = c.JobRate()
+	}
 	active := s.activeInLedger(c, paths)
 	busy := s.plan.LedgerRoundTrips() * (s.Stack.Budgets[env.KindLedger].RTT + c.RTT(results.LedgerRTT))
 	if slices.ContainsFunc(paths, func(path workloads.Path) bool { return path.Guard().HoldsTransaction }) {

@@ -118,7 +118,7 @@ func toEntry(p workloads.Path, c latency.Conditions) latency.Entry {
 }
 
 // toRounds converts the recordings of one schedule to rounds. It does not set their verdicts.
-func toRounds(recordings []*load.Recording, round int) []latency.Round {
+func toRounds(recordings []*load.Recording, c latency.Conditions, round int) []latency.Round {
 	var offered int64
 	for _, r := range recordings {
 		offered += r.Offered
@@ -128,11 +128,10 @@ func toRounds(recordings []*load.Recording, round int) []latency.Round {
 		rounds[i] = latency.Round{
 			Number: round, Interleaved: len(recordings), StartedAt: r.WindowStart.UTC(),
 			Interrupted: r.Interrupted, Spans: r.Recorded, Driver: r.Stats,
-			Counts: latency.Counts{
-				Offered: r.Offered, Completed: r.Completed, Expired: r.Expired, Granted: r.Done,
-				Held: r.Refused[job.KindHeld], Unreplicated: r.Refused[job.KindUnreplicated], Errors: r.Failed,
-				TimedOut: r.TimedOut, FailedAfterAcquire: r.FailedLate, TimedOutAfterAcquire: r.TimedOutLate,
-			},
+			Counts: toCounts(r.Counts),
+		}
+		if c.JobRatePerS > 0 {
+			rounds[i].Whole, rounds[i].JobRatePerS = new(toCounts(r.Whole)), c.JobRatePerS
 		}
 		if r.Window > 0 && offered > 0 {
 			// InWindow counts the operations of all paths, because they share the servers' backlog. Divide it in
@@ -142,4 +141,12 @@ func toRounds(recordings []*load.Recording, round int) []latency.Round {
 		}
 	}
 	return rounds
+}
+
+func toCounts(c load.Counts) latency.Counts {
+	return latency.Counts{
+		Offered: c.Offered, Completed: c.Completed, Expired: c.Expired, Granted: c.Done,
+		Held: c.Refused[job.KindHeld], Unreplicated: c.Refused[job.KindUnreplicated], Errors: c.Failed,
+		TimedOut: c.TimedOut, FailedAfterAcquire: c.FailedLate, TimedOutAfterAcquire: c.TimedOutLate,
+	}
 }

@@ -30,9 +30,13 @@ func (p Plan) load(s Schedule) load.Plan {
 	if s.Hot {
 		warmup = max(warmup, s.Duration/10) // give the queues for the hot keys time to form
 	}
+	var partial float64
+	if s.JobRatePerS > 0 {
+		partial = 1 - s.JobRatePerS/s.RatePerS
+	}
 	return load.Plan{
-		Rate: s.RatePerS, Arrivals: p.Arrivals, Seed: p.Seed + uint64(s.Round),
-		Warmup: warmup, Duration: s.Duration * time.Duration(len(s.Paths)), Slice: p.Slice(s.Conditions),
+		Rate: s.RatePerS, PartialRatio: partial, Arrivals: p.Arrivals, Seed: p.Seed + uint64(s.Round),
+		Warmup: warmup, Duration: s.Duration * time.Duration(len(s.Paths)), Slice: p.Slice(s.Conditions, s.Paths...),
 		Workers: p.workers(s.RatePerS), Timeout: p.OpTimeout + p.AcquireTimeout, Hold: p.paying(s.Conditions, s.Paths),
 		Stages: job.Stages, Classify: job.Classify, Share: load.Share{Index: max(p.Share.Number-1, 0), Count: p.Share.Count},
 	}
@@ -57,10 +61,14 @@ func (p Plan) workers(rate float64) int {
 
 // WarmupUnder returns the duration of the unmeasured load before a schedule. Until the first job has ended, the
 // number in flight grows, which would be taken for a backlog.
-func (p Plan) WarmupUnder(c latency.Conditions) time.Duration { return max(p.Warmup, p.jobTime(c)) }
+func (p Plan) WarmupUnder(c latency.Conditions) time.Duration {
+	return max(p.Warmup, p.jobTime(c, p.Paths))
+}
 
 // Overhead returns how much longer a schedule runs than it measures: it warms up, and awaits its last job.
-func (p Plan) Overhead(c latency.Conditions) time.Duration { return p.WarmupUnder(c) + p.jobTime(c) }
+func (p Plan) Overhead(c latency.Conditions) time.Duration {
+	return p.WarmupUnder(c) + p.jobTime(c, p.Paths)
+}
 
 const (
 	// minSlice is the minimum length of a path's turn.
@@ -70,14 +78,14 @@ const (
 	minSliceJobs = 10
 )
 
-// Slice returns the minimum length of a slice under the conditions.
-func (p Plan) Slice(c latency.Conditions) time.Duration {
-	return max(minSlice, minSliceJobs*p.jobTime(c), time.Duration(minSliceJobs*float64(time.Second)/c.RatePerS))
+// Slice returns the minimum length of a slice if the paths take turns under the conditions.
+func (p Plan) Slice(c latency.Conditions, paths ...workloads.Path) time.Duration {
+	return max(minSlice, minSliceJobs*p.jobTime(c, paths), time.Duration(minSliceJobs*float64(time.Second)/c.RatePerS))
 }
 
-// jobTime returns the most time that a job spends at the provider and in injected RTTs.
-func (p Plan) jobTime(c latency.Conditions) time.Duration {
-	d := p.paying(c, p.Paths) + c.RTT(results.ReplicaRTT) + p.RedisRoundTrips(p.Paths...)*c.RTT(results.ClientRTT)
+// jobTime returns the most time that a job of any of the paths spends at the provider and in injected RTTs.
+func (p Plan) jobTime(c latency.Conditions, paths []workloads.Path) time.Duration {
+	d := p.paying(c, paths) + c.RTT(results.ReplicaRTT) + p.RedisRoundTrips(paths...)*c.RTT(results.ClientRTT)
 	if c.Effect == latency.EffectCharge {
 		d += p.LedgerRoundTrips() * c.RTT(results.LedgerRTT)
 	}

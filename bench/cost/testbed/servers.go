@@ -35,6 +35,7 @@ type servers struct {
 	replicaWait time.Duration
 	// ledgerTime is how long a job may spend in the ledger, as timeLedger or the slowest round has found.
 	ledgerTime time.Duration
+	relays     bool // see Demands.RelayInDriver
 	// releaseCommand is the command with which some path releases its lock in place of a script, or "".
 	releaseCommand string
 }
@@ -126,6 +127,9 @@ func (s servers) checkDemands(c latency.Conditions, paths ...workloads.Path) err
 // configure sets the round-trip times of the proxies for network n. It also makes Redis sync every write if one
 // of the paths needs that, and otherwise restores the setting that Redis was started with.
 func (s servers) configure(ctx context.Context, n results.Network, paths ...workloads.Path) error {
+	if s.relays && n.ReplicaRTTNS > 0 {
+		defer keepPolling(ctx)() // a proxy that was calibrated while the driver slept would add too little
+	}
 	if err := setProxies(ctx, s.Stack, s.plan.proxyRTTs(n)); err != nil {
 		return err
 	}

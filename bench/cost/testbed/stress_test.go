@@ -72,7 +72,7 @@ func measureNoted(t *testing.T, plan Plan, fault func(*env.Stack)) (latency.Entr
 		t.Fatal(err)
 	}
 	entries := []latency.Entry{toEntry(s.Paths[0], s.Conditions)}
-	entries[0].Rounds = toRounds([]*load.Recording{recording}, 0)
+	entries[0].Rounds = toRounds([]*load.Recording{recording}, s.Conditions, 0)
 	if err := analysis.Summarize(entries); err != nil {
 		t.Fatal(err)
 	}

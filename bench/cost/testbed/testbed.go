@@ -61,6 +61,9 @@ type Demands struct {
 	// path. SkipJobs moves the other paths from Testbed.Paths to Testbed.SkippedJobs, for good.
 	PaymentRate float64
 	SkipJobs    bool
+	// RelayInDriver moves the proxy of the replicas off the servers' CPUs and into the driver, if that polls. It must not
+	// be set if the driver's own limit could be mistaken for that of a path.
+	RelayInDriver bool
 }
 
 // New prepares the stack for the plan. It calls watch before steps that take long.
@@ -140,6 +143,9 @@ func (t *Testbed) prepare(ctx context.Context, d Demands, watch func(step string
 	watch("calibrating the driver")
 	if t.Driver, err = choosePacing(ctx, t.servers); err != nil {
 		return err
+	}
+	if t.relays = d.RelayInDriver && t.Driver.Spins && t.Stack.Delayer != nil; t.relays {
+		t.Stack.Delayer.RelayInProcess()
 	}
 	if t.plan.Share.Count > 0 { // the warm-up would send the whole rate from each driver
 		return t.join(ctx)

@@ -121,6 +121,13 @@ func (d *delayer) SetNagle(ctx context.Context, on bool) error {
 	return nil
 }
 
+func (d *delayer) RelayInProcess() {
+	if r := d.replication.router; !r.options.InProcess {
+		r.Process, r.options.InProcess = nil, true // the stack closes an earlier one
+		d.replication.Calibration, d.nagle = proxy.Calibration{}, false
+	}
+}
+
 // routeReplicas points each replica at its proxy or at its primary, and waits until all of
 // them acknowledge writes.
 func (d *delayer) routeReplicas(ctx context.Context) (err error) {

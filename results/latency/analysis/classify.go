@@ -47,7 +47,7 @@ func Classify(r latency.Round, e latency.Entry, plan latency.Plan, span latency.
 		c.checkPools()
 	}
 	failed, timedOut := r.FailedIn(span)
-	c.failing.addIf(float64(failed-timedOut) > MaxErrorRatio*float64(r.Offered), latency.ReasonErrors)
+	c.failing.addIf(float64(failed-timedOut) > MaxErrorRatio*float64(r.CountsOf(span).Offered), latency.ReasonErrors)
 	c.failing.addIf(float64(r.Unreplicated) > MaxErrorRatio*float64(r.Offered), latency.ReasonUnreplicated)
 
 	switch all := slices.Concat(c.invalid, c.saturated, c.failing); {
@@ -148,7 +148,8 @@ func (c *classifier) checkTimeouts() {
 	}
 	tolerance := (1 - minAchievedRatio) * float64(c.round.Offered)
 	_, timedOut := c.round.FailedIn(c.span)
-	c.saturated.addIf(float64(timedOut) > tolerance, latency.ReasonTimeouts)
+	c.saturated.addIf(float64(timedOut) > (1-minAchievedRatio)*float64(c.round.CountsOf(c.span).Offered),
+		latency.ReasonTimeouts)
 	if len(c.saturated) > 0 || float64(stats.Queued) > tolerance {
 		c.checkWorkers()
 	}

@@ -16,7 +16,7 @@ func costs(e, base *latency.Entry) (map[latency.SpanName]map[results.Percentile]
 		if !e.Measures(span) || !base.Measures(span) || mostlyFailed(e.Usable(), span) || mostlyFailed(base.Usable(), span) {
 			continue
 		}
-		if span == latency.SpanJob && (Queued(*e) || Queued(*base)) {
+		if span == latency.SpanJob && (e.LedgerQueue != "" || base.LedgerQueue != "") {
 			continue
 		}
 		all[span] = map[results.Percentile]latency.Cost{}
@@ -27,6 +27,7 @@ func costs(e, base *latency.Entry) (map[latency.SpanName]map[results.Percentile]
 			switch {
 			case !at.InTail():
 				c = typicalCost(rounds, baseRounds, span, at)
+			case span == latency.SpanJob && (TooBusy(*e) || TooBusy(*base)):
 			case bounded(e, span, at) && bounded(base, span, at):
 				c, err = pooledCost(rounds, baseRounds, span, at)
 				if c.Interval != nil { // a round that only one path has completed is in its percentile too

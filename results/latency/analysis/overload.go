@@ -39,7 +39,7 @@ func overloadedRound(e latency.Entry, metric latency.SpanName, excuse func(laten
 ) (_ latency.Round, found bool) {
 	rejected := func(round latency.Round) int64 {
 		failed, timedOut := round.FailedIn(metric)
-		return failed - timedOut + round.Unreplicated
+		return failed - timedOut + round.CountsOf(metric).Unreplicated
 	}
 	rounds := filter(counted(e), func(round latency.Round) bool { return !excuse(round, metric) })
 	var total int64

@@ -25,8 +25,9 @@ const (
 	NotMeasured   ProblemKind = "not measured"
 	Overloaded    ProblemKind = "overloaded"                  // the path did not keep up, or too many operations failed
 	Unaudited     ProblemKind = "ledger not audited"          // see latency.Round.AuditFailure
-	NoHeadroom    ProblemKind = "no headroom on this machine" // see Queued
-	BusyDisk      ProblemKind = "busy disk"                   // see DiskTooBusy; only from WhyLowered
+	NoHeadroom    ProblemKind = "no headroom on this machine" // see latency.Entry.LedgerQueue
+	BusyServers   ProblemKind = "busy servers"                // see TooBusy; only from ProblemAt
+	BusyDisk      ProblemKind = "busy disk"                   // see DiskTooBusy; only from WhyHalved
 	InvalidRounds ProblemKind = "invalid rounds"              // the driver or a proxy spoiled too many samples
 	TooFewSamples ProblemKind = "too few samples"
 )
@@ -55,7 +56,7 @@ func ProblemOf(e latency.Entry, metric latency.SpanName) *Problem {
 		problem.Kind = NotMeasured
 	case metric == latency.SpanJob && unaudited != nil:
 		problem.Kind, problem.Round = Unaudited, unaudited[0]
-	case metric == latency.SpanJob && Queued(e):
+	case metric == latency.SpanJob && e.LedgerQueue != "":
 		problem.Kind = NoHeadroom
 	case tooFew && invalid != nil:
 		problem.Kind, problem.Round = InvalidRounds, invalid[0]
@@ -63,6 +64,15 @@ func ProblemOf(e latency.Entry, metric latency.SpanName) *Problem {
 		problem.Kind = TooFewSamples
 	default:
 		return nil
+	}
+	return problem
+}
+
+// ProblemAt is ProblemOf for one percentile, since busy servers spoil only the tail of the job.
+func ProblemAt(e latency.Entry, metric latency.SpanName, at results.Percentile) *Problem {
+	problem := ProblemOf(e, metric)
+	if problem == nil && metric == latency.SpanJob && at.InTail() && TooBusy(e) {
+		return &Problem{Kind: BusyServers, Entry: e, Metric: metric}
 	}
 	return problem
 }
@@ -76,7 +86,7 @@ func Problems(entries []latency.Entry) (all []*Problem) {
 				continue
 			}
 			listed := slices.IndexFunc(all, func(other *Problem) bool { return other.Entry.Label() == e.Label() })
-			switch problem := ProblemOf(e, metric); {
+			switch problem := ProblemAt(e, metric, results.P99); {
 			case problem != nil && listed < 0:
 				all = append(all, problem)
 			case problem.IsResult() && !all[listed].IsResult():

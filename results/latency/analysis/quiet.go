@@ -160,11 +160,11 @@ func RoundsLeft(c latency.Comparison, planned int) int {
 // leftOut returns how many samples of a span are missing from a path's Selected rounds.
 func leftOut(e latency.Entry, span latency.SpanName) (n int64) {
 	for _, round := range e.Rounds {
-		if round.LeftOut {
-			n += round.Offered
+		if offered := round.CountsOf(span).Offered; round.LeftOut {
+			n += offered
 		} else if round.Filtered(span) {
 			failed, _ := round.Failures(span)
-			n += round.Offered - failed - (round.Spans[span.Quiet()].Count - round.Spans[span.Failed()].Count)
+			n += offered - failed - (round.Spans[span.Quiet()].Count - round.Spans[span.Failed()].Count)
 		}
 	}
 	return n
@@ -176,7 +176,8 @@ func LeftOutRatio(e latency.Entry, metrics ...latency.SpanName) (ratio float64) 
 	outcomes := CountOutcomes(&e)
 	for _, metric := range metrics {
 		if e.Measures(metric) && e.HotKey == nil { // no wait for a hot key is left out
-			ratio = max(ratio, outcomes.Ratio(max(leftOut(e, metric), outcomes.Excluded)))
+			_, offered := Failures(e, metric)
+			ratio = max(ratio, float64(leftOut(e, metric))/float64(max(offered, 1)), outcomes.Ratio(outcomes.Excluded))
 		}
 	}
 	return ratio
@@ -202,15 +203,6 @@ func unfiltered(e latency.Entry) latency.Entry {
 		e.Rounds[i].QuietOnly, e.Rounds[i].LeftOut = nil, false
 	}
 	return e
-}
-
-// medianEffect returns the median time of a round's jobs at the ledger, if possible that of its quiet moments, because
-// a burst of noise is no reason to lower the rate.
-func medianEffect(round latency.Round) (_ bounds, ok bool) {
-	if quiet, enough := valueOf(round, latency.SpanEffectQuiet, results.P50); enough && !Busy(round.Noise) {
-		return quiet, true
-	}
-	return valueOf(round, latency.SpanEffect, results.P50)
 }
 
 // unfilteredHistogram returns all samples of a metric. It is empty unless some are missing from the Selected rounds.

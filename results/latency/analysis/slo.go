@@ -29,8 +29,7 @@ func CheckSLOs(r *latency.Record, slos []latency.SLO) (checks []latency.SLOCheck
 // isChecked reports whether an entry gets a verdict. A path that cannot wait for a replica is measured again after
 // its reconnection only as the baseline of the others.
 func isChecked(plan latency.Plan, e latency.Entry) bool {
-	mayWait := plan.Form(e.Name()).Wait != results.NoWait || e.IsClient()
-	return !e.Control && (mayWait || !e.Reconnected)
+	return !e.Control && (MayWait(plan, e) || !plan.SecondState(e.Network))
 }
 
 // sameLockChecks gives each path whose job was skipped the verdicts on the acquire of the path with the same lock.
@@ -70,8 +69,11 @@ type subject struct {
 func (s subject) check(slo latency.SLO) latency.SLOCheck {
 	span, q := spanOf(s.Entry, slo.Span), slo.Percentile.Quantile()
 	c := latency.SLOCheck{
-		SLO: slo, Path: s.Label(), Span: span, RatePerS: s.RatePerS, FailedRatio: FailedRatio(s.Entry, span),
-		Reconnected: s.Reconnected,
+		SLO: slo, Path: s.Label(), Span: span, RatePerS: s.RateOf(span), FailedRatio: FailedRatio(s.Entry, span),
+		Reconnected: s.record.Plan.SecondState(s.Network),
+	}
+	if c.RatePerS < s.RatePerS {
+		c.LockRatePerS = s.RatePerS
 	}
 	if s.jobsFail() {
 		c.FailedRatio = FailedRatio(s.Entry, latency.SpanJob)
@@ -136,8 +138,6 @@ func (s subject) doubtOfMiss(c latency.SLOCheck) latency.Doubt {
 
 func (s subject) doubtOfPass(c latency.SLOCheck) latency.Doubt {
 	switch behind := overload(s.Entry, c.Span); {
-	case lacksHeadroom(s.Entry, c):
-		return latency.DoubtHeadroom
 	case behind != nil && behind.Bottleneck.Local(), s.passDependsOnDriver(c):
 		return noiseOrDriver(s.Entry, c, behind)
 	case c.ValueNS == 0:
@@ -152,7 +152,7 @@ func (s subject) doubtOfPass(c latency.SLOCheck) latency.Doubt {
 		return latency.DoubtRounds
 	case c.Interval.HighNS > c.SLO.LimitNS:
 		return latency.DoubtInterval
-	case s.Series == "" && s.RatePerS < s.record.Plan.RatePerS:
+	case c.Span == latency.SpanJob && s.record.Plan.Halved(s.Conditions):
 		return latency.DoubtRate
 	}
 	return latency.NoDoubt
@@ -183,7 +183,8 @@ func (s subject) overloaded() bool { return s.Series != "" && mostRounds(s.Entry
 // however fast its acquire is.
 func (s subject) jobsFail() bool {
 	return (s.Series == latency.SeriesJob || s.HeldNS > 0) && mostRounds(s.Entry, func(round latency.Round) bool {
-		return float64(min(rejections(round), round.FailedAfterAcquire)) > MaxErrorRatio*float64(round.Offered)
+		return float64(min(rejections(round), round.FailedAfterAcquire)) >
+			MaxErrorRatio*float64(round.CountsOf(latency.SpanJob).Offered)
 	})
 }
 
@@ -194,7 +195,7 @@ func (s subject) atUsersRate() bool {
 
 // lacksHeadroom reports whether operations queued only because all servers share the CPUs of this machine.
 func lacksHeadroom(e latency.Entry, c latency.SLOCheck) bool {
-	return c.Span == latency.SpanJob && Queued(e) || c.ValueNS > c.SLO.LimitNS && mostRounds(e, sharedCPUsBusy)
+	return c.Span == latency.SpanJob && TooBusy(e) || c.ValueNS > c.SLO.LimitNS && mostRounds(e, sharedCPUsBusy)
 }
 
 func noiseOrDriver(e latency.Entry, c latency.SLOCheck, behind *Problem) latency.Doubt {
@@ -216,8 +217,9 @@ func (s subject) stalledOutsideRounds(c latency.SLOCheck) bool {
 	if s.Series != "" { // a sweep has its probe for Redis, which treats all paths alike
 		return int64(HeldUp(s.Entry)) > c.SLO.LimitNS
 	}
+	sameLoad := s.Solo != nil && s.Solo.JobRatePerS == s.JobRatePerS
 	return max(int64(HeldUp(s.Entry)), LongestLeftOut(s.Entry)) > c.SLO.LimitNS ||
-		s.Solo != nil && above(c, append(s.Usable(), *s.Solo), withoutNoise)
+		sameLoad && above(c, append(s.Usable(), *s.Solo), withoutNoise)
 }
 
 // above reports whether the percentile of a check is above its limit in one view of some rounds.

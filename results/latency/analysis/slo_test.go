@@ -76,7 +76,7 @@ func TestCheckSLOs(t *testing.T) {
 		{"too few rounds", "p99=1s", []edit{func(r *latency.Record) {
 			r.Entries[0].Rounds = r.Entries[0].Rounds[:5]
 		}}, open, latency.DoubtRounds},
-		{"met at a reduced rate", "p99=1s", []edit{lowerRate}, open, latency.DoubtRate},
+		{"met at a reduced rate", "job:p99=1s", []edit{lowerRate}, open, latency.DoubtRate},
 		{"missed at a reduced rate", "job:p99=1us", []edit{lowerRate}, missed, ""},
 		{"a stall between two rounds", "p99=1s", []edit{rounds(2, func(r *latency.Round) {
 			r.UnloadedNS = []int64{25e9, 1e7}[r.Number]

@@ -4,7 +4,7 @@
 //   - classify.go decides whether a round has kept up.
 //   - summary.go computes the percentiles, such as the P99 (Summarize), and cost.go their differences.
 //   - slo.go decides an SLO, cause.go then says why a sweep did not meet it, and overload.go why a round fell behind.
-//   - headroom.go finds the jobs that were too much for this machine, and lowered.go says why a rate was lowered.
+//   - headroom.go finds the jobs that were too much for this machine.
 //   - ladder.go and capacity.go find the limits and the needs of the paths in a sweep.
 package analysis
 
@@ -125,8 +125,8 @@ func mostlyFailed(rounds []latency.Round, span latency.SpanName) bool {
 	var missing, completed int64
 	for _, round := range rounds {
 		failed, _ := round.Failures(metric)
-		missing += failed - round.Held - round.Spans[metric.Failed()].Count
-		completed += round.Completed
+		missing += failed - round.CountsOf(metric).Held - round.Spans[metric.Failed()].Count
+		completed += round.CountsOf(metric).Completed
 	}
 	return 2*missing > completed
 }

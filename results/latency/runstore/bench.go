@@ -74,21 +74,25 @@ var benchPercentiles = []results.Percentile{results.P50, results.P99, results.P9
 func benchUnit(at results.Percentile) string { return strings.ToLower(at.Title()) + "-ns" }
 
 func writeBenchmark(w io.Writer, e latency.Entry, span latency.SpanName) {
-	name := "BenchmarkCharge/" + BenchName(e)
+	name := "BenchmarkCharge/" + BenchName(e, span)
 	if span == latency.SpanAcquire {
-		name = "BenchmarkAcquire/" + BenchName(e)
+		name = "BenchmarkAcquire/" + BenchName(e, span)
 	}
 	var completed int64
 	var rounds strings.Builder
 	for _, round := range e.Usable() {
-		completed += round.Completed
-		if metrics := roundMetrics(round, benchSpan(e, span)); metrics != nil && round.Completed > 0 {
-			writeLine(&rounds, name, round.Completed, metrics)
+		n := round.CountsOf(span).Completed
+		completed += n
+		if metrics := roundMetrics(round, benchSpan(e, span)); metrics != nil && n > 0 {
+			writeLine(&rounds, name, n, metrics)
 		}
 	}
 	if completed > 0 {
 		writeLine(w, name, completed, BenchMetrics(e, span))
 		fmt.Fprint(w, rounds.String())
+	}
+	if completed > 0 && e.RateOf(span) < e.RatePerS {
+		fmt.Fprintf(w, "# %s ran among %s locks a second.\n", strings.TrimPrefix(name, "Benchmark"), formatFloat(e.RatePerS))
 	}
 	if ratio := analysis.LeftOutRatio(e, span); ratio > 0 { // benchstat ignores a line that begins with #
 		fmt.Fprintf(w, "# %s leaves out %s of its samples, which were disturbed.\n",
@@ -134,7 +138,9 @@ func BenchMetrics(e latency.Entry, metric latency.SpanName) (all []BenchMetric) 
 	if e.Disturbed(span) {
 		all = append(all, BenchMetric{1, "warning-DISTURBED"})
 	}
-	switch problem := analysis.ProblemOf(e, metric); {
+	switch problem := analysis.ProblemAt(e, metric, results.P99); {
+	case problem != nil && problem.Kind == analysis.BusyServers:
+		all = append(all, BenchMetric{1, "warning-BUSY"})
 	case problem.IsResult():
 		all = append(all, BenchMetric{1, "warning-OVERLOADED"})
 	case problem != nil && problem.Kind != analysis.TooFewSamples: // the percentile that needs more is omitted
@@ -158,10 +164,10 @@ func roundMetrics(round latency.Round, span latency.SpanName) (all []BenchMetric
 func formatFloat(x float64) string { return strconv.FormatFloat(x, 'f', -1, 64) }
 
 // BenchName returns the name of a path's sub-benchmark in benchstat's form, such as
-// path=setnx/rate=1000/replica-rtt=1ms. It leaves out the RTTs that are 0.
-func BenchName(e latency.Entry) string {
+// path=setnx/rate=1000/replica-rtt=1ms. The rate is that of the metric. It leaves out the RTTs that are 0.
+func BenchName(e latency.Entry, metric latency.SpanName) string {
 	path := strings.NewReplacer(" ", "_", "\t", "_", "\n", "_", "/", "_").Replace(e.Name())
-	name := "path=" + path + "/rate=" + formatFloat(e.RatePerS)
+	name := "path=" + path + "/rate=" + formatFloat(e.RateOf(metric))
 	for _, hop := range results.Hops {
 		if rtt := e.RTT(hop); rtt > 0 {
 			name += fmt.Sprintf("/%s=%v", hop, rtt)

@@ -57,7 +57,8 @@ func csvRow(e latency.Entry, span latency.SpanName, at results.Percentile) []str
 		metric += "_nagle"
 	}
 	return []string{
-		e.Name(), formatFloat(e.RatePerS), fmt.Sprint(e.ReplicaRTTNS), fmt.Sprint(e.LedgerRTTNS), fmt.Sprint(e.ClientRTTNS),
+		e.Name(), formatFloat(e.RateOf(span)),
+		fmt.Sprint(e.ReplicaRTTNS), fmt.Sprint(e.LedgerRTTNS), fmt.Sprint(e.ClientRTTNS),
 		metric, strings.ToLower(at.Title()),
 		optional(measured.ValueNS, hasLatency), optional(cost.DiffNS, cost.Resolved()),
 		optional(diff.LowNS, cost.Interval != nil), optional(diff.HighNS, cost.Interval != nil),

@@ -12,7 +12,7 @@ import (
 // Runs saves and loads the records of runs and sweeps.
 var Runs = store.Kind[latency.Record]{
 	File: "run.json", Schema: latency.Schema, Noun: "a run",
-	Earlier:     []string{"lockcost/run/v8", "lockcost/run/v9"},
+	Earlier:     latency.EarlierSchemas,
 	Views:       map[string]func(io.Writer, *latency.Record) error{"bench.txt": writeBench, "summary.csv": WriteCSV},
 	Logs:        logNames,
 	Finalize:    func(_ string, r *latency.Record) error { return analysis.SummarizeRecord(r) },

@@ -56,8 +56,9 @@ type Task struct {
 	// CallTime is how long each call to the payment provider takes. The call is only a wait, because a request to a
 	// simulated provider would say nothing about a real one, and take CPU time from the servers.
 	CallTime time.Duration
-	Calls    atomic.Int64 // to the provider, so far
-	Use      ConnectionUse
+	// Jobs counts the whole jobs that have begun, and Calls their calls to the provider.
+	Jobs, Calls atomic.Int64
+	Use         ConnectionUse
 	// OnGrant, unless it is nil, is called for each lock that was granted, with the time that the acquire took.
 	OnGrant func(key string, took time.Duration)
 }
@@ -91,10 +92,23 @@ func (t *Task) Job(ctx context.Context) (context.Context, load.Operation) {
 func (c *jobTimer) do(ctx context.Context, o *load.Op) error {
 	*c = jobTimer{Task: c.Task, op: o, guard: c.Session.Guard}
 	defer c.trace(o)
+	if o.Partial {
+		return c.lockOnly(ctx)
+	}
+	c.Jobs.Add(1)
 	if c.Hot != nil {
 		return c.contend(ctx)
 	}
 	return c.attempt(ctx)
+}
+
+// lockOnly runs a job without the ledger, which holds its lock for as long as a payment takes.
+func (c *jobTimer) lockOnly(ctx context.Context) error {
+	hold := func(context.Context, ledger.Order) error {
+		c.op.Sleep(c.CallTime)
+		return nil
+	}
+	return workloads.Job{Locker: c, Guard: ledger.Absent{}, Pay: hold, TTL: c.TTL}.Do(ctx, c.Key(c.op.Slot), 0)
 }
 
 func (c *jobTimer) attempt(ctx context.Context) error {
@@ -210,10 +224,12 @@ func (c *jobTimer) Charge(ctx context.Context, o ledger.Order, token uint64) (le
 }
 
 func (c *jobTimer) Unlock(ctx context.Context) error {
-	if c.HasOrders() {
-		c.op.End(stageEffect)
+	if !c.op.Partial {
+		if c.HasOrders() {
+			c.op.End(stageEffect)
+		}
+		defer c.op.End(stageRelease)
 	}
-	defer c.op.End(stageRelease)
 	start := c.op.Elapsed() - c.pool.Wait
 	err := c.Lease.Unlock(ctx)
 	if err == nil {

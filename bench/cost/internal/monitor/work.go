@@ -2,25 +2,33 @@ package monitor
 
 import (
 	"context"
+	"time"
 
+	"lockcost/env"
+	"lockcost/env/placement"
 	"lockcost/env/usage"
 	"lockcost/results/latency"
 	"lockcost/workloads"
 )
 
+// Operations says among how many operations the work of a schedule is divided.
+type Operations struct {
+	All, Whole int64 // of this driver; only the whole jobs use the ledger
+	Drivers    int   // the servers' counters include the operations of all of them
+}
+
 // CountWork starts counting the work that operations cause, such as round trips, commits and CPU time. It reads
 // the counters of the servers and of the session, which must be the only one of this driver that uses them. The
-// returned function reads the counters again, and stores the increase per operation in a round. It needs the
-// number of drivers, because the servers' counters include the operations of all of them.
+// returned function reads the counters again, and stores the increase per operation in a round.
 func CountWork(ctx context.Context, meter *usage.Meter, session *workloads.Session) (
-	end func(ctx context.Context, round *latency.Round, operations int64, drivers int),
+	end func(context.Context, *latency.Round, Operations),
 ) {
 	before, first := meter.Read(ctx), session.RoundTrips()
-	return func(ctx context.Context, round *latency.Round, operations int64, drivers int) {
-		if operations == 0 {
+	return func(ctx context.Context, round *latency.Round, ops Operations) {
+		if ops.Whole == 0 {
 			return
 		}
-		perOp := func(from, to *int64) *float64 {
+		per := func(operations int64, from, to *int64) *float64 {
 			if to == nil {
 				return nil
 			}
@@ -28,18 +36,18 @@ func CountWork(ctx context.Context, meter *usage.Meter, session *workloads.Sessi
 		}
 		last := session.RoundTrips()
 		work := latency.Work{
-			RedisRoundTrips: perOp(first.Redis, last.Redis), LedgerRoundTrips: perOp(first.Ledger, last.Ledger),
-			LockRequests: perOp(first.Lock, last.Lock),
+			RedisRoundTrips: per(ops.All, first.Redis, last.Redis), LockRequests: per(ops.All, first.Lock, last.Lock),
+			LedgerRoundTrips: per(ops.Whole, first.Ledger, last.Ledger),
 		}
 		round.CPUNS = map[string]float64{}
 		var waits, requests float64
 		for counter, n := range meter.Read(ctx).Since(before) {
-			n /= float64(operations) * float64(drivers)
+			n /= float64(ops.All) * float64(ops.Drivers)
 			switch counter.Kind {
 			case usage.CPU:
 				round.CPUNS[counter.Node] = n
 			case usage.Commits:
-				work.Commits = &n
+				work.Commits = new(n * (float64(ops.All) / float64(ops.Whole)))
 			case usage.Requests:
 				requests += n
 				if session.LibraryOnRedis() {
@@ -51,5 +59,18 @@ func CountWork(ctx context.Context, meter *usage.Meter, session *workloads.Sessi
 			}
 		}
 		round.Work = work
+	}
+}
+
+// WatchCPUs starts adding up the CPU time of the servers. The returned function divides it by what their CPUs offer
+// during a load of some length. That is 0 unless lockcost has started the servers, and can read their CPU time.
+func WatchCPUs(stack *env.Stack) (busy func(time.Duration) float64) {
+	if !stack.Owned {
+		return func(time.Duration) float64 { return 0 }
+	}
+	before := usage.CPUTime(stack)
+	return func(length time.Duration) float64 {
+		used := max(usage.CPUTime(stack)-before, 0) // a server may have died
+		return float64(used) / float64(length) / float64(placement.ServerCPUs(stack.Pinned))
 	}
 }

@@ -90,7 +90,7 @@ func isolated(p testbed.Plan, path workloads.Path, entry latency.Entry, duration
 		entry.ReplicaNagle && path.WaitsForReplicas() || // depends on the writes that follow, which ping does not make
 		p.Keys > 0 || // would contend for the next path's locks
 		p.Share.Count > 0 || // drivers start within an RTT of each other, which would mix short slices
-		p.Slice(entry.Conditions) > duration
+		p.Slice(entry.Conditions, path) > duration
 }
 
 // withoutUnusedHistograms halves the size of a round whose entry measures only the acquire or only the job. The
@@ -162,9 +162,8 @@ func (s Solos) Find(entry latency.Entry, tooHigh func(latency.Entry) bool, excus
 	for _, solo := range s {
 		passed := solo.Solo.Verdict == latency.Valid && !tooHigh(solo) && solo.Solo.ServerStalls.Ratio() < maxStalled
 		// A path that runs out of connections fails every time, and must not use up the excuses of the others.
-		excusable := solo.HeldNS == 0 || solo.NeedsHeadroom
 		switch {
-		case !passed && solo.Solo.Disturbance != "" && excuses > 0 && excusable:
+		case !passed && solo.Solo.Disturbance != "" && excuses > 0 && solo.HeldNS == 0:
 			excuses--
 		case solo.Conditions == entry.Conditions && solo.Name() == entry.Name():
 			if attempts--; passed || attempts == 0 {

@@ -148,9 +148,7 @@ func (r *Runner) Progress(left []int) experiment.Progress {
 			pace := float64(time.Since(r.start)) / float64(r.expected)
 			p.Remaining += time.Duration(pace * float64(left[i]) * float64(r.RoundLength(c)))
 		}
-		if !c.Entries[0].JobQueued { // otherwise another comparison takes its place
-			planned += r.e.Plan.Rounds
-		}
+		planned += r.e.Plan.Rounds
 	}
 	p.Added = max(0, p.Total-planned)
 	return p
