@@ -28,7 +28,7 @@ endif
 .DEFAULT_GOAL := help
 .NOTPARALLEL: # tests and measurements need the machine to themselves
 .PHONY: help plots paths failover capacity review check bench reference build dist clients examples deps \
-	servers versions test-deps check-deps image test-image driver-image test test-all fuzz lint clean go-version
+	servers versions test-deps check-deps image test-image driver-image test test-all fuzz lint macos clean go-version
 
 help:
 	@awk -F ':.*## ' '/^##@/ { print gap substr($$0, 5); gap = "\n" } /^[a-z-]+:.*## / { printf "  %-15s %s\n", $$1, $$2 }' Makefile
@@ -108,13 +108,13 @@ reference: ## measure a published reference again (NAME=charge; without NAME, li
 GO_NEEDED = $(shell sed -n 's/^go 1\.\([0-9]*\).*/\1/p' go.mod)
 GO_FOUND  = $(shell command -v go >/dev/null && go env GOVERSION | sed -n 's/.*go1\.\([0-9]*\).*/\1/p')
 
-build clients deps dist driver-image fuzz lint versions: go-version
+build clients deps dist driver-image fuzz lint macos versions: go-version
 go-version:
 	@$(if $(shell [[ "$(GO_FOUND)" -ge $(GO_NEEDED) ]] && echo ok),:,\
 		$(error lockcost needs Go 1.$(GO_NEEDED) or later on the PATH. Get it from https://go.dev/doc/install))
 
 # The compiler needs a sixth less time if it collects its garbage less often.
-build lint: export GOGC ?= 400
+build lint macos: export GOGC ?= 400
 
 build: ## bin/lockcost
 	go build -o $(BIN) ./bench/cmd/lockcost
@@ -182,7 +182,7 @@ driver-image: ## an image with the command, for bench/kubernetes (DRIVER_IMAGE=n
 
 # If root runs the tests, the servers run as nobody, who must be able to read the scripts that the tests write.
 test: servers ## the everyday tests, on real servers (3 to 4 min)
-	umask 022; go test ./...
+	umask 022; go test $(TEST_FLAGS) ./...
 	@go list -f '{{.GoFiles}}' ./env | grep -q system_linux || \
 		echo "This is not Linux, so the tests of network faults, failover trials, CPU pinning and noise were left out."
 
@@ -203,10 +203,12 @@ fuzz: ## run each fuzz test for FUZZTIME
 	@grep -ro --include='*_test.go' '^func Fuzz[[:alnum:]_]*' . | while IFS=': ' read -r file _ name; do \
 		go test -run '^$$' -fuzz "^$$name$$" -fuzztime $(FUZZTIME) "$${file%/*}" || exit; done
 
-lint: ## golangci-lint, actionlint, the Kubernetes manifests, and a build for macOS
+lint: ## golangci-lint, actionlint and the Kubernetes manifests
 	$(GOLANGCI_LINT) run
 	$(ACTIONLINT)
 	go -C .ci/manifests test -count 1 -vet=off
+
+macos: ## check that everything compiles for macOS
 	GOOS=darwin GOARCH=arm64 CGO_ENABLED=0 go build -trimpath ./...
 
 clean: ## remove bin and the built examples; results and figures stay

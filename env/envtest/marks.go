@@ -21,7 +21,11 @@ func Long(t testing.TB) {
 // Short reports whether a test must leave out its long cases.
 func Short(t testing.TB) bool {
 	t.Helper()
-	return !selected(t, "long")
+	if selected(t, "long") {
+		return false
+	}
+	t.Log("leaving out the long cases") // .ci/test looks for this line, and runs the test again with them
+	return true
 }
 
 // Idle marks a test that needs an idle machine, or that would disturb other tests. Run such tests with go test -p 1.
