@@ -120,12 +120,14 @@ func TestTLS_Sentinel(t *testing.T) {
 }
 
 func TestTLS_SkipVerify(t *testing.T) {
+	envtest.Weekly(t)
 	s := startSecured(t)
 	s.backend.TLS.CA, s.backend.TLS.ServerName, s.backend.TLS.SkipVerify = "", "", true
 	s.testNewPassword(t, append(redisLibraries, "setnx")...)
 }
 
 func TestTLS_Redlock(t *testing.T) {
+	envtest.Weekly(t)
 	s := startSecured(t)
 	for range 3 {
 		s.backend.RedlockNodes = append(s.backend.RedlockNodes, processtest.Redis(t, s.settings...))
@@ -134,6 +136,7 @@ func TestTLS_Redlock(t *testing.T) {
 }
 
 func TestTLS_Cluster(t *testing.T) {
+	envtest.Weekly(t)
 	s := startSecured(t, "cluster-enabled yes", "cluster-port "+processtest.OtherPort, "tls-cluster yes",
 		"cluster-announce-ip 127.0.0.1")
 	s.do(t, s.admin.Primary, "cluster", "addslotsrange", 0, env.SlotCount-1)

@@ -45,6 +45,7 @@ func TestLock_Work(t *testing.T) {
 		m.want(t, m.open(t, "etcd"), newKeys("etcd"), lockWork{oneWrite, oneWrite})
 	})
 	t.Run("zookeeper", func(t *testing.T) {
+		envtest.Weekly(t)
 		m := startWorkMeter(t, env.Spec{NoRedis: true, Services: env.Services{zookeeper.Servers: 3}}, zooKeeperWork)
 		// A new key has no parent znode. The create that finds this out fails, but only after a round.
 		// Curator makes three more reads before it has the lock.

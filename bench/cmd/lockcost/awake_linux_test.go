@@ -143,6 +143,7 @@ func TestRun_LetsTheServersCPUHalt(t *testing.T) {
 		{"in a sweep", "", "sweep --rate=1000 --slo=p99=10ms"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
+			envtest.Weekly(t, "without_pinning", "in_a_sweep")
 			command, record := startOnTwoCPUs(t, c.variable, c.args)
 			if loops := idleLoops(t, command.Process.Pid); loops != nil || record.Environment.Placement.KeptAwake {
 				t.Errorf("got %d loops and %+v, want none", len(loops), record.Environment.Placement)

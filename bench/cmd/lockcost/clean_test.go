@@ -270,6 +270,7 @@ func TestClean_BehindTwemproxy(t *testing.T) {
 }
 
 func TestCleanup_ClusterAndPostgres(t *testing.T) {
+	envtest.Weekly(t)
 	needClients(t)
 	t.Parallel()
 	d := deploy(t, env.Spec{Topology: env.TopologyCluster, LedgerService: postgres.Servers})

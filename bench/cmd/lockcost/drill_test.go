@@ -112,6 +112,7 @@ func TestDrill_SentinelFailover(t *testing.T) {
 func TestDrill_SentinelFailoverWithoutInfo(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
+	envtest.Weekly(t)
 	r := processtest.Start(t, env.Spec{Replicas: 1, Sentinels: 1}).Redis
 	for _, addr := range r.Addrs() {
 		redisDo(t, addr, "acl setuser blind on >password ~* +@all -info")

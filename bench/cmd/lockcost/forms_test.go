@@ -41,6 +41,7 @@ func TestRun_BothFormsOfWait(t *testing.T) {
 func TestSweep_EachFormOfWaitHasItsVerdict(t *testing.T) {
 	envtest.Long(t)
 	envtest.Idle(t)
+	envtest.Weekly(t)
 	envtest.Retry(t, func(t *testing.T, times *envtest.Times) {
 		stack, dir := processtest.Start(t, env.Spec{Replicas: 1}), filepath.Join(t.TempDir(), "sweep")
 		delay := func([]byte) time.Duration { return 4 * time.Millisecond }

@@ -164,6 +164,7 @@ func forEachDeployment(t *testing.T, test func(*testing.T, *deployment)) {
 func TestCleanup_TableInUse(t *testing.T) {
 	t.Parallel()
 	forEachDeployment(t, func(t *testing.T, d *deployment) {
+		envtest.Weekly(t, "postgres")
 		wait := startRun(t, append(d.flags, "--paths=fencing", "--rate=20", "--rounds=1")...)
 		const markers = ourTables + " AND table_name LIKE '%markers'"
 		awaitSQL(t, d.stack.Ledger, "SELECT COUNT(*)"+markers)
@@ -186,6 +187,7 @@ func TestCleanup_TableInUse(t *testing.T) {
 func TestClean_RedisHasLostItsData(t *testing.T) {
 	t.Parallel()
 	forEachDeployment(t, func(t *testing.T, d *deployment) {
+		envtest.Weekly(t, "postgres")
 		must(d.db.Exec("ALTER TABLE lockcost_20260131_orders RENAME TO lockcost_20260131_report"))(t)
 		redisDo(t, d.stack.Redis.Primary, "flushall")
 		before := d.contents(t)

@@ -264,6 +264,7 @@ func TestRun_LedgerSwitchover(t *testing.T) {
 func TestRun_LedgerHasSeveralWriters(t *testing.T) {
 	t.Parallel()
 	envtest.Long(t)
+	envtest.Weekly(t)
 	p := ledgerPair{primary: processtest.Start(t, env.Spec{NoRedis: true, Ledger: true, RelaxedLedger: true}).Ledger}
 	wait := startRun(t, "--redis", processtest.Redis(t), "--ledger", p.primary, "--rounds=12")
 	for _, id := range []string{"11", "12", "11"} {

@@ -102,6 +102,7 @@ func TestRun_PgBouncer(t *testing.T) {
 		"session":     "pool_mode = session",
 	} {
 		t.Run(name, func(t *testing.T) {
+			envtest.Weekly(t, "round_robin")
 			addr := processtest.Serve(t, "pgbouncer", "pgbouncer",
 				fmt.Sprintf(pgbouncerConfig, portOf(t, server), settings), "server.conf")
 			dsn := withAddr(t, server, addr)

@@ -43,6 +43,7 @@ func TestReview_AssumesOneInstance(t *testing.T) {
 // This does not run in parallel, because the load of other tests can make the trials of a review inconclusive.
 func TestReview_InterruptedAndResumed(t *testing.T) {
 	envtest.Long(t)
+	envtest.Weekly(t)
 	needServers(t)
 	processtest.Program(t, programs.PostgresServer)
 	dir := filepath.Join(t.TempDir(), "review")

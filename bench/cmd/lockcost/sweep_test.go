@@ -52,6 +52,7 @@ func TestSweep_SavedResults(t *testing.T) {
 func TestSweep_HighestRateOnTheUsersServers(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
+	envtest.Weekly(t)
 	for flags, highest := range map[string]float64{"--rate=100,50": 200, "--rate=100 --max-rate=300": 300} {
 		s, dir := processtest.Start(t, env.Spec{Ledger: true, RelaxedLedger: true}), t.TempDir()
 		stdout, _ := callDone(t, append(strings.Fields("sweep --quiet --paths=setnx --duration=100ms --warmup=100ms "+
@@ -132,6 +133,7 @@ func (l interruptingWriter) Write([]byte) (int, error) {
 func TestSweep_ClosedStdout(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
+	envtest.Weekly(t)
 	needServers(t)
 	ctx, interrupt := context.WithCancel(t.Context())
 	var stderr bytes.Buffer

@@ -82,6 +82,7 @@ func checkClusterTrial(t *testing.T, label string, trial safety.Trial, losesLock
 // With a replica RTT, the primaries announce the addresses of their proxies.
 func TestCluster_CrashWithReplicaRTT(t *testing.T) {
 	envtest.Long(t)
+	envtest.Weekly(t)
 	c := clusterCell(t, steadyName, "setnx", 1)
 	c.rtt, c.load.Rate = 10*time.Millisecond, 50
 	o := mustRun(t, c, newShared(t, ""))

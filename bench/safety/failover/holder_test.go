@@ -17,6 +17,7 @@ import (
 func TestHolder_WaitAOF(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
+	envtest.Weekly(t)
 	common := newShared(t, processtest.NewestRedis().Program(t)) // the installed one may lack WAITAOF
 	for _, scenario := range []string{"paused-holder:before-read", "eviction"} {
 		o := mustRun(t, newCell(t, scenario, "waitaof"), common)

@@ -219,6 +219,7 @@ func TestCrash_Times(t *testing.T) {
 func TestWaitResidual_ThreeReplicas(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
+	envtest.Weekly(t)
 	c := newCell(t, "wait-residual", "setnx-wait")
 	c.plan.Replicas = 3
 	o := mustRun(t, c, newShared(t, ""))

@@ -78,6 +78,7 @@ func testPeersCut(t *testing.T, s *env.Stack, service *env.ServerKind) {
 func TestDelayer_Services(t *testing.T) {
 	envtest.Long(t)
 	envtest.Idle(t)
+	envtest.Weekly(t)
 	envtest.Retry(t, testDelayerServices)
 }
 

@@ -332,6 +332,7 @@ func TestCluster_Failover(t *testing.T) {
 func TestCluster_Overhead(t *testing.T) {
 	envtest.Long(t)
 	envtest.Idle(t)
+	envtest.Weekly(t)
 	envtest.Retry(t, testClusterOverhead)
 }
 

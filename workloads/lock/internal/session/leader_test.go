@@ -7,11 +7,13 @@ import (
 	"time"
 
 	"lockcost/env"
+	"lockcost/env/envtest"
 	"lockcost/workloads/lock"
 )
 
 func TestLock_ServerFaults(t *testing.T) {
 	forEachService(t, env.Spec{MinSession: 2 * time.Second}, func(t *testing.T, s *fixture) {
+		envtest.Weekly(t, "zookeeper")
 		t.Run("leader killed", func(t *testing.T) { testLeaderFailure(t, s, true, s.Faults.Kill, s.restart) })
 		t.Run("leader paused", func(t *testing.T) { testLeaderFailure(t, s, false, s.Faults.Pause, s.Faults.Resume) })
 		t.Run("quorum lost", func(t *testing.T) { testQuorumLoss(t, s) })
