@@ -11,6 +11,7 @@ import (
 	"regexp"
 	"runtime"
 	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 
@@ -146,8 +147,38 @@ func (a *apt) switchSuite(ctx context.Context, suites []string) error {
 // PostgreSQL the packages of the present version. The others add users, services and configuration files.
 var needed = regexp.MustCompile(`^(lib[\w.+-]+|zlib1g|postgresql(-client)?-\d+)$`)
 
+// realName returns the name that this release gives a package. Some have only names with a version, such as
+// mariadb-server-core-10.6, of which it takes the newest. If there is none, it returns the given name.
+func (a *apt) realName(ctx context.Context, name string) string {
+	pattern := "^" + regexp.QuoteMeta(name) + "(-[0-9][0-9.]*)?$"
+	out, _ := run(ctx, a.command("apt-cache", "search", "--names-only", pattern)) // the download reports a failure
+	// apt also lists the packages that merely provide such a name.
+	matches := regexp.MustCompile(pattern).MatchString
+	var found []string
+	for line := range strings.Lines(out) {
+		if offered, _, _ := strings.Cut(line, " "); matches(offered) {
+			found = append(found, offered)
+		}
+	}
+	if found == nil || slices.Contains(found, name) {
+		return name
+	}
+	version := func(offered string) (numbers []int) {
+		for part := range strings.SplitSeq(strings.TrimPrefix(offered, name+"-"), ".") {
+			n, _ := strconv.Atoi(part) // the pattern allows only digits
+			numbers = append(numbers, n)
+		}
+		return numbers
+	}
+	return slices.MaxFunc(found, func(x, y string) int { return slices.Compare(version(x), version(y)) })
+}
+
 // download saves the packages and the dependencies that they need in dir.
-func (a *apt) download(ctx context.Context, dir string, packages []string) error {
+func (a *apt) download(ctx context.Context, dir string, names []string) error {
+	var packages []string
+	for _, name := range names {
+		packages = append(packages, a.realName(ctx, name))
+	}
 	out, err := run(ctx, a.command("apt-cache", append([]string{"depends", "--important", "--recurse"}, packages...)...))
 	if err != nil {
 		err = fmt.Errorf("no apt source offers %s, which Ubuntu has in universe: %w", packages[0], err)

@@ -18,16 +18,17 @@ import (
 
 var greeter = Program{Names: []string{"greeter"}, Package: sameEverywhere("greeter")}
 
-// mirror is a package source with one package, which has the program greeter.
+// mirror is a package source whose packages each have the program greeter.
 type mirror struct {
 	*httptest.Server
-	archive   []byte
+	archives  map[string][]byte   // by the name of their file
 	onArchive func(*http.Request) // called before the package is sent, if it is not nil
 	hook      string              // the file that a hook in apt's configuration creates
 }
 
 // newMirror makes a mirror the only source of the system's apt, with the given options, and starts with an empty cache.
-func newMirror(t *testing.T, options string) *mirror {
+// By default, its only package is greeter.
+func newMirror(t *testing.T, options string, packages ...string) *mirror {
 	t.Helper()
 	if !usesAPT() {
 		// This is envtest.Missing, which imports this package and so cannot be used here.
@@ -43,26 +44,34 @@ func newMirror(t *testing.T, options string) *mirror {
 			t.Fatal(err)
 		}
 	}
-	const control = "Package: greeter\nVersion: 1\nArchitecture: all\nMaintainer: none\nDescription: none\n"
-	write("/package/DEBIAN/control", control)
-	write("/package/usr/bin/greeter", "#!/bin/sh\necho hello\n")
-	out, errBuild := exec.Command("dpkg-deb", "--nocheck", "--build", dir+"/package", dir+"/greeter.deb").CombinedOutput()
-	archive, err := os.ReadFile(dir + "/greeter.deb")
-	if err != nil {
-		t.Fatal(err, errBuild, string(out))
+	m := &mirror{archives: map[string][]byte{}, hook: dir + "/hook"}
+	var index strings.Builder
+	if packages == nil {
+		packages = []string{"greeter"}
 	}
-	index := fmt.Sprintf("%sFilename: greeter.deb\nSize: %d\nSHA256: %x\n", control, len(archive), sha256.Sum256(archive))
-
-	m := &mirror{archive: archive, hook: dir + "/hook"}
+	for _, name := range packages {
+		control := "Package: " + name + "\nVersion: 1\nArchitecture: all\nMaintainer: none\nDescription: none\n" +
+			"Provides: greeter-99\n"
+		write("/package/DEBIAN/control", control)
+		write("/package/usr/bin/greeter", "#!/bin/sh\necho hello from "+name+"\n")
+		out, errBuild := exec.Command("dpkg-deb", "--nocheck", "--build", dir+"/package", dir+"/new.deb").CombinedOutput()
+		archive, err := os.ReadFile(dir + "/new.deb")
+		if err != nil {
+			t.Fatal(err, errBuild, string(out))
+		}
+		m.archives[name+".deb"] = archive
+		fmt.Fprintf(&index, "%sFilename: %s.deb\nSize: %d\nSHA256: %x\n\n",
+			control, name, len(archive), sha256.Sum256(archive))
+	}
 	m.Server = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch filepath.Base(r.URL.Path) {
-		case "Packages":
-			fmt.Fprint(w, index)
-		case "greeter.deb":
+		switch file := filepath.Base(r.URL.Path); {
+		case file == "Packages":
+			fmt.Fprint(w, index.String())
+		case m.archives[file] != nil:
 			if m.onArchive != nil {
 				m.onArchive(r)
 			}
-			_, _ = w.Write(m.archive)
+			_, _ = w.Write(m.archives[file])
 		default:
 			http.NotFound(w, r)
 		}
@@ -109,7 +118,7 @@ func TestEnsure_FetchesOnce(t *testing.T) {
 	}
 	runs.Wait()
 	path, _ := greeter.Find()
-	if out, err := exec.Command(path).Output(); string(out) != "hello\n" {
+	if out, err := exec.Command(path).Output(); string(out) != "hello from greeter\n" {
 		t.Errorf("%q printed %q: %v", path, out, err)
 	}
 	if notices.Load() != 1 || len(cached()) != 1 || exists(filepath.Dir(path)+"/left-by-a-kill") {
@@ -120,6 +129,26 @@ func TestEnsure_FetchesOnce(t *testing.T) {
 	}
 }
 
+// Ubuntu 22.04 has mariadb-server-core-10.6, and no mariadb-server-core.
+func TestEnsure_NameWithVersion(t *testing.T) {
+	for packages, want := range map[string]string{
+		"greeter-10.6 greeter-dbg greeter-11-doc": "hello from greeter-10.6",
+		"greeter-10.6 greeter-10.11 greeter-9":    "hello from greeter-10.11",
+		"greeter-10.6 greeter":                    "hello from greeter\n",
+		"greeter-dbg":                             "no apt source offers greeter,",
+	} {
+		t.Run(packages, func(t *testing.T) {
+			newMirror(t, trusted, strings.Fields(packages)...)
+			err := Ensure(t.Context(), func(string) {}, greeter)
+			path, _ := greeter.Find()
+			out, _ := exec.Command(path).Output()
+			if got := fmt.Sprint(string(out), err); !strings.Contains(got, want) {
+				t.Errorf("got %q, want %q", got, want)
+			}
+		})
+	}
+}
+
 func TestEnsure_Failures(t *testing.T) {
 	for _, c := range []struct {
 		name, options string
@@ -127,7 +156,7 @@ func TestEnsure_Failures(t *testing.T) {
 		want          string
 	}{
 		{"unsigned source", "", func(*testing.T, *mirror) {}, "does not have a Release file"},
-		{"altered package", trusted, func(_ *testing.T, m *mirror) { m.archive[20]++ }, "Hash Sum mismatch"},
+		{"altered package", trusted, func(_ *testing.T, m *mirror) { m.archives["greeter.deb"][20]++ }, "Hash Sum mismatch"},
 		{"no network", trusted, func(_ *testing.T, m *mirror) { m.Close() }, "Failed to fetch"},
 		{"switched off", trusted, func(t *testing.T, _ *mirror) { t.Setenv(FetchEnv, "off") }, FetchEnv + " is off"},
 		{"another system", trusted, func(t *testing.T, _ *mirror) { t.Setenv("PATH", "") }, "only on Debian and Ubuntu"},
