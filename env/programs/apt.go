@@ -143,9 +143,10 @@ func (a *apt) switchSuite(ctx context.Context, suites []string) error {
 	return fmt.Errorf("the mirror has none of the suites %s: %s", enumerate(suites), a.updateLog)
 }
 
-// needed matches the dependencies that a program needs when it is started by hand. These are its libraries, and for
-// PostgreSQL the packages of the present version. The others add users, services and configuration files.
-var needed = regexp.MustCompile(`^(lib[\w.+-]+|zlib1g|postgresql(-client)?-\d+)$`)
+// needed matches the dependencies that a program needs when it is started by hand. These are its libraries, which for
+// Redis 6.0 include two of Lua, and for PostgreSQL the packages of the present version. The others add users, services
+// and configuration files.
+var needed = regexp.MustCompile(`^(lib[\w.+-]+|zlib1g|lua-(cjson|bitop)|postgresql(-client)?-\d+)$`)
 
 // realName returns the name that this release gives a package. Some have only names with a version, such as
 // mariadb-server-core-10.6, of which it takes the newest. If there is none, it returns the given name.
