@@ -118,7 +118,7 @@ func (c *connections) openService(ctx context.Context, stack *env.Stack, service
 	access := stack.Services[service.Name]
 	access.Addrs = dialAddrs(stack, access.Addrs)
 	count := func() { c.requests.Add(1) }
-	options := lock.Options{Prefix: s.Prefix, TTL: s.TTL, Workers: workers, OnRequest: count}
+	options := lock.Options{Prefix: s.Prefix, TTL: s.TTL, Workers: workers, Owned: stack.Owned, OnRequest: count}
 	client, err := service.Open(ctx, access, options)
 	if err != nil {
 		return err

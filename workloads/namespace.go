@@ -319,5 +319,5 @@ const (
 )
 
 func cleanupConfig(stack *env.Stack) redis.Config {
-	return newRedisConfig(stack.Redis, Settings{LockSettings: LockSettings{OpTimeout: cleanupOpTimeout}}, 1)
+	return newRedisConfig(stack, Settings{LockSettings: LockSettings{OpTimeout: cleanupOpTimeout}}, 1)
 }

@@ -159,14 +159,16 @@ const readMargin = time.Second
 // redisConfig returns the configuration of the path's client of Redis or of the Redlock nodes.
 func (p Path) redisConfig(stack *env.Stack, s Settings) (redis.Config, error) {
 	size, err := p.PoolSize(stack, s, env.KindRedis)
-	config := newRedisConfig(stack.Redis, s, size)
+	config := newRedisConfig(stack, s, size)
 	config.Shared = p.SharesConnection(s)
 	return config, err
 }
 
-func newRedisConfig(r env.Redis, s Settings, poolSize int) redis.Config {
+func newRedisConfig(stack *env.Stack, s Settings, poolSize int) redis.Config {
+	r := stack.Redis
 	config := redis.Config{
-		Redis: r, PoolSize: poolSize, ReadTimeout: max(s.OpTimeout, s.WaitTimeout) + readMargin, RTT: s.RedisRTT,
+		Redis: r, Owned: stack.Owned, PoolSize: poolSize, RTT: s.RedisRTT,
+		ReadTimeout: max(s.OpTimeout, s.WaitTimeout) + readMargin,
 	}
 	if r.IsCluster() {
 		config.Cluster = r.Addrs()

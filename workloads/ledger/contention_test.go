@@ -103,7 +103,8 @@ func TestCharge_IdleConnectionsKilled(t *testing.T) {
 	forEachEngine(t, func(t *testing.T, f *fixture) {
 		var mu sync.Mutex
 		var ids []int64
-		err := pool.Fill(t.Context(), "the ledger", f.PoolSize(), func(ctx context.Context) (func(), error) {
+		server := pool.Server{Name: "the ledger"}
+		err := pool.Fill(t.Context(), server, f.PoolSize(), func(ctx context.Context) (func(), error) {
 			c, err := f.pool.Conn(ctx)
 			if err != nil {
 				return nil, err

@@ -52,7 +52,8 @@ func (d *DB) Fill(ctx context.Context) error {
 		size, d.filled = size+leftFree, true
 		d.pool.SetMaxOpenConns(size)
 	}
-	err := pool.Fill(ctx, "the ledger", size, func(attempt context.Context) (func(), error) {
+	server := pool.Server{Name: "the ledger", Owned: !d.otherClients}
+	err := pool.Fill(ctx, server, size, func(attempt context.Context) (func(), error) {
 		attempt, cancel := context.WithCancel(attempt)
 		defer cancel()
 		defer context.AfterFunc(filling, cancel)()

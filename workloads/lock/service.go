@@ -46,6 +46,7 @@ type Options struct {
 	TTL    time.Duration // lock TTL and session timeout
 	// Workers is the maximum number of concurrent operations.
 	Workers int
+	Owned   bool // lockcost has started the servers
 	// OnRequest is called for each request to a server, concurrently. It may be nil.
 	OnRequest func()
 }

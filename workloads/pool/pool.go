@@ -98,15 +98,22 @@ const fillTimeout = 5 * time.Second
 // ErrLimit means that a server accepted only some of a pool's connections.
 var ErrLimit = errors.New("it or a proxy in front of it limits connections")
 
-// Fill opens all n connections of a pool to the named server, so that none is dialed during a measurement. open checks
+// Server is what the errors of Fill say about a server.
+type Server struct {
+	Name string
+	// Owned means that lockcost has started it. The user can then neither raise its limit nor set --max-connections.
+	Owned bool
+}
+
+// Fill opens all n connections of a pool to a server, so that none is dialed during a measurement. open checks
 // out one connection. Fill holds them all until the last is open, so that the pool cannot reuse one. If only some
 // connections can be opened, it returns an ErrLimit.
-func Fill(ctx context.Context, server string, n int, open func(context.Context) (release func(), err error)) error {
+func Fill(ctx context.Context, server Server, n int, open func(context.Context) (release func(), err error)) error {
 	releases := make([]func(), n)
-	timedOut, err := openMissing(ctx, server, releases, fillConcurrency, open)
+	timedOut, err := openMissing(ctx, server.Name, releases, fillConcurrency, open)
 	if timedOut && ctx.Err() == nil {
 		// Logins that share a busy CPU time out too. Only a limit also stops one that comes alone.
-		_, err = openMissing(ctx, server, releases, 1, open)
+		_, err = openMissing(ctx, server.Name, releases, 1, open)
 	}
 	opened := 0
 	for _, release := range releases {
@@ -119,14 +126,19 @@ func Fill(ctx context.Context, server string, n int, open func(context.Context) 
 	case err == nil:
 		return nil
 	case errors.Is(err, syscall.EMFILE):
-		return fmt.Errorf("opening %d connections to %s: %w on this machine; raise ulimit -n", n, server, syscall.EMFILE)
+		return fmt.Errorf("opening %d connections to %s: %w on this machine; raise ulimit -n",
+			n, server.Name, syscall.EMFILE)
 	case opened == 0 || ctx.Err() != nil:
-		return fmt.Errorf("opening %d connections to %s: %w", n, server, err)
+		return fmt.Errorf("opening %d connections to %s: %w", n, server.Name, err)
 	}
 	const usable = 16 // a smaller budget is too small for the default paths
+	advice := fmt.Sprint("; raise that limit, or try --max-connections ", max(opened/2, min(opened, usable)))
+	if server.Owned {
+		advice = ", or this machine is too busy"
+	}
 	// The cause is not wrapped: callers would take it for a server that is down.
-	return fmt.Errorf("%s served only %d of %d connections (%s): %w; raise that limit, or try --max-connections %d",
-		server, opened, n, err.Error(), ErrLimit, max(opened/2, min(opened, usable)))
+	return fmt.Errorf("%s served only %d of %d connections (%s): %w%s",
+		server.Name, opened, n, err.Error(), ErrLimit, advice)
 }
 
 // openMissing opens a connection for each element of releases that is nil, and stores its release function there. It

@@ -3,6 +3,7 @@ package pool_test
 import (
 	"context"
 	"errors"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -68,13 +69,29 @@ func TestFill_ManyPoolsOfOneSlowServer(t *testing.T) {
 		var pools sync.WaitGroup
 		for range 16 {
 			pools.Go(func() {
-				if err := pool.Fill(t.Context(), "a slow server", 24, open); err != nil {
+				if err := pool.Fill(t.Context(), pool.Server{Name: "a slow server"}, 24, open); err != nil {
 					t.Error(err)
 				}
 			})
 		}
 		pools.Wait()
 	})
+}
+
+// The commands that always start their own servers have no --max-connections.
+func TestFill_AdvisesAFlagOnlyForTheUsersServers(t *testing.T) {
+	for _, owned := range []bool{false, true} {
+		var connected atomic.Int64
+		err := pool.Fill(t.Context(), pool.Server{Name: "a server", Owned: owned}, 8, func(context.Context) (func(), error) {
+			if connected.Add(1) > 4 {
+				return nil, errors.New("refused")
+			}
+			return func() {}, nil
+		})
+		if !errors.Is(err, pool.ErrLimit) || strings.Contains(err.Error(), "try --max-connections 4") == owned {
+			t.Errorf("owned = %v: got %v, want a limit, with the flag only for the user's server", owned, err)
+		}
+	}
 }
 
 func TestFill_TellsABusyServerFromALimit(t *testing.T) {
@@ -95,7 +112,7 @@ func TestFill_TellsABusyServerFromALimit(t *testing.T) {
 				<-ctx.Done()
 				return nil, ctx.Err()
 			}
-			if err := pool.Fill(t.Context(), "a busy server", 24, open); !errors.Is(err, want) {
+			if err := pool.Fill(t.Context(), pool.Server{Name: "a busy server"}, 24, open); !errors.Is(err, want) {
 				t.Errorf("with a limit of %d: got %v, want %v", limit, err, want)
 			}
 		})

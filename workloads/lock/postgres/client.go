@@ -44,6 +44,7 @@ type Client struct {
 	pool  *pgxpool.Pool
 	gate  *pool.Semaphore
 	name  string
+	owned bool   // see lock.Options
 	count func() // called for each request
 	lost  atomic.Int64
 }
@@ -78,8 +79,8 @@ func Open(ctx context.Context, access env.Access, o lock.Options) (*Client, erro
 	if err != nil {
 		return nil, err
 	}
-	c := &Client{pool: p, gate: pool.NewSemaphore(size), name: addr, count: o.CountRequest}
-	if err := pool.Fill(ctx, "PostgreSQL at "+addr, size, c.open); err != nil {
+	c := &Client{pool: p, gate: pool.NewSemaphore(size), name: addr, owned: o.Owned, count: o.CountRequest}
+	if err := pool.Fill(ctx, c.server(), size, c.open); err != nil {
 		p.Close()
 		return nil, classify(err)
 	}
@@ -238,7 +239,7 @@ func classify(err error) error {
 func (c *Client) Check(ctx context.Context) error {
 	var grants atomic.Int64
 	key := "lockcost check " + rand.Text()
-	err := pool.Fill(ctx, "PostgreSQL at "+c.name, c.PoolSize(), func(attempt context.Context) (func(), error) {
+	err := pool.Fill(ctx, c.server(), c.PoolSize(), func(attempt context.Context) (func(), error) {
 		conn, err := c.pool.Acquire(attempt)
 		if err != nil {
 			return nil, err
@@ -276,4 +277,8 @@ func (c *Client) PoolWait() time.Duration { return c.gate.Waited() }
 func (c *Client) Close() error {
 	go c.pool.Close()
 	return nil
+}
+
+func (c *Client) server() pool.Server {
+	return pool.Server{Name: "PostgreSQL at " + c.name, Owned: c.owned}
 }

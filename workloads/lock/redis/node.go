@@ -34,6 +34,8 @@ type Config struct {
 	// Cluster lists one or more nodes of a Redis Cluster, from which the others are
 	// discovered. It takes the place of Primary and Sentinels.
 	Cluster []string
+	// Owned means that lockcost has started the servers.
+	Owned bool
 
 	// PoolSize is the number of connections to each primary, and so limits the concurrent operations on it; 0 means
 	// defaultPoolSize. Further callers wait, which the pool.Trace in their context records.
@@ -70,6 +72,7 @@ type node struct {
 	growth                *pool.Growth // nil unless the pool uses TLS
 	shared                *sharedConn  // nil unless Config.Shared is set
 	name, user, keyPrefix string       // for error messages
+	owned                 bool         // likewise
 
 	unavailable env.Unavailable
 }
@@ -79,6 +82,7 @@ func newNode(config Config, name string) *node {
 		gate:        pool.NewSemaphore(config.PoolSize),
 		unavailable: config.Unavailable,
 		name:        name,
+		owned:       config.Owned,
 		keyPrefix:   config.KeyPrefix,
 		user:        cmp.Or(config.Username, "default"),
 	}

@@ -64,7 +64,8 @@ func (c *Client) fill(ctx context.Context, connections int) error {
 // calls the functions that they returned, if any, while their connections are still reserved.
 func (n *node) eachConnection(ctx context.Context, count int,
 	f func(context.Context, *redis.Conn) (undo func(), err error)) error {
-	return pool.Fill(ctx, "Redis at "+n.name, count, func(ctx context.Context) (func(), error) {
+	server := pool.Server{Name: "Redis at " + n.name, Owned: n.owned}
+	return pool.Fill(ctx, server, count, func(ctx context.Context) (func(), error) {
 		if err := n.enter(ctx); err != nil {
 			return nil, err
 		}
