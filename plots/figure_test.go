@@ -115,6 +115,7 @@ func TestFigures_LabelsAndLayout(t *testing.T) {
 		"sweep-empty":             sweep(func(c *latency.Record) { c.Entries = nil }),
 		"failover-four-paths":     failover("quick", func(*safety.Failover) {}),
 		"failover-other-services": failover("services", func(*safety.Failover) {}),
+		"failover-one-class":      failover("valkey-9", func(*safety.Failover) {}),
 		"failover-empty":          failover("quick", func(f *safety.Failover) { *f = safety.Failover{} }),
 		"failover-long-names": failover("matrix", func(f *safety.Failover) {
 			for i := range f.Scenarios {

@@ -17,29 +17,41 @@ var (
 	cleanFill    = color.RGBA{R: 0xe3, G: 0xf1, B: 0xfb, A: 0xff}
 )
 
-// safetyPage draws the safety matrix.
+// maxSafetyColumns is how many columns have room for the title of a scenario.
+const maxSafetyColumns = 6
+
+// safetyPage draws the safety matrix of the faults that were run.
 func safetyPage(r *safety.Failover) chart.Page {
 	matrix := safety.Matrix(r)
-	if len(matrix) == 0 {
-		return failoverPage(r, safetytext.MatrixTitle, "No trial has finished.", chart.Panels{})
+	faults := safetytext.ClassesRun(r)
+	var outside []string
+	for _, fault := range safetytext.Unclassified(r) {
+		if len(faults) < maxSafetyColumns {
+			faults = append(faults, fault)
+		} else {
+			outside = append(outside, "Outside the matrix: "+fault.Sentence(matrix))
+		}
 	}
-	classes := safetytext.Classes(matrix)
+	if len(faults) == 0 {
+		return failoverPage(r, safetytext.MatrixTitle, "No trial has a result.", chart.Panels{})
+	}
 	var grid chart.Grid
-	for _, class := range classes {
-		grid.Columns = append(grid.Columns, class.Title())
+	for _, fault := range faults {
+		grid.Columns = append(grid.Columns, fault.Title)
 	}
 	for _, s := range matrix {
 		row := chart.GridRow{Name: strings.ReplaceAll(s.Path, ":", " ")}
-		for _, class := range classes {
-			row.Cells = append(row.Cells, safetyCell(s.Cells[class]))
+		for _, fault := range faults {
+			row.Cells = append(row.Cells, safetyCell(fault.Cells[s.Path]))
 		}
 		grid.Rows = append(grid.Rows, row)
 	}
 	page := failoverPage(r, safetytext.MatrixTitle,
 		"The faults are scripted: a cell shows what can happen, not how often.", grid)
-	if legend := safetytext.Legend(matrix); len(legend) > 0 {
+	if legend := safetytext.Legend(matrix, faults); len(legend) > 0 {
 		page.Notes = []string{strings.Join(legend, " ")}
 	}
+	page.Notes = append(page.Notes, outside...)
 	return page
 }
 

@@ -38,7 +38,7 @@ func WriteFailover(w io.Writer, f *safety.Failover, details bool) error {
 				s.PathLabel(), s.Inconclusive, s.Trials, s.ID(), s.Runs[open].Inconclusive))
 		}
 	}
-	sections := slices.Concat([]text.Section{header}, Compact(safety.Matrix(f)),
+	sections := slices.Concat([]text.Section{header}, compact(f),
 		[]text.Section{outsideMatrix(f)}, crashTables(f), []text.Section{blockages(f)})
 	const few = 3
 	if labels := scenarioLabels(f); details || len(labels) <= few {
@@ -76,35 +76,11 @@ func lowerRates(f *safety.Failover) (notes []string) {
 	return notes
 }
 
-// outsideMatrix returns a section with a line for each scenario that is in no fault class, because it changes the
-// topology or a setting.
+// outsideMatrix returns a section with a line for each scenario that is in no fault class.
 func outsideMatrix(f *safety.Failover) text.Section {
 	section := text.Section{Title: "Outside the matrix"}
-	for _, label := range scenarioLabels(f) {
-		var cells []string
-		paths := map[string][]string{} // by cell
-		title := label
-		for _, s := range f.Scenarios {
-			if s.Label() != label || s.Class != "" || s.Conclusive() == nil {
-				continue
-			}
-			c := safety.CellOf(&s)
-			c.Tested = true
-			cell := Cell(c)
-			if paths[cell] == nil {
-				cells = append(cells, cell)
-			}
-			paths[cell] = append(paths[cell], s.PathLabel())
-			if s.Replicas > f.Plan.Replicas {
-				title = label + ", with " + units.Count(s.Replicas, "replica")
-			}
-		}
-		for i, cell := range cells {
-			cells[i] += " (" + strings.Join(paths[cell], ", ") + ")"
-		}
-		if cells != nil {
-			section.Notes = append(section.Notes, title+": "+strings.Join(cells, "; ")+".")
-		}
+	for _, fault := range Unclassified(f) {
+		section.Notes = append(section.Notes, fault.Sentence(safety.Matrix(f)))
 	}
 	return section
 }

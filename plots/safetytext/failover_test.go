@@ -40,7 +40,7 @@ func TestSafetyLegend_HarmWithOtherCause(t *testing.T) {
 		t.Errorf("the cell is %q, want %q", got, inconclusive)
 	}
 	want := "setnx, primary crashes: orders were charged twice in an inconclusive trial: the ledger timed out."
-	if got := Legend(matrix); !slices.Contains(got, want) {
+	if got := Legend(matrix, ClassesRun(f)); !slices.Contains(got, want) {
 		t.Errorf("the legend is %q, want it to have %q", got, want)
 	}
 }
@@ -102,6 +102,19 @@ func TestWriteFailover_FitsScreen(t *testing.T) {
 		t.Fatal(err)
 	}
 	resultstest.CheckWidth(t, out.String())
+}
+
+func TestWriteFailover_OnlyWhatWasRun(t *testing.T) {
+	var out strings.Builder
+	f := resultstest.Reference[safety.Failover](t, "failover/valkey-9/failover.json")
+	if err := WriteFailover(&out, f, false); err != nil {
+		t.Fatal(err)
+	}
+	got := out.String()
+	if strings.Contains(got, "not tested") || !strings.Contains(got, "Not tested: primary crashes, primary isolated") ||
+		!strings.Contains(got, "planned-failover, coordinated: no harm (setnx).") {
+		t.Errorf("got\n%s\nwant both failovers, and the other faults only in a note", got)
+	}
 }
 
 func TestWriteFailover_DescribesScenarios(t *testing.T) {

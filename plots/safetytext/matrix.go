@@ -58,16 +58,21 @@ func Classes(matrix []safety.Row) []safety.FaultClass {
 
 // Rows returns the matrix with a header, a row for each fault class, and a column for
 // each path.
-func Rows(matrix []safety.Row) [][]string {
+func Rows(matrix []safety.Row) [][]string { return rowsOf(matrix, faultsOf(matrix, Classes(matrix))) }
+
+func rowsOf(matrix []safety.Row, faults []Fault) [][]string {
 	rows := [][]string{{"fault"}}
 	for _, s := range matrix {
 		rows[0] = append(rows[0], text.Code(s.Path))
 	}
-	for _, class := range Classes(matrix) {
-		row := []string{class.Title()}
+	for _, fault := range faults {
+		if !slices.ContainsFunc(matrix, func(s safety.Row) bool { return fault.Cells[s.Path].NotApplicable == "" }) {
+			continue // a terminal shows only some of the paths in each table
+		}
+		row := []string{fault.Title}
 		for _, s := range matrix {
-			cell := Cell(s.Cells[class])
-			if s.Cells[class].Has(safety.ChargedTwice) {
+			cell := Cell(fault.Cells[s.Path])
+			if fault.Cells[s.Path].Has(safety.ChargedTwice) {
 				cell = text.Bold(cell)
 			}
 			row = append(row, cell)
@@ -77,9 +82,10 @@ func Rows(matrix []safety.Row) [][]string {
 	return rows
 }
 
-// Legend explains the texts that occur in the matrix, and warns of harms that no cell shows.
-func Legend(matrix []safety.Row) []string {
-	cells := strings.Join(slices.Concat(Rows(matrix)[1:]...), "\n")
+// Legend explains the texts in the cells of the faults, names the classes that are not among those, and warns of harms
+// that no cell shows.
+func Legend(matrix []safety.Row, faults []Fault) []string {
+	cells := strings.Join(slices.Concat(rowsOf(matrix, faults)[1:]...), "\n")
 	var terms []string
 	for _, term := range [][2]string{
 		{"charged", "“Charged” refers to the payment provider."},
@@ -98,7 +104,7 @@ func Legend(matrix []safety.Row) []string {
 	for _, s := range matrix {
 		paths = append(paths, s.Path)
 	}
-	legend := text.NonEmpty([]string{strings.Join(terms, " "), text.Forms(paths, false, "WAIT")})
+	legend := text.NonEmpty([]string{strings.Join(terms, " "), text.Forms(paths, false, "WAIT"), untested(matrix, faults)})
 	for _, s := range matrix {
 		for _, class := range safety.FaultClasses {
 			if u := s.Cells[class].Unattributed; u != nil {
@@ -114,13 +120,17 @@ func Unattributed(u safety.UnattributedHarm) string {
 	return fmt.Sprintf("orders were %s in an inconclusive trial: %s.", u.Harm.Title(), u.Reason)
 }
 
-// Compact returns the matrix with its legend, in tables that fit a terminal.
-func Compact(matrix []safety.Row) (tables []text.Section) {
+// compact returns the matrix of a record with its legend, in tables that fit a terminal.
+func compact(f *safety.Failover) (tables []text.Section) {
+	matrix, faults := safety.Matrix(f), ClassesRun(f)
 	if len(matrix) == 0 {
 		return nil
 	}
-	legend := Legend(matrix)
-	cells := slices.Concat(Rows(matrix)...)
+	legend := Legend(matrix, faults)
+	if faults == nil {
+		return []text.Section{{Notes: legend}}
+	}
+	cells := slices.Concat(rowsOf(matrix, faults)...)
 	if slices.Contains(cells, text.Bold(bothTwice)) {
 		legend[0] = "* Also recorded twice. " + legend[0]
 	}
@@ -129,18 +139,18 @@ func Compact(matrix []safety.Row) (tables []text.Section) {
 	}
 	for len(matrix) > 0 {
 		n := len(matrix)
-		for n > 1 && !text.FitsTerminal(compactRows(matrix[:n])) {
+		for n > 1 && !text.FitsTerminal(compactRows(matrix[:n], faults)) {
 			n--
 		}
-		tables = append(tables, text.Section{Rows: compactRows(matrix[:n])})
+		tables = append(tables, text.Section{Rows: compactRows(matrix[:n], faults)})
 		matrix = matrix[n:]
 	}
 	tables[0].Title, tables[len(tables)-1].Notes = MatrixTitle, legend
 	return tables
 }
 
-func compactRows(matrix []safety.Row) [][]string {
-	rows := Rows(matrix)
+func compactRows(matrix []safety.Row, faults []Fault) [][]string {
+	rows := rowsOf(matrix, faults)
 	for _, row := range rows {
 		for i, cell := range row {
 			switch cell {
