@@ -166,19 +166,20 @@ func (f *failoverFlags) parseSelection() error {
 		p.Scenarios = failover.Core(p.Topology, p.Paths)
 		return nil
 	}
-	named := map[string]bool{}
-	for _, name := range splitList(f.scenarios) {
+	names := splitList(strings.ToLower(f.scenarios))
+	for i, name := range names {
 		found, err := failover.Find(name, p.Paths)
 		if err != nil {
 			return fmt.Errorf("--scenario: %w", err)
 		}
-		for _, s := range found {
-			if named[s.Label()] {
-				return fmt.Errorf("--scenario: %s is listed twice", s.Label())
-			}
-			named[s.Label()] = true
+		if slices.Contains(names[:i], name) {
+			return fmt.Errorf("--scenario: %s is listed twice", name)
 		}
-		p.Scenarios = append(p.Scenarios, found...)
+		for _, s := range found { // a name includes its variants, which the list may name too
+			if !slices.ContainsFunc(p.Scenarios, func(o failover.Scenario) bool { return o.Label() == s.Label() }) {
+				p.Scenarios = append(p.Scenarios, s)
+			}
+		}
 	}
 	if p.SkipUnsupported {
 		p.Paths = slices.DeleteFunc(p.Paths, func(path workloads.Path) bool {

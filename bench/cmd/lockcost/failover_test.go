@@ -11,7 +11,26 @@ import (
 	"lockcost/bench/safety/history"
 	"lockcost/env/envtest"
 	"lockcost/results/safety"
+	"lockcost/workloads"
 )
+
+func TestFailover_NameWithItsVariant(t *testing.T) {
+	for scenarios, want := range map[string]string{
+		"planned-failover,planned-failover:coordinated": "planned-failover planned-failover:coordinated",
+		"partition:min-replicas,eviction,partition":     "partition:min-replicas eviction partition",
+	} {
+		f := failoverFlags{scenarios: scenarios}
+		f.plan.Paths = append(f.plan.Paths, must(workloads.Find("setnx"))(t))
+		must(0, f.parseSelection())(t)
+		var got []string
+		for _, s := range f.plan.Scenarios {
+			got = append(got, s.Label())
+		}
+		if strings.Join(got, " ") != want {
+			t.Errorf("--scenario %s: got %q, want %s", scenarios, got, want)
+		}
+	}
+}
 
 func TestFailover_SavedResults(t *testing.T) {
 	envtest.Linux(t)

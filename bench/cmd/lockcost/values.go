@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -50,10 +51,14 @@ func (r *rateList) Set(s string) error {
 	}
 }
 
-var leadingZero = regexp.MustCompile(`^0\d`)
+var (
+	leadingZero = regexp.MustCompile(`^0\d`)
+	// splitNumber matches two items of a list that could also be one number.
+	splitNumber = regexp.MustCompile(`(?:^|,) *(\d{1,2}),(\d{3})(?:$|,)`)
+)
 
-// setItems is like Set, for a list whose items are already known. A leading zero or a change of direction shows that
-// some of the commas were meant as thousands separators, as in "1,500, 3,500".
+// setItems is like Set, for a list whose items are already known. A leading zero shows that a comma was meant as a
+// thousands separator. So does a change of direction, as in "1,500, 3,500", if any comma can be read as one.
 func (r *rateList) setItems(items []string) error {
 	*r = nil
 	for _, item := range items {
@@ -64,11 +69,14 @@ func (r *rateList) setItems(items []string) error {
 		}
 		*r = append(*r, rate)
 	}
-	rates := *r
+	rates, split := *r, splitNumber.FindStringSubmatch(strings.Join(items, ","))
 	for i := 1; i < len(rates); i++ {
-		if rates[i] == rates[i-1] || (rates[i] > rates[i-1]) != (rates[1] > rates[0]) {
-			return errors.New("want rates that rise or fall throughout, each without a thousands separator, " +
-				"such as 1500,3500")
+		switch {
+		case split != nil && (rates[i] > rates[i-1]) != (rates[1] > rates[0]):
+			return fmt.Errorf(`write %s%s for one rate; for two, let the rates rise or fall throughout, `+
+				`or quote the list and write "%[1]s, %[2]s"`, split[1], split[2])
+		case slices.Contains(rates[:i], rates[i]):
+			return fmt.Errorf("%s is listed twice", strings.TrimSpace(items[i]))
 		}
 	}
 	return nil

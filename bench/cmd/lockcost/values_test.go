@@ -118,7 +118,11 @@ func TestRateList_Forms(t *testing.T) {
 		"1,500, 3,500":      "write 1500, without a thousands separator",
 		"1,500, 3000":       "write 1500 for one rate",
 		"1,500,3,500":       "rise or fall",
-		"500,500":           "rise or fall",
+		"500,500":           "500 is listed twice",
+		"1000,500,2000":     "[1000 500 2000]",
+		"1000,500,1000":     "1000 is listed twice",
+		"1000,2,500":        "write 2500 for one rate",
+		"1000, 2, 500":      "[1000 2 500]",
 	} {
 		var rates rateList
 		err := rates.Set(typed)
