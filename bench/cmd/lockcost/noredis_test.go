@@ -7,6 +7,7 @@ import (
 	"lockcost/env"
 	"lockcost/env/envtest"
 	"lockcost/env/process/processtest"
+	"lockcost/results/latency/runstore"
 	"lockcost/workloads"
 	"lockcost/workloads/lock/postgres"
 )
@@ -20,10 +21,19 @@ func TestRun_NeedsNoRedisForLocksElsewhere(t *testing.T) {
 		{"--paths=row-lock,optimistic", "--keys=1"},
 		{"--paths=postgres-advisory,row-lock", "--postgres", dsn},
 	} {
-		status, stdout, stderr := call(t, append([]string{"run", "--out", t.TempDir(), "--ledger", dsn, "--rate=20",
+		dir := t.TempDir()
+		status, stdout, stderr := call(t, append([]string{"run", "--out", dir, "--ledger", dsn, "--rate=20",
 			"--rounds=1", "--duration=500ms", "--op-timeout=10s"}, paths...)...)
 		if status != exitOK && status != exitInconclusive || !strings.Contains(stdout, "row-lock") {
-			t.Errorf("%s: exit status %d:\n%s%s", paths[0], status, stdout, stderr)
+			t.Fatalf("%s: exit status %d:\n%s%s", paths[0], status, stdout, stderr)
+		}
+		// So few samples are always inconclusive, and so the status cannot tell whether the jobs have worked.
+		for _, e := range must(runstore.Runs.Load(dir))(t).Entries {
+			for _, round := range e.Rounds {
+				if round.Granted == 0 && round.Offered > 0 || len(round.Errors) > 0 {
+					t.Errorf("%s: got %d grants and the errors %v, want only grants", e.Label(), round.Granted, round.Errors)
+				}
+			}
 		}
 	}
 	_, stdout, stderr := call(t, "clean", "--ledger", dsn)
