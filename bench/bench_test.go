@@ -66,7 +66,7 @@ func TestMain(m *testing.M) {
 	}
 	m.Run()
 	// Printed any earlier, a note would split a line of results. b.Log prints nothing if there are sub-benchmarks.
-	for _, note := range notes {
+	for _, note := range text.NonEmpty(notes) {
 		fmt.Fprintln(os.Stderr, note)
 	}
 }
@@ -130,6 +130,9 @@ func benchmark(b *testing.B, metric latency.SpanName) {
 		})
 		if forms := latencytext.Forms(record); forms != "" && !slices.Contains(notes, forms) {
 			notes = slices.Insert(notes, 0, forms)
+		}
+		if server := strings.TrimSpace(runstore.VersionComment(record.Environment)); !slices.Contains(notes, server) {
+			notes = slices.Insert(notes, 0, server)
 		}
 		for j := range record.Entries { // the notes about a job are to leave out its acquire
 			record.Entries[j].NoAcquire = metric == latency.SpanJob

@@ -34,6 +34,9 @@ func TestBenchmarks_EachRepetitionIsMeasured(t *testing.T) {
 	if !strings.Contains(string(out), "arrivals: constant\n") || !strings.Contains(string(out), "in a pipeline") {
 		t.Errorf("got\n%s\nwant it to name the arrivals and the forms of the remedies", out)
 	}
+	if !regexp.MustCompile(`(?m)^# Server: (Redis|Valkey) \d+\.`).Match(out) {
+		t.Errorf("got\n%s\nwant a comment with the server's version", out)
+	}
 	if regexp.MustCompile(`(?m)^Benchmark\w+[:,]`).Match(out) {
 		t.Errorf("got\n%s\nwant no note that benchstat takes for a result", out)
 	}

@@ -85,14 +85,11 @@ func (v *Server) inspectRedis(ctx context.Context, s *Stack, n Node) (err error)
 	return nil
 }
 
-// readVersion reads from INFO whether the server is Redis or Valkey, and its
-// version. Valkey reports a redis_version too, for old clients.
+// readVersion reads from INFO whether the server is Redis or Valkey, and its version.
 func readVersion(ctx context.Context, c *redis.Client) (kind, number string, err error) {
 	info, err := ReadInfo(ctx, c, "server")
-	if valkey := info["valkey_version"]; valkey != "" {
-		return "Valkey", valkey, nil
-	}
-	return "Redis", info["redis_version"], err
+	kind, number = Product(info)
+	return kind, number, err
 }
 
 func (v *Server) inspectSentinel(ctx context.Context, s *Stack, n Node) error {
@@ -137,4 +134,12 @@ func (v *Server) inspectService(ctx context.Context, s *Stack, n Node) error {
 		v.Settings["fsync"] = "yes"
 	}
 	return err
+}
+
+// Product returns "Redis" or "Valkey" and its version, given the fields of INFO. Valkey has a redis_version too.
+func Product(info map[string]string) (kind, version string) {
+	if valkey := info["valkey_version"]; valkey != "" {
+		return "Valkey", valkey
+	}
+	return "Redis", info["redis_version"]
 }

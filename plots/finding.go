@@ -42,7 +42,7 @@ func (s *runPlotter) findings(t latency.Table) (title string, caption []string) 
 		where += " on a busy machine"
 	}
 	if v.ReplicaNagle {
-		where += ", " + latencytext.AfterReconnection
+		where += " with a slow replica"
 	}
 	overloads, late := s.overloads(v), ""
 	if inJob := s.overloads(job); overloads == "" && inJob != "" {

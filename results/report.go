@@ -2,7 +2,6 @@ package results
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"time"
 )
@@ -27,13 +26,6 @@ type ServerReport struct {
 // NagleCause is a reason to suspect that Nagle's algorithm holds back a replica's answers to WAIT. No command tells
 // whether it does.
 type NagleCause string
-
-// AlwaysNagle reports whether the replicas of a version of Valkey, such as "8.1.1", never set TCP_NODELAY.
-func AlwaysNagle(valkeyVersion string) bool {
-	var major, minor int
-	_, _ = fmt.Sscanf(valkeyVersion, "%d.%d", &major, &minor)
-	return major > 8 || major == 8 && minor >= 1
-}
 
 // The values of NagleCause.
 const (

@@ -7,13 +7,11 @@ import (
 	"lockcost/bench/cost/internal/rounds"
 	"lockcost/results/latency"
 	"lockcost/results/latency/analysis"
-	"lockcost/workloads"
 )
 
 // A planner decides what a run measures. Its Plan has a JobRate.
 type planner struct {
 	Plan
-	runnable     []workloads.Path                         // see Testbed.Paths
 	newEntries   func(latency.Conditions) []latency.Entry // see Testbed.Entries
 	ownServers   bool                                     // lockcost has started the servers on this machine
 	fixedJobRate bool                                     // the user has set Plan.JobRate

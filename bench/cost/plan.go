@@ -31,7 +31,7 @@ type Plan struct {
 	// which the first path should keep each hot key locked.
 	Utilizations []float64
 	// BothStates measures the paths that wait for a distant replica a second time, as if with
-	// ReplicaNagle. It has no effect with hot keys, or on a system that cannot simulate that state.
+	// ReplicaNagle. It has no effect with hot keys, or if there is no second state: see testbed.Plan.Reconnected.
 	BothStates bool
 
 	// JobRate, if not 0, is the rate of whole jobs: see latency.Conditions. If it is 0, the ledger gets as many as it has

@@ -21,6 +21,7 @@ func (p Plan) Run(ctx context.Context, stack *env.Stack, dir *store.Dir[latency.
 ) (*latency.Record, error) {
 	fixedJobRate := p.JobRate > 0
 	p = p.withJobRate(stack)
+	p.Plan = p.WithStatesOf(ctx, stack)
 	demands := testbed.Demands{PeakRate: p.Rate, SkipJobs: true, RelayInDriver: true}
 	if _, demands.PaymentRate = p.rateRange(); !stack.Owned && fixedJobRate {
 		demands.PaymentRate = p.JobRate
@@ -42,7 +43,7 @@ func (p planner) measure(ctx context.Context, r *rounds.Runner) (err error) {
 		defer loop.Close()
 		r.Record.Environment.Placement.KeptAwake = true
 	}
-	p.runnable, p.newEntries = t.Paths, t.Entries
+	p.newEntries = t.Entries
 	for err == nil && ctx.Err() == nil {
 		next := p.next(r.Record.Entries, r.Solos)
 		r.Record.Entries = next.entries

@@ -40,10 +40,11 @@ type Plan struct {
 	Drill  *safety.Drill // results of a drill to show in the review; may be nil
 
 	// These describe the sweep: see sweep.Plan. The first rate is that of the Application.
-	Rates           []float64
-	SLOs            []latency.SLO
-	Instances, Pool int
-	Sweep           *latency.Record // a finished sweep to show instead; may be nil
+	Rates                  []float64
+	SLOs                   []latency.SLO
+	Instances, Pool        int
+	ReplicaNagle, OneState bool            // see testbed.Plan
+	Sweep                  *latency.Record // a finished sweep to show instead; may be nil
 }
 
 // DefaultPlan returns the defaults of `lockcost review`. The caller adds the paths.
@@ -243,6 +244,7 @@ func (p Plan) run(paths []workloads.Path, rate float64) cost.Plan {
 	c.ClientRTTs = []time.Duration{time.Duration(p.ClientRTTNS)}
 	if slices.ContainsFunc(paths, workloads.Path.WaitsForReplicas) { // the other paths do not depend on this RTT
 		c.ReplicaRTTs = []time.Duration{time.Duration(p.ReplicaRTTNS)}
+		c.ReplicaNagle, c.OneState = p.ReplicaNagle, p.OneState
 	}
 	c.LedgerRTTs = []time.Duration{time.Duration(p.LedgerRTTNS)}
 	return c

@@ -60,7 +60,7 @@ func networkPhrase(r *latency.Record, n results.Network) string {
 	tables, plain := latency.Tables(r.Entries), results.Network{}
 	switch {
 	case len(tables) == 1 && n.ReplicaNagle:
-		return " " + AfterReconnection
+		return " " + stateName(r.Plan, n)
 	case n.ReplicaNagle:
 	case len(tables) == 1:
 		return ""
@@ -69,7 +69,7 @@ func networkPhrase(r *latency.Record, n results.Network) string {
 	case len(tables) == 2 && (tables[0].Job.Network == plain || tables[1].Job.Network == plain):
 		return " with the injected RTT"
 	}
-	return " with an " + Network(latency.Plan{}, n)
+	return " with an " + Network(latency.Plan{Stack: latency.Stack{Networks: r.Plan.Networks}}, n)
 }
 
 // clause returns a verb with its objects, or "" if there are none.

@@ -16,6 +16,9 @@ func (s Sweep) Caveats() []string {
 	if s.CutShort != "" {
 		notes = append(notes, s.CutShort+".")
 	}
+	if !s.Review {
+		notes = append(notes, linkNote(r))
+	}
 	return text.NonEmpty(slices.Concat(notes, s.jobNotes(),
 		[]string{IntentNote(r), s.stalls(), s.slowServer(), s.failures(), s.Noise()},
 		serverNotes(s.Environment), text.Clients(s.Environment),
@@ -28,7 +31,7 @@ func (s Sweep) Caveats() []string {
 func (s Sweep) Misses() (sentences []string) {
 	for _, g := range s.groups(func(c latency.Capacity) string {
 		if outcome, step := analysis.Verdict(c, s.Plan.Sweep.RatesPerS); outcome == latency.SLOMissed {
-			return fmt.Sprintf("at %s because of %s.", perSecond(step.RatePerS), cause(step))
+			return fmt.Sprintf("at %s%s because of %s.", perSecond(step.RatePerS), s.inState(c, step), cause(step))
 		}
 		return ""
 	}) {
@@ -44,7 +47,8 @@ func (s Sweep) Shortfall(paths []latency.Capacity) (predicate string) {
 		switch outcome, step := analysis.Verdict(c, s.Plan.Sweep.RatesPerS); outcome {
 		case latency.SLOMet:
 		case latency.SLOMissed:
-			return fmt.Sprintf("misses the SLO at %s because of %s", perSecond(step.RatePerS), cause(step))
+			return fmt.Sprintf("misses the SLO at %s%s because of %s", perSecond(step.RatePerS), s.inState(c, step),
+				cause(step))
 		default:
 			predicate = "is not known to meet the SLO"
 		}
@@ -64,7 +68,7 @@ func (s Sweep) Doubts() (notes []string) {
 		case step.RatePerS == 0:
 			return "because not every rate was measured."
 		default:
-			return text.JoinNonEmpty(" ", "at "+perSecond(step.RatePerS)+".", s.whatDecides(step))
+			return text.JoinNonEmpty(" ", "at "+perSecond(step.RatePerS)+s.inState(c, step)+".", s.whatDecides(step))
 		}
 	}) {
 		notes = append(notes, "The SLO is inconclusive for "+s.list(g.paths)+" "+g.text)

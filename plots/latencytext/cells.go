@@ -112,7 +112,7 @@ func Network(plan latency.Plan, n results.Network) string {
 		injected += " only"
 	}
 	if n.ReplicaNagle {
-		injected += ", " + AfterReconnection
+		injected += ", " + stateName(plan, n)
 	}
 	return injected
 }

@@ -54,8 +54,8 @@ func TestSummary_EachStateHasItsOwnBaseline(t *testing.T) {
 			t.Errorf("got %q, want it to say %q", got, want)
 		}
 	}
-	if strings.Count(got, "job at") != 2 || strings.Contains(got, "--replica-nagle") {
-		t.Errorf("got %q, want two jobs, and no advice to measure the other state", got)
+	if strings.Count(got, "job at") != 2 || !strings.Contains(got, "Redis 8.12+ has only the first") {
+		t.Errorf("got %q, want two jobs, and the versions that have only one state", got)
 	}
 }
 
@@ -82,12 +82,12 @@ func TestSLO_MustHoldInBothStates(t *testing.T) {
 	for slo, want := range map[string]string{
 		"p99=6ms": "The SLO p99=6ms is met by setnx and setnx-wait.",
 		"p99=4ms": "The SLO p99=4ms is missed by setnx-wait after the replica has reconnected (P99 5.00 ms). " +
-			"The SLO p99=4ms is met by setnx.",
+			"On Redis 8.12 or later, the replica stays fast. The SLO p99=4ms is met by setnx.",
 		"p99=2ms": "The SLO p99=2ms is missed by setnx-wait before the replica has reconnected (P99 3.00 ms) and " +
 			"setnx-wait after the replica has reconnected (P99 5.00 ms). The SLO p99=2ms is met by setnx.",
 		"job:p99=1s": "The SLO job:p99=1s is met by setnx and setnx-wait.",
 		"job:p99=4ms": "The SLO job:p99=4ms is missed by setnx-wait after the replica has reconnected (P99 5.00 ms). " +
-			"The SLO job:p99=4ms is met by setnx.",
+			"On Redis 8.12 or later, the replica stays fast. The SLO job:p99=4ms is met by setnx.",
 	} {
 		r := bothStates(t)
 		parsed, err := latency.ParseSLO(slo)
@@ -114,5 +114,13 @@ func TestSummary_NamesBothRatesOfTheJob(t *testing.T) {
 		if !strings.Contains(got, want) {
 			t.Errorf("got %q, want it to say %q", got, want)
 		}
+	}
+}
+
+func TestSummary_RedisThatStaysFast(t *testing.T) {
+	r := bothStates(t)
+	r.Entries, r.Environment.Servers = r.Entries[:2], []results.Server{{Name: "primary", Kind: "Redis", Version: "8.12.2"}}
+	if got := summaryOf(t, r); !strings.Contains(got, "keeps its replica fast") || strings.Contains(got, "best case") {
+		t.Errorf("got %q, want it to say that this version has no slow state", got)
 	}
 }

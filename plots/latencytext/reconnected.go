@@ -1,109 +1,69 @@
 package latencytext
 
 import (
-	"cmp"
-	"fmt"
 	"slices"
-	"strings"
 
-	"github.com/dustin/go-humanize/english"
-
-	"lockcost/plots/text"
 	"lockcost/results/latency"
 	"lockcost/results/latency/analysis"
-	"lockcost/results/units"
 )
 
-// reconnected returns the paths that have an outcome in latency.SeriesNagle.
-func (s Sweep) reconnected(outcome latency.SLOOutcome) []latency.Capacity {
-	return s.where(func(c latency.Capacity) bool { return analysis.WithNagle(c).Outcome == outcome })
+// inState returns the state of the replica in which a step of a path was measured, as the end of a clause. It returns ""
+// unless that is the slow one, and the path waits for the replica.
+func (s Sweep) inState(c latency.Capacity, step latency.Step) string {
+	switch {
+	case step.Reconnected:
+		return " " + AfterReconnection
+	case c.WaitsForReplicas && onlySlow(s.Plan):
+		return " " + stateName(s.Plan, s.Plan.Networks[0])
+	}
+	return ""
 }
 
-// reconnectionWarning returns a sentence that names the paths that miss the SLO only with Nagle's algorithm, or "".
-func (s Sweep) reconnectionWarning() string {
-	paths := slices.DeleteFunc(s.reconnected(latency.SLOMissed), func(c latency.Capacity) bool {
-		return s.outcome(c) == latency.SLOMissed
+// missesOnlyReconnected returns the paths that miss the SLO at one of the user's rates, but only in the second state.
+func (s Sweep) missesOnlyReconnected() []latency.Capacity {
+	return s.where(func(c latency.Capacity) bool {
+		outcome, step := analysis.Verdict(c, s.Plan.Sweep.RatesPerS)
+		return outcome == latency.SLOMissed && step.Reconnected && slices.Contains(s.Plan.Sweep.RatesPerS, step.RatePerS)
 	})
+}
+
+// reconnectionAdvice names the paths of missesOnlyReconnected, and says what would help them. It returns "" if there are
+// none.
+func (s Sweep) reconnectionAdvice() string {
+	paths := s.missesOnlyReconnected()
 	if len(paths) == 0 {
 		return ""
 	}
-	if s.undecided() != "" { // the sentence before this one then ends with the undecided paths
-		return fmt.Sprintf("%s, %s can miss the SLO.", text.Capitalize(AfterReconnection), s.list(paths))
-	}
-	return fmt.Sprintf("But %s can miss it %s.", s.list(paths), AfterReconnection)
+	return "The SLO is missed by " + s.list(paths) + " " + AfterReconnection + ". " +
+		upgradeAdvice(slices.ContainsFunc(paths, blocksConnection))
 }
 
-// reconnectionRows returns the row of breaksFirst about latency.SeriesNagle, if there is anything to say.
-func (s Sweep) reconnectionRows() [][]string {
-	var clauses []string
-	measured := len(s.Capacity) - len(s.reconnected(""))
-	for _, o := range []struct {
-		outcome          latency.SLOOutcome
-		singular, plural string
-	}{
-		{latency.SLOMissed, "misses", "miss"},
-		{latency.SLOInconclusive, "is not known to meet", "are not known to meet"},
-		{latency.SLOMet, "still meets", "still meet"},
-	} {
-		paths := s.reconnected(o.outcome)
-		if len(paths) == 0 {
-			continue
-		}
-		subject := s.list(paths) + " " + english.PluralWord(len(paths), o.singular, o.plural)
-		if len(paths) == measured && measured > 1 && measured >= len(s.waiting()) {
-			subject = "WAIT " + o.singular
-		}
-		step := slowestWithNagle(paths)
-		clause := subject + " the SLO" + describeLatency(step, len(paths) > 1)
-		if o.outcome == latency.SLOInconclusive {
-			clause += ", because " + whyInconclusive(step)
-		}
-		clauses = append(clauses, clause)
+// stateNote explains the states of the replica in a sweep that has simulated the slow one, and is otherwise "".
+func (s Sweep) stateNote() string {
+	const slow = "A slow replica lacks TCP_NODELAY, so Nagle's algorithm holds back its answers to WAIT until the primary " +
+		"writes again. " + SlowVersions + " It was simulated without other writes, of which hundreds a second would " +
+		"shorten the delay."
+	onlyFirst := func(step latency.Step) bool { return !step.Reconnected }
+	switch {
+	case onlySlow(s.Plan):
+		return slow
+	case !hasBothStates(s.Record):
+		return ""
+	case slices.ContainsFunc(s.waiting(), func(c latency.Capacity) bool { // as in a record from before run/v11
+		return len(c.Lag) > 1 && slices.ContainsFunc(c.Lag[1:], onlyFirst)
+	}):
+		return slow + " WAIT has its worse result at the given rates, and that of a fast replica at other rates and lags."
 	}
-	if clauses == nil {
+	return slow + " WAIT has its worse result at the given rates, and that of the slow replica at other rates and lags."
+}
+
+// reconnectionRows returns the row of breaksFirst about the second state, if that was measured.
+func (s Sweep) reconnectionRows() [][]string {
+	if !hasBothStates(s.Record) {
 		return nil
 	}
-	when := AfterReconnection + " (always on Valkey 8.1+), if little else writes"
-	return [][]string{{when, strings.Join(clauses, "; ")}}
-}
-
-// slowestWithNagle returns the worst step of some paths in latency.SeriesNagle.
-func slowestWithNagle(paths []latency.Capacity) latency.Step {
-	return analysis.WithNagle(slices.MaxFunc(paths, func(a, b latency.Capacity) int {
-		return cmp.Compare(analysis.WithNagle(a).ValueNS, analysis.WithNagle(b).ValueNS)
-	}))
-}
-
-// doubts has the reasons why the SLO of a step is inconclusive, as they can follow "because".
-var doubts = map[latency.Doubt]string{
-	latency.DoubtSamples:  "there were too few samples",
-	latency.DoubtRounds:   "too few rounds were valid",
-	latency.DoubtInterval: "the limit is within the confidence interval",
-	latency.DoubtBacklog:  "a queue had formed, and may grow",
-	latency.DoubtStall:    "that depends on how often a server stalls",
-}
-
-func whyInconclusive(step latency.Step) string {
-	if step.Bottleneck == latency.BottleneckServerStalls {
-		return "Redis's stalls can explain the slow acquires"
-	}
-	return cmp.Or(doubts[step.Doubt], "the test machine can explain the slow acquires")
-}
-
-// describeLatency describes a step as the end of a clause. ofSeveral says that it is the worst of several paths.
-func describeLatency(step latency.Step, ofSeveral bool) string {
-	at, upTo, orMore := " at "+perSecond(step.RatePerS), "", ""
-	if ofSeveral {
-		upTo = "up to "
-	}
-	switch {
-	case step.Bottleneck.Local() || step.ValueNS == 0: // the latency is not the path's
-		return at
-	case step.ValueNS == latency.Never:
-		return at + ", where " + upTo + units.Percent(step.FailedRatio) + " of the acquires fail"
-	case step.Overloaded: // a longer round may be slower
-		orMore = " or more"
-	}
-	return fmt.Sprintf(", with a %s of %s%s ms%s%s",
-		step.SLO.Percentile.Title(), upTo, stepMillis(step, step.ValueNS), orMore, at)
+	return [][]string{{
+		AfterReconnection + " (Redis before 8.12; always on Valkey 8.1+)",
+		"WAIT is as slow as the first table says, if little else writes",
+	}}
 }

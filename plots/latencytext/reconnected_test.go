@@ -2,7 +2,6 @@ package latencytext
 
 import (
 	"fmt"
-	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -12,44 +11,62 @@ import (
 	"lockcost/results/resultstest"
 )
 
-func TestSweep_AfterReconnection(t *testing.T) {
-	summarize := func(r *latency.Record) Sweep {
-		if err := analysis.SummarizeRecord(r); err != nil {
-			t.Fatal(err)
+// withSecondState returns resultstest.Sweep with a step of WAIT after a reconnection for each rate. A twentieth of its
+// acquires take the given time, and each keeps a connection busy for useNS.
+func withSecondState(t *testing.T, rounds int, useNS int64, tailNS map[float64]int64) Sweep {
+	t.Helper()
+	r := resultstest.Sweep()
+	for rate, ns := range tailNS {
+		e := latency.Entry{Path: "setnx-wait", Series: latency.SeriesNagle}
+		e.RatePerS, e.Network, e.ReplicaNagle = rate, r.Plan.Networks[0], true
+		for number := range rounds {
+			round := resultstest.Round(number, slices.Repeat(append(slices.Repeat([]int64{2e6}, 19), ns), 30)...)
+			round.Driver.PoolSize, round.Driver.MeanUseNS = 12, useNS
+			e.Rounds = append(e.Rounds, round)
 		}
-		return Sweep{Record: r}
+		r.Entries = append(r.Entries, e)
 	}
-	without := summarize(resultstest.Sweep())
+	if err := analysis.SummarizeRecord(r); err != nil {
+		t.Fatal(err)
+	}
+	return Sweep{Record: r}
+}
+
+func TestSweep_JudgesBothStates(t *testing.T) {
 	for _, test := range []struct {
-		tailNS [2]int64 // at 1,000/s and 3,000/s
-		rounds int
-		want   string
+		tailNS  map[float64]int64
+		rounds  int
+		outcome latency.SLOOutcome
+		row     string
 	}{
-		{[2]int64{2.95e6, 3.95e6}, 6, "still meets the SLO, with a P99 of 4.0 ms at 3,000/s"},
-		{[2]int64{41.5e6, 3.95e6}, 6, "misses the SLO, with a P99 of 42 ms at 1,000/s"}, // a lower rate can be worse
-		{[2]int64{2.95e6, 3.95e6}, 2,
-			"is not known to meet the SLO, with a P99 of 4.0 ms at 3,000/s, because too few rounds were valid"},
+		{map[float64]int64{1000: 3.95e6, 3000: 4.45e6}, 6, latency.SLOMet, "4.0 ms met 4.5 ms met"},
+		{map[float64]int64{1000: 41.5e6, 3000: 4.45e6}, 6, latency.SLOMissed, // a lower rate can be worse
+			"42 ms missed (reconnected) 4.5 ms met less than 1,000/s"},
+		{map[float64]int64{1000: 3.95e6, 3000: 4.45e6}, 2, latency.SLOInconclusive, "4.0 ms inconclusive"},
 	} {
-		r := resultstest.Sweep()
-		for i, rate := range r.Plan.Sweep.RatesPerS {
-			e := latency.Entry{Path: "setnx-wait", Series: latency.SeriesNagle}
-			e.RatePerS, e.Network, e.ReplicaNagle = rate, r.Plan.Networks[0], true
-			for number := range test.rounds {
-				samples := append(slices.Repeat([]int64{2e6}, 19), test.tailNS[i])
-				e.Rounds = append(e.Rounds, resultstest.Round(number, slices.Repeat(samples, 30)...))
-			}
-			r.Entries = append(r.Entries, e)
+		s := withSecondState(t, test.rounds, 0, test.tailNS)
+		table, missed := s.Answers()[0], test.outcome == latency.SLOMissed
+		if got := fmt.Sprint(table.Rows[2]); !strings.Contains(got, test.row) {
+			t.Errorf("got the row %s, want %q", got, test.row)
 		}
-		answers := summarize(r).Answers()
-		if got := fmt.Sprint(answers[2].Rows); !strings.Contains(got, test.want) {
-			t.Errorf("got the limits %s, want %q", got, test.want)
+		if got := table.Lead[0]; strings.Contains(got, AfterReconnection+". On Redis 8.12") != missed {
+			t.Errorf("got the answer %q for an SLO that is %s", got, test.outcome)
 		}
-		if got := answers[0].Lead[0]; strings.Contains(got, AfterReconnection) != strings.HasPrefix(test.want, "misses") {
-			t.Errorf("got the answer %q for a path that %s", got, test.want)
+		if got := fmt.Sprint(s.Misses()); strings.Contains(got, "at 1,000/s "+AfterReconnection) != missed {
+			t.Errorf("got the misses %s for an SLO that is %s", got, test.outcome)
 		}
-		if !reflect.DeepEqual(answers[0].Rows, without.Answers()[0].Rows) ||
-			!reflect.DeepEqual(r.SLOChecks, without.SLOChecks) {
-			t.Errorf("a path that %s has changed the table or the verdicts", test.want)
+		if !slices.ContainsFunc(s.SLOChecks, func(c latency.SLOCheck) bool {
+			return c.Path == "setnx-wait" && c.Reconnected && c.Outcome == test.outcome
+		}) {
+			t.Errorf("got the checks %+v, want one that is %s after a reconnection", s.SLOChecks, test.outcome)
 		}
+	}
+}
+
+func TestSweep_ProvisionsForTheSecondState(t *testing.T) {
+	tails := map[float64]int64{1000: 4e6, 3000: 4e6}
+	fast, slow := withSecondState(t, 6, 1e6, tails).Capacity[1], withSecondState(t, 6, 8e6, tails).Capacity[1]
+	if slow.LockPool.Busy != 4 || slow.LockPool.Size <= fast.LockPool.Size { // 500/s on each instance × 8 ms
+		t.Errorf("got %+v, want 4 busy connections and a larger pool than %+v", slow.LockPool, fast.LockPool)
 	}
 }

@@ -66,7 +66,7 @@ func nagleNote(reports results.ServerReports) string {
 			return effect + "Since Valkey 8.1, a replica does not set TCP_NODELAY on its link."
 		case results.NagleAfterResync:
 			return effect + "Redis has served a partial resynchronization, after which a replica lacks TCP_NODELAY until " +
-				"its next full one."
+				"its next full one. Redis 8.12 has fixed that."
 		}
 	}
 	return ""

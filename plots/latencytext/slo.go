@@ -25,10 +25,16 @@ func SLOVerdicts(r *latency.Record, outcome latency.SLOOutcome) (verdicts []stri
 	for len(checks) > 0 {
 		first := checks[0]
 		var paths []string
+		advice := whatDecides(first)
 		checks = slices.DeleteFunc(checks, func(c latency.SLOCheck) bool {
 			alike := c.SLO == first.SLO && c.Doubt == first.Doubt && bothRates(c) == bothRates(first)
 			if alike && c.Doubt != latency.DoubtNotRun && isListed(r, c) {
 				paths = append(paths, checkedPath(r, c))
+			}
+			if other := otherState(r, c); alike && c.Outcome == latency.SLOMissed && c.Reconnected && other != nil &&
+				other.Outcome != latency.SLOMissed {
+				path, _, _ := strings.Cut(c.Path, "@")
+				advice = upgradeAdvice(r.Plan.SharedConnection || r.Plan.Form(path).Pool == "shared")
 			}
 			return alike
 		})
@@ -41,7 +47,7 @@ func SLOVerdicts(r *latency.Record, outcome latency.SLOOutcome) (verdicts []stri
 		}
 		verdict := text.JoinNonEmpty(" ", "The SLO", first.SLO.String(), "is", string(outcome), bothRates(first),
 			clause(preposition, paths)) + "."
-		verdicts = append(verdicts, text.JoinNonEmpty(" ", verdict, whatDecides(first)))
+		verdicts = append(verdicts, text.JoinNonEmpty(" ", verdict, advice))
 	}
 	return verdicts
 }
@@ -100,6 +106,8 @@ func checkedPath(r *latency.Record, c latency.SLOCheck) string {
 		name += " " + AfterReconnection
 	} else if other != nil {
 		name += " " + beforeReconnection
+	} else if strings.Contains(c.Path, results.NagleSuffix) && !strings.Contains(name, "@") {
+		name += " with a slow replica"
 	}
 	return name + " (" + sloEvidence(c) + ")"
 }
@@ -109,7 +117,7 @@ func jobConditions(r *latency.Record, c latency.SLOCheck) string {
 	path, _, _ := strings.Cut(c.Path, "@")
 	var conditions []string
 	twice := func(e latency.Entry) bool {
-		return e.Name() == path && r.Plan.SecondState(e.Network) && analysis.MayWait(r.Plan, e)
+		return e.Name() == path && r.Plan.SecondState(e.Network) && e.WaitsForReplicas
 	}
 	if otherState(r, c) == nil && slices.ContainsFunc(r.Entries, twice) { // as with synced commits
 		conditions = append(conditions, beforeReconnection)

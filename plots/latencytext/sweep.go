@@ -285,12 +285,7 @@ func (s Sweep) background() (notes []string) {
 				s.Name(c), units.Rounded(c.BusyWithoutReplica)))
 		}
 	}
-	if slices.ContainsFunc(s.Capacity, func(c latency.Capacity) bool { return c.Nagle != nil }) {
-		notes = append(notes, "A replica that has reconnected usually lacks TCP_NODELAY until its next full "+
-			"resynchronization, so Nagle's algorithm holds back its answers to WAIT until the primary writes again. That "+
-			"state was simulated without other writes, of which hundreds a second would shorten the delay. All other "+
-			"numbers are for a replica with TCP_NODELAY.")
-	}
+	notes = append(notes, text.NonEmpty([]string{s.stateNote()})...)
 	notes = append(notes, s.SharedLocks()...)
 	if !s.Plan.External() && s.Plan.Effect == latency.EffectCharge {
 		note := "The database's limit needs a sweep of the real servers. The table has the time that the fastest job " +
@@ -308,6 +303,9 @@ func (s Sweep) background() (notes []string) {
 func (s Sweep) steps() text.Section {
 	rows := [][]string{{"path", "series", "rate", "lag", "latency", "all moments", "failed", "SLO", "bottleneck"}}
 	for _, c := range s.Capacity {
+		if c.NoDelay != nil { // each state has its own rows
+			c.Lock = c.NoDelay
+		}
 		for _, series := range []latency.Series{
 			latency.SeriesLock, latency.SeriesJob, latency.SeriesNagle, latency.SeriesLag,
 		} {

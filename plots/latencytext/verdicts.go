@@ -13,8 +13,8 @@ import (
 	"lockcost/results/units"
 )
 
-// Affordable says which paths meet the SLO at all of the user's rates, which are undecided, and which miss it after a
-// reconnection. It never sets the paths that have met the SLO apart from undecided ones, which would then seem slower.
+// Affordable says which paths meet the SLO at all of the user's rates, which are undecided, and which miss it only after
+// a reconnection. It never sets the paths that have met the SLO apart from undecided ones, which would then seem slower.
 func (s Sweep) Affordable() string {
 	met := s.where(func(c latency.Capacity) bool { return s.met(c) && c.SkippedJob == nil })
 	missed := s.where(func(c latency.Capacity) bool { return s.outcome(c) == latency.SLOMissed })
@@ -39,7 +39,7 @@ func (s Sweep) Affordable() string {
 	default:
 		answer = fmt.Sprintf("No path missed %s %s, but %s.", slo, upTo, undecided)
 	}
-	return text.JoinNonEmpty(" ", answer, s.reconnectionWarning())
+	return text.JoinNonEmpty(" ", answer, s.reconnectionAdvice())
 }
 
 // subject names the paths that have met the SLO, if all others have missed it.
@@ -95,7 +95,11 @@ func (s Sweep) verdicts(series latency.Series) [][]string {
 			row[0] = WithUntimedCalls(s.Plan, c.Name, row[0])
 		}
 		for _, rate := range s.Plan.Sweep.RatesPerS {
-			row = append(row, stepCell(c.Ladder(series), rate, slo))
+			cell, step := stepCell(c.Ladder(series), rate, slo), c.Ladder(series).At(rate)
+			if step.Reconnected && step.RatePerS == rate && step.Outcome == latency.SLOMissed {
+				cell += " (reconnected)"
+			}
+			row = append(row, cell)
 		}
 		rows = append(rows, append(row, s.Limit(c.Ladder(series)).Text))
 		if series == latency.SeriesJob && c.SkippedJob != nil {

@@ -44,8 +44,13 @@ func decide(r *assessment.Review, path string, outcome latency.SLOOutcome, cause
 // missAfterReconnection makes WAIT after the reply miss the SLO with Nagle's algorithm, and the pipeline meet it.
 func missAfterReconnection(r *assessment.Review) {
 	after, pipeline := swept(r, "setnx-then-wait"), swept(r, "setnx-wait")
+	after.Lock, pipeline.Lock = after.NoDelay, pipeline.NoDelay
 	after.Nagle, pipeline.Nagle = slices.Clone(after.Lock[:1]), pipeline.Lock[:1]
-	after.Nagle[0].Outcome, after.Nagle[0].ValueNS = latency.SLOMissed, 89e6
+	miss := &after.Nagle[0]
+	miss.Outcome, miss.Bottleneck, miss.Reconnected = latency.SLOMissed, latency.BottleneckReplica, true
+	miss.ValueNS, miss.LatencyNS = 89e6, 89e6
+	after.JoinStates()
+	pipeline.JoinStates()
 }
 
 // useLock gives the service one of lockcost's own locks in place of Redisson.

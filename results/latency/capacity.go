@@ -1,6 +1,7 @@
 package latency
 
 import (
+	"cmp"
 	"slices"
 
 	"lockcost/results"
@@ -44,18 +45,20 @@ const (
 	SeriesJob  Series = "job"  // the whole job at rising rates, on the user's servers
 	SeriesWork Series = "work" // the whole job at one low rate, on lockcost's servers
 	SeriesLag  Series = "lag"  // the lock alone, with a replica that is more and more delayed
-	// SeriesNagle is a lock with WAIT alone, at the user's rates and with results.Network.ReplicaNagle. It decides no
-	// verdict of the sweep, because it depends on the other writes to the user's Redis, which are unknown.
+	// SeriesNagle is a lock with WAIT alone, in the second state of the replica (see Plan.SecondState). That state only
+	// adds delays, so at other rates than the user's it takes the place of SeriesLock.
 	SeriesNagle Series = "nagle"
 )
 
 // Capacity is what a sweep has found for one path. analysis.SummarizeRecord computes it.
 type Capacity struct {
 	SweptPath
-	Lock  Ladder `json:"lock,omitempty"`
-	Job   Ladder `json:"job,omitempty"`
-	Lag   Ladder `json:"lag,omitempty"` // begins with the step of Lock that has the same rate
-	Nagle Ladder `json:"nagle,omitempty"`
+	Lock Ladder `json:"lock,omitempty"` // at each rate, in the worse state of the replica
+	Job  Ladder `json:"job,omitempty"`
+	Lag  Ladder `json:"lag,omitempty"` // begins with the step of Lock that has the same rate
+	// NoDelay and Nagle have the steps of Lock in the first and in the second state, if both were measured.
+	NoDelay Ladder `json:"no_delay,omitempty"`
+	Nagle   Ladder `json:"nagle,omitempty"`
 	// SkippedJob is set if Job lacks some of the user's rates for want of connections.
 	SkippedJob *SkippedJob `json:"skipped_job,omitempty"`
 
@@ -89,6 +92,28 @@ type PoolAdvice struct {
 // Ladder returns the steps of a series.
 func (c Capacity) Ladder(s Series) Ladder {
 	return map[Series]Ladder{SeriesLock: c.Lock, SeriesJob: c.Job, SeriesLag: c.Lag, SeriesNagle: c.Nagle}[s]
+}
+
+// JoinStates moves the steps of c.Lock, which must be those of the first state, to c.NoDelay, and gives it the worse step
+// at each rate. A miss in both states is that of the first, which no upgrade avoids.
+func (c *Capacity) JoinStates() {
+	if c.Nagle == nil {
+		return
+	}
+	c.NoDelay, c.Lock = c.Lock, slices.Clone(c.Lock)
+	for _, second := range c.Nagle {
+		i, found := slices.BinarySearchFunc(c.Lock, second.RatePerS, func(s Step, rate float64) int {
+			return cmp.Compare(s.RatePerS, rate)
+		})
+		switch {
+		case !found:
+			c.Lock = slices.Insert(c.Lock, i, second)
+		case c.Lock[i].Outcome == SLOMissed, c.Lock[i].Bottleneck.Local(): // the machine would spoil the second too
+		case second.Outcome.Worse(c.Lock[i].Outcome),
+			second.Outcome == c.Lock[i].Outcome && second.ValueNS > c.Lock[i].ValueNS:
+			c.Lock[i] = second
+		}
+	}
 }
 
 // Skips reports whether the job was skipped at a rate.

@@ -21,7 +21,9 @@ type Entry struct {
 	// network take by themselves, so no Cost is computed for them.
 	Control bool         `json:"control"`
 	Kind    results.Kind `json:"kind"`
-	Scope   `json:"scope,omitzero"`
+	// WaitsForReplicas is set if the acquire does, as workloads.Path.WaitsForReplicas has found.
+	WaitsForReplicas bool `json:"waits_for_replicas,omitempty"`
+	Scope            `json:"scope,omitzero"`
 	// LedgerQueue is set only in a record from before run/v11 (see migrate.go). It says how long the jobs have queued at
 	// the ledger, if that was too long for their latency to be reported.
 	LedgerQueue string `json:"ledger_queue,omitempty"`

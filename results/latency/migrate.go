@@ -56,6 +56,8 @@ func (r *Record) UnmarshalJSON(data []byte) error {
 	for i, was := range old.Entries[:min(len(old.Entries), len(r.Entries))] {
 		e := &r.Entries[i]
 		e.Scope, e.Repeated = Scope{NoAcquire: was.JobOnly, NoJob: was.JobQueued || was.Reconnected}, was.SecondAttempt
+		counted := e.Alone().Work.ReplicaRoundTrips // the name of a lock library does not tell
+		e.WaitsForReplicas = r.Plan.Form(e.Name()).Wait != results.NoWait || counted != nil && *counted > 0
 		all, evidence := ledgerWaits(*e, was.RarelyIdle)
 		if evidence == "" || e.Control {
 			continue
@@ -67,6 +69,12 @@ func (r *Record) UnmarshalJSON(data []byte) error {
 			waits[e.Conditions] = &v10Waits{path: e.Name(), evidence: evidence}
 		}
 		waits[e.Conditions].all = append(waits[e.Conditions].all, all...)
+	}
+	for i := range r.Capacity { // a review has stored these without the entries
+		for j := range r.Capacity[i].Nagle {
+			r.Capacity[i].Nagle[j].Reconnected = true
+		}
+		r.Capacity[i].JoinStates()
 	}
 	r.Schema, r.RateNote = Schema, v10RateNote(r, waits)
 	return nil

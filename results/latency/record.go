@@ -109,9 +109,9 @@ func (p Plan) Halved(c Conditions) bool {
 	return p.Sweep == nil && c.JobRate() < planned
 }
 
-// SecondState reports whether a run repeats one of its networks as n, as it is after the replica has reconnected.
+// SecondState reports whether n is after the replica has reconnected, and the plan's own networks are before that.
 func (p Plan) SecondState(n results.Network) bool {
-	return p.Sweep == nil && n.ReplicaNagle && !slices.Contains(p.Networks, n)
+	return n.ReplicaNagle && !slices.ContainsFunc(p.Networks, func(n results.Network) bool { return n.ReplicaNagle })
 }
 
 // Locking says which locks the jobs take, and how.

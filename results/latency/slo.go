@@ -81,6 +81,12 @@ const (
 	SLOMissed       SLOOutcome = "missed"
 )
 
+// Worse reports whether an outcome is worse than another. Any is worse than none.
+func (o SLOOutcome) Worse(other SLOOutcome) bool {
+	order := []SLOOutcome{SLOMet, SLOInconclusive, SLOMissed}
+	return slices.Index(order, o) > slices.Index(order, other)
+}
+
 // Doubt is the reason why an SLO is inconclusive.
 type Doubt string
 

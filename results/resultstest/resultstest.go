@@ -111,6 +111,7 @@ func WithNoise(number int, quiet, disturbed []int64) latency.Round {
 // Each round has 500 equal samples.
 func Entry(name string, micros ...int64) latency.Entry {
 	e := latency.Entry{Path: name, Conditions: latency.Conditions{RatePerS: 1000, Effect: latency.EffectCharge}}
+	e.WaitsForReplicas = results.FormOf(name, false).Wait != results.NoWait
 	for round, us := range micros {
 		e.Rounds = append(e.Rounds, Round(round, slices.Repeat([]int64{us * 1000}, 500)...))
 	}

@@ -195,3 +195,9 @@ func assignments(flag string, list, names []string) (map[string]string, error) {
 	}
 	return all, nil
 }
+
+func nagleFlag(set *pflag.FlagSet, nagle *bool) {
+	set.BoolVar(nagle, "replica-nagle", false,
+		"with --replica-rtt, simulate only a slow replica, whose answers to WAIT Nagle's algorithm delays, as on Valkey "+
+			"8.1+; with =false, only a fast one, as on Redis 8.12+ (default: the states of the server that is started)")
+}

@@ -123,6 +123,7 @@ func (f *reviewFlags) flags(c *cobra.Command) {
 		annotate(set.Lookup("topology"), keyAdvice, "a review cannot model a Cluster, so enter sentinel, which fails over "+
 			"much as one shard does, and run lockcost failover --topology cluster")
 		downAfterFlag(set, (*time.Duration)(&p.DownAfterNS))
+		nagleFlag(set, &p.ReplicaNagle)
 		f.programFlags(set)
 	})
 	replica := c.Flag(string(results.ReplicaRTT))
@@ -181,7 +182,7 @@ func (f *reviewFlags) check(c *cobra.Command) (err error) {
 	if p.Paths, err = f.paths(); err != nil {
 		return err
 	}
-	p.Path, p.Seed = p.Paths[0].Label(), randomSeed()
+	p.Path, p.Seed, p.OneState = p.Paths[0].Label(), randomSeed(), c.Flags().Changed("replica-nagle")
 	c.Flags().VisitAll(func(flag *pflag.Flag) {
 		if !flag.Changed {
 			p.Defaults = append(p.Defaults, flag.Name)

@@ -88,9 +88,6 @@ With its own servers, it leaves out what other work disturbed, unless LOCKCOST_N
 	qualify(c.Flags(), "acquire-timeout", ", or 1s with --keys")
 	group(c, "Multiple drivers", f.driverFlags)
 	group(c, groupStarted, func(set *pflag.FlagSet) {
-		set.BoolVar(&plan.ReplicaNagle, "replica-nagle", false,
-			"with --replica-rtt, simulate only a replica that has reconnected, whose answers to WAIT Nagle's algorithm "+
-				"delays; with =false, only one that never has (default: WAIT in both states)")
 		set.BoolVar(&plan.LedgerSync, "ledger-sync", false,
 			"also measure with a ledger that fsyncs every commit, using the first RTTs and as many jobs as the disk sustains")
 	})
@@ -135,6 +132,7 @@ func (f *runFlags) flags(c *cobra.Command) {
 	group(c, groupStarted, func(set *pflag.FlagSet) {
 		f.envFlag(set, envExternal)
 		qualify(set, "env", " (implied by --redis)")
+		nagleFlag(set, &p.ReplicaNagle)
 		f.stackFlags(set, &p.Durability, func(s *lock.Service) int { return s.Nodes })
 		qualify(set, "durability", ", except that the ledger does not fsync")
 	})
@@ -147,7 +145,7 @@ func (f *runFlags) check(c *cobra.Command) (err error) {
 	if !c.Flags().Changed("paths") {
 		f.paths = strings.Join(workloads.Remedies(p.Pool), ",")
 	}
-	p.BothStates = !c.Flags().Changed("replica-nagle")
+	p.BothStates, p.OneState = true, c.Flags().Changed("replica-nagle")
 	if p.Keys > 0 {
 		if err := f.hotDefaults(c.Flags().Changed); err != nil {
 			return err

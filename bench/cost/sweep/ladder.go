@@ -84,11 +84,12 @@ func nextLag(l latency.Ladder, waitTimeout time.Duration) time.Duration {
 	return time.Duration(narrow(l, func(s latency.Step) float64 { return float64(s.ReplicaRTTNS) }))
 }
 
-// nextSteps returns the entries that a sweep adds once all those of its record are complete: the next step of each
-// lock, or after those, of each job, or finally of each lag. Those with Nagle's algorithm come before the lags.
+// nextSteps returns the entries that a sweep adds once all those of its record are complete. Each lock is measured at the
+// user's rates, and one with WAIT again in the second state of the replica. The next step of each lock follows, or
+// after those, that of each job, or finally that of each lag. Those steps of WAIT are in the slower state only.
 // A ladder ends early at a step that does not fit into the budget of connections.
 func (p Plan) nextSteps(r *latency.Record, fits func(stepID) bool) []stepID {
-	var locks, jobs, nagles, lags []stepID
+	var given, repeats, locks, jobs, lags []stepID
 	sweep, network := *r.Plan.Sweep, p.Networks()[0]
 	add := func(to *[]stepID, s stepID) {
 		if s.rate > 0 && !slices.ContainsFunc(r.Entries, s.is) && !slices.Contains(*to, s) && fits(s) {
@@ -105,18 +106,28 @@ func (p Plan) nextSteps(r *latency.Record, fits func(stepID) bool) []stepID {
 		if path.LockOf != path.Name || len(analysis.SLOsOf(latency.SeriesLock, p.SLOs)) == 0 {
 			continue
 		}
-		add(&locks, stepID{path.Name, latency.SeriesLock, nextRate(c.Lock, sweep), network})
+		series, slower := latency.SeriesLock, network
+		if second, ok := p.Reconnected(network); ok && path.WaitsForReplicas {
+			series, slower = latency.SeriesNagle, second
+			for _, step := range c.Lock {
+				if slices.Contains(p.Rates, step.RatePerS) && step.Outcome != latency.SLOMissed {
+					add(&repeats, stepID{path.Name, series, step.RatePerS, slower})
+				}
+			}
+		}
+		if rate := nextRate(c.Lock, sweep); slices.Contains(p.Rates, rate) {
+			add(&given, stepID{path.Name, latency.SeriesLock, rate, network})
+		} else {
+			add(&locks, stepID{path.Name, series, rate, slower})
+		}
 		if !path.WaitsForReplicas || r.Plan.External() || len(c.Lock) == 0 {
 			continue
-		}
-		for _, id := range p.nagleSteps(path) {
-			add(&nagles, id)
 		}
 		if c.Lag == nil {
 			c.Lag = latency.Ladder{lagStart(c.Lock, sweep)}
 		}
 		top := c.Lag[len(c.Lag)-1]
-		id := stepID{path.Name, latency.SeriesLag, top.RatePerS, network}
+		id := stepID{path.Name, latency.SeriesLag, top.RatePerS, slower}
 		if id.network.ReplicaRTTNS = int64(nextLag(c.Lag, p.longestLag(path))); id.network.ReplicaRTTNS > 0 {
 			add(&lags, id)
 		} else if id.name = lagBaseline(r, top.RatePerS); id.name != "" && len(lags) == 0 && len(c.Lag) > 1 {
@@ -124,24 +135,12 @@ func (p Plan) nextSteps(r *latency.Record, fits func(stepID) bool) []stepID {
 			add(&lags, id)
 		}
 	}
-	for _, steps := range [][]stepID{locks, jobs, nagles} {
+	for _, steps := range [][]stepID{given, repeats, locks, jobs} {
 		if steps != nil {
 			return steps
 		}
 	}
 	return lags
-}
-
-// nagleSteps returns all steps of a lock's latency.SeriesNagle, or nil if that state cannot be simulated.
-func (p Plan) nagleSteps(path latency.SweptPath) (steps []stepID) {
-	reconnected, ok := p.Reconnected(p.Networks()[0])
-	if !ok {
-		return nil
-	}
-	for _, rate := range p.Rates {
-		steps = append(steps, stepID{path.Name, latency.SeriesNagle, rate, reconnected})
-	}
-	return steps
 }
 
 // lagStart returns the step of a lock at whose rate the replica is delayed. That is the highest of the user's rates at

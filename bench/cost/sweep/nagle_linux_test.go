@@ -34,14 +34,11 @@ func TestSweep_AfterReconnection(t *testing.T) {
 			}
 		})
 		costtest.NoError(t, err)
-		for _, check := range record.SLOChecks {
-			if check.Outcome != latency.SLOMet {
-				times.Errorf("got the verdict %+v, want all met", check)
-			}
-		}
 		for i, want := range []latency.SLOOutcome{latency.SLOMissed, latency.SLOMet} { // the second has a pool
-			if c := record.Capacity[i]; analysis.WithNagle(c).Outcome != want {
-				times.Errorf("%s with Nagle's algorithm: got %+v, want %s", c.Name, c.Nagle, want)
+			c := record.Capacity[i]
+			if got, step := analysis.Verdict(c, plan.Rates); got != want || !step.Reconnected ||
+				c.NoDelay.At(rate).Outcome != latency.SLOMet {
+				times.Errorf("%s: got %+v and %+v, want it met at first, and then %s", c.Name, c.NoDelay, c.Nagle, want)
 			}
 		}
 	})

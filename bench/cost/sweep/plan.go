@@ -36,7 +36,7 @@ type Plan struct {
 	// Each path is measured at Rates, and at higher ones up to MaxRate until it misses an SLO. All are per second.
 	Rates   []float64
 	MaxRate float64
-	// NagleHold, if not 0, replaces Hold in the steps of latency.SeriesNagle.
+	// NagleHold, if not 0, replaces Hold for the locks alone in the slow state of the replica.
 	NagleHold time.Duration
 }
 
@@ -60,7 +60,7 @@ func (p Plan) hold(c latency.Conditions) time.Duration {
 		return path.OwnsConnections() || path.Renews() || p.CauseOfLoss(path) != ""
 	}
 	switch {
-	case c.ReplicaNagle:
+	case c.ReplicaNagle && c.Effect == latency.EffectNone:
 		return p.nagleHold()
 	case c.Effect == latency.EffectNone && !slices.ContainsFunc(p.Paths, matters):
 		return 0
@@ -68,7 +68,7 @@ func (p Plan) hold(c latency.Conditions) time.Duration {
 	return p.Hold
 }
 
-// nagleHold returns how long a job pays in a step of latency.SeriesNagle. That matters there, because an early release
+// nagleHold returns how long a job pays in the slow state of the replica. That matters there, because an early release
 // is the write that carries the ACK for which the replica waits. An ACK is delayed by 40 ms at most, so with random
 // arrivals, a very long payment would only make the rounds longer.
 func (p Plan) nagleHold() time.Duration {
@@ -174,7 +174,8 @@ func (p Plan) stepDuration(c latency.Comparison) time.Duration {
 	if entry.TakesTurns {
 		duration = max(duration, turns*duration/time.Duration(len(c.Entries)))
 	}
-	if entry.Series == latency.SeriesNagle { // its tail can come from as few as two stalls a second
+	// The tail of the second state can come from as few as two stalls a second.
+	if entry.Series == latency.SeriesNagle && slices.Contains(p.Rates, entry.RatePerS) {
 		duration *= 2
 	}
 	planned, _ := p.stepRounds(entry)

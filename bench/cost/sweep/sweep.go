@@ -27,6 +27,7 @@ import (
 func (p Plan) Run(ctx context.Context, stack *env.Stack, dir *store.Dir[latency.Record], previous *latency.Record,
 	watch func(experiment.Progress),
 ) (*latency.Record, error) {
+	p.Plan = p.WithStatesOf(ctx, stack)
 	p.Paths = p.withOwnPools()
 	peak := p.Conditions(p.Networks()[0])
 	peak.RatePerS = slices.Max(p.Rates)

@@ -138,10 +138,17 @@ func TestReports_Nagle(t *testing.T) {
 				t.Errorf("after a full resynchronization: got the cause %q, but TCP_NODELAY is %v", cause, noDelay)
 			}
 			reconnectReplica(t, stack.Redis.Primary)
-			if replicaHasNoDelay(t, stack) {
-				t.Error("this version sets TCP_NODELAY after a partial resynchronization")
+			after := run("setnx-wait")
+			primary := after.Environment.Primary()
+			states := results.StatesOf(primary.Kind, primary.Version)
+			if got := (results.ReplicaStates{Fast: noDelay, Slow: !replicaHasNoDelay(t, stack)}); got != states {
+				t.Errorf("the socket of %s %s has the states %+v, want %+v", primary.Kind, primary.Version, got, states)
 			}
-			costtest.CheckWarning(t, run("setnx-wait"), "Nagle's algorithm may have delayed WAIT")
+			if states.Slow {
+				costtest.CheckWarning(t, after, "Nagle's algorithm may have delayed WAIT")
+			} else if cause := after.Environment.Reports[0].Nagle; cause != "" {
+				t.Errorf("after a partial resynchronization: got the cause %q, want none", cause)
+			}
 			if cause := run("setnx").Environment.Reports[0].Nagle; cause != "" {
 				t.Errorf("without WAIT: got the cause %q, want none", cause)
 			}

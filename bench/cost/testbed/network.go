@@ -68,10 +68,23 @@ func setProxies(ctx context.Context, stack *env.Stack, n results.Network) error 
 	return stack.Delayer.SetNagle(ctx, n.ReplicaNagle)
 }
 
+// WithStatesOf returns the plan for the states in which the replicas of a stack can be, unless it has chosen one.
+func (p Plan) WithStatesOf(ctx context.Context, stack *env.Stack) Plan {
+	if p.ReplicaNagle || p.OneState || p.checkNagle() != nil {
+		return p
+	}
+	client := stack.Redis.Client(stack.Redis.Primary)
+	defer client.Close()
+	info, _ := env.ReadInfo(ctx, client) // an unknown version has both states
+	states := results.StatesOf(env.Product(info))
+	p.ReplicaNagle, p.OneState = !states.Fast, states.Fast != states.Slow
+	return p
+}
+
 // Reconnected returns network n as it is once the replica has reconnected, when Nagle's algorithm delays its answers
 // to WAIT. ok is false if n has no such other state, or if that cannot be simulated.
 func (p Plan) Reconnected(n results.Network) (_ results.Network, ok bool) {
-	ok = n.ReplicaRTTNS > 0 && !n.ReplicaNagle && p.checkNagle() == nil
+	ok = n.ReplicaRTTNS > 0 && !n.ReplicaNagle && !p.OneState && p.checkNagle() == nil
 	n.ReplicaNagle = true
 	return n, ok
 }

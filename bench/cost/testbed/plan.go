@@ -50,8 +50,9 @@ type Plan struct {
 	// These are the round-trip times to add. The i-th values form the i-th network. A list with a single value
 	// applies to all networks.
 	ReplicaRTTs, LedgerRTTs, ClientRTTs []time.Duration
-	// ReplicaNagle applies to each network that has an RTT to the replicas: see results.Network.
-	ReplicaNagle bool
+	// ReplicaNagle applies to each network that has an RTT to the replicas: see results.Network. OneState says that the
+	// replicas are only ever in the state that ReplicaNagle gives. If neither is set, WithStatesOf decides.
+	ReplicaNagle, OneState bool
 
 	Ledger bool // whether there is a ledger; without one, paths only acquire and release
 	// These two are passed to the servers: see env.Spec.

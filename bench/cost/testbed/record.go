@@ -114,7 +114,7 @@ func (t *Testbed) Path(entry latency.Entry) workloads.Path {
 // toEntry returns the entry of a path, without any rounds.
 func toEntry(p workloads.Path, c latency.Conditions) latency.Entry {
 	return latency.Entry{Path: p.Name, Options: p.Options(), Kind: results.Kind(p.Kind), Control: p.Control,
-		Conditions: c, Rounds: []latency.Round{}}
+		WaitsForReplicas: p.WaitsForReplicas(), Conditions: c, Rounds: []latency.Round{}}
 }
 
 // toRounds converts the recordings of one schedule to rounds. It does not set their verdicts.

@@ -71,13 +71,15 @@ func CapacityOf(r *latency.Record, path latency.SweptPath) latency.Capacity {
 	if i := slices.IndexFunc(r.SkippedJobs, func(job latency.SkippedJob) bool { return job.Path == path.Name }); i >= 0 {
 		c.SkippedJob = new(r.SkippedJobs[i])
 	}
-	if len(c.Lag) > 0 {
+	first := c.Lock
+	if c.JoinStates(); len(c.Lag) > 0 {
 		c.Lag = slices.Insert(c.Lag, 0, c.Lock.At(c.Lag[0].RatePerS))
 	}
 	peak := r.Plan.Sweep.Peak()
 	jobs := entriesOf(r, path.Name, latency.SeriesJob)
-	if len(c.Lock) > 0 {
-		provisionLock(&c, entriesOf(r, path.LockOf, latency.SeriesLock), c.Lock, r.Plan)
+	if len(first) > 0 {
+		provisionLock(&c, entriesOf(r, path.LockOf, latency.SeriesLock), first, r.Plan)
+		provisionSecondState(&c, entriesOf(r, path.LockOf, latency.SeriesNagle), r.Plan)
 	} else if len(jobs) > 0 {
 		provisionLock(&c, jobs, c.Job, r.Plan)
 	}
@@ -163,29 +165,12 @@ func Verdict(c latency.Capacity, ratesPerS []float64) (outcome latency.SLOOutcom
 			ladders = append(ladders, c.Job)
 		}
 		for _, ladder := range ladders {
-			if step := ladder.At(rate); len(ladder) > 0 && worse(step.Outcome, outcome) {
+			if step := ladder.At(rate); len(ladder) > 0 && step.Outcome.Worse(outcome) {
 				outcome, decisive = step.Outcome, step
 			}
 		}
 	}
 	return outcome, decisive
-}
-
-// WithNagle returns the slowest of the steps that have the worst outcome in a path's latency.SeriesNagle. It leaves out
-// the rates at which the path has missed the SLO anyway, and returns the zero Step if that leaves none.
-func WithNagle(c latency.Capacity) (worst latency.Step) {
-	for _, step := range c.Nagle {
-		without := c.Lock.At(step.RatePerS)
-		otherCause := without.Bottleneck.Local() || step.Bottleneck == latency.BottleneckServerStalls
-		if step.Outcome == latency.SLOMissed && otherCause {
-			step.Outcome = latency.SLOInconclusive
-		}
-		slower := step.Outcome == worst.Outcome && step.ValueNS > worst.ValueNS
-		if without.Outcome != latency.SLOMissed && (worse(step.Outcome, worst.Outcome) || slower) {
-			worst = step
-		}
-	}
-	return worst
 }
 
 // PoolFor returns the smallest pool in which too few randomly arriving operations wait for a connection to affect any
@@ -240,10 +225,28 @@ func provisionLock(c *latency.Capacity, entries []latency.Entry, ladder latency.
 		c.LockPool.Size = max(c.LockPool.Size, forLag)
 	}
 	c.BusyWithoutReplica = poolRate * float64(plan.WaitTimeoutNS) / 1e9
-	// Each millisecond of lag keeps a connection busy for a millisecond longer.
-	runOut := e.ReplicaRTTNS + stats.Nearest(1e9*(pools/peak-use))
+	// Each millisecond of lag keeps a connection busy for a millisecond longer. With Nagle's algorithm it is up to two,
+	// since the replica's answer first waits for the ACK of the one before.
+	spare := pools/peak - use
+	if e.ReplicaNagle {
+		spare /= 2
+	}
+	runOut := e.ReplicaRTTNS + stats.Nearest(1e9*spare)
 	if (plan.Pool > 0 || e.Options["pool"] != "") && runOut < plan.WaitTimeoutNS {
 		c.PoolsRunOutNS = max(runOut, 1)
+	}
+}
+
+// provisionSecondState gives a lock the pool that it needs after the replica has reconnected, if that is larger. A shared
+// connection is then mostly blocked, which says nothing about a pool.
+func provisionSecondState(c *latency.Capacity, entries []latency.Entry, plan latency.Plan) {
+	if entries == nil || c.Shared {
+		return
+	}
+	second := *c
+	if provisionLock(&second, entries, c.Nagle, plan); second.LockPool.Busy > c.LockPool.Busy {
+		second.LockPool.Size = max(second.LockPool.Size, c.LockPool.Size)
+		c.LockPool, c.PoolsRunOutNS = second.LockPool, second.PoolsRunOutNS
 	}
 }
 

@@ -60,7 +60,8 @@ func (s subject) shortage(c latency.SLOCheck) latency.Bottleneck {
 	switch {
 	case pool && (plan.Pool > 0 || s.Options["pool"] != ""):
 		return latency.BottleneckPool
-	case (s.Series == latency.SeriesLag || s.ReplicaNagle) && (pool || onlyWaited): // only the replica's link has changed
+	case (s.Series == latency.SeriesLag || s.Series == latency.SeriesNagle && s.atUsersRate()) && (pool || onlyWaited):
+		// Only the replica's link differs from another step.
 		return latency.BottleneckReplica
 	case pool && s.largerPoolMayHelp(c), ofRounds == latency.BottleneckLedger && s.crowdsLedgerPool():
 		return latency.BottleneckBudget

@@ -24,7 +24,7 @@ func StepOf(r *latency.Record, e latency.Entry) latency.Step {
 	s := latency.Step{ReplicaRTTNS: e.ReplicaRTTNS, Overloaded: of.overloaded(), Stalls: of.stalls()}
 	for i, slo := range SLOsOf(e.Series, r.Plan.Sweep.SLOs) {
 		check := of.check(slo)
-		if s.Others = append(s.Others, check); worse(check.Outcome, s.Outcome) {
+		if s.Others = append(s.Others, check); check.Outcome.Worse(s.Outcome) {
 			s.SLOCheck = check
 		}
 		if i == 0 && check.ValueNS > 0 {
@@ -110,12 +110,6 @@ func SLOsOf(series latency.Series, slos []latency.SLO) []latency.SLO {
 		return append(of(latency.SpanJob), of(latency.SpanAcquire)...)
 	}
 	return of(latency.SpanAcquire)
-}
-
-// worse reports whether an outcome is worse than another. Any is worse than none.
-func worse(a, b latency.SLOOutcome) bool {
-	order := []latency.SLOOutcome{latency.SLOMet, latency.SLOInconclusive, latency.SLOMissed}
-	return slices.Index(order, a) > slices.Index(order, b)
 }
 
 func blocksConnection(e latency.Entry) bool {

@@ -29,7 +29,7 @@ func CheckSLOs(r *latency.Record, slos []latency.SLO) (checks []latency.SLOCheck
 // isChecked reports whether an entry gets a verdict. A path that cannot wait for a replica is measured again after
 // its reconnection only as the baseline of the others.
 func isChecked(plan latency.Plan, e latency.Entry) bool {
-	return !e.Control && (MayWait(plan, e) || !plan.SecondState(e.Network))
+	return !e.Control && (e.WaitsForReplicas || !plan.SecondState(e.Network))
 }
 
 // sameLockChecks gives each path whose job was skipped the verdicts on the acquire of the path with the same lock.

@@ -1,9 +1,6 @@
 package analysis
 
-import (
-	"lockcost/results"
-	"lockcost/results/latency"
-)
+import "lockcost/results/latency"
 
 // WorkOf returns the round trips and commits of one job.
 func WorkOf(e latency.Entry) latency.Work { return e.Alone().Work }
@@ -14,13 +11,4 @@ func ServerCPUs(e latency.Entry) (cpus float64) {
 		cpus += ns * e.RatePerS / 1e9
 	}
 	return cpus
-}
-
-// MayWait reports whether the path of a summarized entry waits for replicas, or is a lock library that was not seen to
-// do without.
-func MayWait(plan latency.Plan, e latency.Entry) bool {
-	if counted := WorkOf(e).ReplicaRoundTrips; e.IsClient() {
-		return counted == nil || *counted > 0
-	}
-	return plan.Form(e.Name()).Wait != results.NoWait
 }

@@ -2,6 +2,7 @@ package runstore
 
 import (
 	"bufio"
+	"cmp"
 	"fmt"
 	"io"
 	"strconv"
@@ -57,6 +58,7 @@ func writeBench(w io.Writer, r *latency.Record) error {
 	if r.Plan.HoldNS > 0 {
 		config("hold", time.Duration(r.Plan.HoldNS).String())
 	}
+	fmt.Fprint(out, VersionComment(r.Environment))
 	for _, control := range []bool{false, true} {
 		for _, e := range r.Entries {
 			for _, span := range latency.Metrics {
@@ -67,6 +69,16 @@ func writeBench(w io.Writer, r *latency.Record) error {
 		}
 	}
 	return out.Flush()
+}
+
+// VersionComment returns a line that names the version of Redis, or "" if there is none. It is a comment, because
+// benchstat pairs no results whose configuration lines differ.
+func VersionComment(e results.Environment) string {
+	primary := e.Primary()
+	if primary.Kind == "" {
+		return ""
+	}
+	return "# Server: " + strings.Join(strings.Fields(primary.Kind+" "+cmp.Or(primary.Version, "(version unknown)")), " ") + "\n"
 }
 
 var benchPercentiles = []results.Percentile{results.P50, results.P99, results.P999}

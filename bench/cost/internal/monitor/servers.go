@@ -115,10 +115,10 @@ func (s redisState) report(at time.Time, before redisState) results.ServerReport
 
 // nagleCause returns why the replicas may lack TCP_NODELAY, or "". It assumes that they have the primary's version.
 func (s redisState) nagleCause() results.NagleCause {
-	switch {
-	case results.AlwaysNagle(s.info["valkey_version"]): // Redis has no such field
+	switch states := results.StatesOf(env.Product(s.info)); {
+	case !states.Fast:
 		return results.NagleInVersion
-	case s.number("sync_partial_ok") > 0:
+	case states.Slow && s.number("sync_partial_ok") > 0:
 		return results.NagleAfterResync
 	}
 	return ""
