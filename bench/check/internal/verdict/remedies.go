@@ -60,7 +60,9 @@ func (e evidence) remedy(harm string, causes []report.Cause) Remedy {
 	if e.Asynchronous && !excess(harm) && e.Log.Interrupted() && e.jobAbandoned() && !e.refusedByMarker() {
 		return Remedy{jobNotRetried.Name, jobNotRetried.Text}
 	}
-	if e.wentOnAfterError() {
+	// A rollback takes back no call to the provider, so running the transaction again is what repeats such a call.
+	repeatedCall := slices.Contains([]string{chargedTwice, refundedTwice, holdLeftOpen}, harm)
+	if e.wentOnAfterError() && !repeatedCall {
 		return heedError
 	}
 	aboutMoney := slices.Contains([]string{chargedTwice, wrongAmount, holdLeftOpen, notRecorded, notPaid}, harm) ||

@@ -51,6 +51,9 @@ func accept(ctx context.Context, order, card string) error {
 	case has("queue"):
 		return cache.RPush(ctx, "waiting", order).Err()
 	}
+	if has("repeats-transaction") && try(func() { must(0, pay(ctx, order, card)) }) == nil {
+		return nil // otherwise it runs again, as after a serialization failure
+	}
 	err := pay(ctx, order, card)
 	switch {
 	case errors.Is(err, errBusy) && has("busy-is-duplicate"):
