@@ -2,12 +2,10 @@ package check
 
 import (
 	"errors"
-	"fmt"
 	"io"
 	"net"
 	"net/http"
 	"net/http/httptest"
-	"os"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -15,49 +13,22 @@ import (
 	"time"
 
 	"lockcost/bench/check/report"
-	"lockcost/bench/internal/experiment"
-	"lockcost/env"
 	"lockcost/env/envtest"
-	"lockcost/env/process/processtest"
 )
 
-// Each command tries to write to the servers whose addresses the shell exports.
-func TestRun_InheritedAddresses(t *testing.T) {
+// The service gets no request, so nothing could call these hosts even if they were allowed.
+func TestRun_ProviderCannotBeAllowed(t *testing.T) {
 	envtest.Long(t)
-	staging := processtest.Start(t, env.Spec{Ledger: true})
-	t.Setenv("JOBS", "redis://"+staging.Redis.Primary)
-	t.Setenv("REDLOCK_NODES", staging.Redis.Primary)
-	t.Setenv("SHOP", staging.Ledger)
-	t.Setenv("GOPROXY", "https://modules.example")
-	p := shop(t, "reconciles", "repeat")
-	commands, tried := []*string{&p.Setup, &p.Start, &p.Create, &p.Request, &p.Reconcile, &p.State}, t.TempDir()
-	for i, command := range commands {
-		*command = fmt.Sprintf(`if [ ! -e %s/%d ]; then ./shop strays "${JOBS#*//}" "$REDLOCK_NODES" "$SHOP" && `+
-			`[ $GOPROXY = https://modules.example ] && touch %[1]s/%[2]d; fi; %s`, tried, i, *command)
-	}
-	var notices []string
-	if _, err := run(t.Context(), t, p, func(p experiment.Progress) {
-		if p.Notice != "" {
-			notices = append(notices, p.Notice)
+	t.Parallel()
+	for _, host := range []string{"pay.example", "stripe.com"} {
+		p := shop(t, "other-provider", "repeat")
+		p.Setup += "\necho NO_PROXY=" + host + " >> $LOCKCOST_ENV_FILE"
+		p.Request, p.Timeout = "false", 5*time.Second
+		_, err := run(t.Context(), t, p, silent)
+		if failed, ok := errors.AsType[*OutputError](err); !ok || !failed.Usage ||
+			!strings.Contains(failed.Message, "cannot allow "+host) {
+			t.Errorf("%s: got %v, want it refused as wrong usage", host, err)
 		}
-	}); err != nil {
-		t.Fatalf("%v: %#v", err, err)
-	}
-	if files, _ := os.ReadDir(tried); len(files) != len(commands) {
-		t.Errorf("only the commands %v have tried it, with $GOPROXY unchanged", files)
-	}
-	if envtest.HasKey(t, staging, staging.Redis.Primary, "stray") {
-		t.Error("a command has written to the Redis of the shell")
-	}
-	schema, err := readSchema(t.Context(), staging.Ledger)
-	if err != nil || strings.Contains(fmt.Sprint(schema), "stray") {
-		t.Errorf("got %v and %v, want no table in the database of the shell", schema, err)
-	}
-	if len(notices) != 1 || strings.Contains(notices[0], "127.0.0.1") || strings.Contains(notices[0], "GOPROXY") ||
-		slices.ContainsFunc([]string{"$JOBS", "$REDLOCK_NODES", "$SHOP"}, func(name string) bool {
-			return !strings.Contains(notices[0], name)
-		}) {
-		t.Errorf("got %q, want one notice with the three names and no value", notices)
 	}
 }
 

@@ -24,6 +24,7 @@ func (s *search) report(complete bool) *report.Report {
 	}
 	r.Inferred, r.Serial = profile.Sentences(), s.serialRun()
 	r.DirectCalls, r.Restarts = s.runner.Service.DirectCalls(), s.runner.Deaths
+	r.LocalPorts = s.runner.Service.LocalPorts()
 	r.UncountedCalls, r.NoPayment = profile.UncountedCalls(), !s.sawPayment()
 	if profile.Locks != nil {
 		lock := profile.Locks[max(0, slices.IndexFunc(profile.Locks, func(l verdict.Lock) bool { return l.Released }))]

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 	"time"
@@ -26,6 +27,7 @@ import (
 func Run(
 	ctx context.Context, plan Plan, servers env.Backend, progress func(experiment.Progress),
 ) (_ *report.Report, err error) {
+	shell := os.Environ() // now, because the start of PostgreSQL removes libpq's variables from this process
 	progress(experiment.Progress{Step: "starting the servers"})
 	stack, err := servers.Start(ctx, plan.Spec())
 	if err != nil {
@@ -37,13 +39,13 @@ func Run(
 	}
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
-	svc, err := service.New(plan.Description, stack, fail)
+	svc, err := service.New(plan.Description, shell, stack, fail)
 	if err != nil {
 		return nil, err
 	}
 	defer svc.Close()
 
-	if notice := svc.HiddenNotice(); notice != "" {
+	if notice := svc.LeftOutNotice(); notice != "" {
 		progress(experiment.Progress{Notice: notice})
 	}
 	if plan.Setup != "" {

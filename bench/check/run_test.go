@@ -3,9 +3,12 @@ package check
 import (
 	"context"
 	"log"
+	"net/netip"
 	"os"
 	"os/exec"
 	"regexp"
+	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -276,6 +279,16 @@ func TestRun_Bugs(t *testing.T) {
 	}
 }
 
+// The service pays inside a transaction, and runs that again if one of its statements has failed.
+func TestRun_RepeatedTransaction(t *testing.T) {
+	envtest.Long(t)
+	t.Parallel()
+	result := expect(t, shop(t, "repeats-transaction conditional", "step-fails"), "step-fails/charged-twice no-key")
+	if len(result.Changes) != 1 || result.Changes[0].Name != "one-intent" {
+		t.Errorf("got %+v, want only the advice to use an intent", result.Changes)
+	}
+}
+
 // A job sends the statements of the request, or of its webhook, for other orders.
 func TestRun_UnrelatedJob(t *testing.T) {
 	envtest.Long(t)
@@ -340,8 +353,16 @@ func TestRun_AnotherRedis(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
 	p := shop(t, "", "race", "planned-failover", "crash-disconnected")
-	p.Start = "LOCKCOST_REDIS=" + processtest.Start(t, env.Spec{}).Redis.Primary + " " + p.Start
-	for _, c := range expect(t, p, "race?").Checks[1:] {
+	own := processtest.Start(t, env.Spec{}).Redis.Primary
+	p.Start = "LOCKCOST_REDIS=" + own + " " + p.Start
+	result := expect(t, p, "race?")
+	port := int(netip.MustParseAddrPort(own).Port())
+	var output strings.Builder
+	_ = report.WriteText(&output, result, false)
+	if !slices.Equal(result.LocalPorts, []int{port}) || !strings.Contains(output.String(), strconv.Itoa(port)) {
+		t.Errorf("got the ports %v, want only %d, also in the text:\n%s", result.LocalPorts, port, &output)
+	}
+	for _, c := range result.Checks[1:] {
 		if c.Verdict != report.NotTested || !strings.Contains(c.Reason, "nothing to lockcost's Redis") {
 			t.Errorf("got %+v, want it not tested", c)
 		}

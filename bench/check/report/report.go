@@ -25,6 +25,9 @@ type Report struct {
 	// DirectCalls lists the addresses of other machines to which the service was seen to connect without the proxy.
 	// If there are any, no fault was tried.
 	DirectCalls []string `json:"direct_calls,omitempty"`
+	// LocalPorts lists the TCP ports on this machine to which the service was seen to connect, apart from its own and
+	// lockcost's.
+	LocalPorts []int `json:"local_ports,omitempty"`
 	// Restarts says, for each time that an instance has died by itself and was started again, how it has died.
 	Restarts []string  `json:"restarts,omitempty"`
 	Checks   []Check   `json:"checks"`

@@ -379,6 +379,9 @@ func checkNotes(r *Report) (notes []string) {
 		notes = append(notes, "The service's calls to "+text.List(r.RefusedHosts, "and")+" were refused. "+
 			"If they matter, give a --stub for each host.")
 	}
+	if r.LocalPorts != nil {
+		notes = append(notes, localPortsNote(r.LocalPorts))
+	}
 	if r.Restarts != nil {
 		notes = append(notes, "lockcost restarted an instance "+units.Count(len(r.Restarts), "time")+
 			", as a supervisor would, because "+r.Restarts[0]+".")
@@ -387,4 +390,13 @@ func checkNotes(r *Report) (notes []string) {
 		notes = append(notes, "--accept has no effect for "+text.List(r.UnusedAccepts, "and")+".")
 	}
 	return notes
+}
+
+func localPortsNote(ports []int) string {
+	var names []string
+	for _, port := range ports {
+		names = append(names, fmt.Sprintf("port %d", port))
+	}
+	return "The service was also connected to " + text.List(names, "and") + " on this machine. lockcost saw no step " +
+		"and tried no fault there, and the search may have changed data there."
 }

@@ -60,6 +60,8 @@ Exit status: 0 no harm was found; 4 an outcome matches no serial run; 3 inconclu
 		set.StringVar(&p.Expect, "expect", "", "`state` in which two requests must end if they run one after the other")
 		set.StringVar(&p.OtherRequest, "other-request", "", "`command` for a competing request, such as another buyer's")
 		set.BoolVar(&p.Repeatable, "repeatable", false, "each repetition of a request is meant to take effect")
+		set.StringSliceVar(&p.PassEnv, "pass-env", nil, "`names` of exported variables that the commands get besides "+
+			"PATH, HOME and those of toolchains; * matches any characters")
 		flagvalue.Command.Mark(set, "setup", "start", "create", "request", "state", "other-request")
 	})
 	group(c, "The search", func(set *pflag.FlagSet) {

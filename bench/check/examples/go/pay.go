@@ -62,7 +62,11 @@ func confirm(ctx context.Context, o order, card string) (paymentIntent, error) {
 	if err == nil || errors.Is(err, errDeclined) {
 		return intent, err
 	}
-	return stripe(ctx, "GET", "/"+o.intent, "", "") // this attempt or an earlier one may have paid all the same
+	intent, getErr := stripe(ctx, "GET", "/"+o.intent, "", "") // this attempt or an earlier one may have paid all the same
+	if intent.Status == "requires_payment_method" {            // none has, and only the error says why
+		return intent, err
+	}
+	return intent, getErr
 }
 
 // replaceIntent gives a new intent to an order that has none, or a canceled one, unless another request is first.

@@ -1,5 +1,6 @@
 # lockcost check --config payment.yaml           finds the bugs
 # FIXED=1 lockcost check --config payment.yaml   passes
+pass-env: [FIXED]
 start: STRIPE_API_KEY=sk_test_any go run .
 create: curl -sSf -X POST localhost:$PORT/orders
 # A card form makes a new payment method for each submit, and so does the shell's process ID here.

@@ -65,6 +65,8 @@ def pay(order):
         return (pay_once if FIXED else pay_trusting_the_lock)(order, request.form["card"])
     except stripe.CardError:
         return "the card was declined", 402
+    except stripe.StripeError as error:
+        return f"the payment has failed: {error}", 502
     finally:
         try:
             lock.release()
@@ -110,7 +112,10 @@ def confirm(intent, card, total_changed):
     except stripe.CardError:
         raise
     except stripe.StripeError:  # this attempt or an earlier one may have paid all the same
-        return stripe.PaymentIntent.retrieve(intent)
+        payment = stripe.PaymentIntent.retrieve(intent)
+        if payment.status == "requires_payment_method":  # none has, and only the error says why
+            raise
+        return payment
 
 
 def replace_intent(order, cents, old):

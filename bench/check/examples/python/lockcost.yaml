@@ -1,6 +1,7 @@
 # python3 -m venv .venv && .venv/bin/pip install -r requirements.txt
 # lockcost check --config lockcost.yaml            # fails
 # FIXED=1 lockcost check --config lockcost.yaml    # passes
+pass-env: [FIXED]
 ledger-engine: postgres
 setup: DATABASE_URL=$LOCKCOST_LEDGER .venv/bin/flask create-tables
 start: >-

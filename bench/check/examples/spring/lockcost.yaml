@@ -1,6 +1,7 @@
 # mvn package
 # lockcost check --config lockcost.yaml            # fails
 # FIXED=1 lockcost check --config lockcost.yaml    # passes
+pass-env: [FIXED]
 ledger-engine: mysql
 topology: sentinel
 # The JVM's flags only shorten the start, which happens after each kill.

@@ -14,7 +14,6 @@ import (
 	"net"
 	"net/http"
 	"net/url"
-	"os"
 	"strings"
 
 	"lockcost/env/spelling"
@@ -57,12 +56,12 @@ func Start(a *Authority, handler http.Handler, reporter Reporter) (_ *Server, er
 func (s *Server) URL() string { return "http://" + s.plain.Addr().String() }
 
 // Variables returns the environment variables that make a program use the proxy for every other machine but the
-// exempt hosts. Those that hold options keep the value that they have in this process.
-func (s *Server) Variables(exempt ...string) map[string]string {
+// exempt hosts. Those that hold options keep the value that getenv returns.
+func (s *Server) Variables(getenv func(name string) string, exempt ...string) map[string]string {
 	direct := append([]string{"localhost", "127.0.0.1", "0.0.0.0", "::1"}, exempt...)
 	a, ca := s.authority, s.authority.file(certificateFile)
 	extend := func(name, separator, value string) string {
-		return strings.TrimSuffix(value+separator+os.Getenv(name), separator)
+		return strings.TrimSuffix(value+separator+getenv(name), separator)
 	}
 	return map[string]string{
 		"HTTP_PROXY": s.URL(), "http_proxy": s.URL(), "HTTPS_PROXY": s.URL(), "https_proxy": s.URL(),
@@ -74,15 +73,18 @@ func (s *Server) Variables(exempt ...string) map[string]string {
 		"PYTHONPATH":         extend("PYTHONPATH", ":", a.Dir),
 		"RUBYOPT":            extend("RUBYOPT", " ", "-r"+a.file("preload.rb")),
 		// An empty entry stands for PHP's own directory.
-		"PHP_INI_SCAN_DIR": os.Getenv("PHP_INI_SCAN_DIR") + ":" + a.Dir,
+		"PHP_INI_SCAN_DIR": getenv("PHP_INI_SCAN_DIR") + ":" + a.Dir,
 		// The last option of the JVM wins.
 		"JAVA_TOOL_OPTIONS": strings.TrimSpace(fmt.Sprintf(
 			"%s -Dhttp.proxyHost=127.0.0.1 -Dhttp.proxyPort=%s -Dhttps.proxyHost=127.0.0.1 -Dhttps.proxyPort=%[2]s "+
 				"-Dhttp.nonProxyHosts=%s -Djavax.net.ssl.trustStore=%q",
-			os.Getenv("JAVA_TOOL_OPTIONS"), port(s.plain), strings.Join(append([]string{"localhost"}, exempt...), "|"),
+			getenv("JAVA_TOOL_OPTIONS"), port(s.plain), strings.Join(append([]string{"localhost"}, exempt...), "|"),
 			a.file(trustStoreFile))),
 	}
 }
+
+// Ports returns the two ports on which the proxy listens.
+func (s *Server) Ports() []string { return []string{port(s.plain), port(s.secure)} }
 
 func port(l net.Listener) string { return fmt.Sprint(l.Addr().(*net.TCPAddr).Port) }
 

@@ -47,8 +47,8 @@ func TestServer(t *testing.T) {
 	}))
 	defer outside.Close()
 
-	proxy, _ := url.Parse(s.Variables()["HTTPS_PROXY"])
-	certificate, _ := os.ReadFile(s.Variables()["SSL_CERT_FILE"])
+	proxy, _ := url.Parse(s.Variables(os.Getenv)["HTTPS_PROXY"])
+	certificate, _ := os.ReadFile(s.Variables(os.Getenv)["SSL_CERT_FILE"])
 	trusted := x509.NewCertPool()
 	trusted.AppendCertsFromPEM(certificate)
 	for _, test := range []struct {
@@ -90,7 +90,7 @@ func TestServer_Preloads(t *testing.T) {
 				envtest.Missing(t, language+" is not installed: run make check-deps")
 			}
 			cmd := exec.CommandContext(t.Context(), language, program)
-			cmd.Env = env.WithVariables(os.Environ(), start(t, make(reports, 1)).Variables())
+			cmd.Env = env.WithVariables(os.Environ(), start(t, make(reports, 1)).Variables(os.Getenv))
 			if output, err := cmd.CombinedOutput(); err != nil || string(output) != "pay.example" {
 				t.Errorf("got %q and %v, want the reply of the proxy", output, err)
 			}
@@ -116,7 +116,7 @@ func TestServer_PlainHTTP(t *testing.T) {
 				envtest.Missing(t, command[0]+" is not installed: run make check-deps")
 			}
 			reported := make(reports, 1)
-			variables := start(t, reported).Variables("exempt.example")
+			variables := start(t, reported).Variables(os.Getenv, "exempt.example")
 			get := func(url string) string {
 				cmd := exec.CommandContext(t.Context(), command[0], append(command[1:], url)...)
 				cmd.Env = env.WithVariables(os.Environ(), variables)

@@ -108,7 +108,7 @@ func startProxy(t *testing.T, g *Gateway, replied func(*Reply)) map[string]strin
 		t.Fatal(err)
 	}
 	t.Cleanup(proxy.Close)
-	return proxy.Variables()
+	return proxy.Variables(os.Getenv)
 }
 
 // javaLibraries returns a class path with Stripe's library, which it takes from the Spring example.

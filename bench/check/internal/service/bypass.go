@@ -3,9 +3,6 @@ package service
 import (
 	"context"
 	"net"
-	"net/url"
-	"os"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -16,46 +13,11 @@ import (
 	"lockcost/env/spelling"
 )
 
-// This file finds the connections to other machines that pass no proxy, and knows which of them the user allows.
-
-// allowVariable is the variable in $LOCKCOST_ENV_FILE that lists the allowed hosts. Its value in the shell does not
-// count, because that is meant for another proxy, and often covers a company's whole network.
-const allowVariable = "NO_PROXY"
-
-const allowAdvice = `run "echo ` + allowVariable + `=HOST >> $LOCKCOST_ENV_FILE" in --setup`
-
-var hostName = regexp.MustCompile(`^\w[\w.-]*$`)
-
-// allowedHosts returns the other machines to which the commands may connect.
-func (s *Deployment) allowedHosts() (allowed []string) {
-	if engine, err := url.Parse(os.Getenv("DOCKER_HOST")); err == nil && engine.Hostname() != "" {
-		allowed = append(allowed, engine.Hostname())
-	}
-	return append(allowed, s.listedHosts()...)
-}
-
-// visibleHosts returns the hosts whose addresses the commands inherit. Habit puts this machine into such a list, and
-// Docker's host may well run the user's own Redis, so neither counts.
-func (s *Deployment) visibleHosts() []string {
-	return slices.DeleteFunc(s.listedHosts(), thisMachine)
-}
+// This file finds the connections of the service that pass no proxy.
 
 // thisMachine reports whether a connection to a host stays on this machine, whatever its network is.
 func thisMachine(host string) bool {
 	return spelling.Loopback(host) || net.ParseIP(host).IsUnspecified()
-}
-
-// listedHosts returns the hosts in allowVariable.
-func (s *Deployment) listedHosts() (allowed []string) {
-	for host := range strings.SplitSeq(s.shared()[allowVariable], ",") {
-		if hostName.MatchString(host) || net.ParseIP(host) != nil {
-			allowed = append(allowed, host)
-		} else if host != "" {
-			s.fail(&OutputError{Usage: true, Message: allowVariable + " in $LOCKCOST_ENV_FILE must list whole host names " +
-				"or IP addresses, without ports, and with only a comma between them"})
-		}
-	}
-	return allowed
 }
 
 // watchConnections samples the connections of the service until a request's command exits, or the faults begin. That
@@ -71,7 +33,7 @@ func (s *Deployment) watchConnections(request, service *process) {
 	}
 }
 
-// noteConnections records the open TCP connections that a command has made to other machines.
+// noteConnections records the open TCP connections that a command has made to anything but itself and lockcost.
 func (s *Deployment) noteConnections(p *process) {
 	var all []psnet.ConnectionStat
 	for part := range p.parts() {
@@ -84,20 +46,50 @@ func (s *Deployment) noteConnections(p *process) {
 		})
 	}
 	for _, c := range all {
-		remote, toItself := net.ParseIP(c.Raddr.IP), c.Raddr.IP == c.Laddr.IP && listens(c.Raddr.Port)
-		if remote != nil && !thisMachine(c.Raddr.IP) && !listens(c.Laddr.Port) && !toItself {
-			s.direct.add(net.JoinHostPort(remote.String(), strconv.Itoa(int(c.Raddr.Port))))
+		remote, port := net.ParseIP(c.Raddr.IP), strconv.Itoa(int(c.Raddr.Port))
+		toItself := (c.Raddr.IP == c.Laddr.IP || thisMachine(c.Raddr.IP)) && listens(c.Raddr.Port) ||
+			slices.ContainsFunc(all, func(end psnet.ConnectionStat) bool { return end.Laddr == c.Raddr })
+		switch {
+		case remote == nil || c.Raddr.Port == 0 || listens(c.Laddr.Port) || toItself:
+		case !thisMachine(c.Raddr.IP):
+			if !s.bypassChecked.Load() {
+				s.direct.add(net.JoinHostPort(remote.String(), port))
+			}
+		case !s.ownsPort(port):
+			s.localPorts.add(int(c.Raddr.Port))
 		}
 	}
+}
+
+// noteInstances records the connections of the instances that are running.
+func (s *Deployment) noteInstances() {
+	for _, in := range []*Instance{s.A, s.B} {
+		if in.process.running() {
+			s.noteConnections(in.process)
+		}
+	}
+}
+
+// ownsPort reports whether a port is that of an instance or of a proxy. That of a stub is not, because lockcost counts
+// no payment that goes straight there.
+func (s *Deployment) ownsPort(port string) bool {
+	return port == s.A.port || port == s.B.port || slices.ContainsFunc(s.networks, func(n *network) bool {
+		return slices.Contains(n.ports(), port)
+	})
+}
+
+// LocalPorts returns the ports on this machine to which the service was seen to connect, apart from its own and
+// lockcost's.
+func (s *Deployment) LocalPorts() []int {
+	s.noteInstances()
+	return s.localPorts.sorted()
 }
 
 // DirectCalls returns the addresses of other machines to which the service was seen to connect, apart from those that
 // the user allows.
 func (s *Deployment) DirectCalls() []string {
-	for _, in := range []*Instance{s.A, s.B} {
-		if in.process.running() && !s.bypassChecked.Load() {
-			s.noteConnections(in.process)
-		}
+	if !s.bypassChecked.Load() {
+		s.noteInstances()
 	}
 	direct := s.direct.sorted()
 	if direct == nil {

@@ -1,35 +1,37 @@
 package service
 
 import (
+	"cmp"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
 	"sync"
 )
 
-// hosts is a set of host names that is safe for concurrent use.
-type hosts struct {
-	mu    sync.Mutex
-	names map[string]bool
+// set is a set that is safe for concurrent use.
+type set[T cmp.Ordered] struct {
+	mu      sync.Mutex
+	members map[T]bool
 }
 
-func (h *hosts) add(name string) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	if h.names == nil {
-		h.names = map[string]bool{}
+func (s *set[T]) add(member T) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.members == nil {
+		s.members = map[T]bool{}
 	}
-	h.names[name] = true
+	s.members[member] = true
 }
 
-func (h *hosts) sorted() []string {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	return slices.Sorted(maps.Keys(h.names))
+func (s *set[T]) sorted() []T {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.Sorted(maps.Keys(s.members))
 }
 
 // failedCalls is the httpsproxy.Reporter of all networks.
-type failedCalls struct{ refused, distrusted hosts }
+type failedCalls struct{ refused, distrusted set[string] }
 
 func (f *failedCalls) Refused(host string)    { f.refused.add(host) }
 func (f *failedCalls) Distrusted(host string) { f.distrusted.add(host) }
@@ -54,6 +56,9 @@ func (s *Deployment) CallProblems() (sentences string) {
 	}
 	if direct := s.DirectCalls(); len(direct) > 0 {
 		sentences += ". Note that " + describeBypass(direct)
+	}
+	for _, port := range s.localPorts.sorted() {
+		sentences += fmt.Sprintf(". The service was connected to port %d on this machine, which is not lockcost's", port)
 	}
 	return sentences
 }

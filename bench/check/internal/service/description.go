@@ -29,6 +29,10 @@ type Description struct {
 	State        string // prints what the requests have done to the thing
 	Dir          string
 
+	// PassEnv names the variables of this process that the commands get besides those of a fixed list. In a name, *
+	// stands for any characters.
+	PassEnv []string
+
 	// Webhook is the URL path at which an instance receives the provider's webhooks. Without Request, their delivery is
 	// the request.
 	Webhook string
@@ -90,6 +94,7 @@ func (d Description) Validate() error {
 		experiment.ErrorIf(d.Timeout <= 0, "--timeout %v: must be positive", d.Timeout),
 		experiment.ErrorIf(d.Settle < 0 || d.Settle >= d.Timeout, "--settle %v: must be from 0 to below --timeout", d.Settle),
 		experiment.ErrorIf(d.Recovery < 0, "--recovery %v: must not be negative", d.Recovery),
+		d.checkPassEnv(),
 		d.Provider.Check(),
 		d.refuseLiveKeys(),
 	)

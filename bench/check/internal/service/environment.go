@@ -8,7 +8,6 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 
 	"lockcost/bench/check/internal/provider"
@@ -32,10 +31,7 @@ func (s *Deployment) variables(n *network, in *Instance, id string) map[string]s
 // containerVariables returns the variables that an instance needs even in a container.
 func (s *Deployment) containerVariables(n *network, in *Instance, id string) map[string]string {
 	all := s.variables(n, in, id)
-	visible := s.visibleHosts()
-	for name, value := range n.https.Variables(s.allowedHosts()...) {
-		all[name] = hideAddress(name, value, visible) // some of them extend the shell's options
-	}
+	maps.Copy(all, n.https.Variables(s.inherited.getenv, s.allowedHosts()...))
 	return all
 }
 
@@ -53,33 +49,7 @@ func (s *Deployment) environ(variables map[string]string, p project) []string {
 	all["LOCKCOST_ENV_FILE"] = filepath.Join(s.private, sharedFile)
 	all["LOCKCOST_COMPOSE_FILE"] = filepath.Join(s.private, composeFile)
 	all["COMPOSE_PROJECT_NAME"] = p.name
-	return env.WithVariables(env.WithVariables(os.Environ(), s.hidden(s.visibleHosts())), all)
-}
-
-// hidden is hiddenVariables for the shell's environment. Each command needs it, so the result is kept.
-func (s *Deployment) hidden(allowed []string) map[string]string {
-	key := strings.Join(allowed, ",")
-	all, ok := s.hiddenByHosts.Load(key)
-	if !ok {
-		all = hiddenVariables(os.Environ(), allowed)
-		s.hiddenByHosts.Store(key, all)
-	}
-	return all.(map[string]string)
-}
-
-// HiddenNotice returns sentences that name the variables whose values the commands do not inherit, or "" if there are
-// none.
-func (s *Deployment) HiddenNotice() string {
-	names := slices.DeleteFunc(slices.Sorted(maps.Keys(s.hidden(nil))), func(name string) bool {
-		_, own := s.outside.addresses[name]
-		return own
-	})
-	if len(names) == 0 {
-		return ""
-	}
-	return "To keep your commands off your own servers, they get the host " + nowhere + " in place of the address in $" +
-		strings.Join(names, ", $") + ". If a command needs such a variable, set it in that command, or allow its host: " +
-		allowAdvice + "."
+	return env.WithVariables(s.inherited.passed, all)
 }
 
 var assignment = regexp.MustCompile(`^([A-Za-z_]\w*)=(.*)$`)
@@ -110,7 +80,7 @@ var settingsFile = regexp.MustCompile(`^\.env|\.(env|ya?ml|json|toml|ini|propert
 // refuseLiveKeys looks for a live Stripe key in everything from which the service is likely to get its settings.
 func (d Description) refuseLiveKeys() error {
 	places := d.scripts()
-	for _, variable := range os.Environ() {
+	for _, variable := range d.inherit(os.Environ()).passed {
 		name, value, _ := strings.Cut(variable, "=")
 		places = append(places, script{"$" + name, value})
 	}

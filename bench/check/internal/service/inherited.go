@@ -1,91 +1,94 @@
 package service
 
 import (
-	"maps"
+	"errors"
+	"path"
 	"regexp"
 	"slices"
 	"strings"
 
-	"lockcost/env/database"
+	"lockcost/bench/check/internal/trace"
 )
 
-// nowhere replaces the addresses that the shell exports. Without any, a client would fall back to its default or to a
-// .env file, and a loopback address would lead to a server on its usual port. RFC 6761 reserves the domain.
-const nowhere = "hidden-by-lockcost.invalid"
-
-// In each of these forms, the second group is the address. A match without one is an exception to its form.
-var (
-	serverURL = regexp.MustCompile(`(?i)\b(?:(?:git\+|sparse\+)?(?:https?|file|git|ssh|socks\w*):|` +
-		`((?:jdbc|r2dbc)(?::\w+)+:(?://|@)|[a-z][\w+-]*:\\?/\\?/)((?:[^\s"]*@)?[^\s"'\\]*))`)
-	goDSN = regexp.MustCompile(`((?:^|@)(?:tcp[46]?|unix)\()([^)]*)\)/`)
-	// A short port needs an unmistakable host, because redis:7 is an image.
-	hostAndPort = regexp.MustCompile(`(?i)(^|[\s,;"'\[(|])(?:[\w.-]+:\d+(?:[a-z_.-]|/[\w/.-]+:)[^\s,;"@]*(?:$|[\s,"])|` +
-		`((?:[^\s"/@,=:]*(?::|:/?[^\s"/@,][^\s"@,]*)?@)?(?:[\w.-]*[a-z][\w.-]*:\d{4,5}|` +
-		`(?:localhost|[\w.-]+\.[a-z]{2,}|\d+(?:\.\d+){3}|\[[\w:.%]+\]):\d{2,5})\b(?:,[^\s;"'\\]*[\w=])?))`)
-	bareHost, quotedHost = regexp.MustCompile(`(?s)^([\w+:-]+://|)(.+)`), regexp.MustCompile(`(")([\w/][^"\\]*)`)
+// alwaysPassed lists the variables of the user's shell that the commands get without --pass-env. Any other may hold the
+// address of a server that matters, and so may options such as JAVA_TOOL_OPTIONS, which can set any property.
+var alwaysPassed = slices.Concat(
+	// The user, the locale and the system's programs.
+	strings.Fields(`PATH HOME USER LOGNAME SHELL TERM TMPDIR TZ LANG LANGUAGE LC_* XDG_* LD_LIBRARY_PATH`),
+	// Certificates and proxies, for the downloads of --setup. Later commands get lockcost's proxy instead.
+	strings.Fields(`SSL_CERT_FILE SSL_CERT_DIR CURL_CA_BUNDLE REQUESTS_CA_BUNDLE NODE_EXTRA_CA_CERTS GIT_SSL_CAINFO
+		NIX_SSL_CERT_FILE HTTP_PROXY HTTPS_PROXY ALL_PROXY NO_PROXY http_proxy https_proxy all_proxy no_proxy`),
+	// Where toolchains are installed, keep their caches and download their packages.
+	strings.Fields(`GOROOT GOPATH GOBIN GOCACHE GOMODCACHE GOTMPDIR GOENV GOFLAGS GOWORK GOTOOLCHAIN GOEXPERIMENT GOPROXY
+		GONOPROXY GOPRIVATE GOSUMDB GONOSUMDB GOINSECURE CGO_* CC CXX PKG_CONFIG_PATH`),
+	strings.Fields(`JAVA_HOME MAVEN_HOME M2_HOME GRADLE_USER_HOME DOTNET_ROOT CARGO_HOME RUSTUP_HOME RUSTUP_TOOLCHAIN`),
+	strings.Fields(`PYTHONHOME PYTHONPATH PYTHONUSERBASE VIRTUAL_ENV CONDA_PREFIX PYENV_* PIP_* UV_*`),
+	strings.Fields(`NODE_PATH NVM_DIR VOLTA_HOME PNPM_HOME COREPACK_* NPM_CONFIG_REGISTRY npm_config_registry
+		NPM_CONFIG_USERCONFIG NPM_CONFIG_CACHE`),
+	strings.Fields(`GEM_HOME GEM_PATH RUBYLIB BUNDLE_PATH BUNDLE_GEMFILE BUNDLE_APP_CONFIG RBENV_* PHP_INI_SCAN_DIR
+		COMPOSER_HOME ASDF_* MISE_*`),
+	// The commands must use the engine in which lockcost looks for their containers, which may be behind SSH.
+	strings.Fields(`DOCKER_HOST DOCKER_CONTEXT DOCKER_CONFIG DOCKER_CERT_PATH DOCKER_TLS DOCKER_TLS_VERIFY
+		DOCKER_API_VERSION DOCKER_BUILDKIT CONTAINER_HOST SSH_AUTH_SOCK`),
 )
 
-var (
-	// Connection strings, JSON and Java's options consist of settings, which are treated like variables.
-	setting = regexp.MustCompile(`(?i)(?:^|[\s;:,({"'])([\w.-]+(?: source)?)(?: *= *|\\*["']\s*:\s*|: +)\\*["']?` +
-		`(\[(?:[^\[\]{]|\[[^\[\]{]*\])*\](?::\d+)?|[^\s;"'\\{\[][^\s;"'\\]*)`)
-	webURL      = regexp.MustCompile(`(?i)\b(https?|file|git|ssh|socks\w*):[\\/]|^https?:$|^git@`)
-	aroundHosts = regexp.MustCompile(`(?s)^.*@|[/?;].*`)
-	moreHosts   = regexp.MustCompile(`(?is)://|;|[@,].*@|[/?].*(,|host|addr)`) // in what aroundHosts would remove
-	portSuffix  = regexp.MustCompile(`:\d+$`)
-)
+// setByShell lists the variables that a shell keeps for itself, and that nobody would miss.
+var setByShell = []string{"_", "PWD", "OLDPWD", "SHLVL"}
 
-// hideAddress returns the value of a variable without the addresses of servers, except those on the allowed hosts. It
-// keeps the form, because a service may parse a setting that it never uses.
-func hideAddress(name, value string, allowed []string) string {
-	if isNoAddress(name, value) {
-		return value
+var variablePattern = regexp.MustCompile(`^[A-Za-z_*][\w*]*$`)
+
+// checkPassEnv does not quote a wrong entry, because NAME=value may have a secret.
+func (d Description) checkPassEnv() error {
+	if slices.ContainsFunc(d.PassEnv, func(pattern string) bool { return !variablePattern.MatchString(pattern) }) {
+		return errors.New("--pass-env: want names of variables, such as API_TOKEN or SHOP_*, without $ and without values")
 	}
-	hide := func(_, address string) string {
-		for host := range strings.SplitSeq(aroundHosts.ReplaceAllString(address, ""), ",") {
-			bare := strings.Trim(portSuffix.ReplaceAllString(host, ""), "[]")
-			if !slices.Contains(allowed, bare) || moreHosts.MatchString(address) {
-				return nowhere + portSuffix.FindString(host)
-			}
-		}
-		return address
-	}
-	hidden := replace(goDSN, replace(serverURL, value, hide), hide)
-	hidden = replace(setting, hidden, func(key, value string) string { return hideAddress(name+"/"+key, value, allowed) })
-	ofDatabase := databaseVariable.MatchString(name)
-	switch {
-	case !ofDatabase && isOrdinary(name, value):
-		return hidden
-	case strings.Contains(hidden, nowhere) ||
-		!ofDatabase && (!namesHost(name) || webURL.MatchString(value)):
-		return replace(hostAndPort, hidden, hide)
-	case strings.Contains(value, `"`):
-		return replace(quotedHost, value, hide)
-	}
-	return replace(bareHost, value, hide)
+	return nil
 }
 
-// replace replaces the second group of each match with what f returns for the first two.
-func replace(pattern *regexp.Regexp, text string, f func(first, second string) string) string {
-	var parts []string
-	end := 0
-	for _, m := range pattern.FindAllStringSubmatchIndex(text, -1) {
-		if m[4] >= 0 {
-			parts, end = append(parts, text[end:m[4]], f(text[m[2]:m[3]], text[m[4]:m[5]])), m[5]
-		}
-	}
-	return strings.Join(parts, "") + text[end:]
+// inheritance is the environment of the user's shell, divided by the names of its variables.
+type inheritance struct {
+	passed  []string // as NAME=value
+	leftOut []string // only the names, sorted
 }
 
-// hiddenVariables returns the values that the commands get instead of the shell's. An empty one removes its variable.
-func hiddenVariables(environ, allowed []string) map[string]string {
-	all := map[string]string{}
+// inherit divides an environment that is in the form of os.Environ.
+func (d Description) inherit(environ []string) (in inheritance) {
+	patterns := slices.Concat(alwaysPassed, d.PassEnv)
 	for _, variable := range environ {
-		name, value, _ := strings.Cut(variable, "=")
-		if hidden := hideAddress(name, value, allowed); hidden != value {
-			all[name] = hidden
+		name, _, _ := strings.Cut(variable, "=")
+		if slices.ContainsFunc(patterns, func(pattern string) bool {
+			matches, _ := path.Match(pattern, name) // checkPassEnv allows no malformed pattern
+			return matches
+		}) {
+			in.passed = append(in.passed, variable)
+		} else if !slices.Contains(setByShell, name) {
+			in.leftOut = append(in.leftOut, name)
 		}
 	}
-	maps.Copy(all, database.HideLibpqServer(environ, nowhere))
-	return all
+	slices.Sort(in.leftOut)
+	return in
+}
+
+// getenv is like os.Getenv for the variables that are passed.
+func (in inheritance) getenv(name string) string {
+	for _, variable := range in.passed {
+		if value, found := strings.CutPrefix(variable, name+"="); found {
+			return value
+		}
+	}
+	return ""
+}
+
+// LeftOutNotice returns a line that names the shell's variables that the commands do not get, or "" if there are none.
+func (s *Deployment) LeftOutNotice() string {
+	own := s.variables(s.outside, s.A, "")
+	names := slices.DeleteFunc(slices.Clone(s.inherited.leftOut), func(name string) bool {
+		_, replaced := own[name] // --pass-env would not change that
+		return replaced
+	})
+	if len(names) == 0 {
+		return ""
+	}
+	return "Your commands do not get these variables unless --pass-env names them: " +
+		trace.Printable(strings.Join(names, ", ")) + "."
 }

@@ -199,6 +199,7 @@ func (in *Instance) Exited() error {
 }
 
 // Explain returns an error with the message, the output of the command that has caused err, and that of the instance.
+// It also names the variables that were left out, since the service may need one.
 func (in *Instance) Explain(message string, err error) error { return in.explain(message, err) }
 
 func (in *Instance) explain(message string, err error) *OutputError {
@@ -209,6 +210,7 @@ func (in *Instance) explain(message string, err error) *OutputError {
 	if output := in.output.String(); output != "" {
 		explained.addOutput("The output of instance " + in.Name + " ends with:\n" + Indent(output))
 	}
+	explained.addOutput(in.service.LeftOutNotice())
 	return explained
 }
 

@@ -1,6 +1,8 @@
 package service
 
 import (
+	"net"
+
 	"lockcost/bench/check/internal/httpsproxy"
 	"lockcost/bench/check/internal/proxy"
 	"lockcost/env"
@@ -81,6 +83,16 @@ func (n *network) proxyLedger(dsn string, i interceptor) (string, error) {
 	}
 	n.proxies = append(n.proxies, p)
 	return ledger.WithAddr(p.Addr()), nil
+}
+
+// ports returns the ports on which the proxies listen.
+func (n *network) ports() []string {
+	ports := n.https.Ports()
+	for _, p := range n.proxies {
+		_, port, _ := net.SplitHostPort(p.Addr())
+		ports = append(ports, port)
+	}
+	return ports
 }
 
 func (n *network) close() {

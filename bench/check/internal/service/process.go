@@ -112,7 +112,7 @@ func Permanent(err error) bool {
 func (e *OutputError) Error() string { return e.Message }
 
 func (e *OutputError) addOutput(lines string) {
-	e.Output = strings.TrimPrefix(e.Output+"\n"+lines, "\n")
+	e.Output = strings.Trim(e.Output+"\n"+lines, "\n")
 }
 
 // NotFound reports whether err means that the shell did not find the command's program.

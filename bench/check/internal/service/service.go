@@ -11,7 +11,6 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
-	"sync"
 	"sync/atomic"
 
 	"lockcost/bench/check/internal/httpsproxy"
@@ -45,18 +44,19 @@ type Deployment struct {
 	Redis   *replicaset.Set
 	Gateway *provider.Gateway
 
-	outside       *network       // for the commands that are not part of an instance
-	networks      []*network     // all three
-	tag           *child.Tag     // marks the processes of those commands
-	project       project        // of the setup command
-	setup         *process       // nil without that command
-	path          string         // the PATH of the commands
-	hiddenByHosts sync.Map       // see hidden
+	outside       *network   // for the commands that are not part of an instance
+	networks      []*network // all three
+	tag           *child.Tag // marks the processes of those commands
+	project       project    // of the setup command
+	setup         *process   // nil without that command
+	path          string     // the PATH of the commands
+	inherited     inheritance
 	private       string         // a temporary directory
 	remover       *child.Cleanup // of that directory
 	authority     *httpsproxy.Authority
 	failedCalls   failedCalls
-	direct        hosts       // the addresses to which the service has connected without a proxy
+	direct        set[string] // the addresses of other machines to which the service has connected without a proxy
+	localPorts    set[int]    // likewise on this machine
 	bypassChecked atomic.Bool // direct is final
 	observer      atomic.Pointer[Observer]
 	fail          func(error)
@@ -64,10 +64,10 @@ type Deployment struct {
 	things        int // how often Create was called
 }
 
-// New sets up everything that the instances talk to, but does not start them. It calls fail if the service sends
-// something that lockcost does not understand.
-func New(d Description, stack *env.Stack, fail func(error)) (_ *Deployment, err error) {
-	s := &Deployment{Description: d, path: programs.Path(), fail: fail}
+// New sets up everything that the instances talk to, but does not start them. shell is the environment that the
+// user has given to this process. New calls fail if the service sends something that lockcost does not understand.
+func New(d Description, shell []string, stack *env.Stack, fail func(error)) (_ *Deployment, err error) {
+	s := &Deployment{Description: d, path: programs.Path(), inherited: d.inherit(shell), fail: fail}
 	s.Redis = replicaset.New(stack, s.expired, s.redirect)
 	defer func() {
 		if err != nil {
@@ -186,6 +186,7 @@ func (s *Deployment) runSetup(ctx context.Context) error {
 	output := &child.Tail{Size: tailSize}
 	_, _ = io.Copy(output, io.NewSectionReader(log, 0, math.MaxInt64))
 	failed.Output = output.String()
+	failed.addOutput(s.LeftOutNotice())
 	return failed
 }
 

@@ -13,7 +13,6 @@ import (
 	"os"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	_ "github.com/go-sql-driver/mysql"
@@ -34,10 +33,6 @@ func unrelated(write string) bool { return strings.Contains(os.Getenv("UNRELATED
 func main() {
 	if has("ask") {
 		ask(os.Args[2])
-		return
-	}
-	if has("strays") {
-		stray(os.Args[2:4], os.Args[4])
 		return
 	}
 	if has("serve-stub") {
@@ -75,18 +70,6 @@ func ask(path string) {
 	if response.StatusCode != http.StatusOK {
 		os.Exit(1)
 	}
-}
-
-// stray writes to servers that are not lockcost's, if it can reach them.
-func stray(caches []string, ledger string) {
-	ctx, cancel := context.WithTimeout(context.Background(), 200*time.Millisecond)
-	defer cancel()
-	var all sync.WaitGroup
-	for _, address := range caches {
-		all.Go(func() { redis.NewClient(&redis.Options{Addr: address}).Set(ctx, "stray", 1, 0) })
-	}
-	_, _ = must(sql.Open("mysql", ledger)).ExecContext(ctx, "CREATE TABLE stray (id INT PRIMARY KEY)")
-	all.Wait()
 }
 
 func connect() {

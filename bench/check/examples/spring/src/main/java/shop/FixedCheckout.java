@@ -76,7 +76,11 @@ class FixedCheckout implements Checkout {
     } catch (CardException e) {
       throw e;
     } catch (StripeException e) { // this attempt or an earlier one may have paid all the same
-      return intents.retrieve(order.intent());
+      PaymentIntent payment = intents.retrieve(order.intent());
+      if (payment.getStatus().equals("requires_payment_method")) { // none has, and only the error says why
+        throw e;
+      }
+      return payment;
     }
   }
 

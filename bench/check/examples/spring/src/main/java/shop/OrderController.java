@@ -2,6 +2,7 @@ package shop;
 
 import com.stripe.exception.StripeException;
 import org.springframework.http.ResponseEntity;
+import org.springframework.web.bind.annotation.ExceptionHandler;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.PostMapping;
@@ -31,6 +32,11 @@ class OrderController {
       case IN_PROGRESS -> ResponseEntity.status(409).body("a payment is in progress");
       case TOTAL_CHANGED -> ResponseEntity.status(409).body("the total has changed since the payment");
     };
+  }
+
+  @ExceptionHandler
+  ResponseEntity<String> paymentFailed(StripeException e) {
+    return ResponseEntity.status(502).body("the payment has failed: " + e.getMessage());
   }
 
   @GetMapping("/orders/{id}/charges/count")
