@@ -51,6 +51,7 @@ func TestRun_Verdicts(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
 	for _, test := range []struct {
+		weekly    bool // it is a variant of another case
 		way, only string
 		change    func(*Plan)
 		want      string
@@ -58,67 +59,72 @@ func TestRun_Verdicts(t *testing.T) {
 	}{
 		{way: "marks-first", only: "holder-killed", change: unrelated("job,after"),
 			want: "holder-killed/not-done not-resumed", holds: advises("sweeper")},
-		{way: "busy-advisory-is-done", only: "race holder-killed", change: unrelated("before"),
+		{weekly: true, way: "busy-advisory-is-done", only: "race holder-killed", change: unrelated("before"),
 			want: "busy-taken-for-done/not-done"},
 		{way: "only-advisory-lock", only: "race lock-lost", want: "lock-lost/done-twice no-conditional-write"},
 		{way: "ticket-then-seat", only: "holder-killed", change: func(p *Plan) { withOther(p); p.Recovery = time.Second },
 			want: "holder-killed/wrong-state no-conditional-write", holds: advises("in that transaction")},
 		{way: "ships", only: "repeat", change: withOther, want: "repeat?", holds: doubts("the state becomes 200")},
 		{way: "refuses-finished", only: "race", want: "answered-twice"},
-		{way: "five-attempts", only: "race burst", change: func(p *Plan) { p.Recovery = time.Second }},
-		{way: "counts-like-job", only: "repeat", want: "repeat?", holds: doubts("INSERT INTO audit")},
-		{way: "writes-a-file", only: "repeat", change: func(p *Plan) { p.Start = "DIR=" + t.TempDir() + "/ " + p.Start },
-			want: "repeat?", holds: doubts("no write of the request was seen")},
+		{weekly: true, way: "five-attempts", only: "race burst", change: func(p *Plan) { p.Recovery = time.Second }},
+		{weekly: true, way: "counts-like-job", only: "repeat", want: "repeat?", holds: doubts("INSERT INTO audit")},
+		{weekly: true, way: "writes-a-file", only: "repeat",
+			change: func(p *Plan) { p.Start = "DIR=" + t.TempDir() + "/ " + p.Start },
+			want:   "repeat?", holds: doubts("no write of the request was seen")},
 		{way: "captures-later", only: "race same-instance burst"},
 		{way: "refunds-without-key", only: "holder-killed", want: "holder-killed/refunded-twice refund-without-key",
 			holds: advises("list the payment's refunds")},
-		{way: "refunds-once"},
-		{way: "claim-then-two-commits", only: "holder-killed", change: recovers,
+		{weekly: true, way: "refunds-once"},
+		{weekly: true, way: "claim-then-two-commits", only: "holder-killed", change: recovers,
 			want: "holder-killed/done-twice no-conditional-write"},
 		{way: "claim-not-checked", only: "slow-step", change: recovers, want: "slow-step/done-twice no-conditional-write"},
-		{way: "claim-checked", only: "race slow-step holder-killed", change: recovers},
+		{weekly: true, way: "claim-checked", only: "race slow-step holder-killed", change: recovers},
 		{way: "long-claim", only: "holder-killed", want: "holder-killed?", holds: func(r *report.Report) bool {
 			return strings.Contains(r.Checks[0].Reason, "--recovery")
 		}},
 		{way: "not-exists", only: "race burst", want: "burst/done-twice"},
-		{way: "records-failure", only: "step-fails", want: "step-fails/not-done not-resumed"},
+		{weekly: true, way: "records-failure", only: "step-fails", want: "step-fails/not-done not-resumed"},
 		{way: "ignores-error", only: "step-fails", want: "step-fails/not-done not-resumed"},
-		{way: "shares-lock-name", only: "lock-lost", want: "lock-lost/done-twice no-conditional-write"},
+		{weekly: true, way: "shares-lock-name", only: "lock-lost", want: "lock-lost/done-twice no-conditional-write"},
 		{way: "resets-claim", only: "race", want: "claim-reset/done-twice"},
-		{way: "deposit-without-lease", only: "lock-never-expires", change: repeatable, want: "lock-never-expires/stuck"},
+		{weekly: true, way: "deposit-without-lease", only: "lock-never-expires", change: repeatable,
+			want: "lock-never-expires/stuck"},
 		{way: "clears-claims-at-start", only: "restart", want: "restart/done-twice no-conditional-write"},
-		{way: "deposit-with-lease", only: "race burst holder-killed", change: repeatable},
+		{weekly: true, way: "deposit-with-lease", only: "race burst holder-killed", change: repeatable},
 		{way: "busy-is-done", only: "holder-killed", want: "busy-taken-for-done/not-done"},
-		{way: "skips-locked-row", only: "race holder-killed", want: "busy-taken-for-done/not-done"},
-		{way: "audits", only: "hang-up holder-killed", holds: func(r *report.Report) bool {
+		{weekly: true, way: "skips-locked-row", only: "race holder-killed", want: "busy-taken-for-done/not-done"},
+		{weekly: true, way: "audits", only: "hang-up holder-killed", holds: func(r *report.Report) bool {
 			return !r.Asynchronous && checkNamed(r, "hang-up").Verdict == report.OK
 		}},
-		{way: "two-items", only: "no-lock", change: repeatable, want: "no-lock/wrong-state"},
-		{way: "stale-cache", only: "holder-killed", want: "holder-killed/not-done not-resumed"},
+		{weekly: true, way: "two-items", only: "no-lock", change: repeatable, want: "no-lock/wrong-state"},
+		{weekly: true, way: "stale-cache", only: "holder-killed", want: "holder-killed/not-done not-resumed"},
 		{way: "cache", only: "race lock-lost step-fails holder-killed", holds: func(r *report.Report) bool {
 			return r.Lock == nil
 		}},
 		{way: "only-redis", only: "crash-disconnected", want: "lost-in-failover/not-done"},
 		{way: "tick", only: "lock-lost crash-disconnected", change: asJob, want: "marker-lost/done-twice"},
-		{way: "stream", only: "repeat race lock-lost holder-killed"},
+		{weekly: true, way: "stream", only: "repeat race lock-lost holder-killed"},
 		{way: "deposit", change: func(p *Plan) { p.OtherRequest, p.Expect = p.Request, "100" }, want: "expect/wrong-state",
 			holds: func(r *report.Report) bool { return r.Serial[1].State == "100" && r.Serial[2].State == "200" }},
-		{way: "deposit-again-after-timeout", only: "slow-step", change: repeatable, want: "slow-step/wrong-state"},
-		{way: "skips-while-claimed", only: "holder-killed", change: func(p *Plan) { asJob(p); recovers(p) }},
+		{weekly: true, way: "deposit-again-after-timeout", only: "slow-step", change: repeatable,
+			want: "slow-step/wrong-state"},
+		{weekly: true, way: "skips-while-claimed", only: "holder-killed", change: func(p *Plan) { asJob(p); recovers(p) }},
 		{way: "deposit-then-notify", only: "step-fails", change: repeatable, want: "error-after-commit/failed-but-done"},
-		{way: "waits-for-database", only: "unreachable", change: func(p *Plan) { p.Timeout = 4 * time.Second }},
+		{weekly: true, way: "waits-for-database", only: "unreachable",
+			change: func(p *Plan) { p.Timeout = 4 * time.Second }},
 		{way: "pipeline", only: "reply-lost", change: func(p *Plan) { p.Timeout = 3 * time.Minute },
 			holds: func(r *report.Report) bool { return r.Checks[0].Schedules == 3 && r.Steps[1].Omitted }},
-		{way: "slow-outbox", only: "repeat", change: func(p *Plan) { p.State = "sleep 0.3; " + p.State },
+		{weekly: true, way: "slow-outbox", only: "repeat", change: func(p *Plan) { p.State = "sleep 0.3; " + p.State },
 			holds: func(r *report.Report) bool { return r.Asynchronous && len(r.Steps) >= 5 }},
 		{way: "heartbeat", only: "race", holds: func(r *report.Report) bool {
 			return strings.Contains(strings.Join(r.Inferred, " "), "SET worker:")
 		}},
-		{way: "poller-starts-late", only: "repeat", change: func(p *Plan) { p.State = "sleep 0.1; " + p.State },
+		{weekly: true, way: "poller-starts-late", only: "repeat",
+			change: func(p *Plan) { p.State = "sleep 0.1; " + p.State },
 			holds: func(r *report.Report) bool {
 				return len(r.Steps) == 4 && strings.HasPrefix(r.Steps[3].Text, "PUBLISH")
 			}},
-		{way: "slow-second-job", only: "race", want: "no-lock/done-twice"},
+		{weekly: true, way: "slow-second-job", only: "race", want: "no-lock/done-twice"},
 		{way: "workers-race", only: "no-lock", want: "no-lock/done-twice", holds: func(r *report.Report) bool {
 			return slices.ContainsFunc(r.Findings[0].Timeline, func(s report.Line) bool {
 				return strings.Contains(s.Text, "FROM jobs")
@@ -126,27 +132,34 @@ func TestRun_Verdicts(t *testing.T) {
 		}},
 		{way: "worker-exits", only: "reply-lost", holds: func(r *report.Report) bool { return r.Restarts != nil },
 			change: func(p *Plan) { p.Start, p.Recovery = p.Start+" work & "+p.Start, time.Second }},
-		{way: "worker-stops-early", only: "repeat", holds: func(r *report.Report) bool { return r.Restarts != nil },
+		{weekly: true, way: "worker-stops-early", only: "repeat",
+			holds:  func(r *report.Report) bool { return r.Restarts != nil },
 			change: func(p *Plan) { p.Start, p.Timeout = p.Start+" work & "+p.Start, 5*time.Second }},
-		{way: "second-worker-exits", only: "race", want: "race?",
+		{weekly: true, way: "second-worker-exits", only: "race", want: "race?",
 			holds: func(r *report.Report) bool { return strings.Contains(r.Checks[0].Reason, "no second worker") },
 			change: func(p *Plan) {
 				p.Start, p.Timeout, p.Budget = p.Start+" work & "+p.Start, 5*time.Second, 90*time.Second
 			}},
-		{way: "leader", only: "repeat", holds: func(r *report.Report) bool { return r.Restarts == nil },
+		{weekly: true, way: "leader", only: "repeat", holds: func(r *report.Report) bool { return r.Restarts == nil },
 			change: func(p *Plan) { p.Start, p.Timeout = "sleep 3 & "+p.Start, 5*time.Second }},
-		{way: "job-with-marker", only: "holder-killed", change: recovers, want: "holder-killed/not-done not-resumed",
+		{weekly: true, way: "job-with-marker", only: "holder-killed", change: recovers,
+			want:  "holder-killed/not-done not-resumed",
 			holds: func(r *report.Report) bool { return strings.Contains(r.Changes[0].Advice, "Remove the key") }},
-		{way: "calls-at-start", only: "holder-killed step-fails"},
+		{weekly: true, way: "calls-at-start", only: "holder-killed step-fails"},
 		{way: "create-works-later", only: "repeat", holds: func(r *report.Report) bool {
 			return r.Serial[0].State == "1" && r.Serial[1].State == "101"
 		}},
-		{way: "audits", only: "holder-killed", change: func(p *Plan) { p.Request += " | cat" }},
-		{way: "audits", only: "holder-killed", change: func(p *Plan) { p.Request += " || true" }, want: "holder-killed?"},
-		{way: "retries-much-later", only: "reply-lost", change: recovers, want: "reply-lost/wrong-state not-resumed"},
-		{way: "resumes-at-start", only: "holder-killed", want: "holder-killed/wrong-state not-resumed"},
+		{weekly: true, way: "audits", only: "holder-killed", change: func(p *Plan) { p.Request += " | cat" }},
+		{weekly: true, way: "audits", only: "holder-killed", change: func(p *Plan) { p.Request += " || true" },
+			want: "holder-killed?"},
+		{weekly: true, way: "retries-much-later", only: "reply-lost", change: recovers,
+			want: "reply-lost/wrong-state not-resumed"},
+		{weekly: true, way: "resumes-at-start", only: "holder-killed", want: "holder-killed/wrong-state not-resumed"},
 	} {
 		t.Run(test.only+": "+test.way, func(t *testing.T) {
+			if test.weekly {
+				envtest.Weekly(t)
+			}
 			t.Parallel()
 			p := wallet(t, test.way, test.only)
 			if test.change != nil {
@@ -172,6 +185,7 @@ func TestRun_Changes(t *testing.T) {
 		"and-no-lease":         {"race holder-killed", "conditional-write lock-never-expires"},
 	} {
 		t.Run(way, func(t *testing.T) {
+			envtest.Weekly(t, "no-conditional-write") // a whole search
 			t.Parallel()
 			result, err := run(t.Context(), t, wallet(t, way, test.only), silent)
 			if err != nil {
