@@ -163,7 +163,7 @@ func TestRun_CorrectLock(t *testing.T) {
 	}
 }
 
-// A table runs one case of each kind for every commit, and the variants once a week, because each starts its own servers.
+// Each case starts its own servers, so only one of each kind runs for every commit, and its variants run once a week.
 const always, weekly = false, true
 
 func TestRun_Bugs(t *testing.T) {

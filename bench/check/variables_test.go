@@ -26,7 +26,8 @@ func TestRun_InheritedVariables(t *testing.T) {
 		"JOBS=redis://staging", "CACHE_URL=/run/staging", "LOCK_KEY=staging:6379", "PGSERVICE=staging",
 		"JAVA_TOOL_OPTIONS=-Dlocks=staging",
 	}
-	for _, variable := range slices.Concat(passed, leftOut, []string{"NODE_OPTIONS=--no-warnings", "LOCKCOST_REDIS=staging"}) {
+	alsoOurs := []string{"NODE_OPTIONS=--no-warnings", "LOCKCOST_REDIS=staging"}
+	for _, variable := range slices.Concat(passed, leftOut, alsoOurs) {
 		name, value, _ := strings.Cut(variable, "=")
 		t.Setenv(name, value)
 	}

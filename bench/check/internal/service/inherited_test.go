@@ -40,7 +40,8 @@ func TestDeployment_Environ_LongValue(t *testing.T) {
 
 func TestDescription_CheckPassEnv(t *testing.T) {
 	for _, entry := range []string{"", "TOKEN=secret", "$TOKEN", "A B", "A["} {
-		if err := (Description{PassEnv: []string{entry}}).checkPassEnv(); err == nil || strings.Contains(err.Error(), "secret") {
+		err := Description{PassEnv: []string{entry}}.checkPassEnv()
+		if err == nil || strings.Contains(err.Error(), "secret") {
 			t.Errorf("%q: got %v, want an error without a value", entry, err)
 		}
 	}
