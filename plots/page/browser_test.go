@@ -26,7 +26,7 @@ func openPage(t *testing.T, r *assessment.Review) context.Context {
 		envtest.Missing(t, "Chromium is missing: make test-deps")
 	}
 	dir := t.TempDir()
-	if err := Save(r, dir); err != nil {
+	if _, err := Save(r, dir); err != nil {
 		t.Fatal(err)
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)

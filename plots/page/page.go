@@ -98,26 +98,28 @@ func WriteText(w io.Writer, record *assessment.Review) error {
 	return text.Write(w, append(text.Fold(r.firstPage()), r.secondPage()...))
 }
 
-// Save writes the page of a finished review into dir, as HTMLFile, MarkdownFile and FigureFile.
-func Save(record *assessment.Review, dir string) error {
+// Save writes the page of a finished review into dir, as HTMLFile, MarkdownFile and FigureFile. It replaces
+// a page only if that is as lockcost wrote it. It gives any other a free name, and returns those even with an error.
+func Save(record *assessment.Review, dir string) ([]Kept, error) {
 	r := review{record}
 	figure, err := plots.RateSVG(r.measuredSweep())
 	if err != nil {
-		return fmt.Errorf("drawing %s: %w", FigureFile, err)
+		return nil, fmt.Errorf("drawing %s: %w", FigureFile, err)
 	}
 	var html, markdown bytes.Buffer
 	if err := r.writeHTML(&html, figure); err != nil {
-		return fmt.Errorf("writing %s: %w", HTMLFile, err)
+		return nil, fmt.Errorf("writing %s: %w", HTMLFile, err)
 	}
 	if err := r.writeMarkdown(&markdown); err != nil {
-		return fmt.Errorf("writing %s: %w", MarkdownFile, err)
+		return nil, fmt.Errorf("writing %s: %w", MarkdownFile, err)
 	}
 	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return disk.WrapError("create directory", dir, err)
+		return nil, disk.WrapError("create directory", dir, err)
 	}
-	return errors.Join(disk.WriteFile(filepath.Join(dir, HTMLFile), html.Bytes()),
-		disk.WriteFile(filepath.Join(dir, MarkdownFile), markdown.Bytes()),
-		disk.WriteFile(filepath.Join(dir, FigureFile), figure))
+	keptHTML, htmlErr := writePage(filepath.Join(dir, HTMLFile), html.Bytes())
+	keptMarkdown, markdownErr := writePage(filepath.Join(dir, MarkdownFile), markdown.Bytes())
+	return append(keptHTML, keptMarkdown...),
+		errors.Join(htmlErr, markdownErr, disk.WriteFile(filepath.Join(dir, FigureFile), figure))
 }
 
 func (r review) writeMarkdown(w io.Writer) error {

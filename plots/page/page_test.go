@@ -35,7 +35,7 @@ func read(t *testing.T, dir, name string) string {
 func markdownOf(t *testing.T, r *assessment.Review) string {
 	t.Helper()
 	dir := t.TempDir()
-	if err := Save(r, dir); err != nil {
+	if _, err := Save(r, dir); err != nil {
 		t.Fatal(err)
 	}
 	return read(t, dir, MarkdownFile)

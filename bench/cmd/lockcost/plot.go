@@ -93,11 +93,21 @@ func (f *plotFlags) writePage(c *cobra.Command, dir string) error {
 		record.SetSweep(*sweep, true)
 	}
 	out := cmp.Or(f.out, dir)
-	if err := page.Save(record, out); err != nil {
+	if err := savePage(c.ErrOrStderr(), record, out); err != nil {
 		return err
 	}
 	f.log(c, "wrote", filepath.Join(out, page.HTMLFile))
 	return f.print(c, record, func(w io.Writer) error { return page.WriteText(w, record) })
+}
+
+// savePage writes the page of a review into dir, and names the files that had to make room for it. That is no progress,
+// so --quiet does not suppress it.
+func savePage(stderr io.Writer, record *assessment.Review, dir string) error {
+	kept, err := page.Save(record, dir)
+	for _, file := range kept {
+		fmt.Fprintf(stderr, "%s may have somebody's edits, so it is kept as %s.\n", file.From, file.To)
+	}
+	return err
 }
 
 // plot draws the figures of a results directory and prints its summary.

@@ -1,0 +1,64 @@
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"lockcost/results/assessment"
+	"lockcost/results/resultstest"
+)
+
+func TestPlot_KeepsEditedPages(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	in := func(name string) string { return filepath.Join(dir, name) }
+	read := func(name string) string { return string(must(os.ReadFile(in(name)))(t)) }
+	write := func(name, content string) { must(0, os.WriteFile(in(name), []byte(content), 0o600))(t) }
+	plot := func(from string, kept ...string) {
+		t.Helper()
+		status, _, stderr := call(t, "plot", from, "--out", dir, "--quiet")
+		if status != exitOK || strings.Count(stderr, "\n") != len(kept) {
+			t.Fatalf("got status %d and %q, want 0 and a line for each of %q", status, stderr, kept)
+		}
+		for _, name := range kept {
+			if !strings.Contains(stderr, "kept as "+in(name)) {
+				t.Errorf("got %q, want it to name %s", stderr, name)
+			}
+		}
+	}
+	review := referenceDir + "review"
+
+	write("review.md", "an unrelated document")
+	must(0, os.Symlink("elsewhere", in("review.html")))(t)
+	plot(review, "review-kept-1.md", "review-kept-1.html")
+	page := read("review.md")
+	if target := must(os.Readlink(in("review-kept-1.html")))(t); target != "elsewhere" {
+		t.Errorf("the link leads to %q", target)
+	}
+
+	appended, corrected := page+"Our paragraph.\n", strings.Replace(read("review.html"), "Redis", "Cache", 1)
+	write("review.md", appended)
+	write("review.html", corrected)
+	plot(review, "review-kept-2.md", "review-kept-2.html")
+	for name, want := range map[string]string{
+		"review-kept-1.md": "an unrelated document", "review-kept-2.md": appended, "review-kept-2.html": corrected,
+		"review.md": page,
+	} {
+		if read(name) != want {
+			t.Errorf("%s does not have the content that it should", name)
+		}
+	}
+
+	// A page that nobody has edited is replaced, also by a different one.
+	record := resultstest.Reference[assessment.Review](t, "review/review.json")
+	record.Service.Retries++
+	other := must(assessment.Reviews.Create(t.TempDir()))(t)
+	must(0, other.Save(record))(t)
+	must(0, other.Close())(t)
+	plot(other.Name())
+	if read("review.md") == page {
+		t.Error("the page was not replaced")
+	}
+}
