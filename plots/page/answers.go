@@ -235,7 +235,7 @@ func (r review) whatToChange() string {
 		change += ", because a provider forgets a key, which Stripe may do after 24 hours"
 	}
 	result := fmt.Sprintf("%s. No order was %[3]s in the %[2]d kinds of fault tested",
-		change, len(r.classes())-len(r.Untestable), r.twice())
+		change, len(r.Tested(best)), r.twice())
 	if forgets := best.Safety.With(safety.PaidNotRecorded); forgets != nil {
 		result += ", but " + nouns(forgets, "or") + " can still turn a paid order back to unpaid"
 	}

@@ -10,7 +10,6 @@ import (
 	"lockcost/results"
 	"lockcost/results/assessment"
 	"lockcost/results/latency"
-	"lockcost/results/safety"
 	"lockcost/results/units"
 )
 
@@ -106,8 +105,7 @@ func (r review) verdict(remedy assessment.Remedy) string {
 	switch classes := remedy.Safety.With(r.Service.Harms()[0]); {
 	case classes != nil:
 		return "yes, after " + nouns(classes, "or")
-	case remedy.Safety.Trials == 0,
-		remedy.Safety.Classes(func(c safety.Cell) bool { return c.Inconclusive }) != nil:
+	case r.Unscreened(remedy) != nil:
 		return "inconclusive"
 	}
 	return "no"

@@ -106,32 +106,11 @@ func (r *Review) Fails(d *Design) bool {
 		slices.ContainsFunc(r.Service.Harms(), func(harm safety.Event) bool { return d.Safety.With(harm) != nil })
 }
 
-// Untested returns the faults that can be injected, but have no conclusive trial of a design.
-func (r *Review) Untested(d *Design) (classes []safety.FaultClass) {
-	for _, class := range d.Safety.Untested() {
-		if !slices.Contains(r.Untestable, class) {
-			classes = append(classes, class)
-		}
-	}
-	return classes
-}
-
 // Problems returns, as clauses, what is missing or inconclusive in a finished review.
 func (r *Review) Problems() (all []string) {
-	var untested []safety.FaultClass
-	for _, d := range r.Designs() {
-		untested = append(untested, r.Untested(d)...)
-	}
-	for _, remedy := range r.Remedies {
-		untested = append(untested, remedy.Safety.Classes(func(c safety.Cell) bool { return c.Inconclusive })...)
-	}
-	for _, class := range safety.FaultClasses {
-		if slices.Contains(untested, class) {
-			all = append(all, fmt.Sprintf("the fault %q has no conclusive trial", class.Title()))
-		}
-	}
+	all = r.missingTrials()
 	switch {
-	case r.Changed == nil || r.Passes(r.Changed) || untested != nil:
+	case r.Changed == nil || r.Passes(r.Changed) || all != nil:
 	case r.Fails(r.Changed):
 		all = append(all, "the change did not pass every fault")
 	default:

@@ -198,7 +198,7 @@ func RisksWithLongerRetries(s safety.Application, d Design, times FailoverTimes)
 
 // kill interrupts every payment that is under way, and leaves its lock until the lease ends.
 func (m riskModel) kill() Risk {
-	r := Risk{Cause: CauseKill, PerYear: m.KillsPerYear}
+	r := Risk{Cause: CauseKill, PerYear: m.KillsPerYear, Unknown: m.keyUnproven(safety.ClassHolderDies)}
 	for _, k := range orderKinds(m.Application) {
 		if m.InProcessRetries { // they die with the instances
 			r.Unrecorded.add(k.rate, k.payment)
@@ -215,11 +215,16 @@ func (m riskModel) kill() Risk {
 
 // reset interrupts every payment that is under way, but its lock is released.
 func (m riskModel) reset() Risk {
-	r := Risk{Cause: CauseReset, PerYear: m.ResetsPerYear}
+	r := Risk{Cause: CauseReset, PerYear: m.ResetsPerYear, Unknown: m.keyUnproven(safety.ClassReplyLost)}
 	for _, k := range orderKinds(m.Application) {
 		m.interrupt(&r, m.afterFailure(k, 0), m.claim())
 	}
 	return r
+}
+
+// keyUnproven reports whether the formulas rely on an idempotency key in a fault whose trials were inconclusive.
+func (m riskModel) keyUnproven(class safety.FaultClass) bool {
+	return m.design.ProviderKey && m.design.Safety.Cells[class].Inconclusive
 }
 
 // afterFailure adds the in-process retries of a request that fails at the given time of its payment.
@@ -257,7 +262,7 @@ func (m riskModel) interrupt(r *Risk, k orderKind, blocked time.Duration) {
 
 // lostReply interrupts a share of the payments at their end.
 func (m riskModel) lostReply() Risk {
-	r, share := Risk{Cause: CauseReplyLost}, 1e-6
+	r, share := Risk{Cause: CauseReplyLost, Unknown: m.keyUnproven(safety.ClassReplyLost)}, 1e-6
 	if m.LostRepliesPerMillion > 0 {
 		r.PerYear, share = 365, m.LostRepliesPerMillion/1e6
 	}
