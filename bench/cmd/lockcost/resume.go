@@ -53,11 +53,12 @@ func (m *measurement[R]) reopen() (err error) {
 	if m.dir, record, err = m.kind.Resume(out, slices.ContainsFunc(storedFlags(c), adjustable)); err != nil {
 		return err
 	}
-	build, measured := "", false
-	if record != nil {
-		if build, measured, err = savedState(record, out); err != nil {
-			return fmt.Errorf("cannot resume: %w", err)
-		}
+	if record == nil {
+		return m.startAfresh()
+	}
+	build, measured, err := savedState(record, out)
+	if err != nil {
+		return fmt.Errorf("cannot resume: %w", err)
 	}
 	if measured && build != experiment.Build() {
 		return fmt.Errorf("cannot resume: %s was measured by lockcost %s, and this is %s: "+
@@ -70,6 +71,25 @@ func (m *measurement[R]) reopen() (err error) {
 		m.previous = record
 	}
 	return nil
+}
+
+// startAfresh handles a record that was never saved, and so has no flags. Unless the command has its own, it would
+// measure the defaults in place of what the user has asked for.
+func (m *measurement[R]) startAfresh() error {
+	file := m.dir.Path(m.kind.File)
+	if !hasOwnFlags(m.command) {
+		return fmt.Errorf("there is nothing to resume, because %s is empty: repeat the first command with all its flags, "+
+			"or remove that file to measure the defaults", file)
+	}
+	m.output.log(m.command, "There is nothing to resume, so only the flags of this command count:", file+" is empty.")
+	return nil
+}
+
+// hasOwnFlags reports whether the command line describes a measurement. An exported variable does not, because it is
+// also there when the user only wants to resume.
+func hasOwnFlags(c *cobra.Command) bool {
+	return c.Flags().Changed("config") ||
+		slices.ContainsFunc(storedFlags(c), func(flag *pflag.Flag) bool { return annotation(flag, keyOrigin) == "" })
 }
 
 // savedState returns the experiment.Build that has written the record in dir, and whether it has any results.
@@ -107,7 +127,7 @@ func (m *measurement[R]) checkClientConfig() error {
 // none, because a flag that is missing may be a key that was deleted.
 func resume(c *cobra.Command, args []string, measured bool) error {
 	current, configured := storedFlags(c), c.Flags().Changed("config")
-	if !measured && (len(current) > 0 || configured) {
+	if !measured && hasOwnFlags(c) {
 		return nil
 	}
 	stored := map[*pflag.Flag][]string{}
