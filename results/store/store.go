@@ -121,7 +121,7 @@ func (f *Dir[R]) Save(r *R) error {
 	if err != nil {
 		return fmt.Errorf("encode the record of %s: %w", f.kind.Noun, err)
 	}
-	if err := disk.WriteFile(filepath.Join(f.dir, f.kind.File), append(content, '\n')); err != nil {
+	if err := disk.WriteResult(filepath.Join(f.dir, f.kind.File), append(content, '\n')); err != nil {
 		return err
 	}
 	for name, write := range f.kind.Views {

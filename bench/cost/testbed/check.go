@@ -2,6 +2,7 @@ package testbed
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -26,9 +27,7 @@ func (p Plan) CheckSettings() error {
 	return cmp.Or(
 		experiment.CheckPaths(p.Paths),
 		experiment.ErrorIf(p.Rounds < 1, "--rounds %d: must be at least 1", p.Rounds),
-		experiment.ErrorIf(p.Rounds > p.maxRounds(),
-			"--rounds %d: the record would be too large to open; use at most %d, with a longer --duration",
-			p.Rounds, p.maxRounds()),
+		p.CheckSize(p.comparisons()*(len(p.Paths)+1)),
 		experiment.ErrorIf(p.TTL < time.Millisecond, "--ttl %v: must be at least 1ms, the resolution of PX", p.TTL),
 		experiment.ErrorIf(p.LedgerSync && !p.Ledger, "--ledger-sync: requires a ledger"),
 		experiment.ErrorIf(p.LedgerSync && p.Durability == env.Strict, "--ledger-sync: --durability strict always syncs"),
@@ -58,10 +57,35 @@ func (p Plan) CheckLoad() error {
 		p.Rate, p.Duration)
 }
 
-// maxRounds returns how many rounds fit into a record, if the acquire and the job are measured apart.
-func (p Plan) maxRounds() int {
-	const bytesPerRound = 8 << 10 // of one path
-	return disk.MaxResultSize / bytesPerRound / (2 * (len(p.Paths) + 1) * max(len(p.Networks()), 1))
+// CheckSize checks that a record can still be opened when so many entries have had their rounds.
+func (p Plan) CheckSize(entries int) error {
+	// A round of one path has its counts, and histograms that grow with the samples until most buckets are in use.
+	const countsBytes, sampleBytes, histogramsBytes = 8 << 10, 4, 32 << 10
+	roundBytes := countsBytes
+	if samples := p.Rate * p.Duration.Seconds(); samples > 0 { // CheckLoad reports any other
+		roundBytes += int(min(sampleBytes*samples, histogramsBytes))
+	}
+	most := disk.MaxResultSize / roundBytes / max(entries, 1)
+	if most == 0 {
+		return errors.New("the record would be too large to open; measure fewer paths, rates or RTTs at once")
+	}
+	return experiment.ErrorIf(p.Rounds > most,
+		"--rounds %d: the record would be too large to open; use at most %d", p.Rounds, most)
+}
+
+// comparisons returns how often a round of a run may measure each path: the acquire and the job on each network, the
+// acquire after a reconnection, and the job with synced commits.
+func (p Plan) comparisons() (n int) {
+	for _, network := range p.Networks() {
+		n += 2
+		if _, ok := p.Reconnected(network); ok {
+			n++
+		}
+	}
+	if p.LedgerSync {
+		n++
+	}
+	return n
 }
 
 func (p Plan) checkPathNeeds() error {

@@ -26,3 +26,12 @@ func ReadResult(path string) ([]byte, error) {
 	}
 	return content, err
 }
+
+// WriteResult is like WriteFile, but leaves the file as it is if ReadResult would refuse the new content.
+func WriteResult(path string, content []byte) error {
+	if len(content) > MaxResultSize {
+		return fmt.Errorf("cannot write %s: it would exceed the limit of %d MiB, so it stays as it was last saved",
+			path, MaxResultSize>>20)
+	}
+	return WriteFile(path, content)
+}
