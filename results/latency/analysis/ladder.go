@@ -41,6 +41,9 @@ func StepOf(r *latency.Record, e latency.Entry) latency.Step {
 		s.Errors = CountOutcomes(&e).ByKind
 	}
 	s.Bottleneck, s.Transient = of.cause(s.SLOCheck)
+	if s.Bottleneck != "" && of.tooBusyFor(s.SLOCheck) {
+		s.Bottleneck, s.Transient, s.Stalls = latency.BottleneckNoise, true, latency.ServerStalls{}
+	}
 	return s
 }
 

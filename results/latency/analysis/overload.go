@@ -10,8 +10,17 @@ import (
 )
 
 // overload returns a Problem of the kind Overloaded, or nil if the path kept up. Its bottleneck is the machine's noise
-// only if the path would have kept up without all that this noise can explain.
+// if the machine was too busy (see busy.go), or the path would have kept up without all that this noise can explain.
 func overload(e latency.Entry, metric latency.SpanName) *Problem {
+	problem := shownOverload(e, metric)
+	if problem != nil && overloadedByNoise(e, metric) {
+		problem.Bottleneck = latency.BottleneckNoise
+	}
+	return problem
+}
+
+// shownOverload is overload for rounds that can be taken at their word.
+func shownOverload(e latency.Entry, metric latency.SpanName) *Problem {
 	problem := &Problem{Kind: Overloaded, Entry: e, Metric: metric}
 	var found bool
 	if problem.Round, found = overloadedRound(e, metric, excused); found {
