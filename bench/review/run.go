@@ -14,6 +14,7 @@ import (
 	"lockcost/results"
 	"lockcost/results/assessment"
 	"lockcost/results/latency"
+	"lockcost/results/latency/analysis"
 	"lockcost/results/latency/runstore"
 	"lockcost/results/safety"
 	"lockcost/results/store"
@@ -203,7 +204,7 @@ func (r *review) measureHotKeys(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	r.record.HotKey = run.Entries[0].HotKey
+	r.record.HotKey, r.record.HotKeyBusy = run.Entries[0].HotKey, analysis.StayedBusy(run.Entries[0])
 	r.record.Anomalies = append(r.record.Anomalies, run.Anomalies...)
 	return nil
 }

@@ -28,7 +28,8 @@ func (r review) alarms() (all []string) {
 		all = append(all, fmt.Sprintf("Even without a fault, orders are %s, because the lock expires after %s.",
 			r.twice(), setting(today.LeaseNS)))
 	}
-	if h := r.HotKey; h != nil && h.GaveUpRatio > analysis.MaxErrorRatio && r.given("hold", "acquire-timeout") {
+	if h := r.HotKey; h != nil && !r.HotKeyBusy && h.GaveUpRatio > analysis.MaxErrorRatio &&
+		r.given("hold", "acquire-timeout") {
 		all = append(all, fmt.Sprintf("Even without a fault, %s of the orders on a busy account fail to get its lock.",
 			units.Percent(h.GaveUpRatio)))
 	}

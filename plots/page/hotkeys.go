@@ -14,8 +14,12 @@ func (r review) hotKeys() text.Section {
 	if h == nil {
 		return text.Section{}
 	}
+	const title = "Waiting for a busy account"
+	if r.HotKeyBusy {
+		return text.Section{Title: title, Lead: []string{"This is inconclusive, because the test machine was too busy."}}
+	}
 	section := text.Section{
-		Title: "Waiting for a busy account",
+		Title: title,
 		Lead: []string{fmt.Sprintf("%s of our orders lock one of %s, each of which gets %s orders a second at random times. "+
 			"A lock serves one order at a time, so it can serve at most %s a second.",
 			share(s.HotShare), units.Count(s.Keys, "account"), amount(s.KeyRate()), amount(h.LimitPerS))},

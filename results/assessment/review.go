@@ -51,7 +51,10 @@ type Review struct {
 	Sweep      *latency.Record `json:"sweep"`
 	SweepGiven bool            `json:"sweep_given,omitempty"`
 
-	HotKey    *latency.HotKey   `json:"hot_key,omitempty"` // today, if the service has hot keys
+	// HotKey is that of today, if the service has hot keys. HotKeyBusy is set if the machine was too busy for it.
+	HotKey     *latency.HotKey `json:"hot_key,omitempty"`
+	HotKeyBusy bool            `json:"hot_key_busy,omitempty"`
+
 	Incident  *Incident         `json:"incident,omitempty"`
 	Anomalies []latency.Anomaly `json:"anomalies,omitempty"` // in the runs without faults
 	Drill     *safety.Drill     `json:"drill,omitempty"`
@@ -119,7 +122,7 @@ func (r *Review) Problems() (all []string) {
 	if r.Times.Crashes == 0 || r.Times.PlannedFailovers == 0 {
 		all = append(all, "the duration of a failover could not be measured")
 	}
-	if slices.ContainsFunc(r.Costs(), func(remedy *Remedy) bool { return remedy.Problem != "" }) {
+	if r.HotKeyBusy || slices.ContainsFunc(r.Costs(), func(remedy *Remedy) bool { return remedy.Problem != "" }) {
 		all = append(all, "the measuring machine was too busy for the latencies")
 	}
 	if r.Sweep != nil && slices.ContainsFunc(r.Sweep.Capacity, func(c latency.Capacity) bool {

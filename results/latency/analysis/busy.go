@@ -27,6 +27,9 @@ func tooBusy(e latency.Entry, shows func(latency.Entry) bool) bool {
 	return !shows(e)
 }
 
+// StayedBusy reports whether a path on lockcost's own servers had too few calm rounds to be blamed for anything.
+func StayedBusy(e latency.Entry) bool { return tooBusy(e, func(latency.Entry) bool { return true }) }
+
 // crowded reports whether a round was Busy, for its own path or for one that it is compared with.
 func crowded(round latency.Round) bool {
 	// DisturbedRatio counts no acquire that has failed, so the timeouts of a busy machine would make it look calm. Other
