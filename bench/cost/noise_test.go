@@ -107,6 +107,7 @@ func TestRun_KeepsStallOfRedis(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
+			envtest.Weekly(t, "busy", "by_a_script")
 			envtest.Retry(t, func(t *testing.T, times *envtest.Times) {
 				plan, stack := noisePlan(t)
 				watch := inSecondRound(t, stack, func(c *redis.Client) { inject(t, c) })

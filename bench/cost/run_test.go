@@ -102,6 +102,7 @@ func testRunServerStall(t *testing.T, times *envtest.Times) {
 func TestRun_LedgerStall(t *testing.T) {
 	envtest.Long(t)
 	envtest.Idle(t)
+	envtest.Weekly(t)
 	envtest.Retry(t, testRunLedgerStall)
 }
 

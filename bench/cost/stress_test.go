@@ -1,6 +1,7 @@
 package cost
 
 import (
+	"runtime"
 	"sync"
 	"testing"
 	"time"
@@ -15,34 +16,21 @@ import (
 	"lockcost/results/latency"
 )
 
-// Beside a busy loop, a real limit is still named, and a healthy path is still not blamed.
+// On a machine that stays busy, even a real limit is inconclusive.
 func TestRun_OverloadOnABusyMachine(t *testing.T) {
 	envtest.Long(t)
 	envtest.Idle(t)
 	costtest.FilterNoise(t)
-	for _, c := range []struct {
-		path       string
-		replicaRTT time.Duration
-		want       string
-	}{
-		{"setnx-wait:pool=1", 1500 * time.Microsecond, `700/s × [\d.]+ ms needs more than 1 connection`},
-		{"setnx-wait", 250 * time.Millisecond, `the replica did not acknowledge in time, and 100 % of the operations failed`},
-	} {
-		t.Run(c.path, func(t *testing.T) {
-			plan := runPlan(t, "setnx", c.path)
-			plan.Rate, plan.Duration, plan.ReplicaRTTs = 700, 200*time.Millisecond, []time.Duration{c.replicaRTT}
-			plan.SLOs = []latency.SLO{{Span: latency.SpanAcquire, Percentile: results.P99, LimitNS: 5e6}}
-			stack := processtest.Start(t, plan.Spec())
-			disturb := sync.OnceFunc(func() { envtest.Disturb(t, 1) })
-			record, err := plan.Run(t.Context(), stack, costtest.NewDir(t), nil, func(experiment.Progress) { disturb() })
-			if err != nil {
-				t.Fatal(err)
-			}
-			costtest.CheckWarning(t, record, c.want)
-			if got := record.SLOChecks; got[0].Outcome == latency.SLOMissed || got[1].Outcome != latency.SLOMissed {
-				t.Errorf("got %+v, want only the second path to miss the SLO", got)
-			}
-		})
+	plan := runPlan(t, "setnx", "setnx-wait:pool=1")
+	plan.Rate, plan.Duration, plan.ReplicaRTTs = 700, 200*time.Millisecond, []time.Duration{1500 * time.Microsecond}
+	plan.SLOs = []latency.SLO{{Span: latency.SpanAcquire, Percentile: results.P99, LimitNS: 5e6}}
+	stack := processtest.Start(t, plan.Spec())
+	disturb := sync.OnceFunc(func() { envtest.Disturb(t, runtime.NumCPU()) })
+	record, err := plan.Run(t.Context(), stack, costtest.NewDir(t), nil, func(experiment.Progress) { disturb() })
+	costtest.NoError(t, err)
+	costtest.CheckWarning(t, record, `this machine did not sustain the rate`)
+	if got := record.SLOChecks; got[0].Outcome == latency.SLOMissed || got[1].Doubt != latency.DoubtNoise {
+		t.Errorf("got %+v, want no miss, and the noise as the reason", got)
 	}
 }
 

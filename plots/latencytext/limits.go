@@ -93,7 +93,10 @@ func (s Sweep) limits() (found []sharedLimit, untested Limit) {
 	for _, series := range s.Series() {
 		for _, c := range s.Capacity {
 			limit := s.limitAlone(c.Ladder(series))
-			same := func(l sharedLimit) bool { return l.when == limit.when && cause(l.end) == cause(limit.end) }
+			same := func(l sharedLimit) bool {
+				return l.when == limit.when && cause(l.end) == cause(limit.end) &&
+					s.inState(l.paths[0], l.end) == s.inState(c, limit.end)
+			}
 			switch i := slices.IndexFunc(found, same); {
 			case limit.NotFound && !limit.capped && (!untested.NotFound || limit.MetPerS < untested.MetPerS):
 				untested = limit
@@ -124,7 +127,9 @@ func (s Sweep) breaksFirst() text.Section {
 	rows := [][]string{{"when", "what happens"}}
 	found, untested := s.limits()
 	for _, l := range found {
-		rows = append(rows, []string{l.when, s.list(l.paths) + " can miss the SLO because of " + cause(l.end)})
+		rows = append(rows, []string{l.when,
+			s.list(l.paths) + " can miss the SLO" + s.inState(l.paths[0], l.end) + " because of " + cause(l.end),
+		})
 	}
 	rows = slices.Concat(rows, s.reconnectionRows(), s.replicaRows())
 	if size := largest(s.Capacity, heldPool); size > 0 {

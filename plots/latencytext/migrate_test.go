@@ -54,6 +54,5 @@ func TestSummary_JobThatWasMeasuredAgain(t *testing.T) {
 			t.Fatal(err)
 		}
 		resultstest.Golden(t, name+".txt", summary.String())
-		_ = os.MkdirAll("/work/tmp/mig/"+name, 0o755)
 	}
 }

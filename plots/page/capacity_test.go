@@ -120,8 +120,8 @@ func TestSave_FirstSheet(t *testing.T) {
 		"IDs that a failover cannot repeat":                 func(*assessment.Review) {},
 		"| SETNX, then WAIT | send SET; await its":          func(*assessment.Review) {},
 
-		"But SETNX then WAIT can miss it after the replica has reconnected.": missAfterReconnection,
-		"SETNX then WAIT misses the SLO, with a P99 of 89 ms at 1,000/s;":    missAfterReconnection,
+		"missed by SETNX then WAIT after the replica has reconnected. On Redis 8.12": missAfterReconnection,
+		"SETNX then WAIT misses the SLO, with a P99 of 89 ms at 1,000/s;":            missAfterReconnection,
 
 		"with 2 CPUs. Up to 89.1 % of the samples are left out": func(r *assessment.Review) {
 			steps := swept(r, "setnx").Lock

@@ -60,6 +60,7 @@ func checkOnlyJobIsOpen(t *testing.T, checks []latency.SLOCheck) {
 func TestPayment_OwnServers(t *testing.T) {
 	t.Parallel()
 	envtest.Long(t)
+	envtest.Weekly(t)
 	needServers(t)
 	stdout, record := answered(t, "",
 		"sweep --paths insert-first --rate 3000 --max-rate 3000 --hold 500ms --duration 20ms --slo p50=2s")
@@ -85,6 +86,7 @@ func TestPayment_TooLongForAStockPostgres(t *testing.T) {
 func TestPayment_TooLongForAStockMariaDB(t *testing.T) {
 	t.Parallel()
 	envtest.Long(t)
+	envtest.Weekly(t)
 	ledger := processtest.Start(t, env.Spec{NoRedis: true, Ledger: true, RelaxedLedger: true}).Ledger
 	execSQL(t, ledger, "SET GLOBAL max_connections = 151")
 	stdout, record := answered(t, ledger, "sweep --paths setnx,insert-first --rate 200 --max-rate 200 --hold 300ms "+
@@ -155,6 +157,7 @@ func TestPayment_DriversSkipAJobTogether(t *testing.T) {
 func TestPayment_DriversSkipAWholePath(t *testing.T) {
 	t.Parallel()
 	envtest.Long(t)
+	envtest.Weekly(t)
 	statuses, stderr := runTwoDrivers(t, "--redis", processtest.Redis(t), "--ledger", startPostgres(t),
 		"--paths=setnx,row-lock", "--rate=200", "--hold=1s", "--max-connections=240", "--warmup=1s", "--rounds=1",
 		"--duration=200ms", "--op-timeout=5s", "--quiet", "--out", t.TempDir())

@@ -290,7 +290,7 @@ func (f *reviewFlags) run(c *cobra.Command, _ []string) error {
 	m.next = "Resume with: " + resumeCommand(c, f.out)
 	if record != nil && !record.Interrupted {
 		m.next = "Open " + filepath.Join(f.out, page.HTMLFile)
-		err = errors.Join(err, page.Save(record, f.out))
+		err = errors.Join(err, savePage(c.ErrOrStderr(), record, f.out))
 	}
 	if c.Context().Err() != nil {
 		m.next, err = "", nil

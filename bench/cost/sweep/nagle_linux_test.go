@@ -21,6 +21,7 @@ import (
 func TestSweep_AfterReconnection(t *testing.T) {
 	envtest.Long(t)
 	envtest.Idle(t)
+	envtest.Weekly(t)
 	const rate, rtt = 1000, time.Millisecond
 	plan := oneRateSweep(t, rate, 15*rtt, "setnx-then-wait:pool=shared")
 	plan.SLOs[0].Percentile, plan.Instances, plan.Duration = results.P90, 2, 300*time.Millisecond

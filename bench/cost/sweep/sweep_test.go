@@ -60,6 +60,7 @@ func TestSweep_BusyMachine(t *testing.T) {
 func TestSweep_AdviceHolds(t *testing.T) {
 	envtest.Long(t)
 	envtest.Idle(t)
+	envtest.Weekly(t)
 	const rate, rtt = 300, 40 * time.Millisecond // keeps 4 connections of each instance busy
 	plan := oneRateSweep(t, rate, rtt*3/2, "setnx-wait", "setnx")
 	plan.Instances, plan.Pool, plan.ReplicaRTTs, plan.OpTimeout = 3, 3, []time.Duration{rtt}, 400*time.Millisecond
@@ -87,6 +88,7 @@ func TestSweep_AdviceHolds(t *testing.T) {
 // The commits on the user's ledger cannot be told from those of other clients, so a sweep takes them from the path.
 func TestSweep_CommitsAgreeWithLedger(t *testing.T) {
 	envtest.Long(t)
+	envtest.Weekly(t)
 	paths := []string{"fencing:token=ledger"}
 	for _, guard := range workloads.Guards() {
 		paths = append(paths, "setnx:guard="+guard.Name)
@@ -110,6 +112,7 @@ func TestSweep_UsersServers(t *testing.T) {
 		"cluster":  {Replicas: 1, Topology: env.TopologyCluster},
 	} {
 		t.Run(name, func(t *testing.T) {
+			envtest.Weekly(t, "cluster")
 			servers := processtest.Start(t, spec)
 			plan := oneRateSweep(t, testbed.LowRate, time.Second/2, "setnx-wait")
 			plan.Instances, plan.Pool, plan.Ledger = 6, 1, spec.Ledger
@@ -181,6 +184,7 @@ func TestSweep_AnotherClientBlocksRedis(t *testing.T) {
 func TestSweep_LateProbeIsNoStall(t *testing.T) {
 	envtest.Long(t)
 	envtest.Idle(t)
+	envtest.Weekly(t)
 	const held = 500 * time.Millisecond
 	var probes atomic.Int64
 	proxy := proxytest.NewDelaying(t, processtest.Start(t, env.Spec{}).Redis.Primary, func() proxytest.Delay {

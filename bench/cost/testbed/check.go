@@ -73,8 +73,8 @@ func (p Plan) CheckSize(entries int) error {
 		"--rounds %d: the record would be too large to open; use at most %d", p.Rounds, most)
 }
 
-// comparisons returns how often a round of a run may measure each path: the acquire and the job on each network, the
-// acquire after a reconnection, and the job with synced commits.
+// comparisons returns how many sets of histograms a round of a run may have for each path: those of the acquire and of
+// the job on each network, about one more after a reconnection, and those of the job with synced commits.
 func (p Plan) comparisons() (n int) {
 	for _, network := range p.Networks() {
 		n += 2

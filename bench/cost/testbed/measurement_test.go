@@ -44,6 +44,7 @@ func TestMeasure_SentinelFailover(t *testing.T) {
 func TestMeasure_BoundedMemory(t *testing.T) {
 	envtest.Long(t)
 	envtest.Idle(t)
+	envtest.Weekly(t)
 	envtest.Retry(t, testBoundedMemory)
 }
 

@@ -50,6 +50,7 @@ func awaitAcknowledgment(t *testing.T, primary string) {
 func TestProxy_AgreesWithDelayedPackets(t *testing.T) {
 	envtest.Long(t)
 	envtest.Idle(t)
+	envtest.Weekly(t)
 	version := processtest.NewestRedis() // the installed server may be a Valkey, which has only one state
 	backend := process.Backend{RedisServer: version.Program(t)}
 	if !inOwnNetwork(t) {

@@ -19,6 +19,7 @@ import (
 func TestShared_AgreesWithLettuce(t *testing.T) {
 	envtest.Long(t)
 	envtest.Idle(t)
+	envtest.Weekly(t)
 	dir, err := clients.Client{Name: "spring", Language: "java"}.InstallDir()
 	if err != nil {
 		envtest.Missing(t, err)

@@ -95,6 +95,9 @@ func (s subject) check(slo latency.SLO) latency.SLOCheck {
 // evidence can only make that inconclusive. The one exception is a queue that a stall of Redis explains, which is no
 // overload (see backlogged).
 func (s subject) verdict(c latency.SLOCheck) (latency.SLOOutcome, latency.Doubt) {
+	if s.spoiledByNoise(c) {
+		return latency.SLOInconclusive, latency.DoubtNoise
+	}
 	if s.jobsFail() {
 		return latency.SLOMissed, latency.NoDoubt
 	}

@@ -1,6 +1,7 @@
 // Package analysis derives the results of a run or a sweep from its record:
 //
 //   - quiet.go leaves out the disturbed moments, and noise.go says what the noise that remains can explain.
+//   - busy.go keeps a machine that was too busy for that from giving a miss, a limit or a cause.
 //   - classify.go decides whether a round has kept up.
 //   - summary.go computes the percentiles, such as the P99 (Summarize), and cost.go their differences.
 //   - slo.go decides an SLO, cause.go then says why a sweep did not meet it, and overload.go why a round fell behind.
@@ -20,8 +21,12 @@ import (
 
 // SummarizeRecord is Summarize for the paths of a record. For a sweep, it also computes the limits.
 func SummarizeRecord(r *latency.Record) error {
-	if err := Summarize(r.Entries); err != nil || r.Plan.Sweep == nil {
+	if err := Summarize(r.Entries); err != nil {
 		return err
+	}
+	if r.Plan.Sweep == nil {
+		recheckBusy(r)
+		return nil
 	}
 	return summarizeSweep(r)
 }

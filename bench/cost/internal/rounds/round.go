@@ -41,7 +41,8 @@ func (r *Runner) Round(ctx context.Context, c latency.Comparison, extraWarmup ti
 		for i, round := range rounds {
 			group[i].Rounds = append(group[i].Rounds, withoutUnusedHistograms(*group[i], round))
 		}
-		if err = errors.Join(err, analysis.SummarizeComparison(c), r.save()); err != nil || ctx.Err() != nil {
+		saveErr := collecting(func() error { return errors.Join(analysis.SummarizeComparison(c), r.save()) })
+		if err = errors.Join(err, saveErr); err != nil || ctx.Err() != nil {
 			return err
 		}
 	}

@@ -93,10 +93,11 @@ func (e Experiment) Run(ctx context.Context, stack *env.Stack, dir *store.Dir[la
 		return record, cmp.Or(err, ctx.Err())
 	}
 	record.Interrupted = err != nil || ctx.Err() != nil
-	if err = errors.Join(err, analysis.SummarizeRecord(record)); !record.Interrupted {
+	err = errors.Join(err, collecting(func() error { return analysis.SummarizeRecord(record) }))
+	if !record.Interrupted {
 		record.SLOChecks = append(record.SLOChecks, analysis.CheckSLOs(record, e.SLOs)...)
 	}
-	return record, errors.Join(err, r.save())
+	return record, errors.Join(err, collecting(r.save))
 }
 
 // resumeConflict describes the change of plan or environment that prevents resuming a record, or returns "".
