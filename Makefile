@@ -50,7 +50,7 @@ RUN_FLAGS ?= --client-rtt 1ms --replica-rtt 1ms --ledger-rtt 1ms --ledger-sync $
 ROUNDS      = --rounds $(if $(QUICK),6,7) --duration 700ms,job=150ms
 LONG_ROUNDS = --rounds 16 --duration 1s,job=600ms
 
-plots: build ## latency of the seven paths, with figures (80 s; LONG=1 for narrower intervals in 7 min)
+plots: build ## latency of the seven paths, with figures (90 s; LONG=1 for narrower intervals in 6 min)
 	$(BIN) run --env process --out $(RUN) $(RUN_FLAGS) $(OR_INCONCLUSIVE)
 	@$(BIN) plot $(RUN) --out $(PLOTS) --quiet > /dev/null
 	@echo "Figures saved to $(PLOTS). Details: $(BIN) plot $(RUN) --details"

@@ -72,28 +72,21 @@ func TestCost_TitleAndPanels(t *testing.T) {
 			r.Entries = slices.DeleteFunc(r.Entries, func(e latency.Entry) bool { return !is(e) })
 		}
 	}
-	costOfWait := func(r *latency.Record) string {
-		wait := latency.Tables(r.Entries)[0].Acquire.Find("setnx-then-wait")
-		return brief(latencytext.QuoteCost(wait.Cost[latency.SpanAcquire][results.P99]))
-	}
-	p99 := costOfWait(edited(t, func(*latency.Record) {}))
-	// A path that fails changes which samples count for all paths, and so the cost of the others.
-	fail := eachRound("setnx-wait", timeOut)
-	besideFailing := costOfWait(edited(t, fail))
 	for name, c := range map[string]struct {
-		change        func(*latency.Record)
-		title         string
-		panels, worst int
+		change  func(*latency.Record)
+		says    string
+		worst   bool
+		answers bool
 	}{
-		"quiet":     {func(*latency.Record) {}, "1,000 acquires/s and 1 ms RTT, SETNX then WAIT 1 100 adds " + p99, 3, 0},
-		"disturbed": {eachRound("", disturb), "on a busy machine, SETNX then WAIT 1 100 adds ", 3, 0},
-		"saturated": {eachRound("setnx-then", saturate), "then WAIT 1 100 is overloaded; SETNX + WAIT 1 100 in a", 3, 7},
-		"baseline":  {eachRound("setnx", saturate), "3 paths are overloaded", 2, 15},
-		"failing":   {fail, "in a pipeline is failing; SETNX then WAIT 1 100 adds " + besideFailing, 3, 7},
-		"many":      {manyNames, "the costliest of 13 alternatives adds " + p99, 3, 0},
-		"one-path":  {keep(func(e latency.Entry) bool { return e.Path == "setnx" }), "P99 of plain SETNX is", 2, 0},
-		"control":   {keep(func(e latency.Entry) bool { return e.Control }), "P99 of ping is", 2, 0},
-		"no-ledger": {keep(func(e latency.Entry) bool { return e.Effect == latency.EffectNone }), "adds " + p99, 2, 0},
+		"quiet":     {func(*latency.Record) {}, "1,000 locks/s", false, true},
+		"disturbed": {eachRound("", disturb), "The machine was busy", false, true},
+		"saturated": {eachRound("setnx-then", saturate), "SETNX then WAIT 1 100 is overloaded", true, true},
+		"baseline":  {eachRound("setnx", saturate), "3 paths are overloaded", true, true},
+		"failing":   {eachRound("setnx-wait", timeOut), "in a pipeline is failing", true, true},
+		"many":      {manyNames, "1 ms simulated RTT", false, true},
+		"one-path":  {keep(func(e latency.Entry) bool { return e.Path == "setnx" }), "1,000 locks/s", false, true},
+		"control":   {keep(func(e latency.Entry) bool { return e.Control }), "1,000 locks/s", false, false},
+		"no-ledger": {withoutLedger, "at 1,000 locks/s and 1 ms", false, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -103,62 +96,87 @@ func TestCost_TitleAndPanels(t *testing.T) {
 				t.Fatal(err)
 			}
 			checkTexts(t, name, svg)
-			columns, worst := slide.Body.(chart.Rows).Columns, 0
-			for _, column := range columns {
-				worst += len(slices.DeleteFunc(slices.Concat(column.Cells...), func(b chart.Bar) bool { return !b.Worst }))
+			body, worst := slide.Body.(chart.Rows), false
+			for _, column := range body.Columns {
+				worst = worst || slices.ContainsFunc(slices.Concat(column.Cells...), func(b chart.Bar) bool { return b.Worst })
 			}
-			if !strings.Contains(slide.Title, c.title) || len(columns) != c.panels || worst != c.worst {
-				t.Errorf("got %q, %d panels and %d worst bars; want %q, %d and %d",
-					slide.Title, len(columns), worst, c.title, c.panels, c.worst)
+			got := slide.Title + "\n" + slide.Warning + "\n" + slide.Notes[0]
+			if !strings.Contains(got, c.says) || len(body.Columns) != 2 || worst != c.worst || (body.Question != "") != c.answers {
+				t.Errorf("got %q, %d panels, an arrow = %t and the question %q; want %+v",
+					got, len(body.Columns), worst, body.Question, c)
 			}
 		})
 	}
 }
 
-func TestCost_UsualFormsInTitleAndCheaperOnesBelow(t *testing.T) {
-	slide := (&runPlotter{record: edited(t, func(*latency.Record) {})}).cost()[0]
-	want := regexp.MustCompile(`then WAIT 1 100 adds .* to the lock's P99 \([\d.]+ ms after a reconnection\)\. ` +
-		`The recommended payment intent adds [\d.]+ ms \+ 1 provider call to the job's P50\n` +
-		`With fsync at 250 jobs/s, the fencing token adds .* P50 and the insert before the payment [\d.]+ ms\.\n` +
-		`SETNX \+ WAIT 1 100 in a pipeline saves a round trip, but .*\n` +
-		`The insert after the payment saves .*, but .* not a second payment\.$`)
-	if got := strings.Join(append([]string{slide.Title}, slide.Caption...), "\n"); !want.MatchString(got) {
-		t.Errorf("got\n%s\nwant it to match\n%s", got, want)
+func withoutLedger(r *latency.Record) {
+	r.Plan.Effect = latency.EffectNone
+	r.Entries = slices.DeleteFunc(r.Entries, func(e latency.Entry) bool { return e.LedgerSync })
+	for i := range r.Entries {
+		r.Entries[i].Effect, r.Entries[i].JobRatePerS = latency.EffectNone, 0
 	}
 }
 
-// The acquire alone would make the insert look free.
-func TestCost_CaptionWhenTheDiskWasTooSlow(t *testing.T) {
-	record := edited(t, func(r *latency.Record) {
-		for _, e := range latency.Tables(r.Entries)[0].Synced.Entries {
-			for i := range e.Rounds {
-				e.Rounds[i].Verdict = latency.Invalid
-			}
+// The slide alone must say which remedy to choose, what that costs at P99, and what WAIT costs.
+func TestCost_AnswersThreeQuestions(t *testing.T) {
+	record := edited(t, func(*latency.Record) {})
+	slide, table := (&runPlotter{record: record}).cost()[0], latency.Tables(record.Entries)[0]
+	body := slide.Body.(chart.Rows)
+	shown := func(name, tag string) (chart.Row, chart.Bar) {
+		i := slices.IndexFunc(body.Rows, func(row chart.Row) bool { return strings.Contains(row.Name, name) })
+		bars := body.Columns[1].Cells[i]
+		return body.Rows[i], bars[slices.IndexFunc(bars, func(b chart.Bar) bool { return b.Tag == tag })]
+	}
+	for _, c := range []struct {
+		name, tag string
+		entry     *latency.Entry
+	}{
+		{"intent", "P99", table.Job.Find("intent")},
+		{"then WAIT", "P99", table.Job.Find("setnx-then-wait")},
+		{"then WAIT", slowTag, table.Reconnected.Find("setnx-then-wait")},
+	} {
+		row, bar := shown(c.name, c.tag)
+		if want := "+" + latencytext.QuoteCost(c.entry.Cost[latency.SpanJob][results.P99]).Value; bar.Text != want {
+			t.Errorf("%s, %s: got %q, want %q", row.Name, c.tag, bar.Text, want)
 		}
-	})
-	want := regexp.MustCompile(`With the SQL, .* to the job's P50 and the insert before the payment`)
-	if got := (&runPlotter{record: record}).cost()[0].Caption[0]; !want.MatchString(got) {
-		t.Errorf("got %q, want it to match %s", got, want)
+		best := c.name == "intent"
+		if (row.Mark == "recommended") != best || strings.HasPrefix(row.Answer, "yes") != best ||
+			(bar.Note == "+ 1 provider call") != best {
+			t.Errorf("got %+v and %+v, want only the intent recommended, safe and with a further call", row, bar)
+		}
+	}
+	svg, err := slide.SVG()
+	if err != nil {
+		t.Fatal(err)
+	}
+	texts := checkTexts(t, "cost", svg)
+	if words := len(strings.Fields(strings.Join(texts, " "))); words > 200 {
+		t.Errorf("got %d words, want at most 200", words)
+	}
+	for _, line := range append([]string{slide.Title}, slide.Notes...) {
+		if !slices.Contains(texts, line) || len(slide.Notes) > 2 {
+			t.Errorf("got %q, want a title and at most two notes, each on one line", texts)
+		}
 	}
 }
 
-func TestCost_PanelsHaveTheirOwnRates(t *testing.T) {
+func TestCost_SecondSlideHasTheRest(t *testing.T) {
 	record := edited(t, func(r *latency.Record) {
 		for i, e := range r.Entries {
 			if e.LedgerSync {
-				r.Entries[i].RatePerS = 70
-			} else if e.NoAcquire && !e.NoJob {
-				r.Entries[i].RatePerS = 300
+				r.Entries[i].JobRatePerS = 70
 			}
 		}
 	})
-	var got []string
-	for _, column := range (&runPlotter{record: record}).cost()[0].Body.(chart.Rows).Columns {
-		got = append(got, column.Detail)
-	}
-	want := []string{"at 1,000 acquires/s", "at 1,000 acquires/s", "at 300 jobs/s (70/s with fsync)"}
-	if !slices.Equal(got, want) {
-		t.Errorf("got %q, want %q", got, want)
+	slide := (&runPlotter{record: record}).cost()[1]
+	got := strings.Join(slices.Concat(slide.Caption, outline(slide.Body)), "\n")
+	for _, want := range []string{
+		"in a pipeline saves a round trip, but", "not a second payment", "send SET; await its reply",
+		"Added with fsync (ms) 70 jobs/s among 1,000 locks/s",
+	} {
+		if !strings.Contains(got, want) {
+			t.Errorf("got\n%s\nwant it to say %q", got, want)
+		}
 	}
 }
 
@@ -174,42 +192,6 @@ func TestRunFigures_PathWithoutGrants(t *testing.T) {
 	}
 }
 
-func TestCost_BothStatesAndTheCallOfTheIntent(t *testing.T) {
-	record := edited(t, func(*latency.Record) {})
-	rows := (&runPlotter{record: record}).cost()[0].Body.(chart.Rows)
-	for i, row := range rows.Rows {
-		acquire, job := rows.Columns[1].Cells[i], rows.Columns[2].Cells[i]
-		if waits := strings.Contains(row.Name, "WAIT"); waits && (len(acquire) != 2 || acquire[1].Value <= acquire[0].Value) {
-			t.Errorf("%s: got %+v, want a second and longer bar after the reconnection", row.Name, acquire)
-		}
-		for _, bar := range job {
-			if strings.Contains(bar.Note, "+ 1 provider call") != strings.Contains(row.Name, "intent") {
-				t.Errorf("%s: got the note %q, want the call beside the intent and nothing else", row.Name, bar.Note)
-			}
-		}
-	}
-}
-
-// A record from before run/v11 can have a lower rate after the reconnection.
-func TestCost_OtherRateAfterTheReconnection(t *testing.T) {
-	record := edited(t, func(r *latency.Record) {
-		for i, e := range r.Entries {
-			if e.ReplicaNagle {
-				r.Entries[i].RatePerS = 250
-			}
-		}
-	})
-	page := (&runPlotter{record: record}).cost()[0]
-	if want := "after a reconnection, at 250 acquires/s"; !strings.Contains(page.Title, want) {
-		t.Errorf("got the title %q, want it to say %q", page.Title, want)
-	}
-	for _, column := range page.Body.(chart.Rows).Columns[:2] {
-		if want := "at 1,000 acquires/s (250/s after)"; column.Detail != want {
-			t.Errorf("%s: got %q, want %q", column.Title, column.Detail, want)
-		}
-	}
-}
-
 func TestCost_FurtherNetworks(t *testing.T) {
 	record := edited(t, func(r *latency.Record) {
 		for _, e := range r.Entries {
@@ -220,7 +202,7 @@ func TestCost_FurtherNetworks(t *testing.T) {
 		}
 	})
 	further := (&runPlotter{record: record}).cost()[1]
-	want := regexp.MustCompile(`ledger: the whole job\n(.*\n)+Loopback\n(.*\n)+Loopback: the whole job`)
+	want := regexp.MustCompile(`ledger: details\n(.*\n)+Loopback\n(.*\n)+Loopback: details`)
 	if got := strings.Join(outline(further.Body), "\n"); !want.MatchString(got) {
 		t.Errorf("got\n%s\nwant it to match %s", got, want)
 	}

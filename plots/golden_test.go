@@ -42,10 +42,10 @@ func outline(body chart.Body) (texts []string) {
 		}
 	case chart.Rows:
 		for _, row := range b.Rows {
-			texts = append(texts, strings.TrimSpace(row.Name+"  "+row.Detail+"  "+row.Note))
+			texts = append(texts, strings.TrimSpace(row.Name+"  "+row.Detail+"  "+row.Mark+"  "+row.Answer))
 		}
 		for _, column := range b.Columns {
-			texts = append(texts, strings.TrimSpace(column.Title+" "+column.Detail+"  "+column.Note))
+			texts = append(texts, strings.TrimSpace(column.Title+" "+column.Detail))
 		}
 	}
 	return texts

@@ -70,7 +70,7 @@ func TestRun_ShareOfTheJobs(t *testing.T) {
 		}
 	}
 	const want = "adds 1 ledger round trip, 1 commit and 1 provider call"
-	if got := latencytext.ExtraWork(*job.Find("intent"), *job.Baseline()); got != want {
+	if got := extraWork(*job.Find("intent"), *job.Baseline()); got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
@@ -93,7 +93,7 @@ func TestRun_HalvesTheJobsAndNotTheLocks(t *testing.T) {
 	}
 	var summary strings.Builder
 	costtest.NoError(t, latencytext.WriteSummary(&summary, record))
-	if !regexp.MustCompile(`among 240 locks/s, .* \(lowered from 240/s\)`).MatchString(summary.String()) {
+	if !regexp.MustCompile(`acquire at 240/s +job at [\d.]+/s \(lowered\)`).MatchString(summary.String()) {
 		t.Errorf("got\n%s\nwant both rates in the job's heading", &summary)
 	}
 	costtest.CheckWarning(t, record, "among 240 locks/s. For setnx, .*/s was too much: ")

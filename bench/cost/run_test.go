@@ -19,10 +19,12 @@ import (
 	"lockcost/env/envtest"
 	"lockcost/env/process/processtest"
 	"lockcost/plots/latencytext"
+	"lockcost/plots/text"
 	"lockcost/results"
 	"lockcost/results/hlog"
 	"lockcost/results/latency"
 	"lockcost/results/latency/analysis"
+	"lockcost/results/units"
 )
 
 func runPlan(t *testing.T, paths ...string) Plan {
@@ -229,7 +231,7 @@ func testRunExtraRoundTrips(t *testing.T, times *envtest.Times) {
 		if cost.Rounds == 0 || math.Abs(float64(cost.DiffNS)/float64(rtt)-c.rtts) > 0.4 {
 			times.Errorf("%s costs %s, want %v × the RTT of %v", c.path, latencytext.Cost(cost), c.rtts, rtt)
 		}
-		if got := latencytext.ExtraWork(e, record.Entries[1]); got != c.work {
+		if got := extraWork(e, record.Entries[1]); got != c.work {
 			t.Errorf("%s: extra work = %q, want %q", c.path, got, c.work)
 		}
 		for _, round := range e.Rounds {
@@ -263,4 +265,24 @@ func TestRun_LedgerSync(t *testing.T) {
 	if got, want := slices.Compact(modes), []int{2, 1}; err != nil || !slices.Equal(got, want) {
 		t.Errorf("innodb_flush_log_at_trx_commit went through %v, %v; want %v", got, err, want)
 	}
+}
+
+// extraWork describes the round trips, commits and calls that a job of e makes beyond those of base.
+func extraWork(e, base latency.Entry) string {
+	var more []string
+	add := func(noun string, n, baseline *float64) {
+		if n != nil && baseline != nil && math.Round(*n-*baseline) != 0 {
+			more = append(more, units.Count(int(math.Round(*n-*baseline)), noun))
+		}
+	}
+	a, b := analysis.WorkOf(e), analysis.WorkOf(base)
+	add("Redis round trip", a.RedisRoundTrips, b.RedisRoundTrips)
+	add("replica round trip", a.ReplicaRoundTrips, b.ReplicaRoundTrips)
+	add("ledger round trip", a.LedgerRoundTrips, b.LedgerRoundTrips)
+	add("commit", a.Commits, b.Commits)
+	add("provider call", a.ProviderCalls, b.ProviderCalls)
+	if more == nil {
+		return ""
+	}
+	return "adds " + text.List(more, "and")
 }

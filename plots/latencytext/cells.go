@@ -59,6 +59,17 @@ func (q Quote) Cell() string {
 	return q.Value + " (" + q.Interval + ")"
 }
 
+// Short returns the quote for a narrow column, such as "<0.022". Without room for an interval, ~ marks a wide one.
+func (q Quote) Short(withInterval bool) string {
+	switch q.Value = strings.Replace(q.Value, "less than ", "<", 1); {
+	case q.Interval != "" && !withInterval:
+		return "~" + q.Value
+	case !strings.Contains(q.Interval, "-"):
+		q.Interval = strings.Replace(q.Interval, " to ", "–", 1)
+	}
+	return q.Cell()
+}
+
 // String returns the quote with its unit, such as "1.43 ms (1.0 to 2.6)".
 func (q Quote) String() string {
 	if strings.ContainsAny(q.Value, "0123456789") {
@@ -153,7 +164,7 @@ type rowGroup struct {
 func pathTable(rows [][]string, groups []rowGroup) []string {
 	above := map[int][]string{} // lines to insert, by row
 	for _, g := range groups {
-		above[len(rows)] = append(above[len(rows)], g.heading)
+		above[len(rows)] = append(above[len(rows)], text.NonEmpty([]string{g.heading})...)
 		rows = append(rows, g.rows...)
 	}
 	// The longest names get lines of their own until the table fits.

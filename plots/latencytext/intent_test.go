@@ -10,7 +10,7 @@ import (
 )
 
 func TestSummary_IntentHasItsCall(t *testing.T) {
-	const untimed = "intent (+ 1 provider call)"
+	const untimed = "intent (+ 1 call)"
 	for name, c := range map[string]struct {
 		locking latency.Locking
 		labels  int
@@ -27,10 +27,8 @@ func TestSummary_IntentHasItsCall(t *testing.T) {
 		if err := analysis.Summarize(r.Entries); err != nil {
 			t.Fatal(err)
 		}
-		got := summaryOf(t, r)
-		_, job, _ := strings.Cut(got, "job at")
-		if strings.Count(got, untimed) != c.labels || strings.Count(job, untimed) != c.labels ||
-			!strings.Contains(got, c.note) {
+		got := summaryOf(t, r) + IntentNote(r)
+		if strings.Count(got, untimed) != c.labels || !strings.Contains(got, c.note) {
 			t.Errorf("%s: got %q, want %d jobs labeled %q, and %q", name, got, c.labels, untimed, c.note)
 		}
 	}

@@ -40,7 +40,7 @@ func SimulatedNagle(plan latency.Plan) string {
 	if !onlySlow(plan) {
 		return ""
 	}
-	return "This simulates a slow replica, whose answers to WAIT Nagle's algorithm delays, with no other writers."
+	return "This simulates a slow replica, with Nagle's algorithm and no other writers."
 }
 
 func statesOf(r *latency.Record) results.ReplicaStates {
@@ -54,11 +54,9 @@ func linkNote(r *latency.Record) string {
 	const noDelay = "This simulates a replica with TCP_NODELAY, the best case for WAIT. "
 	switch has := statesOf(r); {
 	case hasBothStates(r) && !has.Fast:
-		return "Both states of the replica are simulated, with no other writers. This Valkey always answers WAIT as " +
-			"slowly as after a reconnection."
+		return "This Valkey always answers WAIT as slowly as after a reconnection."
 	case hasBothStates(r):
-		return "Both states of the replica are simulated, with no other writers. Redis 8.12+ has only the first " +
-			"(--replica-nagle=false), and Valkey 8.1+ only the second (--replica-nagle)."
+		return "A replica of Redis 8.12+ stays fast (--replica-nagle=false), and one of Valkey 8.1+ is always slow."
 	case onlySlow(r.Plan) && !has.Fast:
 		return SimulatedNagle(r.Plan) + " Valkey 8.1+ has no other; for Redis 8.12+, use --replica-nagle=false."
 	case !simulatesNoDelay(r):

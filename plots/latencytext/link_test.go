@@ -43,26 +43,22 @@ func summaryOf(t *testing.T, r *latency.Record) string {
 func TestSummary_EachStateHasItsOwnBaseline(t *testing.T) {
 	got := summaryOf(t, bothStates(t))
 	for _, want := range []string{
-		"acquire at 1,000/s, before the replica has reconnected setnx 1.00",
-		"acquire at 1,000/s, after the replica has reconnected setnx 1.10",
-		"job at 1,000/s, before the replica has reconnected",
-		"job at 1,000/s, after the replica has reconnected setnx 1.10",
-		"At 1,000/s, setnx-wait adds 2.00 ms",
-		"After the replica has reconnected, setnx-wait adds 3.90 ms",
+		"before the replica has reconnected: acquire at 1,000/s job at 1,000/s",
+		"setnx 1.00 1.00 1.00 1.00 setnx-wait 3.00 3.00 2.00 3.00 3.00 2.00 2.00",
+		"after the replica has reconnected (simulated, with no other writers) setnx 1.10 1.10 1.10 1.10",
+		"setnx-wait 5.00 5.00 3.90 5.00 5.00 3.90 3.90",
+		"Redis 8.12+ stays fast",
 	} {
 		if !strings.Contains(got, want) {
 			t.Errorf("got %q, want it to say %q", got, want)
 		}
-	}
-	if strings.Count(got, "job at") != 2 || !strings.Contains(got, "Redis 8.12+ has only the first") {
-		t.Errorf("got %q, want two jobs, and the versions that have only one state", got)
 	}
 }
 
 func TestSummary_OtherRateAfterTheReconnection(t *testing.T) {
 	r := bothStates(t)
 	r.Entries[2].RatePerS, r.Entries[3].RatePerS = 250, 250
-	const want = "After the replica has reconnected, at 250/s, setnx-wait adds"
+	const want = "with no other writers), at 250/s setnx"
 	if got := summaryOf(t, r); !strings.Contains(got, want) {
 		t.Errorf("got %q, want it to say %q", got, want)
 	}
@@ -108,7 +104,7 @@ func TestSummary_NamesBothRatesOfTheJob(t *testing.T) {
 	r.SLOChecks = analysis.CheckSLOs(r, []latency.SLO{{Span: latency.SpanJob, Percentile: results.P99, LimitNS: 1e9}})
 	got := summaryOf(t, r)
 	for _, want := range []string{
-		"acquire at 1,000/s, before", "job at 250/s among 1,000 locks/s, before", "job at 250/s among 1,000 locks/s, after",
+		"acquire at 1,000/s job at 250/s",
 		"is met at 250 jobs/s among 1,000 locks/s by setnx and setnx-wait.",
 	} {
 		if !strings.Contains(got, want) {

@@ -34,7 +34,7 @@ func attempt(t *testing.T, waitNS int64, fields map[string]any) (entries []map[s
 	return entries
 }
 
-// The golden files are what the last version to write run/v10 printed.
+// The golden files have the results and the notes that the last version to write run/v10 printed.
 func TestSummary_JobThatWasMeasuredAgain(t *testing.T) {
 	type fields = map[string]any
 	for name, entries := range map[string][]fields{

@@ -2,6 +2,7 @@ package latencytext
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 
@@ -18,15 +19,29 @@ const notableRatio = 0.01
 // returns "" if neither can have changed a P99.
 func Noise(r *latency.Record) string { return text.JoinNonEmpty(" ", Disturbed(r), leftOut(r.Entries)) }
 
-// leftOut says how many samples are in no percentile, and why. It returns "" if they are too few to decide a P99.
-func leftOut(entries []latency.Entry) string {
-	var highest float64
-	var noise latency.Noise
+// BriefNoise is Noise in a few words.
+func BriefNoise(r *latency.Record) string {
+	switch ratio, _ := mostLeftOut(r.Entries); {
+	case Disturbed(r) != "":
+		return "The machine was busy, so the P99s are probably too high."
+	case ratio > notableRatio:
+		return fmt.Sprintf("Up to %.0f %% of samples omitted.", math.Ceil(100*ratio))
+	}
+	return ""
+}
+
+func mostLeftOut(entries []latency.Entry) (highest float64, noise latency.Noise) {
 	for _, e := range entries {
 		if ratio := analysis.LeftOutRatio(e, latency.Metrics...); ratio > highest {
 			highest, noise = ratio, analysis.MeanNoise(e.Rounds)
 		}
 	}
+	return highest, noise
+}
+
+// leftOut says how many samples are in no percentile, and why. It returns "" if they are too few to decide a P99.
+func leftOut(entries []latency.Entry) string {
+	highest, noise := mostLeftOut(entries)
 	if highest <= notableRatio {
 		return ""
 	}
@@ -85,18 +100,24 @@ func (s Sweep) Noise() string {
 func Disturbed(r *latency.Record) string {
 	var rounds []latency.Round
 	var affected []string
-	groups := slices.DeleteFunc(metricGroups(r), func(g metricGroup) bool { return g.LedgerSync })
-	for _, g := range groups {
-		if i := slices.IndexFunc(g.Entries, func(e *latency.Entry) bool { return e.Disturbed(g.metric) }); i >= 0 {
-			rounds = append(rounds, g.Entries[i].Selected()...)
-			affected = append(affected, "the "+string(g.metric)+networkPhrase(r, g.Network))
+	measured := 0
+	for _, c := range latency.Comparisons(r.Entries) {
+		for _, metric := range latency.Metrics {
+			if c.LedgerSync || !slices.ContainsFunc(c.Entries, func(e *latency.Entry) bool { return e.Measures(metric) }) {
+				continue
+			}
+			measured++
+			if i := slices.IndexFunc(c.Entries, func(e *latency.Entry) bool { return e.Disturbed(metric) }); i >= 0 {
+				rounds = append(rounds, c.Entries[i].Selected()...)
+				affected = append(affected, "the "+string(metric)+networkPhrase(r, c.Network))
+			}
 		}
 	}
 	where := ""
 	switch {
 	case affected == nil:
 		return ""
-	case len(affected) < len(groups):
+	case len(affected) < measured:
 		where = " of " + text.List(affected, "and")
 	}
 	return howBusy(analysis.MeanNoise(rounds)) + ", so the P99s and costs" + where + " are probably too high."

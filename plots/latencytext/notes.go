@@ -2,15 +2,12 @@ package latencytext
 
 import (
 	"fmt"
-	"math"
 	"slices"
-	"strings"
 
 	"lockcost/plots/text"
+	"lockcost/results"
 	"lockcost/results/latency"
-	"lockcost/results/latency/analysis"
 	"lockcost/results/stats"
-	"lockcost/results/units"
 )
 
 // Notes returns the paragraphs below the summary table. Only an overload comes before the answer. They say only what
@@ -21,8 +18,19 @@ func Notes(r *latency.Record) []string {
 			hotKeyNotes(r), []string{IntentNote(r)}))
 	}
 	return text.NonEmpty(slices.Concat(problemNotes(r), []string{answer(r)}, sloNotes(r), Warnings(r),
-		text.Clients(r.Environment),
-		[]string{Forms(r), text.JoinNonEmpty(" ", extraWork(r), IntentNote(r), ledgerHint(r), legend(r))}))
+		text.Clients(r.Environment), []string{text.JoinNonEmpty(" ", roundsHint(r), ledgerHint(r))}))
+}
+
+// roundsHint says why no cost has a number, or returns "" if that is not for want of rounds.
+func roundsHint(r *latency.Record) string {
+	for _, e := range r.Entries {
+		for _, metric := range latency.Metrics {
+			if cost := e.Cost[metric][results.P50]; cost.Rounds > 0 && cost.Interval == nil {
+				return fmt.Sprintf("It takes %d valid rounds to resolve a difference.", stats.MinRounds)
+			}
+		}
+	}
+	return ""
 }
 
 // Forms returns a sentence that says which form of its remedy each measured path is; see text.Forms.
@@ -44,53 +52,6 @@ func ledgerHint(r *latency.Record) string {
 	return "Use --ledger-sync to include fsync."
 }
 
-// extraWork returns a sentence that lists the round trips, commits and calls that each path adds to the baseline.
-// They are the same on every network, and unlike the latencies they carry over to any other system.
-func extraWork(r *latency.Record) string {
-	tables := latency.Tables(r.Entries)
-	if len(tables) == 0 {
-		return ""
-	}
-	c := tables[0].Job
-	var clauses []string
-	for _, e := range c.Subjects() {
-		if extra := ExtraWork(*e, *c.Baseline()); extra != "" {
-			clauses = append(clauses, e.Name()+" "+extra)
-		}
-	}
-	if clauses == nil {
-		return ""
-	}
-	sentence := "In each job, " + text.List(clauses, "and") + "."
-	if r.Plan.External() && c.Effect == latency.EffectCharge {
-		sentence += " Commits are not counted on your ledger."
-	}
-	return sentence
-}
-
-// ExtraWork describes the round trips, commits and calls by which a job of e differs from one of base, such as
-// "adds 1 ledger round trip and 1 commit". It returns "" if no difference was counted.
-func ExtraWork(e, base latency.Entry) string {
-	var more, fewer []string
-	add := func(noun string, n, baseline *float64) {
-		if n == nil || baseline == nil {
-			return
-		}
-		if extra := int(math.Round(*n - *baseline)); extra > 0 {
-			more = append(more, units.Count(extra, noun))
-		} else if extra < 0 {
-			fewer = append(fewer, units.Count(-extra, noun))
-		}
-	}
-	a, b := analysis.WorkOf(e), analysis.WorkOf(base)
-	add("Redis round trip", a.RedisRoundTrips, b.RedisRoundTrips)
-	add("replica round trip", a.ReplicaRoundTrips, b.ReplicaRoundTrips)
-	add("ledger round trip", a.LedgerRoundTrips, b.LedgerRoundTrips)
-	add("commit", a.Commits, b.Commits)
-	add("provider call", a.ProviderCalls, b.ProviderCalls)
-	return text.JoinNonEmpty(" but ", clause("adds", more), clause("saves", fewer))
-}
-
 // ledgerCommits returns how the ledger made its commits, such as "synced" or "not synced", or "" without a ledger.
 func ledgerCommits(entries []latency.Entry) string {
 	for _, e := range entries {
@@ -101,25 +62,19 @@ func ledgerCommits(entries []latency.Entry) string {
 	return ""
 }
 
-// legend explains the notation that the table uses.
-func legend(r *latency.Record) string {
-	var cells []string
-	for _, g := range metricGroups(r) {
-		for _, e := range g.Entries {
-			cells = append(cells, g.row(e, summaryColumns{costs: true, failed: true})...)
+// legend explains the notation of the summary's table.
+const legend = "In the summary, +P50 and +P99 are what a path adds to the first one, and ping takes no lock. Ranges and " +
+	"< are 95 % confidence intervals, and ~ marks a wide one. ≥ marks a lower bound, due to timeouts or a growing " +
+	"backlog, and ≤ a value that a stall of the load generator may have raised."
+
+// code says what each of the well-known paths does.
+func code(r *latency.Record) text.Section {
+	rows := [][]string{{"path", "remedy", "what the code does"}}
+	for _, e := range r.Entries {
+		label := text.LabelOf(e.Name(), r.Plan.Form(e.Name()), r.Plan.Wait())
+		if label.Code != "" && !slices.ContainsFunc(rows, func(row []string) bool { return row[0] == e.Name() }) {
+			rows = append(rows, []string{e.Name(), label.Name, label.Code})
 		}
 	}
-	table := strings.Join(cells, " ")
-	explain := func(sentence string, marks ...string) string {
-		if slices.ContainsFunc(marks, func(mark string) bool { return strings.Contains(table, mark) }) {
-			return sentence
-		}
-		return ""
-	}
-	return text.JoinNonEmpty(" ",
-		explain("ping takes no lock.", "ping"),
-		explain(`Ranges and "less than" are 95 % confidence intervals.`, "(", "less than"),
-		explain(fmt.Sprintf("It takes %d valid rounds to resolve a difference.", stats.MinRounds), "unresolved"),
-		explain("≥ marks a lower bound, due to timeouts or a growing backlog.", "≥"),
-		explain("≤ marks a value that a stall of the load generator may have raised.", "≤"))
+	return text.Section{Title: "Paths", Rows: rows}
 }

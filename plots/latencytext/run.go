@@ -24,7 +24,7 @@ func WriteDetails(w io.Writer, r *latency.Record) error {
 			latencies(r.Plan, c, "Acquire latency", latency.SpanAcquire), latencies(r.Plan, c, "WAIT alone", latency.SpanWait),
 			latencies(r.Plan, c, "Job latency", latency.SpanJob), outcomes(c), disturbedRounds(r.Plan, c))
 	}
-	return text.Write(w, text.Fold(append(sections, work(r), text.Section{Title: "Not run", Notes: r.Plan.NotRun},
+	return text.Write(w, text.Fold(append(sections, code(r), work(r), text.Section{Title: "Not run", Notes: r.Plan.NotRun},
 		text.Section{Title: "Notes", Notes: notes(r)})))
 }
 
@@ -168,6 +168,7 @@ func notes(r *latency.Record) (notes []string) {
 				e.Label(), units.Rate(e.RatePerS), e.LedgerQueue))
 		}
 	}
+	notes = append(notes, text.NonEmpty([]string{legend, IntentNote(r)})...)
 	notes = append(notes, "“Intended start” measures from the time at which a job was due, as wrk2 does. It "+
 		"includes the load generator's lag and stalls, and the disturbed moments of the rounds that count.")
 	if r.Environment.Placement.KeptAwake {

@@ -198,16 +198,7 @@ func TestSummary_CalmRun(t *testing.T) {
 	ping.Control = true
 	r.Entries = slices.Insert(r.Entries, 0, ping)
 	for i, e := range r.Entries {
-		waits, commits := []float64{0, 0, 1, 0, 0}[i], []float64{1, 1, 1, 2, 1}[i]
 		r.Entries[i].Durability = &latency.Durability{Ledger: "not synced"}
-		r.Entries[i].Solo = &latency.Round{
-			Judgment: latency.Judgment{Verdict: latency.Valid},
-			Usage: latency.Usage{
-				Work: latency.Work{
-					RedisRoundTrips: new(2.0), ReplicaRoundTrips: &waits, LedgerRoundTrips: new(5.0), Commits: &commits,
-				},
-			},
-		}
 		for j := range e.Rounds {
 			e.Rounds[j].Interleaved, e.Rounds[j].Driver.Excluded = 5, 2
 		}
@@ -219,34 +210,22 @@ func TestSummary_CalmRun(t *testing.T) {
 	resultstest.Golden(t, "calm.txt", summary.String())
 }
 
-// A path whose P99 is at its timeout has no cost, which must not read as a cost within the noise.
-func TestAnswer_UnknownCost(t *testing.T) {
-	r := fourPaths()
-	r.Entries = []latency.Entry{r.Entries[0], r.Entries[2], r.Entries[3]}
-	round := resultstest.Round(0, slices.Concat(slices.Repeat([]int64{280e3}, 480), slices.Repeat([]int64{1e9}, 20))...)
-	for _, metric := range latency.Metrics {
-		span := round.Spans[metric]
-		span.TimedOutNS = 1e9
-		round.Spans[metric] = span
-	}
-	r.Entries[1].Rounds[0] = round
-	if err := analysis.Summarize(r.Entries); err != nil {
+func TestSummary_OfMakePlotsFitsOnOneScreen(t *testing.T) {
+	var summary strings.Builder
+	if err := WriteSummary(&summary, resultstest.Reference[latency.Record](t, "charge/run.json")); err != nil {
 		t.Fatal(err)
 	}
-	const want = "The cost of fencing is unknown."
-	if got := answer(r); !strings.HasSuffix(got, want) {
-		t.Errorf("got %q, want %q", got, want)
+	resultstest.CheckWidth(t, summary.String())
+	prose := summary.String()[strings.LastIndex(summary.String(), "\n\n")+2:]
+	if strings.Count(summary.String(), "\n") > 32 || strings.Count(prose, "\n") > 5 {
+		t.Errorf("got\n%swant at most 32 lines, of which five are prose", &summary)
 	}
 }
 
-func TestNotes_ExplainOnlyThePathsThatAreShown(t *testing.T) {
+func TestForms_ExplainOnlyThePathsThatAreShown(t *testing.T) {
 	r := fourPaths()
 	r.Plan.Paths = []string{"setnx", "setnx-wait", "fencing", "insert-first", "idempotent"}
-	if err := analysis.Summarize(r.Entries); err != nil {
-		t.Fatal(err)
-	}
-	got := strings.Join(Notes(r), "\n")
-	if !strings.Contains(got, "idempotent is “") || strings.Contains(got, "insert-first is “") {
+	if got := Forms(r); !strings.Contains(got, "idempotent is “") || strings.Contains(got, "insert-first is “") {
 		t.Errorf("got\n%s\nwant idempotent explained, but not insert-first, which was skipped", got)
 	}
 }

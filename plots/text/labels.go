@@ -13,7 +13,7 @@ import (
 type Label struct {
 	Name string // for a row of a table or a figure
 	Code string // the steps of the plain lock, or those by which a remedy differs; "" if Name is the path's own
-	// Stops says whether a default path stops a second charge: "yes…", StopsPartly or "no". A test checks that against
+	// Stops says whether a default path stops a second charge: "yes…", StopsPartly… or "no". A test checks that against
 	// the reference runs.
 	Stops string
 
@@ -28,8 +28,8 @@ type Label struct {
 // Phrase returns the name for use in a sentence, where its comma would seem to separate two paths.
 func (l Label) Phrase() string { return l.article + strings.Replace(l.Name, ", then", " then", 1) }
 
-// StopsPartly is the Label.Stops of a path that stops a second charge in a failover, but not if the lock's holder dies.
-const StopsPartly = "partly"
+// StopsPartly begins the Label.Stops of a path that pays again if the lock's holder dies.
+const StopsPartly = "in failovers"
 
 // LabelOf returns the label of the named path, which has the form f. wait is the command with which it waits for
 // replicas, such as "WAIT 1 100". A label leaves out the pool. Less common paths keep their names.
@@ -37,6 +37,7 @@ func LabelOf(name string, f results.Form, wait string) Label {
 	setnx := func(wait results.Wait, guard string) results.Form {
 		return results.Form{Lock: results.SetNX, Wait: wait, Guard: guard}
 	}
+	const outage = " only, with an outage"
 	const record = "record the charge only if UPDATE … WHERE NOT paid changes the order"
 	switch f.Pool = ""; f {
 	case setnx(results.NoWait, ""):
@@ -46,12 +47,12 @@ func LabelOf(name string, f results.Form, wait string) Label {
 		}
 	case setnx(results.WaitAfterReply, ""):
 		return Label{
-			Name: "SETNX, then " + wait, Stops: StopsPartly,
+			Name: "SETNX, then " + wait, Stops: StopsPartly + outage,
 			Code: "send SET; await its reply; send WAIT on the same connection",
 		}
 	case setnx(results.WaitInPipeline, ""):
 		return Label{
-			Name: "SETNX + " + wait + " in a pipeline", Stops: StopsPartly,
+			Name: "SETNX + " + wait + " in a pipeline", Stops: StopsPartly + outage,
 			Code:  "send SET and WAIT together; await both replies",
 			Usual: setnx(results.WaitAfterReply, ""), Saves: "a round trip",
 			GivesUp: "it needs a pool under load, and sends WAIT even if the lock is held",
@@ -64,7 +65,7 @@ func LabelOf(name string, f results.Form, wait string) Label {
 		}
 	case setnx(results.NoWait, results.GuardMarker):
 		return Label{
-			Name: "insert before the payment", Stops: StopsPartly, article: "the ",
+			Name: "insert before the payment", Stops: StopsPartly + ", not if the holder dies", article: "the ",
 			Code: "plain lock; read; BEGIN; INSERT a unique row; pay only if it is new; record; COMMIT",
 		}
 	case setnx(results.NoWait, results.GuardUnique):
@@ -88,7 +89,7 @@ func LabelOf(name string, f results.Form, wait string) Label {
 		}
 	case results.FormOf("intent", false):
 		return Label{
-			Name: "conditional UPDATE + payment intent", Stops: "yes, in the faults tested", article: "the ",
+			Name: "conditional UPDATE + payment intent", Stops: "yes, in every fault tested", article: "the ",
 			Code: "plain lock; read; create an intent and commit its ID; confirm it; record if the order is unpaid",
 		}
 	}

@@ -9,7 +9,7 @@ KEYED   = conditional:provider-key=yes
 
 ##@ These measure times, so the machine must be idle
 
-charge: ## the cost of the seven default paths, as with make plots LONG=1 (7 min)
+charge: ## the cost of the seven default paths, as with make plots LONG=1 (6 min)
 	$(MEASURE) charge run --env process --client-rtt 1ms --replica-rtt 1ms --ledger-rtt 1ms --ledger-sync \
 		--rounds 16 --duration 1s,job=600ms
 

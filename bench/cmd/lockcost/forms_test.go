@@ -23,10 +23,10 @@ func TestRun_BothFormsOfWait(t *testing.T) {
 	envtest.Retry(t, func(t *testing.T, times *envtest.Times) {
 		dir := filepath.Join(t.TempDir(), "run")
 		stdout, _ := callDone(t, "run", "--out", dir, "--quiet", "--ledger-engine", "none", "--rounds", "6",
-			"--duration", "200ms", "--rate", "500", "--client-rtt", "2ms", "--replica-rtt", "2ms")
+			"--duration", "200ms", "--rate", "500", "--client-rtt", "2ms", "--replica-rtt", "2ms", "--details")
 		checkSays(t, stdout, "random arrivals",
-			`setnx-then-wait is “SETNX, then WAIT 1 100”, setnx-wait is “SETNX \+ WAIT 1 100 in a pipeline”`,
-			"insert-first is “insert before the payment”, and idempotent is “insert after the payment”")
+			"setnx-then-wait +SETNX, then WAIT", `setnx-wait +SETNX \+ WAIT`, "insert-first +insert before",
+			"idempotent +insert after")
 		acquire := latency.Tables(must(runstore.Runs.Load(dir))(t).Entries)[0].Acquire
 		added := func(name string) float64 {
 			return float64(acquire.Find(name).Cost[latency.SpanAcquire][results.P50].DiffNS)

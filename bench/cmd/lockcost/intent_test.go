@@ -38,12 +38,8 @@ func TestRun_WorkOfTheIntent(t *testing.T) {
 						e.Name(), got, want[e.Name()])
 				}
 			}
-			for _, want := range []string{
-				"intent adds 1 ledger round trip, 1 commit and 1 provider call", "intent (+ 1 provider call)",
-			} {
-				if !strings.Contains(strings.Join(strings.Fields(stdout), " "), want) {
-					t.Errorf("got\n%s\nwant it to say %q", stdout, want)
-				}
+			if want := "intent (+ 1 call)"; !strings.Contains(stdout, want) {
+				t.Errorf("got\n%s\nwant it to say %q", stdout, want)
 			}
 		})
 	}
@@ -61,7 +57,7 @@ func TestRun_IntentWaitsForTwoCalls(t *testing.T) {
 		return float64(jobs.Find(name).Summary[latency.SpanJob][results.P50].ValueNS)
 	}
 	// The second call alone outlasts --op-timeout, which must not count it.
-	if ratio := p50("intent") / p50("setnx"); !(ratio > 1.5 && ratio < 2.5) || strings.Contains(stdout, "+ 1 provider") ||
+	if ratio := p50("intent") / p50("setnx"); !(ratio > 1.5 && ratio < 2.5) || strings.Contains(stdout, "+ 1 ") ||
 		analysis.FailedRatio(*jobs.Find("intent"), latency.SpanJob) > 0.5 {
 		t.Errorf("got\n%s\nwant the job of intent to succeed, in about twice the time of setnx", stdout)
 	}

@@ -29,7 +29,7 @@ func readmeName(plan latency.Plan, path string) string {
 	case form.Guard == results.GuardMarker, form.Guard == results.GuardUnique:
 		return "idempotent " + name
 	case path == recommended:
-		return "**recommended:** plain SETNX with " + name + ", which can be paid only once"
+		return "**recommended:** " + name
 	}
 	return name
 }
@@ -46,9 +46,9 @@ func stopsSecondCharge(t *testing.T, row safety.Row) (inFailover, otherwise stri
 		case cell.Has(safety.RecordedTwice):
 			answers = append(answers, "no")
 		case cell.Has(safety.ChargedTwice):
-			answers = append(answers, "no: the customer pays twice, and it is recorded once")
+			answers = append(answers, "no, but records only one")
 		case cell.NoGrants || cell.NoReplica:
-			answers = append(answers, "yes, but nobody can lock until a new replica joins")
+			answers = append(answers, "yes, with an outage")
 		default:
 			answers = append(answers, "yes")
 		}
@@ -66,14 +66,12 @@ func stopsSecondCharge(t *testing.T, row safety.Row) (inFailover, otherwise stri
 	return answers[0], "no"
 }
 
-// hundredths quotes a cost in hundredths of a millisecond, like the latencies beside it. It rounds a bound up.
-func hundredths(c latency.Cost) string {
+// tenths quotes a cost in tenths of a millisecond. It rounds a bound up.
+func tenths(c latency.Cost) string {
 	if !c.Resolved() {
-		return fmt.Sprintf("less than %.2f ms", math.Ceil(float64(c.BoundNS())/1e4)/100)
+		return fmt.Sprintf("<%.1f", math.Ceil(float64(c.BoundNS())/1e5)/10)
 	}
-	quote := latencytext.QuoteCost(c)
-	quote.Value = fmt.Sprintf("%.2f", float64(c.DiffNS)/1e6)
-	return quote.String()
+	return fmt.Sprintf("%.1f", float64(c.DiffNS)/1e6)
 }
 
 // workOf returns the round trips, the commits and the calls to the provider of one job.
@@ -101,10 +99,7 @@ func extraWork(job, plain *latency.Entry) string {
 		}
 	}
 	if results.FormOf(job.Name(), false).Guard == results.GuardMarker {
-		parts = append(parts, "a connection held while paying")
-	}
-	if job.Name() == recommended { // see TestREADME_Recommendation
-		return strings.Join(parts, ", ") + "; none if the intent is created with the order"
+		parts = append(parts, "a held connection")
 	}
 	return cmp.Or(strings.Join(parts, ", "), "none")
 }
@@ -112,23 +107,22 @@ func extraWork(job, plain *latency.Entry) string {
 // costRow returns a path's row of README's first table.
 func costRow(t *testing.T, plan latency.Plan, network latency.Table, path string) string {
 	t.Helper()
-	acquire := func(c latency.Comparison, at results.Percentile) string {
-		if c.Find(path) == nil {
-			return "does not apply"
-		}
-		return latencytext.QuoteLatency(c.Find(path).Summary[latency.SpanAcquire][at]).String()
+	ms := func(e *latency.Entry, metric latency.SpanName, at results.Percentile) string {
+		return fmt.Sprintf("%.1f", float64(e.Summary[metric][at].ValueNS)/1e6)
 	}
 	job := network.Job.Find(path)
-	added := func(at results.Percentile) string {
-		if job.Cost == nil {
-			return "baseline: " + latencytext.QuoteLatency(job.Summary[latency.SpanJob][at]).String()
-		}
-		return text.JoinNonEmpty(" ", hundredths(job.Cost[latency.SpanJob][at]), latencytext.UntimedCalls(plan, path))
+	acquire := ms(network.Acquire.Find(path), latency.SpanAcquire, results.P99)
+	added := "baseline: " + ms(job, latency.SpanJob, results.P50) + " / " + ms(job, latency.SpanJob, results.P99)
+	if costs := job.Cost[latency.SpanJob]; costs != nil {
+		added = tenths(costs[results.P50]) + " / " + tenths(costs[results.P99])
+	}
+	if slow := network.Reconnected.Find(path); job.WaitsForReplicas {
+		acquire += " (" + ms(slow, latency.SpanAcquire, results.P99) + ")"
+		added += " (" + tenths(slow.Cost[latency.SpanJob][results.P99]) + ")"
 	}
 	inFailover, otherwise := stopsSecondCharge(t, safety.RowOf(path, referenceFailovers(t)...))
 	return "| " + strings.Join([]string{
-		readmeName(plan, path), acquire(network.Acquire, results.P50), acquire(network.Acquire, results.P99),
-		acquire(network.Reconnected, results.P99), added(results.P50), added(results.P99),
+		readmeName(plan, path), acquire, text.JoinNonEmpty(" ", added, latencytext.UntimedCalls(plan, path)),
 		extraWork(job, network.Job.Find("setnx")), inFailover, otherwise,
 	}, " | ") + " |\n"
 }
@@ -137,8 +131,8 @@ func TestREADME_CostTable(t *testing.T) {
 	charge := resultstest.Reference[latency.Record](t, "charge/run.json")
 	network := latency.Tables(charge.Entries)[0]
 	for _, c := range []latency.Comparison{network.Acquire, network.Reconnected, network.Job} {
-		if c.RatePerS != 1000 {
-			t.Fatalf("got a comparison at %v a second, want the caption's 1000", c.RatePerS)
+		if c.RatePerS != 1000 || c.JobRate() != 250 {
+			t.Fatalf("got %+v, want the caption's 1000 locks and 250 jobs a second", c.Conditions)
 		}
 	}
 	var table string
@@ -151,13 +145,13 @@ func TestREADME_CostTable(t *testing.T) {
 func TestLabels_SayWhatTheReferencesShow(t *testing.T) {
 	records := referenceFailovers(t)
 	for _, path := range workloads.Remedies(0) {
-		got, _, _ := strings.Cut(text.LabelOf(path, results.FormOf(path, false), "WAIT").Stops, ",")
+		got := text.LabelOf(path, results.FormOf(path, false), "WAIT").Stops
 		inFailover, otherwise := stopsSecondCharge(t, safety.RowOf(path, records...))
 		want := strings.Trim(otherwise, "*")
 		if strings.HasPrefix(inFailover, "yes") && want == "no" {
 			want = text.StopsPartly
 		}
-		if got != want {
+		if !strings.HasPrefix(got, want) || strings.HasSuffix(got, "an outage") != strings.HasSuffix(inFailover, "an outage") {
 			t.Errorf("%s: the figure says %q, and the references %q", path, got, want)
 		}
 	}
@@ -167,17 +161,17 @@ func TestREADME_LeftOutSamples(t *testing.T) {
 	var leftOut float64
 	var higherNS int64
 	for _, e := range resultstest.Reference[latency.Record](t, "charge/run.json").Entries {
-		if e.Control {
+		if e.Control || e.LedgerSync { // the table has neither
 			continue
 		}
 		leftOut = max(leftOut, analysis.LeftOutRatio(e, latency.Metrics...))
-		if p99 := e.Summary[latency.SpanAcquire][results.P99]; e.Measures(latency.SpanAcquire) {
+		for _, metric := range latency.Metrics {
+			p99 := e.Summary[metric][results.P99]
 			higherNS = max(higherNS, p99.UnfilteredNS-p99.ValueNS)
 		}
 	}
-	checkREADMESays(t, fmt.Sprintf(
-		"omit up to %s of samples, which other processes disturbed; including them adds at most %.2f ms",
-		units.Percent(leftOut), math.Ceil(float64(higherNS)/1e4)/100))
+	checkREADMESays(t, fmt.Sprintf("Up to %.0f %% of samples are omitted as disturbed; with them, a P99 is up to %.1f ms",
+		math.Ceil(100*leftOut), math.Ceil(float64(higherNS)/1e5)/10))
 }
 
 // checkREADMESays requires each of the phrases, wherever README breaks its lines.

@@ -122,10 +122,10 @@ func (s barScale) draw(c draw.Canvas) {
 	}
 }
 
-// milliseconds labels a tick in the unit of the bars' texts.
+// milliseconds labels a tick in the unit of the bars' texts, which the column's title names.
 func milliseconds(ns float64) string {
 	if ns == 0 {
 		return "0"
 	}
-	return strings.Replace(fmt.Sprintf("%.6g ms", ns/1e6), "-", "−", 1)
+	return strings.Replace(fmt.Sprintf("%.6g", ns/1e6), "-", "−", 1)
 }

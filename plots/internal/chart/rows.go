@@ -12,16 +12,22 @@ import (
 type Rows struct {
 	Rows    []Row
 	Columns []Column
+	// Question, unless it is "", heads a last column that has the rows' answers.
+	Question string
 }
 
-// Row names a row. The note is below the detail, and stands out more.
-type Row struct{ Name, Detail, Note string }
+// Row names a row.
+type Row struct {
+	Name, Detail string
+	Mark         string // highlights the row, and stands below its name; optional
+	Answer       string // to Rows.Question
+}
 
 // Column is a bar chart with an axis of its own.
 type Column struct {
 	Title, Detail string
-	Note          string  // a further line below the detail; optional
 	Cells         [][]Bar // the bars of each row
+	Wide          bool    // it gets half as much room again as the others
 }
 
 // Empty reports whether the column has nothing to draw but text.
@@ -29,14 +35,21 @@ func (c Column) Empty() bool {
 	return !slices.ContainsFunc(slices.Concat(c.Cells...), func(b Bar) bool { return b.Value != 0 || b.Worst })
 }
 
+// The colors of a row with a Mark.
+var (
+	markColor = color.RGBA{R: 0x00, G: 0x6b, B: 0x4f, A: 0xff}
+	markBand  = color.RGBA{R: 0xe0, G: 0xf3, B: 0xec, A: 0xff}
+)
+
 // Sizes of the rows, in points.
 const (
-	maxRowName vg.Length = 225
-	rowGap     vg.Length = 14 // between two columns
-	rowHead    vg.Length = 36
-	rowFoot    vg.Length = 14
-	rowFont    vg.Length = 12
-	detailFont vg.Length = 9.5
+	maxRowName  vg.Length = 225
+	answerWidth vg.Length = 132
+	rowGap      vg.Length = 14 // between two columns
+	rowHead     vg.Length = 36
+	rowFoot     vg.Length = 14
+	rowFont     vg.Length = 12
+	detailFont  vg.Length = 9.5
 )
 
 func (row Row) name() textBlock {
@@ -45,10 +58,25 @@ func (row Row) name() textBlock {
 		style.Font.Size = detailFont
 	}
 	b := textBlock{}.add(style, maxRowName, row.Name).add(textStyle(detailFont, mutedColor), maxRowName, row.Detail)
-	if row.Note != "" {
-		b = b.add(bold(textStyle(detailFont, textColor)), maxRowName, row.Note)
+	if row.Mark != "" {
+		b = b.add(bold(textStyle(rowFont, markColor)), maxRowName, row.Mark)
 	}
 	return b
+}
+
+func (row Row) answer() textBlock {
+	style := textStyle(rowFont, textColor)
+	if row.Mark != "" {
+		style = bold(style)
+	}
+	return textBlock{}.add(style, answerWidth-rowGap, row.Answer)
+}
+
+func (c Column) weight() vg.Length {
+	if c.Wide {
+		return 1.5
+	}
+	return 1
 }
 
 // rowHeight returns the height that the fullest row needs.
@@ -62,32 +90,40 @@ func (r Rows) rowHeight() (height vg.Length) {
 	return height + 4
 }
 
-// headHeight returns the height of the columns' headings.
-func (r Rows) headHeight() vg.Length {
-	if slices.ContainsFunc(r.Columns, func(c Column) bool { return c.Note != "" }) {
-		return rowHead + rowFont
-	}
-	return rowHead
-}
-
 func (r Rows) height() vg.Length {
-	return r.headHeight() + rowFoot + vg.Length(len(r.Rows))*r.rowHeight()
+	return rowHead + rowFoot + vg.Length(len(r.Rows))*r.rowHeight()
 }
 
 // draw stretches the rows to the height of the canvas.
 func (r Rows) draw(c draw.Canvas) {
-	left, top, bottom := c.Min.X, c.Max.Y-r.headHeight(), c.Min.Y+rowFoot
+	left, top, bottom := c.Min.X, c.Max.Y-rowHead, c.Min.Y+rowFoot
 	height := (top - bottom) / vg.Length(len(r.Rows))
 	for i, row := range r.Rows {
 		name, y := row.name(), top-vg.Length(i)*height
-		if i%2 == 0 {
+		if row.Mark != "" {
+			fill(c, markBand, box(c.Min.X, y-height, c.Max.X, y))
+		} else if i%2 == 0 {
 			fill(c, bandGray, box(c.Min.X, y-height, c.Max.X, y))
 		}
 		name.draw(c, c.Min.X+4, y-(height-name.height)/2)
 		left = max(left, c.Min.X+name.width+8)
 	}
-	width := (c.Max.X - left) / vg.Length(len(r.Columns))
+	right, weights := c.Max.X, vg.Length(0)
+	if r.Question != "" {
+		right -= answerWidth
+		fill(c, color.White, box(right+2, bottom, right+rowGap-4, top+1))
+		textBlock{}.add(bold(textStyle(rowFont+0.5, textColor)), answerWidth-rowGap, r.Question).
+			draw(c, right+rowGap, c.Max.Y-4)
+		for i, row := range r.Rows {
+			row.answer().draw(c, right+rowGap, top-vg.Length(i)*height-(height-row.answer().height)/2)
+		}
+	}
 	for _, column := range r.Columns {
+		weights += column.weight()
+	}
+	unit := (right - left) / weights
+	for _, column := range r.Columns {
+		width := unit * column.weight()
 		fill(c, color.White, box(left+2, bottom, left+rowGap-4, top+1))
 		column.draw(c, box(left+rowGap, bottom, left+width-2, top))
 		left += width
@@ -99,7 +135,6 @@ func (c Column) draw(canvas draw.Canvas, area vg.Rectangle) {
 	head := canvas.Max.Y - rowHead
 	drawText(canvas, bold(textStyle(rowFont+0.5, textColor)), area.Min.X, head+20, c.Title)
 	drawText(canvas, textStyle(detailFont+1, textColor), area.Min.X, head+6, c.Detail)
-	drawText(canvas, textStyle(detailFont, textColor), area.Min.X, head+6-rowFont, c.Note)
 	bars, left := slices.Concat(c.Cells...), area.Min.X
 	for _, b := range bars {
 		area.Min.X = max(area.Min.X, left+muted.Width(b.Tag)+4)

@@ -1,0 +1,156 @@
+package latencytext
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"lockcost/plots/text"
+	"lockcost/results"
+	"lockcost/results/latency"
+	"lockcost/results/latency/analysis"
+	"lockcost/results/units"
+)
+
+// Comparable reports whether neither a path nor the baseline of its comparison has a problem in a percentile.
+func Comparable(c latency.Comparison, e *latency.Entry, metric latency.SpanName, at results.Percentile) bool {
+	return analysis.ProblemAt(*e, metric, at) == nil && analysis.ProblemAt(*c.Baseline(), metric, at) == nil
+}
+
+// QuoteAdded quotes what a path adds to a percentile of the baseline. If they are not Comparable, a word says why.
+func QuoteAdded(c latency.Comparison, e *latency.Entry, metric latency.SpanName, at results.Percentile) Quote {
+	own := analysis.ProblemAt(*e, metric, at)
+	switch problem := cmp.Or(own, analysis.ProblemAt(*c.Baseline(), metric, at)); {
+	case problem == nil:
+		return QuoteCost(e.Cost[metric][at])
+	case problem.Kind == analysis.BusyServers:
+		return Quote{Value: "servers too busy"}
+	case own != nil:
+		return Quote{Value: ProblemWord(own)}
+	}
+	return Quote{Value: "inconclusive"}
+}
+
+func anyFailed(r *latency.Record) bool {
+	return slices.ContainsFunc(r.Entries, func(e latency.Entry) bool { return analysis.CountOutcomes(&e).Errors > 0 })
+}
+
+// summaryTable returns a table for each network, with a row for each path and state.
+func summaryTable(r *latency.Record) (lines []string) {
+	for _, t := range latency.Tables(r.Entries) {
+		l := layout{plan: r.Plan, costs: len(t.Job.Subjects()) > 1, failed: anyFailed(r)}
+		groups := []rowGroup{{rows: l.rows(t.Acquire, t.Job)}}
+		if c := t.Reconnected; c.Entries != nil {
+			heading := AfterReconnection + " (simulated, with no other writers)"
+			if c.RatePerS != t.Acquire.RatePerS {
+				heading += ", at " + perSecond(c.RatePerS)
+			}
+			groups = append(groups, rowGroup{heading, l.rows(c, c)})
+		}
+		if c := t.Synced; c.Entries != nil {
+			heading := text.JoinNonEmpty(", ", "commits synced", Rate(c.Conditions, latency.SpanJob), BeforeReconnection(t))
+			groups = append(groups, rowGroup{heading, l.rows(c, c)})
+		}
+		table := pathTable([][]string{l.header()}, groups)
+		network := text.JoinNonEmpty(", ", Network(r.Plan, t.Job.Network), BeforeReconnection(t))
+		lines = slices.Concat(lines, text.Wrap("", "  ", network+":"), []string{l.metrics(t, table[0])}, table)
+	}
+	return lines
+}
+
+// A layout says which columns the table of a network has.
+type layout struct {
+	plan          latency.Plan
+	costs, failed bool
+}
+
+// added lists the percentiles of a metric whose costs have a column. The details have the others.
+func (l layout) added(metric latency.SpanName) []results.Percentile {
+	switch {
+	case !l.costs:
+		return nil
+	case metric == latency.SpanAcquire && l.plan.Effect == latency.EffectCharge:
+		return []results.Percentile{results.P99}
+	}
+	return []results.Percentile{results.P50, results.P99}
+}
+
+func (l layout) shown() []latency.SpanName {
+	if l.plan.Effect == latency.EffectCharge {
+		return latency.Metrics
+	}
+	return latency.Metrics[:1]
+}
+
+func (l layout) header() []string {
+	header := []string{"in ms"}
+	for _, metric := range l.shown() {
+		header = append(header, "P50", "P99")
+		for _, at := range l.added(metric) {
+			header = append(header, "+"+at.Title())
+		}
+	}
+	if l.failed {
+		header = append(header, "failed")
+	}
+	return header
+}
+
+// metrics returns the line above the header, which names each metric and its rate where its columns begin.
+func (l layout) metrics(t latency.Table, header string) (line string) {
+	end := 0
+	for i, metric := range l.shown() {
+		start := end + strings.Index(header[end:], " P50") + 1
+		c := []latency.Comparison{t.Acquire, t.Job}[i]
+		line += strings.Repeat(" ", max(start-utf8.RuneCountInString(line), 2)) +
+			string(metric) + " at " + perSecond(c.RateOf(metric))
+		if metric == latency.SpanJob && l.plan.Halved(c.Conditions) {
+			line += " (lowered)"
+		}
+		end = start + 1
+	}
+	return line
+}
+
+// rows returns a row for each path of the comparisons that have its acquire and its job.
+func (l layout) rows(acquires, jobs latency.Comparison) (rows [][]string) {
+	for _, e := range jobs.Entries {
+		row, failed := []string{e.Name()}, 0.0
+		if e.Measures(latency.SpanJob) && l.plan.UntimedCalls(e.Name()) > 0 {
+			row[0] += " (+ " + units.Count(l.plan.UntimedCalls(e.Name()), "call") + ")"
+		}
+		for _, metric := range l.shown() {
+			c, of := jobs, e
+			if other := acquires.Find(e.Name()); other != nil && metric == latency.SpanAcquire {
+				c, of = acquires, other
+			}
+			row = append(row, l.cells(c, of, metric)...)
+			failed = max(failed, analysis.FailedRatio(*of, metric))
+		}
+		if l.failed {
+			row = append(row, units.Percent(failed))
+		}
+		rows = append(rows, row)
+	}
+	return rows
+}
+
+// cells returns the P50 and the P99 of a metric, and what the path adds. A cost at P99 has room for its interval, and so
+// has a latency if there are no costs.
+func (l layout) cells(c latency.Comparison, e *latency.Entry, metric latency.SpanName) (cells []string) {
+	has := func(at results.Percentile) bool { // with synced commits, the tail is the disk's
+		return e.Measures(metric) && (!e.Control || metric == latency.SpanAcquire) && (!e.LedgerSync || !at.InTail())
+	}
+	for _, at := range []results.Percentile{results.P50, results.P99} {
+		if cells = append(cells, ""); has(at) {
+			cells[len(cells)-1] = QuoteLatency(e.Summary[metric][at]).Short(!l.costs)
+		}
+	}
+	for _, at := range l.added(metric) {
+		if cells = append(cells, ""); has(at) && e.Cost != nil {
+			cells[len(cells)-1] = QuoteAdded(c, e, metric, at).Short(at.InTail())
+		}
+	}
+	return cells
+}

@@ -1,0 +1,93 @@
+package plots
+
+import (
+	"image/color"
+	"slices"
+
+	"lockcost/plots/internal/chart"
+	"lockcost/plots/latencytext"
+	"lockcost/results"
+	"lockcost/results/latency"
+	"lockcost/results/latency/analysis"
+	"lockcost/results/stats"
+)
+
+// A series is a percentile of one metric of the paths of a comparison. It has a bar in each row of a column.
+type series struct {
+	latency.Comparison
+	metric latency.SpanName
+	at     results.Percentile
+	tag    string
+}
+
+// slowTag stands in front of the bars for the second state of the replica.
+const slowTag = "P99 slow"
+
+// percentilesOf returns the P50 and the P99 of a metric, and its P99 in the table's second state if it has one.
+func percentilesOf(c latency.Comparison, t latency.Table, metric latency.SpanName) []series {
+	all := []series{{c, metric, results.P50, "P50"}, {c, metric, results.P99, "P99"}}
+	if slow := (series{t.Reconnected, metric, results.P99, slowTag}); slow.measured() {
+		all = append(all, slow)
+	}
+	return all
+}
+
+func (v series) measured() bool {
+	return slices.ContainsFunc(v.Entries, func(e *latency.Entry) bool { return e.Measures(v.metric) })
+}
+
+func (v series) rate() string { return latencytext.Rate(v.Conditions, v.metric) }
+
+// fill returns the color of a bar, given those for the median and for the tail.
+func (v series) fill(median, tail color.Color) color.Color {
+	switch {
+	case v.tag == slowTag:
+		return chart.Orange
+	case v.at.InTail():
+		return tail
+	}
+	return median
+}
+
+// total draws the percentile of a path.
+func (v series) total(e *latency.Entry) chart.Bar {
+	measured, problem := e.Summary[v.metric][v.at], analysis.ProblemAt(*e, v.metric, v.at)
+	bar := barOf(latencytext.QuoteLatency(measured), measured.ValueNS, measured.Interval)
+	if problem != nil {
+		return chart.Bar{Text: bar.Text, Note: latencytext.ProblemWord(problem), Worst: problem.IsResult()}
+	}
+	bar.Fill = v.fill(chart.LightGray, chart.Gray)
+	return bar
+}
+
+// added draws what a path adds to the percentile. A cost that is not resolved is not filled, because the lengths of
+// such bars would rank the paths by chance.
+func (v series) added(e *latency.Entry) chart.Bar {
+	if e == v.Baseline() {
+		if analysis.ProblemAt(*e, v.metric, v.at) != nil {
+			return v.total(e)
+		}
+		return chart.Bar{Text: "baseline: " + v.total(e).Text}
+	}
+	quote, cost := latencytext.QuoteAdded(v.Comparison, e, v.metric, v.at), e.Cost[v.metric][v.at]
+	switch {
+	case cost.Interval == nil || !latencytext.Comparable(v.Comparison, e, v.metric, v.at):
+		return chart.Bar{Text: quote.Value, Worst: analysis.ProblemOf(*e, v.metric).IsResult()}
+	case !cost.Resolved():
+		return barOf(quote, cost.BoundNS(), cost.Interval)
+	}
+	bar := barOf(quote, cost.DiffNS, cost.Interval)
+	if bar.Fill = v.fill(chart.SkyBlue, chart.Blue); cost.DiffNS > 0 {
+		bar.Text = "+" + bar.Text
+	}
+	return bar
+}
+
+// barOf returns a bar without a fill. The interval may be nil.
+func barOf(q latencytext.Quote, ns int64, interval *stats.Interval) chart.Bar {
+	bar := chart.Bar{Text: latencytext.Quote{Value: q.Value}.Short(false), Value: float64(ns)}
+	if interval != nil {
+		bar.Low, bar.High = float64(interval.LowNS), float64(interval.HighNS)
+	}
+	return bar
+}
