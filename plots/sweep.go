@@ -58,7 +58,7 @@ func sweepFigures(r *latency.Record) []figure {
 	s := newSweepPlotter(latencytext.Sweep{Record: r})
 	page := func(title, note string, panels chart.Panels) chart.Page {
 		return chart.Page{
-			Title: strings.TrimSuffix(title, "."), Caption: s.Conditions(),
+			Title: title, Caption: s.Conditions(),
 			Notes:   []string{text.JoinNonEmpty(" ", symbolNote(panels), note, s.Noise())},
 			Warning: text.JoinNonEmpty(". ", latencytext.Anomalies(r.Anomalies), interrupted(r.Interrupted)),
 			Body:    panels,
@@ -68,8 +68,7 @@ func sweepFigures(r *latency.Record) []figure {
 	for _, series := range s.Series() {
 		panels = append(panels, s.ratePanel(series))
 	}
-	title := "The latency of the paths against the rate. " + s.Affordable()
-	figures := pages("rate", page(title, rateNote(s.Sweep), panels))
+	figures := pages("rate", page("Up to which rate does each remedy meet the SLO?", rateNote(s.Sweep), panels))
 	delayed := func(c latency.Capacity) bool { return c.WaitsForReplicas && c.Lag != nil }
 	if i := slices.IndexFunc(r.Capacity, delayed); i >= 0 {
 		note := fmt.Sprintf("The lag is the RTT between the primary and its replica. The latency includes the acquires that "+

@@ -16,26 +16,30 @@ func (s Sweep) Caveats() []string {
 	if s.CutShort != "" {
 		notes = append(notes, s.CutShort+".")
 	}
-	if !s.Review {
-		notes = append(notes, linkNote(r))
+	if !s.Review { // which says both in its own words
+		notes = append(notes, linkNote(r), IntentNote(r))
 	}
 	return text.NonEmpty(slices.Concat(notes, s.jobNotes(),
-		[]string{IntentNote(r), s.stalls(), s.slowServer(), s.failures(), s.Noise()},
+		[]string{s.stalls(), s.slowServer(), s.failures(), s.Noise()},
 		serverNotes(s.Environment), text.Clients(s.Environment),
 		[]string{
 			s.rttNote(), abortedNote(r), failoverNote(r), heldUpNote(r), notRunNote(r.Plan), unavailableNote(r.Environment),
 		}))
 }
 
+// miss says at which of the user's rates, in which state and why a path has missed the SLO, or returns "" if it has not.
+func (s Sweep) miss(c latency.Capacity) string {
+	outcome, step := analysis.Verdict(c, s.Plan.Sweep.RatesPerS)
+	if outcome != latency.SLOMissed {
+		return ""
+	}
+	return "at " + perSecond(step.RatePerS) + s.because(c, step)
+}
+
 // Misses returns a sentence for each rate and cause with which paths have missed the SLO at one of the user's rates.
 func (s Sweep) Misses() (sentences []string) {
-	for _, g := range s.groups(func(c latency.Capacity) string {
-		if outcome, step := analysis.Verdict(c, s.Plan.Sweep.RatesPerS); outcome == latency.SLOMissed {
-			return fmt.Sprintf("at %s%s because of %s.", perSecond(step.RatePerS), s.inState(c, step), cause(step))
-		}
-		return ""
-	}) {
-		sentences = append(sentences, "The SLO is missed by "+s.list(g.paths)+" "+g.text)
+	for _, g := range s.groups(s.miss) {
+		sentences = append(sentences, "The SLO is missed by "+s.list(g.paths)+" "+g.text+".")
 	}
 	return sentences
 }
@@ -44,21 +48,19 @@ func (s Sweep) Misses() (sentences []string) {
 // of the pool". It returns "" if they have all met the SLO.
 func (s Sweep) Shortfall(paths []latency.Capacity) (predicate string) {
 	for _, c := range paths {
-		switch outcome, step := analysis.Verdict(c, s.Plan.Sweep.RatesPerS); outcome {
-		case latency.SLOMet:
-		case latency.SLOMissed:
-			return fmt.Sprintf("misses the SLO at %s%s because of %s", perSecond(step.RatePerS), s.inState(c, step),
-				cause(step))
-		default:
+		if miss := s.miss(c); miss != "" {
+			return "misses the SLO " + miss
+		} else if !s.met(c) {
 			predicate = "is not known to meet the SLO"
 		}
 	}
 	return predicate
 }
 
-// Doubts returns a note for each reason why an SLO is inconclusive at one of the user's rates.
+// Doubts returns one note for each reason why an SLO is inconclusive at one of the user's rates. It leaves the rate of
+// each path to the table.
 func (s Sweep) Doubts() (notes []string) {
-	const needsDatabase = "without a sweep of the real database."
+	const needsDatabase = " without a sweep of the real database."
 	for _, g := range s.groups(func(c latency.Capacity) string {
 		switch outcome, step := analysis.Verdict(c, s.Plan.Sweep.RatesPerS); {
 		case outcome == "" && c.LockOf == "" && !s.Plan.External():
@@ -66,16 +68,16 @@ func (s Sweep) Doubts() (notes []string) {
 		case outcome != latency.SLOInconclusive:
 			return ""
 		case step.RatePerS == 0:
-			return "because not every rate was measured."
+			return " because not every rate was measured."
 		default:
-			return text.JoinNonEmpty(" ", "at "+perSecond(step.RatePerS)+s.inState(c, step)+".", s.whatDecides(step))
+			return text.JoinNonEmpty(" ", ".", s.whatDecides(step))
 		}
 	}) {
-		notes = append(notes, "The SLO is inconclusive for "+s.list(g.paths)+" "+g.text)
+		notes = append(notes, "The SLO is inconclusive for "+s.list(g.paths)+g.text)
 	}
 	for _, slo := range s.Plan.Sweep.SLOs {
 		if slo.Span == latency.SpanJob && !s.Plan.External() {
-			notes = append(notes, "The SLO "+slo.String()+" is inconclusive "+needsDatabase)
+			notes = append(notes, "The SLO "+slo.String()+" is inconclusive"+needsDatabase)
 		}
 		open := s.where(func(c latency.Capacity) bool { return c.SkippedJob != nil && c.SkippedJob.LeavesOpen(slo) })
 		if len(open) > 0 {
@@ -97,8 +99,7 @@ func (s Sweep) whatDecides(step latency.Step) string {
 		return "lockcost's own connections were the limit; a higher --max-connections would decide."
 	case step.Doubt == latency.DoubtHeadroom:
 		return "The test machine was the limit; a sweep of the real servers would decide."
-	}
-	if s.Review {
+	case s.Review:
 		return "A longer test on an idle machine would decide."
 	}
 	return whatDecides(step.SLOCheck)
@@ -159,24 +160,19 @@ func (s Sweep) slowServer() string {
 // failures says which paths had operations that failed at the user's rates although they have not missed the SLO, or
 // returns "" if none had.
 func (s Sweep) failures() string {
-	var shares []string
-	for _, c := range s.Capacity {
-		var worst latency.Step
+	worst := func(c latency.Capacity) (ratio float64) {
 		for _, step := range slices.Concat(c.Lock, c.Job) {
-			given := slices.Contains(s.Plan.Sweep.RatesPerS, step.RatePerS)
-			if given && step.Outcome != latency.SLOMissed && step.FailedRatio > worst.FailedRatio {
-				worst = step
+			if slices.Contains(s.Plan.Sweep.RatesPerS, step.RatePerS) && step.Outcome != latency.SLOMissed {
+				ratio = max(ratio, step.FailedRatio)
 			}
 		}
-		if worst.FailedRatio > 0 {
-			shares = append(shares,
-				fmt.Sprintf("%s with %s at %s", units.Percent(worst.FailedRatio), s.Name(c), perSecond(worst.RatePerS)))
-		}
+		return ratio
 	}
-	if shares == nil {
+	paths := s.where(func(c latency.Capacity) bool { return worst(c) > 0 })
+	if len(paths) == 0 {
 		return ""
 	}
-	return "Some operations failed: " + text.List(shares, "and") + "."
+	return fmt.Sprintf("Some operations failed: up to %s with %s.", units.Percent(largest(paths, worst)), s.list(paths))
 }
 
 // rttNote warns of a proxy that missed its RTT at one of the user's rates.

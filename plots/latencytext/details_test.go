@@ -53,7 +53,7 @@ func TestProvision_HeldPoolNeedsThePaymentsTime(t *testing.T) {
 	}
 	r.Capacity[2].HoldsTransaction, r.Capacity[2].LedgerPool.Size = true, 777
 	for _, review := range []bool{false, true} { // a review knows the time, even if it is 0
-		got := fmt.Sprint(Sweep{Record: r, Review: review}.provision().Rows)
+		got := fmt.Sprint(Sweep{Record: r, Review: review}.Provision().Rows)
 		if strings.Contains(got, "777") != review || strings.Contains(got, "sweep with --hold") == review {
 			t.Errorf("review %v: got %s, want a size only for the review", review, got)
 		}

@@ -46,10 +46,10 @@ func TestSweep_ProvisionsBothCallsOfTheIntent(t *testing.T) {
 		t.Errorf("the intent holds %.1f more connections than the plain lock, want 500/s × 100 ms", more)
 	}
 	var got string
-	for _, row := range (Sweep{Record: r}).provision().Rows {
+	for _, row := range (Sweep{Record: r}).Provision().Rows {
 		got += strings.Join(row, " ") + "\n"
 	}
-	for _, want := range []string{"if held during a payment of 100 ms", "if held during both calls", "intent  6,000"} {
+	for _, want := range []string{"if held during a payment of 100 ms", "if held during both calls", "intent 2,000 6,000"} {
 		if !strings.Contains(got, want) {
 			t.Errorf("got\n%swant %q", got, want)
 		}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"lockcost/plots/text"
 	"lockcost/results/latency"
@@ -94,8 +95,7 @@ func (s Sweep) limits() (found []sharedLimit, untested Limit) {
 		for _, c := range s.Capacity {
 			limit := s.limitAlone(c.Ladder(series))
 			same := func(l sharedLimit) bool {
-				return l.when == limit.when && cause(l.end) == cause(limit.end) &&
-					s.inState(l.paths[0], l.end) == s.inState(c, limit.end)
+				return l.when == limit.when && s.because(l.paths[0], l.end) == s.because(c, limit.end)
 			}
 			switch i := slices.IndexFunc(found, same); {
 			case limit.NotFound && !limit.capped && (!untested.NotFound || limit.MetPerS < untested.MetPerS):
@@ -109,11 +109,10 @@ func (s Sweep) limits() (found []sharedLimit, untested Limit) {
 		}
 	}
 	slices.SortStableFunc(found, func(a, b sharedLimit) int {
+		order := cmp.Or(cmp.Compare(a.rate(), b.rate()), cmp.Compare(a.end.RatePerS, b.end.RatePerS))
 		switch {
-		case a.rate() != b.rate():
-			return cmp.Compare(a.rate(), b.rate())
-		case a.end.RatePerS != b.end.RatePerS || a.end.Transient == b.end.Transient:
-			return cmp.Compare(a.end.RatePerS, b.end.RatePerS)
+		case order != 0 || a.end.Transient == b.end.Transient:
+			return order
 		case a.end.Transient: // at the same rate, a limit that lasts is the worse news
 			return 1
 		}
@@ -122,22 +121,26 @@ func (s Sweep) limits() (found []sharedLimit, untested Limit) {
 	return found, untested
 }
 
-// breaksFirst returns the limits of the rate, followed by those of the replica and of the pool to the database.
-func (s Sweep) breaksFirst() text.Section {
+// BreaksFirst returns the limits of the rate, followed by those of the replica and of the test, and by any rows with
+// a fault and what happens in it.
+func (s Sweep) BreaksFirst(faults ...[]string) text.Section {
 	rows := [][]string{{"when", "what happens"}}
 	found, untested := s.limits()
 	for _, l := range found {
-		rows = append(rows, []string{l.when,
-			s.list(l.paths) + " can miss the SLO" + s.inState(l.paths[0], l.end) + " because of " + cause(l.end),
-		})
+		rows = append(rows, []string{l.when, s.list(l.paths) + " can miss the SLO" + s.because(l.paths[0], l.end)})
 	}
-	rows = slices.Concat(rows, s.reconnectionRows(), s.replicaRows())
-	if size := largest(s.Capacity, heldPool); size > 0 {
-		rows = append(rows, []string{
-			fmt.Sprintf("above %s for the average %s", units.Lease(s.Plan.HoldNS), s.WorkName()),
-			fmt.Sprintf("%s database connections, if held, may be too few", units.Int(int64(size))),
-		})
+	if s.Review && hasBothStates(s.Record) { // a sweep says this in its caveats, with the flags
+		rows = append(rows, []string{AfterReconnection + " (Redis before 8.12; always on Valkey 8.1+)",
+			"WAIT is as slow as shown, if little else writes"})
 	}
+	for _, g := range s.groups(func(c latency.Capacity) string { return strings.Join(s.lagRow(c, ""), "") }) {
+		subject := s.either(g.paths)
+		if len(g.paths) > 1 && len(g.paths) == len(s.waiting()) {
+			subject = "WAIT"
+		}
+		rows = append(rows, s.lagRow(g.paths[0], subject))
+	}
+	rows = append(rows, s.replicaRows()...)
 	if untested.NotFound {
 		reason := text.JoinNonEmpty(", because of ", "not every remedy was tested", cause(untested.end))
 		rows = append(rows, []string{untested.when, reason})
@@ -151,9 +154,9 @@ func (s Sweep) breaksFirst() text.Section {
 	}
 	commits := largest(s.Capacity, func(c latency.Capacity) float64 { return c.CommitsPerS })
 	if commits > 0 && !s.Plan.External() {
-		rows = append(rows, []string{"at an unknown rate", "the database, which was not tested, reaches its limit"})
+		rows = append(rows, []string{"at an unknown rate", "the untested database reaches its limit"})
 	}
-	rows = append(rows, s.Faults...)
+	rows = append(rows, faults...)
 	sentence := "The test found no limit."
 	switch {
 	case len(found) > 0:
@@ -169,49 +172,45 @@ func (s Sweep) breaksFirst() text.Section {
 	return text.Section{Title: "What breaks first?", Lead: []string{sentence}, Rows: rows}
 }
 
-// replicaRows returns the rows of breaksFirst about the locks that wait for replicas.
-func (s Sweep) replicaRows() (rows [][]string) {
-	var own latency.Capacity // a path that sends lockcost's own WAIT, on a shared connection if there is one
-	for _, c := range s.waiting() {
-		if c.WaitTimeoutNS > 0 && !own.Shared {
-			own = c
+// lagRow says how much lag a lock can take, which it calls subject. It returns nil if that is unknown.
+func (s Sweep) lagRow(c latency.Capacity, subject string) []string {
+	switch lag, spare := LagLimit(c), s.spareLag(c); {
+	case !c.WaitsForReplicas || c.LockOf != c.Name:
+	case lag != "" && s.outcome(c) != latency.SLOMissed:
+		then := " can miss the SLO at "
+		if met, beyond := c.Lag.Limit(); beyond == len(c.Lag) || beyond > met+2 || c.Lag[beyond].Bottleneck.Local() {
+			then = " is not known to meet the SLO at "
 		}
-		if lag := LagLimit(c); lag != "" && s.outcome(c) != latency.SLOMissed {
-			then := "can miss the SLO"
-			if met, beyond := c.Lag.Limit(); beyond == len(c.Lag) || beyond > met+2 || c.Lag[beyond].Bottleneck.Local() {
-				then = "is not known to meet the SLO"
-			}
-			rows = append(rows, []string{
-				fmt.Sprintf("above %s of replica lag (%s today)", lag, lagOf(c.Lag[0])),
-				fmt.Sprintf("%s %s at %s", s.Name(c), then, perSecond(c.Lag[0].RatePerS)),
-			})
-		} else if ns := s.spareLag(c); ns > 0 {
-			rows = append(rows, []string{
-				"above " + units.MillisDown(ns) + " ms of further replica lag (computed)",
-				s.Name(c) + " can miss the SLO, even with the advised pool",
-			})
-		}
+		return []string{fmt.Sprintf("above %s of replica lag (%s today)", lag, lagOf(c.Lag[0])),
+			subject + then + perSecond(c.Lag[0].RatePerS)}
+	case spare > 0:
+		return []string{"above " + units.MillisDown(spare) + " ms of further replica lag (computed)",
+			subject + " can miss the SLO, even with the advised pool"}
 	}
-	if own.Name == "" || s.Library {
-		return rows
+	return nil
+}
+
+// replicaRows returns the rows of BreaksFirst about what lockcost's own WAIT does to others, and without a replica.
+func (s Sweep) replicaRows() [][]string {
+	paths := slices.DeleteFunc(s.waiting(), func(c latency.Capacity) bool { return c.WaitTimeoutNS == 0 })
+	if len(paths) == 0 || s.Library {
+		return nil
 	}
 	when, then := "without a replica", "WAIT grants no lock"
 	if n := s.Plan.WaitReplicas; n > 1 {
 		when = fmt.Sprintf("with fewer than %d replicas", n)
 	}
-	if !own.Shared && s.Plan.Pool > 0 {
-		return append(rows, []string{when, then})
+	shared := slices.IndexFunc(paths, blocksConnection)
+	if shared < 0 {
+		return [][]string{{when, then}}
 	}
-	if !own.Shared { // the user has not said which kind of client the service has
-		return append(rows, []string{when, then},
-			[]string{"on the shared connection of Lettuce or ioredis", "WAIT is slower than on the pool that was measured"})
-	}
+	own := paths[shared]
 	others := "all other commands wait behind it"
 	if step := own.Lock.At(s.Plan.Sweep.Peak()); step.PlainP99NS > 0 && !step.Bottleneck.Local() && !step.Overloaded {
 		others += fmt.Sprintf(", and take %s ms at P99 at %s", units.MillisUp(step.PlainP99NS), perSecond(step.RatePerS))
 	}
-	return append(rows, []string{"with WAIT on the shared connection", others},
-		[]string{when, then + ", and blocks a shared connection for " + units.Lease(own.WaitTimeoutNS) + " each time"})
+	return [][]string{{"with WAIT on the shared connection", others},
+		{when, then + ", and blocks a shared connection for " + units.Lease(own.WaitTimeoutNS) + " each time"}}
 }
 
 // LagLimit formats the longest lag of the replica at which a path was seen to meet the SLO, or returns "" if there is

@@ -12,60 +12,58 @@ import (
 	"lockcost/results/units"
 )
 
-// provision returns what the paths need at the highest of the user's rates. Paths that use a resource in the same way
+// Provision returns what the paths need at today's rate and at the highest. Paths that use a resource in the same way
 // share a row, which has the largest of their numbers.
-func (s Sweep) provision() text.Section {
-	instances := max(s.Plan.Instances, 1)
-	load := "for " + perSecond(s.Plan.Sweep.Peak())
-	rows := [][]string{{load + " on " + units.Count(instances, "instance"), "each", "total"}}
-	addPools := func(name func(latency.Capacity) string, size func(latency.Capacity) int) {
+func (s Sweep) Provision() text.Section {
+	today, peak := cmp.Or(s.TodayPerS, s.Plan.Sweep.RatesPerS[0]), s.Plan.Sweep.Peak()
+	rates := slices.Compact([]float64{min(today, peak), peak})
+	rows := [][]string{{"on " + units.Count(max(s.Plan.Instances, 1), "instance")}}
+	for _, rate := range rates {
+		rows[0] = append(rows[0], "at "+perSecond(rate))
+	}
+	add := func(name func(latency.Capacity) string, need func(analysis.Needs) float64, format func(float64) string) {
 		for _, g := range s.groups(name) {
-			if n := largest(g.paths, size); n > 0 {
-				rows = append(rows, []string{g.text, units.Int(int64(n)), units.Int(int64(n * instances))})
+			row := append([]string{g.text}, slices.Repeat([]string{text.Absent}, len(rates))...)
+			for i, rate := range rates {
+				at := func(c latency.Capacity) float64 { return need(analysis.NeedsAt(c, s.Plan, rate)) }
+				if most := largest(g.paths, at); most > 0 {
+					row[1+i] = format(most)
+				}
+			}
+			if row[len(rates)] != text.Absent {
+				rows = append(rows, row)
 			}
 		}
 	}
-	addTotals := func(name func(latency.Capacity) string, value func(latency.Capacity) float64,
-		format func(float64) string,
-	) {
-		for _, g := range s.groups(name) {
-			if x := largest(g.paths, value); x > 0 {
-				rows = append(rows, []string{g.text, "", format(x)})
-			}
-		}
-	}
-	addPools(s.lockPoolName, lockPool)
-	addPools(s.ledgerPoolName, func(c latency.Capacity) int { return c.LedgerPool.Size })
-	addPools(s.heldPoolName, heldPool)
+	add(s.lockPoolName, func(n analysis.Needs) float64 { return float64(n.LockPool) }, s.poolCell)
+	add(s.ledgerPoolName, func(n analysis.Needs) float64 { return float64(n.LedgerPool) }, s.poolCell)
+	add(s.heldPoolName, func(n analysis.Needs) float64 { return float64(n.HeldLedgerPool) }, s.poolCell)
 	if holding := s.where(holdsTransaction); len(holding) > 0 && s.paymentUnknown() {
-		name := "database connections with " + text.List(s.names(holding), "or")
-		rows = append(rows, []string{name, "", "sweep with --hold"})
+		cells := slices.Repeat([]string{"sweep with --hold"}, len(rates))
+		rows = append(rows, append([]string{"database connections with " + s.either(holding)}, cells...))
 	}
-	addTotals(qualified(s, "commits a second", s.jobName, func(c latency.Capacity) int { return c.Commits }),
-		func(c latency.Capacity) float64 { return c.CommitsPerS }, units.Rate)
+	add(qualified(s, "commits a second", func(c latency.Capacity) int { return c.Commits }),
+		func(n analysis.Needs) float64 { return n.CommitsPerS }, units.Rate)
 	if s.Plan.CallsProvider || s.Review && s.Work == "" ||
 		s.Plan.Effect == latency.EffectCharge && slices.ContainsFunc(s.Capacity, s.storesIntent) {
-		addTotals(qualified(s, "provider calls a second", s.jobName, s.storesIntent), s.providerCalls, units.Rate)
+		add(qualified(s, "provider calls a second", s.storesIntent),
+			func(n analysis.Needs) float64 { return n.ProviderCallsPerS }, units.Rate)
 	}
-	addTotals(qualified(s, "Redis CPU, of one core", s.Name, func(c latency.Capacity) results.Role { return c.Redis }),
-		func(c latency.Capacity) float64 { return c.RedisCPURatio }, cpu)
-	if instances == 1 {
-		rows[0] = []string{load, "", "needed"}
-		for i, row := range rows {
-			rows[i] = slices.Delete(row, 1, 2)
-		}
-	}
+	add(qualified(s, "Redis CPU, of one core", func(c latency.Capacity) results.Role { return c.Redis }),
+		func(n analysis.Needs) float64 { return n.RedisCPURatio }, cpu)
+	const title = "What must we provision?"
 	if len(rows) == 1 {
-		return text.Section{Title: provisionTitle, Lead: []string{"The test could not tell."}}
+		return text.Section{Title: title, Lead: []string{"The test could not tell."}}
 	}
-	return text.Section{Title: provisionTitle, Lead: []string{s.poolAdvice()}, Rows: rows}
+	return text.Section{Title: title, Lead: []string{s.poolAdvice()}, Rows: rows}
 }
 
-const provisionTitle = "What must we provision?"
-
-// providerCalls returns how often a second a path calls the provider at the highest of the user's rates.
-func (s Sweep) providerCalls(c latency.Capacity) float64 {
-	return float64(s.Form(c).ProviderCalls()) * s.Plan.Sweep.Peak()
+// poolCell formats the connections of all instances, given the pool of one.
+func (s Sweep) poolCell(size float64) string {
+	if s.Plan.Instances < 2 {
+		return units.Int(int64(size))
+	}
+	return fmt.Sprintf("%s (%s each)", units.Int(int64(size)*int64(s.Plan.Instances)), units.Int(int64(size)))
 }
 
 // jobName is Name, except that a review, which advises storing the intent with the order, names the measured form.
@@ -79,7 +77,6 @@ func (s Sweep) jobName(c latency.Capacity) string {
 func (s Sweep) storesIntent(c latency.Capacity) bool { return s.Form(c).Intent }
 
 func lockPool(c latency.Capacity) int { return c.LockPool.Size }
-func heldPool(c latency.Capacity) int { return c.HeldLedgerPool.Size }
 
 func onPrimary(c latency.Capacity) bool { return c.Redis == results.RolePrimary }
 
@@ -96,9 +93,7 @@ func cpu(ratio float64) string { return fmt.Sprintf("%.0f %%", max(100*ratio, 1)
 
 // qualified returns a function that names the row of a path. The paths that differ from the first in a property are
 // listed after the name.
-func qualified[T comparable](s Sweep, name string, nameOf func(latency.Capacity) string,
-	property func(latency.Capacity) T,
-) func(latency.Capacity) string {
+func qualified[T comparable](s Sweep, name string, property func(latency.Capacity) T) func(latency.Capacity) string {
 	return func(c latency.Capacity) string {
 		if property(c) == property(s.Capacity[0]) {
 			return name
@@ -106,7 +101,7 @@ func qualified[T comparable](s Sweep, name string, nameOf func(latency.Capacity)
 		var alike []string
 		for _, other := range s.Capacity {
 			if property(other) == property(c) {
-				alike = append(alike, nameOf(other))
+				alike = append(alike, s.jobName(other))
 			}
 		}
 		return name + " with " + text.List(alike, "or")
@@ -121,13 +116,15 @@ func (s Sweep) lockPoolName(c latency.Capacity) string {
 	switch {
 	case !onPrimary(c):
 		return "connections for " + s.Name(c)
-	case c.WaitsForReplicas && !s.hasServicePool(c) && c.Pool > 0 && c.LockPool.Size > c.Pool && s.met(c):
+	case !c.WaitsForReplicas:
+		return name
+	case !s.hasServicePool(c) && c.Pool > 0 && c.LockPool.Size > c.Pool && s.met(c):
 		// No sentence explains why this exceeds the pool that was tested.
 		return name + " with " + s.Remedy(c).Phrase() + ", with room to spare"
-	case c.WaitsForReplicas:
+	case len(s.where(func(o latency.Capacity) bool { return o.WaitsForReplicas && lockPool(o) != lockPool(c) })) > 0:
 		return name + " with " + s.Remedy(c).Phrase()
 	}
-	return name
+	return name + " with WAIT"
 }
 
 func holdsTransaction(c latency.Capacity) bool { return c.HoldsTransaction }
@@ -144,17 +141,15 @@ func (s Sweep) ledgerPoolName(c latency.Capacity) string {
 	case s.Plan.HoldNS > 0, s.paymentUnknown():
 		return ""
 	}
-	return fmt.Sprintf("database connections with %s, if a %s takes no time",
-		text.List(s.names(s.where(holdsTransaction)), "or"), s.WorkName())
+	return "database connections with " + s.either(s.where(holdsTransaction)) + ", if a " + s.WorkName() + " takes no time"
 }
 
 func (s Sweep) heldPoolName(c latency.Capacity) string {
 	if s.storesIntent(c) {
-		return fmt.Sprintf("database connections, if held during both calls of a payment intent, of %s each",
-			units.Lease(s.Plan.HoldNS))
+		return "database connections, if held during both calls of a payment intent"
 	}
 	held := fmt.Sprintf("database connections, if held during a %s of %s", s.WorkName(), units.Lease(s.Plan.HoldNS))
-	return text.JoinNonEmpty(", as with ", held, text.List(s.names(s.where(holdsTransaction)), "or"))
+	return text.JoinNonEmpty(", as with ", held, s.either(s.where(holdsTransaction)))
 }
 
 // otherMiss returns a miss at the user's rates that is not due to the connections, or the zero Step.
@@ -162,8 +157,7 @@ func (s Sweep) otherMiss() (other latency.Step) {
 	for _, c := range s.Capacity {
 		outcome, step := analysis.Verdict(c, s.Plan.Sweep.RatesPerS)
 		if outcome == latency.SLOMissed && step.Bottleneck != latency.BottleneckBlocked && !s.ranOut(c) &&
-			(!blocksConnection(c) || !step.Reconnected) &&
-			!s.holdsUpLedger(c, step) {
+			(!blocksConnection(c) || !step.Reconnected) && !s.holdsUpLedger(c, step) {
 			other = step
 		}
 	}
@@ -180,7 +174,7 @@ func (s Sweep) poolAdvice() string {
 	case other.Bottleneck.Local() && len(exhausted) == 0:
 		return "Where the SLO is missed because of " + cause(other) + ", these numbers are not known to be enough."
 	case other.Bottleneck != "" && len(exhausted) == 0:
-		return "A larger pool does not help where the SLO is missed because of " + cause(other) + "."
+		return "No pool prevents a miss because of " + cause(other) + "."
 	case len(blocking) > 0 && s.Shortfall(blocking) == "":
 		return "WAIT met the SLO on the shared connection, but delays other commands unless it and its SET use a pool."
 	case len(blocking) > 0:

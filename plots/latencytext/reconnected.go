@@ -7,35 +7,36 @@ import (
 	"lockcost/results/latency/analysis"
 )
 
-// inState returns the state of the replica in which a step of a path was measured, as the end of a clause. It returns ""
-// unless that is the slow one, and the path waits for the replica.
-func (s Sweep) inState(c latency.Capacity, step latency.Step) string {
-	switch {
-	case step.Reconnected:
-		return " " + AfterReconnection
-	case c.WaitsForReplicas && onlySlow(s.Plan):
-		return " " + stateName(s.Plan, s.Plan.Networks[0])
+// because ends a clause about a step that has missed the SLO with its cause, and with the state of the replica if that is
+// the slow one.
+func (s Sweep) because(c latency.Capacity, step latency.Step) string {
+	state := ""
+	if step.Reconnected {
+		state = " " + AfterReconnection
+	} else if c.WaitsForReplicas && onlySlow(s.Plan) {
+		state = " " + stateName(s.Plan, s.Plan.Networks[0])
 	}
-	return ""
+	if state != "" && step.Bottleneck == latency.BottleneckReplica { // the state already names the cause
+		return state
+	}
+	return state + " because of " + cause(step)
 }
 
-// missesOnlyReconnected returns the paths that miss the SLO at one of the user's rates, but only in the second state.
-func (s Sweep) missesOnlyReconnected() []latency.Capacity {
-	return s.where(func(c latency.Capacity) bool {
-		outcome, step := analysis.Verdict(c, s.Plan.Sweep.RatesPerS)
-		return outcome == latency.SLOMissed && step.Reconnected && slices.Contains(s.Plan.Sweep.RatesPerS, step.RatePerS)
+// reconnectionAdvice says which of the paths that miss the SLO do so in the second state at one of the user's rates, and
+// what would help them. It returns "" if none does.
+func (s Sweep) reconnectionAdvice(missed []latency.Capacity) string {
+	paths := slices.DeleteFunc(slices.Clone(missed), func(c latency.Capacity) bool {
+		_, step := analysis.Verdict(c, s.Plan.Sweep.RatesPerS)
+		return !step.Reconnected || step.Bottleneck.Local() || !slices.Contains(s.Plan.Sweep.RatesPerS, step.RatePerS)
 	})
-}
-
-// reconnectionAdvice names the paths of missesOnlyReconnected, and says what would help them. It returns "" if there are
-// none.
-func (s Sweep) reconnectionAdvice() string {
-	paths := s.missesOnlyReconnected()
-	if len(paths) == 0 {
+	advice := AfterReconnection + ". " + upgradeAdvice(slices.ContainsFunc(paths, blocksConnection))
+	switch len(paths) {
+	case 0:
 		return ""
+	case len(missed):
+		return "It is missed " + advice
 	}
-	return "The SLO is missed by " + s.list(paths) + " " + AfterReconnection + ". " +
-		upgradeAdvice(slices.ContainsFunc(paths, blocksConnection))
+	return "It is missed by " + s.list(paths) + " " + advice
 }
 
 // stateNote explains the states of the replica in a sweep that has simulated the slow one, and is otherwise "".
@@ -55,15 +56,4 @@ func (s Sweep) stateNote() string {
 		return slow + " WAIT has its worse result at the given rates, and that of a fast replica at other rates and lags."
 	}
 	return slow + " WAIT has its worse result at the given rates, and that of the slow replica at other rates and lags."
-}
-
-// reconnectionRows returns the row of breaksFirst about the second state, if that was measured.
-func (s Sweep) reconnectionRows() [][]string {
-	if !hasBothStates(s.Record) {
-		return nil
-	}
-	return [][]string{{
-		AfterReconnection + " (Redis before 8.12; always on Valkey 8.1+)",
-		"WAIT is as slow as the first table says, if little else writes",
-	}}
 }

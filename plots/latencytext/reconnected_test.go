@@ -45,7 +45,7 @@ func TestSweep_JudgesBothStates(t *testing.T) {
 		{map[float64]int64{1000: 3.95e6, 3000: 4.45e6}, 2, latency.SLOInconclusive, "4.0 ms inconclusive"},
 	} {
 		s := withSecondState(t, test.rounds, 0, test.tailNS)
-		table, missed := s.Answers()[0], test.outcome == latency.SLOMissed
+		table, missed := s.Verdicts()[0], test.outcome == latency.SLOMissed
 		if got := fmt.Sprint(table.Rows[2]); !strings.Contains(got, test.row) {
 			t.Errorf("got the row %s, want %q", got, test.row)
 		}

@@ -20,11 +20,11 @@ type Sweep struct {
 
 	// The remaining fields adapt the words to a review.
 
-	Review      bool       // the readers know neither lockcost's names nor its flags
-	ProviderKey bool       // the conditional UPDATE also stands for an idempotency key, which is only a header
-	Work        string     // what the service does under the lock, unless that is a payment
-	Library     bool       // the service uses a lock library, for which nothing about a missing replica was measured
-	Faults      [][]string // further rows of the table of limits, each with a fault and what happens in it
+	Review      bool    // the readers know neither lockcost's names nor its flags
+	ProviderKey bool    // the conditional UPDATE also stands for an idempotency key, which is only a header
+	Work        string  // what the service does under the lock, unless that is a payment
+	TodayPerS   float64 // the service's rate, unless that is the lowest of the sweep's
+	Library     bool    // the service uses a lock library, for which nothing about a missing replica was measured
 }
 
 // Form says what a path of the sweep stands for.
@@ -76,6 +76,8 @@ func (s Sweep) list(paths []latency.Capacity) string {
 	}
 	return text.List(s.names(paths), "and")
 }
+
+func (s Sweep) either(paths []latency.Capacity) string { return text.List(s.names(paths), "or") }
 
 func (s Sweep) names(paths []latency.Capacity) (names []string) {
 	for _, c := range paths {
@@ -139,25 +141,12 @@ func WriteSweep(w io.Writer, r *latency.Record, details bool) error {
 		header.Lead = append(header.Lead, "INTERRUPTED: partial results; the same command with --out resumes the sweep.")
 	}
 	sections := slices.Concat([]text.Section{anomalySection(r.Anomalies, r.Environment), header},
-		text.Fold(s.Answers()), []text.Section{{Lead: s.Caveats()}})
+		text.Fold(append(s.Verdicts(), s.Provision(), s.BreaksFirst())), []text.Section{{Lead: s.Caveats()}})
 	if details {
 		notes := text.Section{Title: "Notes", Notes: text.NonEmpty(slices.Concat(r.Plan.NotRun, r.Environment.Notes))}
 		sections = append(sections, text.Fold([]text.Section{s.Formulas(), s.steps(), notes})...)
 	}
 	return text.Write(w, sections)
-}
-
-// Answers returns a section with one sentence and one table for each of the three questions of a capacity review. The
-// first table has a row for each of s.Capacity. If the sweep has two Series, a section with the job's table follows it.
-func (s Sweep) Answers() []text.Section {
-	all := []text.Section{{Title: "Which remedies can we afford?", Lead: []string{s.Affordable()}}}
-	for i, series := range s.Series() {
-		if i > 0 {
-			all = append(all, text.Section{})
-		}
-		all[i].Rows = s.verdicts(series)
-	}
-	return append(all, s.provision(), s.breaksFirst())
 }
 
 // Title tells a series from the other one. It is "" if the sweep has only one.
@@ -210,20 +199,19 @@ func (s Sweep) Conditions() []string {
 
 // pools describes the instances and their pools, or returns "" if the user has named neither.
 func pools(plan latency.Plan) string {
-	switch instances := units.Count(plan.Instances, "instance"); {
+	switch instances, pool := units.Count(max(plan.Instances, 1), "instance"), units.Count(plan.Pool, "connection"); {
 	case plan.Shards > 1 && plan.Pool > 0:
-		return units.Count(max(plan.Instances, 1), "instance") + " with " + units.Count(plan.Pool, "connection") +
-			" to each shard"
+		return instances + " with " + pool + " to each shard"
 	case plan.Instances > 1 && plan.SharedConnection:
 		return instances + " with one shared connection each"
 	case plan.SharedConnection:
 		return "one shared connection"
 	case plan.Instances > 1 && plan.Pool > 0:
-		return instances + " with " + units.Count(plan.Pool, "connection") + " each"
+		return instances + " with " + pool + " each"
 	case plan.Instances > 1:
 		return instances
 	case plan.Pool > 0:
-		return "a pool of " + units.Count(plan.Pool, "connection")
+		return "a pool of " + pool
 	}
 	return ""
 }
@@ -241,8 +229,8 @@ func (s Sweep) Formulas() text.Section {
 	}
 	section := text.Section{
 		Title: "How the needs are computed",
-		Lead: []string{fmt.Sprintf("Each instance starts %s jobs a second. That rate times the time for which a job uses a "+
-			"connection is the mean number of busy connections (Little's law).", units.Rate(rate))},
+		Lead: []string{fmt.Sprintf("Each instance starts up to %s jobs a second. A rate times the time for which a job "+
+			"uses a connection is the mean number of busy connections (Little's law).", units.Rate(rate))},
 		Rows: [][]string{{"", "Redis", "database", "database, if held"}},
 		Notes: append([]string{
 			"An advised pool is the smallest in which at most 1 % of randomly arriving jobs wait for a connection, or fewer " +
@@ -250,8 +238,8 @@ func (s Sweep) Formulas() text.Section {
 				"for as much lag as the SLO allows, by that formula or by the test, and is never smaller than the pool " +
 				"without WAIT. Callers must wait for a free connection, idle ones must stay open, and other commands need " +
 				"their own.",
-			"Redis's CPU is measured at the primary, and includes its other clients. It grows more slowly than the rate, so " +
-				"do not scale it.",
+			"Redis's CPU is measured at the primary at the highest rate, and includes its other clients. It grows more " +
+				"slowly than the rate, so do not scale it.",
 		}, s.background()...),
 	}
 	if s.Plan.Shards > 1 {
@@ -279,14 +267,10 @@ func (s Sweep) SharedLocks() (notes []string) {
 
 // background returns what explains the tables, but changes no decision.
 func (s Sweep) background() (notes []string) {
-	for _, c := range s.waiting() {
-		if c.BusyWithoutReplica > 0 {
-			notes = append(notes, fmt.Sprintf("If every WAIT timed out, %s would need %s connections on average in each pool.",
-				s.Name(c), units.Rounded(c.BusyWithoutReplica)))
-		}
+	if busy := largest(s.Capacity, func(c latency.Capacity) float64 { return c.BusyWithoutReplica }); busy > 0 {
+		notes = append(notes, "If every WAIT timed out, a pool would need "+units.Rounded(busy)+" connections on average.")
 	}
-	notes = append(notes, text.NonEmpty([]string{s.stateNote()})...)
-	notes = append(notes, s.SharedLocks()...)
+	notes = slices.Concat(notes, text.NonEmpty([]string{s.stateNote()}), s.SharedLocks())
 	if !s.Plan.External() && s.Plan.Effect == latency.EffectCharge {
 		note := "The database's limit needs a sweep of the real servers. The table has the time that the fastest job " +
 			"spent in the database."

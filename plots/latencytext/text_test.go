@@ -157,7 +157,7 @@ func TestSweep_EndsAtMaxRate(t *testing.T) {
 			want := [][]string{
 				{"above 3,000/s", "not every remedy was tested, because of the test machine"}, {"above 6,000/s", reason},
 			}
-			if got := s.breaksFirst().Rows[1:]; !cmp.Equal(got, want) {
+			if got := s.BreaksFirst().Rows[1:]; !cmp.Equal(got, want) {
 				t.Errorf("got %q, want %q", got, want)
 			}
 		}
@@ -172,13 +172,11 @@ func TestSweep_Affordable(t *testing.T) {
 		"met missed missed": "Only a meets the lock's SLO up to 3,000/s.",
 		"missed missed":     "None meets the lock's SLO up to 3,000/s.",
 
-		"met inconclusive met": "No path missed the lock's SLO up to 3,000/s, but b is inconclusive at 3,000/s.",
-		"inconclusive met inconclusive": "No path missed the lock's SLO up to 3,000/s, but a and c are inconclusive " +
-			"at 3,000/s.",
-		"inconclusive inconclusive": "None is known to meet the lock's SLO up to 3,000/s.",
-		"missed inconclusive":       "The lock's SLO was missed by a, whereas b is inconclusive at 3,000/s.",
-		"met missed inconclusive": "The lock's SLO was missed by b, whereas c is inconclusive at 3,000/s. " +
-			"The rest met it up to 3,000/s.",
+		"met inconclusive met":          "No remedy missed the lock's SLO up to 3,000/s, but b is inconclusive.",
+		"inconclusive met inconclusive": "No remedy missed the lock's SLO up to 3,000/s, but a and c are inconclusive.",
+		"inconclusive inconclusive":     "None is known to meet the lock's SLO up to 3,000/s.",
+		"missed inconclusive":           "The lock's SLO was missed by a, whereas b is inconclusive.",
+		"met missed inconclusive":       "The lock's SLO was missed by b, whereas c is inconclusive. The rest met it up to 3,000/s.",
 	} {
 		s := Sweep{Record: resultstest.Sweep()}
 		for i, outcome := range strings.Fields(outcomes) {
@@ -198,22 +196,28 @@ func TestSweep_Affordable(t *testing.T) {
 	}
 }
 
-func TestSweep_AffordableGivesTheRateOfEachDoubt(t *testing.T) {
+func TestSweep_SaysEachDoubtOnce(t *testing.T) {
 	low, high := step(1000, latency.SLOMet, ""), step(3000, latency.SLOMet, "")
 	s := Sweep{Record: resultstest.Sweep()}
 	s.Capacity = []latency.Capacity{
-		{Lock: latency.Ladder{low, high}, Nagle: latency.Ladder{step(1000, latency.SLOMissed, "")}},
+		{Lock: latency.Ladder{low, step(3000, latency.SLOInconclusive, "")}},
 		{Lock: latency.Ladder{step(1000, latency.SLOInconclusive, ""), high}},
 		{Lock: latency.Ladder{low}}, // the sweep was interrupted
 		{Lock: latency.Ladder{low, high}, SkippedJob: &latency.SkippedJob{RatePerS: 3000}},
+		{Lock: latency.Ladder{low, high}},
 	}
 	for i := range s.Capacity {
 		s.Capacity[i].Name = string(rune('a' + i))
 	}
-	want := "No path missed the lock's SLO up to 3,000/s, but b is inconclusive at 1,000/s, and c is inconclusive, and " +
-		"d is not fully measured at 3,000/s. After the replica has reconnected, a can miss the SLO."
+	want := "No remedy missed the lock's SLO up to 3,000/s, but a, b and c are inconclusive, and d is not fully measured."
 	if got := s.Affordable(); got != want {
 		t.Errorf("got %q, want %q", got, want)
+	}
+	doubts := []string{
+		"The SLO is inconclusive for a and b.", "The SLO is inconclusive for c because not every rate was measured.",
+	}
+	if got := s.Doubts()[:2]; !cmp.Equal(got, doubts) {
+		t.Errorf("got %q, want %q", got, doubts)
 	}
 }
 
@@ -306,13 +310,13 @@ func TestSweep_ProvisionByForm(t *testing.T) {
 	add("setnx-then-wait", full, 14)
 	add("setnx-wait", met, 8)
 	add("insert-first", met, 3)
-	got := s.provision()
+	got := s.Provision()
 	want := [][]string{
-		{"Redis connections", "3", "18"},
-		{"Redis connections with SETNX then WAIT", "14", "84"},
-		{"Redis connections with SETNX + WAIT in a pipeline", "8", "48"},
-		{"database connections", "12", "72"},
-		{"database connections, if held during a payment of 40 ms, as with the insert before the payment", "39", "234"},
+		{"Redis connections", "18 (3 each)"},
+		{"Redis connections with SETNX then WAIT", "84 (14 each)"},
+		{"Redis connections with SETNX + WAIT in a pipeline", "48 (8 each)"},
+		{"database connections", "72 (12 each)"},
+		{"database connections, if held during a payment of 40 ms, as with the insert before the payment", "234 (39 each)"},
 	}
 	if diff := cmp.Diff(want, got.Rows[1:]); diff != "" {
 		t.Errorf("rows (-want +got):\n%s", diff)

@@ -9,9 +9,21 @@ import (
 
 	"lockcost/plots/text"
 	"lockcost/results/latency"
-	"lockcost/results/latency/analysis"
 	"lockcost/results/units"
 )
+
+// Verdicts returns a section that says which paths meet the SLO, with a row for each of s.Capacity. If the sweep has two
+// Series, a section with the job's table follows it.
+func (s Sweep) Verdicts() []text.Section {
+	all := []text.Section{{Title: "Which remedies can we afford?", Lead: []string{s.Affordable()}}}
+	for i, series := range s.Series() {
+		if i > 0 {
+			all = append(all, text.Section{})
+		}
+		all[i].Rows = s.verdicts(series)
+	}
+	return all
+}
 
 // Affordable says which paths meet the SLO at all of the user's rates, which are undecided, and which miss it only after
 // a reconnection. It never sets the paths that have met the SLO apart from undecided ones, which would then seem slower.
@@ -34,12 +46,10 @@ func (s Sweep) Affordable() string {
 		}
 	case len(met) == 0:
 		answer = fmt.Sprintf("None is known to meet %s %s.", slo, upTo)
-	case s.Review:
-		answer = fmt.Sprintf("No remedy missed %s %s, but %s.", slo, upTo, undecided)
 	default:
-		answer = fmt.Sprintf("No path missed %s %s, but %s.", slo, upTo, undecided)
+		answer = fmt.Sprintf("No remedy missed %s %s, but %s.", slo, upTo, undecided)
 	}
-	return text.JoinNonEmpty(" ", answer, s.reconnectionAdvice())
+	return text.JoinNonEmpty(" ", answer, s.reconnectionAdvice(missed))
 }
 
 // subject names the paths that have met the SLO, if all others have missed it.
@@ -57,21 +67,18 @@ func (s Sweep) subject(met, missed []latency.Capacity) string {
 	return "Only " + s.list(met)
 }
 
-// undecided names the paths that have neither met the SLO nor missed it, as in "plain SETNX is inconclusive at
-// 2,000/s". It returns "" if there are none.
+// undecided names the paths that have neither met the SLO nor missed it, as in "plain SETNX is inconclusive". The table
+// has their rates. It returns "" if there are none.
 func (s Sweep) undecided() string {
 	var clauses []string
 	for _, g := range s.groups(func(c latency.Capacity) string {
-		switch outcome, step := analysis.Verdict(c, s.Plan.Sweep.RatesPerS); {
-		case outcome == latency.SLOMissed, outcome == latency.SLOMet && c.SkippedJob == nil:
+		switch {
+		case s.miss(c) != "", s.met(c) && c.SkippedJob == nil:
 			return ""
-		case outcome == latency.SLOMet:
-			return "not fully measured at " + perSecond(c.SkippedJob.RatePerS)
-		case step.RatePerS == 0:
-			return "inconclusive"
-		default:
-			return "inconclusive at " + perSecond(step.RatePerS)
+		case s.met(c):
+			return "not fully measured"
 		}
+		return "inconclusive"
 	}) {
 		clauses = append(clauses, s.list(g.paths)+" "+english.PluralWord(len(g.paths), "is", "are")+" "+g.text)
 	}

@@ -24,7 +24,7 @@ import (
 func (r review) measuredSweep() latencytext.Sweep {
 	_, keyAlone := r.remedy(results.FormOf("conditional:provider-key=yes", false))
 	s := latencytext.Sweep{
-		Record: r.Sweep, Review: true, ProviderKey: keyAlone, Library: r.library() != "", Faults: r.lostRecords(),
+		Record: r.Sweep, Review: true, ProviderKey: keyAlone, Library: r.library() != "", TodayPerS: r.Service.RatePerS,
 	}
 	if r.Service.DatabaseOnly {
 		s.Work = "job"
@@ -66,20 +66,18 @@ func (r review) library() string {
 // prevents.
 func (r review) capacity() []text.Section {
 	s := r.sweep()
-	answers := s.Answers()
-	provision := len(answers) - 2 // the verdicts come before it, and the limits after it
-	copy(answers[:provision], r.measuredSweep().Answers())
-	for i, row := range answers[0].Rows {
+	verdicts, provision := r.measuredSweep().Verdicts(), s.Provision()
+	for i, row := range verdicts[0].Rows {
 		cell := "stops " + harms[r.Service.Harms()[0]] + " in " + nouns(r.screened(), "or") + "?"
 		if i > 0 {
 			cell = r.prevents(s.Form(s.Capacity[i-1]))
 		}
-		answers[0].Rows[i] = slices.Insert(row, 1, cell)
+		verdicts[0].Rows[i] = slices.Insert(row, 1, cell)
 	}
 	if !r.Service.DatabaseOnly {
-		answers[provision].Lead = []string{text.JoinNonEmpty(" ", append(answers[provision].Lead, askForLimit)...)}
+		provision.Lead = []string{text.JoinNonEmpty(" ", append(provision.Lead, askForLimit)...)}
 	}
-	return append([]text.Section{{Rows: r.inputs()}}, answers...)
+	return slices.Concat([]text.Section{{Rows: r.inputs()}}, verdicts, []text.Section{provision, s.BreaksFirst(r.lostRecords()...)})
 }
 
 // askForLimit stands above the provider's calls a second, which no test can compare with that limit.
@@ -259,7 +257,7 @@ func (r review) capacityConditions() string {
 		if r.libraryPipelines() {
 			form += " in a pipeline"
 		}
-		waits = "Our " + r.library() + " sends " + form + ", so every remedy costs at least that."
+		waits = "Our " + r.library() + " sends " + form + ", so no remedy costs less."
 	}
 	client := "its own client, not " + cmp.Or(r.library(), "ours") + ","
 	if r.library() != "" && r.Sweep.Plan.Form(r.sweptLock().Name).Lock == r.library() {
@@ -351,9 +349,7 @@ func (r review) footnote() string {
 func (r review) needs() text.Section {
 	s := r.sweep()
 	section := s.Formulas()
-	// The page gives the cost of the intent in its own words.
-	caveats := slices.DeleteFunc(s.Caveats(), func(note string) bool { return note == latencytext.IntentNote(s.Record) })
-	section.Notes = slices.Concat(section.Notes, caveats, []string{fmt.Sprintf(
+	section.Notes = slices.Concat(section.Notes, s.Caveats(), []string{fmt.Sprintf(
 		"WAIT waits up to %s until the lock has reached %s.",
 		setting(s.Plan.WaitTimeoutNS), units.Count(s.Plan.WaitReplicas, "replica"))})
 	return section

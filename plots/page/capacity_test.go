@@ -57,7 +57,7 @@ func missAfterReconnection(r *assessment.Review) {
 func useLock(r *assessment.Review, path string) { r.Environment.Clients, r.Service.Path = nil, path }
 
 func TestShortfall_IsThatOfTheServicesForm(t *testing.T) {
-	const missed = "This design misses the SLO at 3,000/s because of the replica."
+	const missed = "This design misses the SLO at 3,000/s after the replica has reconnected."
 	for _, c := range []struct {
 		lock    string
 		library bool
@@ -120,8 +120,15 @@ func TestSave_FirstSheet(t *testing.T) {
 		"IDs that a failover cannot repeat":                 func(*assessment.Review) {},
 		"| SETNX, then WAIT | send SET; await its":          func(*assessment.Review) {},
 
-		"missed by SETNX then WAIT after the replica has reconnected. On Redis 8.12": missAfterReconnection,
-		"SETNX then WAIT misses the SLO, with a P99 of 89 ms at 1,000/s;":            missAfterReconnection,
+		"It is missed after the replica has reconnected. On Redis 8.12": missAfterReconnection,
+		"All but SETNX then WAIT meet":                                  missAfterReconnection,
+		"| 89 ms missed (reconnected) |":                                missAfterReconnection,
+		"(Redis before 8.12; always on Valkey 8.1+)":                    missAfterReconnection,
+		"| on 6 instances | at 1,000/s | at 3,000/s |":                  func(*assessment.Review) {},
+		"| on 6 instances | at 2,000/s | at 3,000/s |":                  func(r *assessment.Review) { r.Service.RatePerS = 2000 },
+		"| on 6 instances | at 3,000/s |\n":                             func(r *assessment.Review) { r.Service.RatePerS = 3000 },
+		"| Redis CPU, of one core | – | ":                               func(*assessment.Review) {},
+		"today) | WAIT is not known to meet":                            func(*assessment.Review) {},
 
 		"with 2 CPUs. Up to 89.1 % of the samples are left out": func(r *assessment.Review) {
 			steps := swept(r, "setnx").Lock
@@ -139,7 +146,7 @@ func TestSave_FirstSheet(t *testing.T) {
 			useLock(r, "setnx")
 			decide(r, "setnx", latency.SLOMissed, latency.BottleneckPool)
 		},
-		"This design misses the SLO at 3,000/s because of the replica": func(r *assessment.Review) {
+		"This design misses the SLO at 3,000/s after the replica has reconnected": func(r *assessment.Review) {
 			decide(r, "setnx-wait", latency.SLOMissed, latency.BottleneckReplica) // Redisson sends WAIT
 		},
 		"This design is not known to meet the SLO": func(r *assessment.Review) {
@@ -201,6 +208,8 @@ func TestSave_FirstSheetOmits(t *testing.T) {
 		"retry":          func(r *assessment.Review) { r.Service.Retries = 20 },
 		"This design":    func(r *assessment.Review) { decide(r, "fencing", latency.SLOMissed, latency.BottleneckPool) },
 		"the slow ones":  func(r *assessment.Review) { r.Service.Defaults, r.Service.SlowRatio = []string{"retries"}, 0 },
+		"may be too few": func(*assessment.Review) {},
+		"ioredis":        func(r *assessment.Review) { useLock(r, "setnx"); r.Sweep.Plan.Pool = 0 },
 		"back to unpaid": func(r *assessment.Review) {
 			r.Changed.Safety.Cells[safety.ClassLedgerFailover] = safety.Cell{Tested: true}
 		},

@@ -149,8 +149,7 @@ func (r review) reason(risk assessment.Risk) string {
 func (r review) plannedFailover() string {
 	t, client, others := r.Times, cmp.Or(r.library(), "go-redis"), ""
 	if r.otherClientsMayStay() {
-		others = " A client that stays with the old primary until that is demoted, as ioredis does by default, can take " +
-			"locks there until then."
+		others = " A client that stays with the old primary until that is demoted can take locks there until then."
 	}
 	if t.OldPrimaryNS == 0 {
 		return "In the trials, the old primary granted " + client + " no lock after the promotion." + others

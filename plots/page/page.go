@@ -185,7 +185,8 @@ func marked(cell string) template.HTML {
 // shade returns the class in page.css for a cell of the capacity, the matrix or the timeline.
 func shade(cell string) string {
 	switch {
-	case strings.HasPrefix(cell, "**"), strings.HasSuffix(cell, string(latency.SLOMissed)), cell == latencytext.Overloaded:
+	case strings.HasPrefix(cell, "**"), cell == latencytext.Overloaded,
+		strings.HasSuffix(strings.TrimSuffix(cell, " (reconnected)"), string(latency.SLOMissed)):
 		return "bad"
 	case cell == "":
 		return "empty"

@@ -111,7 +111,8 @@ func TestSave_Answers(t *testing.T) {
 			for i := range r.Sweep.Capacity {
 				r.Sweep.Capacity[i].LedgerPool.Busy = 14.0 / 8
 			}
-		}, []string{"if held during a payment of 120 ms, as with the insert before the payment | 54 | 432 |"}},
+		}, []string{"if held during a payment of 120 ms, as with the insert before the payment | " +
+			"232 (29 each) | 432 (54 each) |"}},
 		"two replicas": {func(r *assessment.Review) { r.Sweep.Plan.WaitReplicas, r.Environment.Clients = 2, nil }, []string{
 			"SETNX + WAIT 2 100", "| with fewer than 2 replicas | WAIT grants no lock |",
 		}},
@@ -184,7 +185,7 @@ func TestSave_OtherOutcomes(t *testing.T) {
 			r.Anomalies = []latency.Anomaly{{Kind: latency.DuplicateCharge, Count: 1, Paths: []string{"setnx"}}}
 		},
 		"leave out 4 inconclusive trials":                 func(r *assessment.Review) { r.Times.Inconclusive = 4 },
-		"ioredis does by default, can take":               func(r *assessment.Review) { r.Environment.Clients = nil },
+		"until that is demoted can take":                  func(r *assessment.Review) { r.Environment.Clients = nil },
 		"## A failover drill on our own Redis":            func(r *assessment.Review) { r.Drill = &safety.Drill{} },
 		"| Redis has a planned failover | inconclusive |": func(r *assessment.Review) { r.Times.PlannedFailovers = 0 },
 		"inconclusive: the measuring machine was too busy": func(r *assessment.Review) {
@@ -245,8 +246,8 @@ func TestAlarms_RestOnNoDefault(t *testing.T) {
 func TestSave_WorkOfTheChange(t *testing.T) {
 	got := markdownOf(t, reference(t))
 	for _, want := range []string{
-		`commits a second with .*intent made in the job \|  \| 6,000 \|`,
-		`calls a second with .*intent made in the job \|  \| 6,000 \|`,
+		`commits a second with .*intent made in the job \| 2,000 \| 6,000 \|`,
+		`calls a second with .*intent made in the job \| 2,000 \| 6,000 \|`,
 		`intent made in the job \| no \| [^|]* \+ 1 provider call \| [^|]* \+ 1 provider call \| \+1 \| \+1 \| \+1 \|\n`,
 		`1 extra round trip, 1 extra commit and 1 extra call .* at only 250 orders a second`,
 	} {

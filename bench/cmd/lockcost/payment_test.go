@@ -93,7 +93,7 @@ func TestPayment_TooLongForAStockMariaDB(t *testing.T) {
 		"--duration 50ms --slo p50=2s --slo job:p50=4s")
 	checkOnlyJobIsOpen(t, record.SLOChecks)
 	checkSays(t, stdout, "insert before the payment not measured needs over 60 connections", "max_connections 151",
-		"None is known to meet|the insert before the payment (is|are) (not fully measured|inconclusive) at 200/s")
+		"None is known to meet|the insert before the payment (is|are) (not fully measured|inconclusive)")
 }
 
 // behindPgBouncer starts a PostgreSQL with a PgBouncer in transaction mode, and returns the data source name of that.

@@ -128,14 +128,18 @@ func ProvisionLedger(c *latency.Capacity, plan latency.Plan, payment time.Durati
 	if c.LedgerPool.Busy == 0 {
 		return
 	}
-	calls := float64(plan.Form(c.Name).ProviderCalls())
-	inSQL, paying := c.LedgerPool.Busy, InstanceRate(plan)*calls*payment.Seconds()
+	inSQL := c.LedgerPool.Busy
 	if c.HoldsTransaction {
 		inSQL -= InstanceRate(plan) * float64(plan.HoldNS) / 1e9
 	}
-	slow := slowdown * inSQL
+	sizeLedgerPools(c, plan, InstanceRate(plan), inSQL, payment)
+}
+
+// sizeLedgerPools advises the pools of an instance whose statements alone keep inSQL connections busy at its rate.
+func sizeLedgerPools(c *latency.Capacity, plan latency.Plan, ratePerS, inSQL float64, payment time.Duration) {
+	slow, paying := slowdown*inSQL, ratePerS*float64(plan.Form(c.Name).ProviderCalls())*payment.Seconds()
 	if !plan.SyncsLedger() {
-		slow += InstanceRate(plan) * float64(c.Commits) * AssumedSync.Seconds()
+		slow += ratePerS * float64(c.Commits) * AssumedSync.Seconds()
 	}
 	c.LedgerPool.Size, c.HeldLedgerPool = PoolFor(slow, plan.Sweep.SLOs), latency.PoolAdvice{}
 	if payment > 0 {
@@ -144,6 +148,47 @@ func ProvisionLedger(c *latency.Capacity, plan latency.Plan, payment time.Durati
 	if payment > 0 && c.HoldsTransaction {
 		c.LedgerPool = c.HeldLedgerPool
 	}
+}
+
+// Needs is what to provision for a path at one rate. The pools are those of one instance. A field is 0 if it is unknown.
+type Needs struct {
+	LockPool, LedgerPool, HeldLedgerPool int
+	CommitsPerS, ProviderCallsPerS       float64
+	RedisCPURatio                        float64
+}
+
+// NeedsAt returns the needs of a path at a rate up to the highest of the user's. A review stores no entries, so those at
+// a lower rate follow from c by Little's law, with the same time for each job. Redis's CPU is then unknown, because it
+// does not grow in proportion to the rate.
+func NeedsAt(c latency.Capacity, plan latency.Plan, ratePerS float64) Needs {
+	share, calls := ratePerS/plan.Sweep.Peak(), float64(plan.Form(c.Name).ProviderCalls())
+	if share < 1 {
+		c.RedisCPURatio = 0
+		// The test may have shown that a smaller pool suffices than the formula says.
+		c.LockPool.Size = min(c.LockPool.Size, lockPoolAt(c, plan, share))
+	}
+	if inSQL, rate := share*c.LedgerPool.Busy, share*InstanceRate(plan); share < 1 && inSQL > 0 {
+		payment := time.Duration(plan.HoldNS)
+		if c.HoldsTransaction {
+			inSQL -= rate * calls * payment.Seconds()
+		}
+		sizeLedgerPools(&c, plan, rate, inSQL, payment)
+	}
+	return Needs{
+		LockPool: c.LockPool.Size, LedgerPool: c.LedgerPool.Size, HeldLedgerPool: c.HeldLedgerPool.Size,
+		CommitsPerS: share * c.CommitsPerS, ProviderCallsPerS: calls * ratePerS, RedisCPURatio: c.RedisCPURatio,
+	}
+}
+
+// lockPoolAt returns the pool to the lock by the formulas of provisionLock, at a share of the highest rate.
+func lockPoolAt(c latency.Capacity, plan latency.Plan, share float64) int {
+	size := PoolFor(slowdown*share*c.LockPool.Busy, plan.Sweep.SLOs)
+	if !c.WaitsForReplicas {
+		return size
+	}
+	poolRate := plan.Sweep.Peak() / float64(plan.Pools(c.SweptPath))
+	release := time.Duration(1e9 * c.LockPool.Busy / poolRate / 2) // it takes no longer than the acquire
+	return max(size, PoolForWait(share*poolRate, time.Duration(plan.WaitTimeoutNS), release, plan.Sweep.SLOs))
 }
 
 // Sustained returns the index of the highest step up to a rate that has met the SLO within the ladder's limit, or 0 if
