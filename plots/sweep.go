@@ -59,7 +59,7 @@ func sweepFigures(r *latency.Record) []figure {
 	page := func(title, note string, panels chart.Panels) chart.Page {
 		return chart.Page{
 			Title: title, Caption: s.Conditions(),
-			Notes:   []string{text.JoinNonEmpty(" ", symbolNote(panels), note, s.Noise())},
+			Notes:   []string{text.JoinNonEmpty(" ", symbolNote(panels), note, s.FastReplicaNote(), s.Noise())},
 			Warning: text.JoinNonEmpty(". ", latencytext.Anomalies(r.Anomalies), interrupted(r.Interrupted)),
 			Body:    panels,
 		}

@@ -134,7 +134,7 @@ func (s Sweep) BreaksFirst(faults ...[]string) text.Section {
 			"WAIT is as slow as shown, if little else writes"})
 	}
 	for _, g := range s.groups(func(c latency.Capacity) string { return strings.Join(s.lagRow(c, ""), "") }) {
-		subject := s.either(g.paths)
+		subject := s.join(g.paths, "or")
 		if len(g.paths) > 1 && len(g.paths) == len(s.waiting()) {
 			subject = "WAIT"
 		}

@@ -40,7 +40,7 @@ func (s Sweep) Provision() text.Section {
 	add(s.heldPoolName, func(n analysis.Needs) float64 { return float64(n.HeldLedgerPool) }, s.poolCell)
 	if holding := s.where(holdsTransaction); len(holding) > 0 && s.paymentUnknown() {
 		cells := slices.Repeat([]string{"sweep with --hold"}, len(rates))
-		rows = append(rows, append([]string{"database connections with " + s.either(holding)}, cells...))
+		rows = append(rows, append([]string{"database connections with " + s.join(holding, "or")}, cells...))
 	}
 	add(qualified(s, "commits a second", func(c latency.Capacity) int { return c.Commits }),
 		func(n analysis.Needs) float64 { return n.CommitsPerS }, units.Rate)
@@ -141,7 +141,8 @@ func (s Sweep) ledgerPoolName(c latency.Capacity) string {
 	case s.Plan.HoldNS > 0, s.paymentUnknown():
 		return ""
 	}
-	return "database connections with " + s.either(s.where(holdsTransaction)) + ", if a " + s.WorkName() + " takes no time"
+	return fmt.Sprintf("database connections with %s, if a %s takes no time",
+		s.join(s.where(holdsTransaction), "or"), s.WorkName())
 }
 
 func (s Sweep) heldPoolName(c latency.Capacity) string {
@@ -149,7 +150,7 @@ func (s Sweep) heldPoolName(c latency.Capacity) string {
 		return "database connections, if held during both calls of a payment intent"
 	}
 	held := fmt.Sprintf("database connections, if held during a %s of %s", s.WorkName(), units.Lease(s.Plan.HoldNS))
-	return text.JoinNonEmpty(", as with ", held, s.either(s.where(holdsTransaction)))
+	return text.JoinNonEmpty(", as with ", held, s.join(s.where(holdsTransaction), "or"))
 }
 
 // otherMiss returns a miss at the user's rates that is not due to the connections, or the zero Step.

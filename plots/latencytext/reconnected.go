@@ -3,6 +3,7 @@ package latencytext
 import (
 	"slices"
 
+	"lockcost/plots/text"
 	"lockcost/results/latency"
 	"lockcost/results/latency/analysis"
 )
@@ -44,16 +45,23 @@ func (s Sweep) stateNote() string {
 	const slow = "A slow replica lacks TCP_NODELAY, so Nagle's algorithm holds back its answers to WAIT until the primary " +
 		"writes again. " + SlowVersions + " It was simulated without other writes, of which hundreds a second would " +
 		"shorten the delay."
-	onlyFirst := func(step latency.Step) bool { return !step.Reconnected }
 	switch {
 	case onlySlow(s.Plan):
 		return slow
 	case !hasBothStates(s.Record):
 		return ""
-	case slices.ContainsFunc(s.waiting(), func(c latency.Capacity) bool { // as in a record from before run/v11
-		return len(c.Lag) > 1 && slices.ContainsFunc(c.Lag[1:], onlyFirst)
-	}):
-		return slow + " WAIT has its worse result at the given rates, and that of a fast replica at other rates and lags."
 	}
-	return slow + " WAIT has its worse result at the given rates, and that of the slow replica at other rates and lags."
+	return text.JoinNonEmpty(" ", slow, "WAIT has its worse result of the two states.", s.FastReplicaNote())
+}
+
+// FastReplicaNote explains why WAIT gets faster in a record from before run/v11, which has the slow replica only at the
+// given rates. It returns "" for any other.
+func (s Sweep) FastReplicaNote() string {
+	fast := func(step latency.Step) bool { return !step.Reconnected }
+	for _, c := range s.Capacity {
+		if c.Nagle != nil && len(c.Lag) > 1 && slices.ContainsFunc(c.Lag[1:], fast) {
+			return "Beyond the given rates and lag, the replica was fast."
+		}
+	}
+	return ""
 }

@@ -74,16 +74,15 @@ func (s Sweep) list(paths []latency.Capacity) string {
 	if len(paths) > 2 && len(paths) == len(s.Capacity) {
 		return "every remedy"
 	}
-	return text.List(s.names(paths), "and")
+	return s.join(paths, "and")
 }
 
-func (s Sweep) either(paths []latency.Capacity) string { return text.List(s.names(paths), "or") }
-
-func (s Sweep) names(paths []latency.Capacity) (names []string) {
+func (s Sweep) join(paths []latency.Capacity, conjunction string) string {
+	var names []string
 	for _, c := range paths {
 		names = append(names, s.Name(c))
 	}
-	return names
+	return text.List(names, conjunction)
 }
 
 // where returns the paths that match.
@@ -297,14 +296,13 @@ func (s Sweep) steps() text.Section {
 				continue
 			}
 			for _, step := range c.Ladder(series) {
-				measured := latency.Latency{ValueNS: step.LatencyNS, LowNS: step.LatencyNS, LowerBound: step.Overloaded}
-				measured.Samples = min(step.LatencyNS, 1)
-				unfiltered := measured
-				unfiltered.ValueNS = cmp.Or(step.UnfilteredNS, step.LatencyNS)
-				unfiltered.LowNS = unfiltered.ValueNS
+				measured := func(ns int64) string {
+					return Latency(latency.Latency{ValueNS: ns, LowNS: ns, LowerBound: step.Overloaded, Samples: min(ns, 1)})
+				}
 				rows = append(rows, []string{
-					c.Name, string(series), perSecond(step.RatePerS), units.Lease(step.ReplicaRTTNS), Latency(measured),
-					Latency(unfiltered), units.Percent(step.FailedRatio), string(step.Outcome), string(step.Bottleneck),
+					c.Name, string(series), perSecond(step.RatePerS), units.Lease(step.ReplicaRTTNS), measured(step.LatencyNS),
+					measured(cmp.Or(step.UnfilteredNS, step.LatencyNS)), units.Percent(step.FailedRatio),
+					string(step.Outcome), string(step.Bottleneck),
 				})
 			}
 		}
