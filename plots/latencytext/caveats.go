@@ -27,7 +27,8 @@ func (s Sweep) Caveats() []string {
 		}))
 }
 
-// miss says at which of the user's rates, in which state and why a path has missed the SLO, or returns "" if it has not.
+// miss says at which of the user's rates, in which state and why a path has missed the SLO, or returns "" if it has
+// not.
 func (s Sweep) miss(c latency.Capacity) string {
 	outcome, step := analysis.Verdict(c, s.Plan.Sweep.RatesPerS)
 	if outcome != latency.SLOMissed {

@@ -8,8 +8,8 @@ import (
 	"lockcost/results/latency/analysis"
 )
 
-// because ends a clause about a step that has missed the SLO with its cause, and with the state of the replica if that is
-// the slow one.
+// because ends a clause about a step that has missed the SLO with its cause, and with the state of the replica if that
+// is the slow one.
 func (s Sweep) because(c latency.Capacity, step latency.Step) string {
 	state := ""
 	if step.Reconnected {
@@ -23,8 +23,8 @@ func (s Sweep) because(c latency.Capacity, step latency.Step) string {
 	return state + " because of " + cause(step)
 }
 
-// reconnectionAdvice says which of the paths that miss the SLO do so in the second state at one of the user's rates, and
-// what would help them. It returns "" if none does.
+// reconnectionAdvice says which of the paths that miss the SLO do so in the second state at one of the user's rates,
+// and what would help them. It returns "" if none does.
 func (s Sweep) reconnectionAdvice(missed []latency.Capacity) string {
 	paths := slices.DeleteFunc(slices.Clone(missed), func(c latency.Capacity) bool {
 		_, step := analysis.Verdict(c, s.Plan.Sweep.RatesPerS)
@@ -42,9 +42,9 @@ func (s Sweep) reconnectionAdvice(missed []latency.Capacity) string {
 
 // stateNote explains the states of the replica in a sweep that has simulated the slow one, and is otherwise "".
 func (s Sweep) stateNote() string {
-	const slow = "A slow replica lacks TCP_NODELAY, so Nagle's algorithm holds back its answers to WAIT until the primary " +
-		"writes again. " + SlowVersions + " It was simulated without other writes, of which hundreds a second would " +
-		"shorten the delay."
+	const slow = "A slow replica lacks TCP_NODELAY, so Nagle's algorithm holds back its answers to WAIT until the " +
+		"primary writes again. " + SlowVersions + " It was simulated without other writes, of which hundreds a second " +
+		"would shorten the delay."
 	switch {
 	case onlySlow(s.Plan):
 		return slow

@@ -176,7 +176,8 @@ func TestSweep_Affordable(t *testing.T) {
 		"inconclusive met inconclusive": "No remedy missed the lock's SLO up to 3,000/s, but a and c are inconclusive.",
 		"inconclusive inconclusive":     "None is known to meet the lock's SLO up to 3,000/s.",
 		"missed inconclusive":           "The lock's SLO was missed by a, whereas b is inconclusive.",
-		"met missed inconclusive":       "The lock's SLO was missed by b, whereas c is inconclusive. The rest met it up to 3,000/s.",
+		"met missed inconclusive": "The lock's SLO was missed by b, whereas c is inconclusive. " +
+			"The rest met it up to 3,000/s.",
 	} {
 		s := Sweep{Record: resultstest.Sweep()}
 		for i, outcome := range strings.Fields(outcomes) {

@@ -12,8 +12,8 @@ import (
 	"lockcost/results/units"
 )
 
-// Verdicts returns a section that says which paths meet the SLO, with a row for each of s.Capacity. If the sweep has two
-// Series, a section with the job's table follows it.
+// Verdicts returns a section that says which paths meet the SLO, with a row for each of s.Capacity. If the sweep has
+// two Series, a section with the job's table follows it.
 func (s Sweep) Verdicts() []text.Section {
 	all := []text.Section{{Title: "Which remedies can we afford?", Lead: []string{s.Affordable()}}}
 	for i, series := range s.Series() {
@@ -25,8 +25,9 @@ func (s Sweep) Verdicts() []text.Section {
 	return all
 }
 
-// Affordable says which paths meet the SLO at all of the user's rates, which are undecided, and which miss it only after
-// a reconnection. It never sets the paths that have met the SLO apart from undecided ones, which would then seem slower.
+// Affordable says which paths meet the SLO at all of the user's rates, which are undecided, and which miss it only
+// after a reconnection. It never sets the paths that have met the SLO apart from undecided ones, which would then seem
+// slower.
 func (s Sweep) Affordable() string {
 	met := s.where(func(c latency.Capacity) bool { return s.met(c) && c.SkippedJob == nil })
 	missed := s.where(func(c latency.Capacity) bool { return s.outcome(c) == latency.SLOMissed })

@@ -77,7 +77,8 @@ func (r review) capacity() []text.Section {
 	if !r.Service.DatabaseOnly {
 		provision.Lead = []string{text.JoinNonEmpty(" ", append(provision.Lead, askForLimit)...)}
 	}
-	return slices.Concat([]text.Section{{Rows: r.inputs()}}, verdicts, []text.Section{provision, s.BreaksFirst(r.lostRecords()...)})
+	limits := s.BreaksFirst(r.lostRecords()...)
+	return slices.Concat([]text.Section{{Rows: r.inputs()}}, verdicts, []text.Section{provision, limits})
 }
 
 // askForLimit stands above the provider's calls a second, which no test can compare with that limit.

@@ -124,11 +124,12 @@ func TestSave_FirstSheet(t *testing.T) {
 		"All but SETNX then WAIT meet":                                  missAfterReconnection,
 		"| 89 ms missed (reconnected) |":                                missAfterReconnection,
 		"(Redis before 8.12; always on Valkey 8.1+)":                    missAfterReconnection,
-		"| on 6 instances | at 1,000/s | at 3,000/s |":                  func(*assessment.Review) {},
-		"| on 6 instances | at 2,000/s | at 3,000/s |":                  func(r *assessment.Review) { r.Service.RatePerS = 2000 },
-		"| on 6 instances | at 3,000/s |\n":                             func(r *assessment.Review) { r.Service.RatePerS = 3000 },
-		"| Redis CPU, of one core | – | ":                               func(*assessment.Review) {},
-		"today) | WAIT is not known to meet":                            func(*assessment.Review) {},
+
+		"| on 6 instances | at 1,000/s | at 3,000/s |": func(*assessment.Review) {},
+		"| on 6 instances | at 2,000/s | at 3,000/s |": func(r *assessment.Review) { r.Service.RatePerS = 2000 },
+		"| on 6 instances | at 3,000/s |\n":            func(r *assessment.Review) { r.Service.RatePerS = 3000 },
+		"| Redis CPU, of one core | – | ":              func(*assessment.Review) {},
+		"today) | WAIT is not known to meet":           func(*assessment.Review) {},
 
 		"with 2 CPUs. Up to 89.1 % of the samples are left out": func(r *assessment.Review) {
 			steps := swept(r, "setnx").Lock

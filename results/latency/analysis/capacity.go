@@ -150,16 +150,17 @@ func sizeLedgerPools(c *latency.Capacity, plan latency.Plan, ratePerS, inSQL flo
 	}
 }
 
-// Needs is what to provision for a path at one rate. The pools are those of one instance. A field is 0 if it is unknown.
+// Needs is what to provision for a path at one rate. The pools are those of one instance. A field is 0 if it is
+// unknown.
 type Needs struct {
 	LockPool, LedgerPool, HeldLedgerPool int
 	CommitsPerS, ProviderCallsPerS       float64
 	RedisCPURatio                        float64
 }
 
-// NeedsAt returns the needs of a path at a rate up to the highest of the user's. A review stores no entries, so those at
-// a lower rate follow from c by Little's law, with the same time for each job. Redis's CPU is then unknown, because it
-// does not grow in proportion to the rate.
+// NeedsAt returns the needs of a path at a rate up to the highest of the user's. A review stores no entries, so those
+// at a lower rate follow from c by Little's law, with the same time for each job. Redis's CPU is then unknown, because
+// it does not grow in proportion to the rate.
 func NeedsAt(c latency.Capacity, plan latency.Plan, ratePerS float64) Needs {
 	share, calls := ratePerS/plan.Sweep.Peak(), float64(plan.Form(c.Name).ProviderCalls())
 	if share < 1 {
@@ -282,8 +283,8 @@ func provisionLock(c *latency.Capacity, entries []latency.Entry, ladder latency.
 	}
 }
 
-// provisionSecondState gives a lock the pool that it needs after the replica has reconnected, if that is larger. A shared
-// connection is then mostly blocked, which says nothing about a pool.
+// provisionSecondState gives a lock the pool that it needs after the replica has reconnected, if that is larger. A
+// shared connection is then mostly blocked, which says nothing about a pool.
 func provisionSecondState(c *latency.Capacity, entries []latency.Entry, plan latency.Plan) {
 	if entries == nil || c.Shared {
 		return

@@ -7,7 +7,8 @@ import (
 	"lockcost/results/resultstest"
 )
 
-// The jobs of resultstest.Sweep take as long in the database at every rate, so a sweep up to the lower rate is the truth.
+// The jobs of resultstest.Sweep take as long in the database at every rate, so a sweep up to the lower rate is the
+// truth.
 func TestNeedsAt_AgreesWithASweepOfThatRate(t *testing.T) {
 	sweep := func(rates ...float64) *latency.Record {
 		r := resultstest.Sweep()
