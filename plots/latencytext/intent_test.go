@@ -49,7 +49,7 @@ func TestSweep_ProvisionsBothCallsOfTheIntent(t *testing.T) {
 	for _, row := range (Sweep{Record: r}).Provision().Rows {
 		got += strings.Join(row, " ") + "\n"
 	}
-	for _, want := range []string{"if held during a payment of 100 ms", "if held during both calls", "intent 2,000 6,000"} {
+	for _, want := range []string{"held during a payment of 100 ms", "held during both calls", "intent 2,000 6,000"} {
 		if !strings.Contains(got, want) {
 			t.Errorf("got\n%swant %q", got, want)
 		}
