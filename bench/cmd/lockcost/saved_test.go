@@ -14,11 +14,13 @@ import (
 // testdata/saved has the first two rounds of a sweep by each version. Add one when the schema changes.
 func TestPlot_EveryVersion(t *testing.T) {
 	t.Parallel()
-	measured := regexp.MustCompile(`(?m)^  plain SETNX +[\d.]+ ms .*\n  SETNX \+ WAIT 1 100 in a .* [\d.]+ ms `)
+	// The table of steps has the P99s even of a sweep on a busy machine, which the first table leaves out.
+	const p99 = ` +lock +\S+ +\S+ ms +[\d.]+ [mµ]s `
+	measured := regexp.MustCompile(`(?s)\n  setnx` + p99 + `.*\n  setnx-wait` + p99)
 	for _, schema := range append([]string{latency.Schema}, runstore.Runs.Earlier...) {
 		dir, figures := t.TempDir(), t.TempDir()
 		must(0, os.CopyFS(dir, os.DirFS(filepath.Join("testdata", "saved", path.Base(schema)))))(t)
-		status, stdout, stderr := call(t, "plot", dir, "--out", figures)
+		status, stdout, stderr := call(t, "plot", dir, "--details", "--out", figures)
 		if _, err := os.Stat(filepath.Join(figures, "rate.svg")); err != nil || !measured.MatchString(stdout) {
 			t.Errorf("%s: got status %d and %v, want a figure and the P99s:\n%s%s", schema, status, err, stdout, stderr)
 		}
