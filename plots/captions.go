@@ -9,6 +9,7 @@ import (
 	"lockcost/results"
 	"lockcost/results/latency"
 	"lockcost/results/latency/analysis"
+	"lockcost/results/stats"
 	"lockcost/results/units"
 )
 
@@ -45,15 +46,18 @@ func commonRTT(plan latency.Plan, n results.Network) string {
 // footnotes returns the two lines below the first slide. The second slide has the conditions in full.
 func (s *runPlotter) footnotes(t latency.Table) []string {
 	r := s.record
-	var state, network string
+	var state, lines, network string
+	if t.Job.Rounds() >= stats.MinRounds {
+		lines = "Lines: 95 % confidence."
+	}
 	if t.Reconnected.Entries != nil {
-		state = "Slow: a reconnected replica, before Redis 8.12."
+		state = "Slow replica: reconnected before Redis 8.12; always on Valkey 8.1+."
 	}
 	if commonRTT(r.Plan, t.Job.Network) == "" {
 		network = text.Capitalize(latencytext.Network(r.Plan, t.Job.Network))
 	}
 	return []string{
-		text.JoinNonEmpty(" ", state, "Lines: 95 % confidence.", latencytext.BriefNoise(r)),
+		text.JoinNonEmpty(" ", state, lines, latencytext.BriefNoise(r)),
 		text.JoinNonEmpty(" · ", network, latencytext.BriefServers(r), latencytext.LinkLabel(r)),
 	}
 }

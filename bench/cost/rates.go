@@ -150,19 +150,16 @@ func (p planner) diskTooBusy(e latency.Entry) bool {
 // lock is the bottleneck, that is a result. So is a ledger that lacks the connections that a path holds while it pays,
 // unless that is only the limit of this machine and no SLO of the job is to be decided for the other paths.
 func (p planner) needsFewerJobs(e latency.Entry) bool {
+	ofJob := func(slo latency.SLO) bool { return slo.Span == latency.SpanJob }
 	switch {
 	case p.fixedJobRate, p.Keys > 0, e.Effect != latency.EffectCharge, e.JobRate()/2*p.Duration.Seconds() < 1,
-		e.HeldNS > 0 && (!p.ownServers || len(p.jobSLOs()) > 0):
+		e.HeldNS > 0 && (!p.ownServers || slices.ContainsFunc(p.SLOs, ofJob)):
 		return false
 	case analysis.Saturated(e):
 		return e.Solo.AcquireVerdict == latency.Valid ||
 			e.Solo.Spans[latency.SpanEffect].MeanNS > e.Solo.Spans[latency.SpanAcquireService].MeanNS
 	}
 	return p.diskTooBusy(e)
-}
-
-func (p Plan) jobSLOs() []latency.SLO {
-	return slices.DeleteFunc(slices.Clone(p.SLOs), func(slo latency.SLO) bool { return slo.Span != latency.SpanJob })
 }
 
 // duration returns the measured time of each path in a round of the comparison. If only some jobs are whole, it grows
@@ -173,15 +170,21 @@ func (p Plan) duration(c latency.Comparison) time.Duration {
 		sameJobs := time.Duration(float64(usual) * min(p.JobRate, latency.MaxSyncedRate) / c.JobRate())
 		return max(usual, min(sameJobs, p.Duration))
 	}
-	const noise, longest = 1.5, 5 * time.Second // noise may take a third of the samples
-	needed := float64(results.MinSamples(results.P99))
-	for _, slo := range p.jobSLOs() {
-		needed = max(needed, float64(results.MinSamples(slo.Percentile)))
-	}
+	const noise, longest = 1.5, 5.0 // noise may take a third of the samples; an SLO may need more seconds than these
 	all := c.RatePerS * p.Duration.Seconds() * float64(p.Rounds)
-	if c.JobRatePerS == 0 || all < needed {
-		return p.Duration
+	secondsFor := func(at results.Percentile) float64 {
+		needed := float64(results.MinSamples(at))
+		if c.JobRatePerS == 0 || all < needed {
+			return 0
+		}
+		return min(all, noise*needed) / c.JobRatePerS / float64(p.Rounds)
 	}
-	seconds := min(all, noise*needed) / c.JobRatePerS / float64(p.Rounds)
-	return max(p.Duration, min(time.Duration(seconds*float64(time.Second)).Round(time.Millisecond), longest))
+	seconds := min(secondsFor(results.P99), longest)
+	lockless := slices.ContainsFunc(c.Entries, (*latency.Entry).Lockless) // any SLO then applies to the job
+	for _, slo := range p.SLOs {
+		if slo.Span == latency.SpanJob || lockless {
+			seconds = max(seconds, secondsFor(slo.Percentile))
+		}
+	}
+	return max(p.Duration, time.Duration(seconds*float64(time.Second)).Round(time.Millisecond))
 }

@@ -129,6 +129,7 @@ func TestPlan_Duration(t *testing.T) {
 		{name: "a share that would lose its P99", rounds: 4, jobRate: 250, want: 552 * ms},
 		{name: "no more jobs than were asked for", rounds: 1, jobRate: 250, want: 1600 * ms},
 		{name: "an SLO that needs more", rounds: 20, jobRate: 250, slos: []latency.SLO{p999}, want: 1106 * ms},
+		{name: "an SLO at a very low rate", rounds: 20, jobRate: 20, slos: []latency.SLO{p999}, want: 13830 * ms},
 		{name: "a very low rate", rounds: 1, jobRate: 15, want: 5000 * ms},
 		{name: "synced commits", rounds: 6, jobRate: 250, synced: true, want: 200 * ms},
 		{name: "synced commits on a slow disk", rounds: 6, jobRate: 62.5, synced: true, want: 400 * ms},

@@ -21,8 +21,8 @@ func answer(r *latency.Record) string {
 		return ""
 	}
 	added := text.JoinNonEmpty(" ", Cost(e.Cost[latency.SpanJob][results.P99]), UntimedCalls(r.Plan, e.Name()))
-	return fmt.Sprintf("The recommended intent stops a second charge even if the lock's holder dies, and adds %s to the "+
-		"job's P99%s.", added, networkPhrase(r, c.Network))
+	return fmt.Sprintf("The recommended payment intent (intent) stops a second charge even if the lock's holder dies, "+
+		"and adds %s to the job's P99%s.", added, networkPhrase(r, c.Network))
 }
 
 // networkPhrase tells a network from the others of a record in few words, which begin with a space. It returns "" if

@@ -29,7 +29,8 @@ func hasBothStates(r *latency.Record) bool {
 }
 
 // SlowVersions says which servers have the slow state of the replica.
-const SlowVersions = "Redis before 8.12 has the slow state after a reconnection, Redis 8.12+ never, and Valkey 8.1+ always."
+const SlowVersions = "Redis before 8.12 has the slow state after a reconnection, Redis 8.12+ never, " +
+	"and Valkey 8.1+ always."
 
 func onlySlow(plan latency.Plan) bool {
 	return slices.ContainsFunc(plan.Networks, func(n results.Network) bool { return n.ReplicaNagle })
@@ -80,7 +81,7 @@ func LinkLabel(r *latency.Record) string {
 	case hasBothStates(r):
 		return ""
 	case onlySlow(r.Plan):
-		return "Nagle's algorithm"
+		return "slow replica (Nagle's algorithm)"
 	case !simulatesNoDelay(r):
 		return ""
 	case !fast:

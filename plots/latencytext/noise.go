@@ -25,7 +25,7 @@ func BriefNoise(r *latency.Record) string {
 	case Disturbed(r) != "":
 		return "The machine was busy, so the P99s are probably too high."
 	case ratio > notableRatio:
-		return fmt.Sprintf("Up to %.0f %% of samples omitted.", math.Ceil(100*ratio))
+		return fmt.Sprintf("Omits ≤%.0f %% disturbed samples.", math.Ceil(100*ratio))
 	}
 	return ""
 }

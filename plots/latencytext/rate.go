@@ -69,14 +69,15 @@ func keptUpNote(r *latency.Record) string {
 			unknown = append(unknown, name)
 		}
 	}
-	rate := units.Rate(r.Plan.RatePerS) + " whole jobs/s"
+	share := "To spare this machine, only " + perSecond(r.Plan.JobRatePerS) + " use the ledger. "
+	rate := units.Rate(r.Plan.RatePerS) + " jobs/s"
 	switch {
 	case slow != nil:
-		return "Alone, " + text.List(slow, "and") + " did not keep up with " + rate + " on this machine."
+		return share + "Alone, " + text.List(slow, "and") + " did not keep up with " + rate + "."
 	case unknown != nil:
-		return "Whether " + text.List(unknown, "and") + " would keep up with " + rate + " is unknown."
+		return share + "Whether " + text.List(unknown, "and") + " would keep up with " + rate + " is unknown."
 	}
-	return "Alone, every path kept up with " + rate + "."
+	return share + "Alone, every path kept up with " + rate + "."
 }
 
 func explainBusy(e latency.Entry) string {

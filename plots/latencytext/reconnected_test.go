@@ -70,3 +70,20 @@ func TestSweep_ProvisionsForTheSecondState(t *testing.T) {
 		t.Errorf("got %+v, want 4 busy connections and a larger pool than %+v", slow.LockPool, fast.LockPool)
 	}
 }
+
+// Valkey has only the slow state, so no step in the fast one shows whose the delay is.
+func TestSweep_OnlySlowStateMissesAtEveryRate(t *testing.T) {
+	r := withSecondState(t, 6, 0, map[float64]int64{1000: 41.5e6, 3000: 41.5e6}).Record
+	r.Plan.Networks[0].ReplicaNagle, r.Plan.Sweep.Paths = true, r.Plan.Sweep.Paths[1:2]
+	r.Entries = slices.DeleteFunc(r.Entries, func(e latency.Entry) bool { return e.Series != latency.SeriesNagle })
+	eachPath(r, func(e *latency.Entry) { e.Series = latency.SeriesLock })
+	if err := analysis.SummarizeRecord(r); err != nil {
+		t.Fatal(err)
+	}
+	for _, step := range r.Capacity[0].Lock {
+		if step.Outcome != latency.SLOMissed || step.Bottleneck != latency.BottleneckReplica {
+			t.Errorf("at %v/s: got %s because of %q, want a miss because of the replica",
+				step.RatePerS, step.Outcome, step.Bottleneck)
+		}
+	}
+}

@@ -34,6 +34,9 @@ func runHeader(r *latency.Record) text.Section {
 	plan := r.Plan
 	lead := []string{fmt.Sprintf("%s: %s arrivals for %v per path and round",
 		r.StartedAt.UTC().Format(timeLayout), plan.Arrivals, time.Duration(plan.DurationNS))}
+	if slices.ContainsFunc(r.Entries, func(e latency.Entry) bool { return e.JobRatePerS > 0 }) {
+		lead[0] += " (longer if the jobs would be too few for a P99 or an SLO)"
+	}
 	if plan.JobDurationNS > 0 {
 		lead[0] += fmt.Sprintf(", or at least %v for the job alone", time.Duration(plan.JobDurationNS))
 	}

@@ -89,7 +89,7 @@ func LabelOf(name string, f results.Form, wait string) Label {
 		}
 	case results.FormOf("intent", false):
 		return Label{
-			Name: "conditional UPDATE + payment intent", Stops: "yes, in every fault tested", article: "the ",
+			Name: "conditional UPDATE + payment intent", Stops: "yes, in all tests", article: "the ",
 			Code: "plain lock; read; create an intent and commit its ID; confirm it; record if the order is unpaid",
 		}
 	}

@@ -108,7 +108,8 @@ func (c *Capacity) JoinStates() {
 		switch {
 		case !found:
 			c.Lock = slices.Insert(c.Lock, i, second)
-		case c.Lock[i].Outcome == SLOMissed, c.Lock[i].Bottleneck.Local(): // the machine would spoil the second too
+		case c.Lock[i].Outcome == SLOMissed:
+		case c.Lock[i].Bottleneck.Local() && !c.Lock[i].Transient: // this machine's limit spoils the second too
 		case second.Outcome.Worse(c.Lock[i].Outcome),
 			second.Outcome == c.Lock[i].Outcome && second.ValueNS > c.Lock[i].ValueNS:
 			c.Lock[i] = second

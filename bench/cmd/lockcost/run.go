@@ -75,7 +75,8 @@ With its own servers, it leaves out what other work disturbed, unless LOCKCOST_N
 	f.flags(c)
 	group(c, groupLoad, func(set *pflag.FlagSet) {
 		set.Var(roundDuration{&plan.Duration, &plan.JobDuration}, "duration",
-			"time for which each path is measured in a round; the default is longer if --rate is below 1000; "+
+			"time for which each path is measured in a round; the default is longer if --rate is below 1000, "+
+				"and it grows if only some jobs use the ledger and would be too few; "+
 				"with 400ms,job=2s, the rounds of --ledger-sync have a time of their own")
 		set.Float64Var(&plan.JobRate, "job-rate", 0, "`number` of the jobs per second that also use the ledger; "+
 			"the others only hold their lock (default: all on your ledger, and as many as lockcost's own has room for)")
@@ -187,6 +188,9 @@ func (f *runFlags) checkLoad(c *cobra.Command) error {
 	}
 	if p.Rate = slices.Max(f.rates); len(f.rates) > 1 && !f.sweep {
 		fmt.Fprintf(c.ErrOrStderr(), "Measuring the highest rate of %s. lockcost sweep measures all of them.\n", &f.rates)
+	}
+	if c.Flags().Changed("job-rate") && p.JobRate == 0 {
+		return errors.New("--job-rate 0: must be above 0; for no ledger, set --ledger-engine none")
 	}
 	return checkInstances(c)
 }

@@ -60,8 +60,7 @@ func (s subject) shortage(c latency.SLOCheck) latency.Bottleneck {
 	switch {
 	case pool && (plan.Pool > 0 || s.Options["pool"] != ""):
 		return latency.BottleneckPool
-	case (s.Series == latency.SeriesLag || s.Series == latency.SeriesNagle && s.atUsersRate()) && (pool || onlyWaited):
-		// Only the replica's link differs from another step.
+	case (pool || onlyWaited) && s.blamesLink(c):
 		return latency.BottleneckReplica
 	case pool && s.largerPoolMayHelp(c), ofRounds == latency.BottleneckLedger && s.crowdsLedgerPool():
 		return latency.BottleneckBudget
@@ -71,6 +70,17 @@ func (s subject) shortage(c latency.SLOCheck) latency.Bottleneck {
 		return ofRounds
 	}
 	return s.waitedFor(c, ofRounds, spikes)
+}
+
+// blamesLink reports whether callers that have waited did so for the replica, which was made slow on purpose. If that is
+// its only state, a lock without WAIT can show that they did not. Beyond the user's rates, the machine is more likely.
+func (s subject) blamesLink(c latency.SLOCheck) bool {
+	if s.Series == latency.SeriesLag || !s.ReplicaNagle || !s.atUsersRate() {
+		return s.Series == latency.SeriesLag
+	}
+	plain := func(p latency.SweptPath) bool { return p.Redis == results.RolePrimary && !p.WaitsForReplicas }
+	return s.Series == latency.SeriesNagle ||
+		s.path().WaitsForReplicas && (!slices.ContainsFunc(s.record.Plan.Sweep.Paths, plain) || s.slowOnlyWithWait(c))
 }
 
 // waitedFor is the rest of shortage, for a step whose rounds show only that its callers have waited.

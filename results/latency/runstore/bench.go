@@ -78,7 +78,7 @@ func VersionComment(e results.Environment) string {
 	if primary.Kind == "" {
 		return ""
 	}
-	return "# Server: " + strings.Join(strings.Fields(primary.Kind+" "+cmp.Or(primary.Version, "(version unknown)")), " ") + "\n"
+	return fmt.Sprintf("# Server: %s %s\n", primary.Kind, cmp.Or(primary.Version, "(version unknown)"))
 }
 
 var benchPercentiles = []results.Percentile{results.P50, results.P99, results.P999}
