@@ -101,7 +101,8 @@ func TestCost_TitleAndPanels(t *testing.T) {
 				worst = worst || slices.ContainsFunc(slices.Concat(column.Cells...), func(b chart.Bar) bool { return b.Worst })
 			}
 			got := slide.Title + "\n" + slide.Warning + "\n" + slide.Notes[0]
-			if !strings.Contains(got, c.says) || len(body.Columns) != 2 || worst != c.worst || (body.Question != "") != c.answers {
+			if !strings.Contains(got, c.says) || len(body.Columns) != 2 || worst != c.worst ||
+				(body.Question != "") != c.answers {
 				t.Errorf("got %q, %d panels, an arrow = %t and the question %q; want %+v",
 					got, len(body.Columns), worst, body.Question, c)
 			}

@@ -2,13 +2,13 @@ package results
 
 import "fmt"
 
-// ReplicaStates says in which states the link of a replica can be. In the slow one it lacks TCP_NODELAY, so that Nagle's
-// algorithm holds back the answers to WAIT (see Network.ReplicaNagle). A replica that has both is in the fast one after a
-// full resynchronization, and in the slow one after a partial one.
+// ReplicaStates says in which states the link of a replica can be. In the slow one it lacks TCP_NODELAY, so that
+// Nagle's algorithm holds back the answers to WAIT (see Network.ReplicaNagle). A replica that has both is in the fast
+// one after a full resynchronization, and in the slow one after a partial one.
 type ReplicaStates struct{ Fast, Slow bool }
 
-// StatesOf returns the states of the replicas of a product, which is "Redis" or "Valkey", in a version such as "8.12.2".
-// One that is unknown has both.
+// StatesOf returns the states of the replicas of a product, which is "Redis" or "Valkey", in a version such as
+// "8.12.2". One that is unknown has both.
 func StatesOf(kind, version string) ReplicaStates {
 	var major, minor int
 	_, err := fmt.Sscanf(version, "%d.%d", &major, &minor)

@@ -91,9 +91,10 @@ func (p Plan) utilizationRates(solo latency.Round) (rates []float64) {
 	return rates
 }
 
-// entriesWithRoom returns the entries for the planned conditions, each with its solo round. Their share of whole jobs is
-// halved until no solo round shows it to be too high. If a solo round is missing, it returns only the entry for that.
-func (p planner) entriesWithRoom(c latency.Conditions, solos rounds.Solos) (_ []latency.Entry, untested *latency.Entry) {
+// entriesWithRoom returns the entries for the planned conditions, each with its solo round. Their share of whole jobs
+// is halved until no solo round shows it to be too high. If a solo round is missing, it returns only the entry for
+// that.
+func (p planner) entriesWithRoom(c latency.Conditions, solos rounds.Solos) ([]latency.Entry, *latency.Entry) {
 	const maxHalvings = 6
 	var failed latency.Entry
 	for halvings := 0; ; halvings++ {
@@ -146,9 +147,9 @@ func (p planner) diskTooBusy(e latency.Entry) bool {
 	return p.ownServers && p.Keys == 0 && e.JobRate()/2 >= minRate && analysis.DiskTooBusy(e)
 }
 
-// needsFewerJobs reports whether the solo round of an entry shows that all paths need a lower rate of whole jobs. If the
-// lock is the bottleneck, that is a result. So is a ledger that lacks the connections that a path holds while it pays,
-// unless that is only the limit of this machine and no SLO of the job is to be decided for the other paths.
+// needsFewerJobs reports whether the solo round of an entry shows that all paths need a lower rate of whole jobs. If
+// the lock is the bottleneck, that is a result. So is a ledger that lacks the connections that a path holds while it
+// pays, unless that is only the limit of this machine and no SLO of the job is to be decided for the other paths.
 func (p planner) needsFewerJobs(e latency.Entry) bool {
 	ofJob := func(slo latency.SLO) bool { return slo.Span == latency.SpanJob }
 	switch {

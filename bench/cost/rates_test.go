@@ -62,7 +62,8 @@ func TestRun_ShareOfTheJobs(t *testing.T) {
 	for _, e := range job.Subjects() {
 		round := e.Rounds[0]
 		acquires, jobs := round.Spans[latency.SpanAcquireIntended].Count, round.Spans[latency.SpanJobIntended].Count
-		if whole := round.Whole.Granted; round.Granted != 200 || acquires != 200 || jobs != whole || whole < 25 || whole > 75 {
+		whole := round.Whole.Granted
+		if round.Granted != 200 || acquires != 200 || jobs != whole || whole < 25 || whole > 75 {
 			t.Errorf("%s: got %d acquires and %d jobs of %+v, want 200 and about 50", e.Name(), acquires, jobs, round.Whole)
 		}
 		if round.ServersBusyRatio <= 0 && env.RequireLinux("") == nil {
@@ -86,7 +87,7 @@ func TestRun_HalvesTheJobsAndNotTheLocks(t *testing.T) {
 	record := costtest.Record(t, plan.Run, processtest.Start(t, plan.Spec()))
 	e := latency.Tables(record.Entries)[0].Job.Baseline()
 	if e.RatePerS != 240 || e.JobRate() > 120 || e.Rounds[0].Granted != 120 {
-		t.Errorf("got %+v with %d grants, want 120 at 240/s, and at most half of them whole", e.Conditions, e.Rounds[0].Granted)
+		t.Errorf("got %+v with %d grants, want 120 at 240/s, at most half of them whole", e.Conditions, e.Rounds[0].Granted)
 	}
 	if commits := analysis.WorkOf(*e).Commits; commits == nil || math.Round(*commits) != 1 {
 		t.Errorf("got %+v, want one commit for each whole job", analysis.WorkOf(*e))

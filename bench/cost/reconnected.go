@@ -18,5 +18,6 @@ func (p planner) reconnectedEntries(c latency.Conditions) []latency.Entry {
 	if !slices.ContainsFunc(entries, func(e latency.Entry) bool { return e.WaitsForReplicas }) {
 		return nil
 	}
-	return append(entries[:1], slices.DeleteFunc(entries[1:], func(e latency.Entry) bool { return !e.WaitsForReplicas })...)
+	waiting := slices.DeleteFunc(entries[1:], func(e latency.Entry) bool { return !e.WaitsForReplicas })
+	return append(entries[:1], waiting...)
 }

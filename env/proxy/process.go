@@ -41,7 +41,8 @@ func Start(ctx context.Context, o Options) (*Process, error) {
 		return p, nil
 	}
 	// It has a short time slice, because server load does not slow down a real network.
-	child, err := reexec.Start(ctx, reexec.Options{Worker: workerName, Config: o, CPUs: o.CPUs, ShortSlice: true}, &p.addrs)
+	options := reexec.Options{Worker: workerName, Config: o, CPUs: o.CPUs, ShortSlice: true}
+	child, err := reexec.Start(ctx, options, &p.addrs)
 	if err != nil {
 		return nil, err
 	}

@@ -17,7 +17,8 @@ func answer(r *latency.Record) string {
 	}
 	c := tables[0].Job
 	e := c.Find("intent")
-	if e == nil || e.Cost[latency.SpanJob][results.P99].Interval == nil || !Comparable(c, e, latency.SpanJob, results.P99) {
+	if e == nil || e.Cost[latency.SpanJob][results.P99].Interval == nil ||
+		!Comparable(c, e, latency.SpanJob, results.P99) {
 		return ""
 	}
 	added := text.JoinNonEmpty(" ", Cost(e.Cost[latency.SpanJob][results.P99]), UntimedCalls(r.Plan, e.Name()))

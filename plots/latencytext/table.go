@@ -136,8 +136,8 @@ func (l layout) rows(acquires, jobs latency.Comparison) (rows [][]string) {
 	return rows
 }
 
-// cells returns the P50 and the P99 of a metric, and what the path adds. A cost at P99 has room for its interval, and so
-// has a latency if there are no costs.
+// cells returns the P50 and the P99 of a metric, and what the path adds. A cost at P99 has room for its interval, and
+// so has a latency if there are no costs.
 func (l layout) cells(c latency.Comparison, e *latency.Entry, metric latency.SpanName) (cells []string) {
 	has := func(at results.Percentile) bool { // with synced commits, the tail is the disk's
 		return e.Measures(metric) && (!e.Control || metric == latency.SpanAcquire) && (!e.LedgerSync || !at.InTail())

@@ -94,8 +94,8 @@ func (c Capacity) Ladder(s Series) Ladder {
 	return map[Series]Ladder{SeriesLock: c.Lock, SeriesJob: c.Job, SeriesLag: c.Lag, SeriesNagle: c.Nagle}[s]
 }
 
-// JoinStates moves the steps of c.Lock, which must be those of the first state, to c.NoDelay, and gives it the worse step
-// at each rate. A miss in both states is that of the first, which no upgrade avoids.
+// JoinStates moves the steps of c.Lock, which must be those of the first state, to c.NoDelay, and gives it the worse
+// step at each rate. A miss in both states is that of the first, which no upgrade avoids.
 func (c *Capacity) JoinStates() {
 	if c.Nagle == nil {
 		return

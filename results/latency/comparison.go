@@ -12,8 +12,8 @@ import (
 // Conditions are what two paths must have in common to be compared.
 type Conditions struct {
 	RatePerS float64 `json:"rate_per_s"` // offered, by all drivers together
-	// JobRatePerS, if not 0, is the rate of the whole jobs, which is then lower. The other operations take their lock, hold
-	// it for as long as a payment takes, and release it. They count only for the acquire.
+	// JobRatePerS, if not 0, is the rate of the whole jobs, which is then lower. The other operations take their lock,
+	// hold it for as long as a payment takes, and release it. They count only for the acquire.
 	JobRatePerS float64 `json:"job_rate_per_s,omitempty"`
 	Effect      Effect  `json:"effect"`
 	results.Network

@@ -80,7 +80,8 @@ func (r *Record) UnmarshalJSON(data []byte) error {
 	return nil
 }
 
-// v10Waits are the waits of a comparison's jobs at the ledger, with the evidence of the first path that waited too long.
+// v10Waits are the waits of a comparison's jobs at the ledger, with the evidence of the first path that waited too
+// long.
 type v10Waits struct {
 	path, evidence string
 	all            []time.Duration

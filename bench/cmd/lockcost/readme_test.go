@@ -151,7 +151,8 @@ func TestLabels_SayWhatTheReferencesShow(t *testing.T) {
 		if strings.HasPrefix(inFailover, "yes") && want == "no" {
 			want = text.StopsPartly
 		}
-		if !strings.HasPrefix(got, want) || strings.HasSuffix(got, "an outage") != strings.HasSuffix(inFailover, "an outage") {
+		const outage = "with an outage"
+		if !strings.HasPrefix(got, want) || strings.HasSuffix(got, outage) != strings.HasSuffix(inFailover, outage) {
 			t.Errorf("%s: the figure says %q, and the references %q", path, got, want)
 		}
 	}

@@ -84,10 +84,10 @@ func nextLag(l latency.Ladder, waitTimeout time.Duration) time.Duration {
 	return time.Duration(narrow(l, func(s latency.Step) float64 { return float64(s.ReplicaRTTNS) }))
 }
 
-// nextSteps returns the entries that a sweep adds once all those of its record are complete. Each lock is measured at the
-// user's rates, and one with WAIT again in the second state of the replica. The next step of each lock follows, or
-// after those, that of each job, or finally that of each lag. Those steps of WAIT are in the slower state only.
-// A ladder ends early at a step that does not fit into the budget of connections.
+// nextSteps returns the entries that a sweep adds once all those of its record are complete. Each lock is measured at
+// the user's rates, and one with WAIT again in the second state of the replica. The next step of each lock follows, or
+// after those, that of each job, or finally that of each lag. Those steps of WAIT are in the slower state only. A
+// ladder ends early at a step that does not fit into the budget of connections.
 func (p Plan) nextSteps(r *latency.Record, fits func(stepID) bool) []stepID {
 	var given, repeats, locks, jobs, lags []stepID
 	sweep, network := *r.Plan.Sweep, p.Networks()[0]
@@ -106,13 +106,10 @@ func (p Plan) nextSteps(r *latency.Record, fits func(stepID) bool) []stepID {
 		if path.LockOf != path.Name || len(analysis.SLOsOf(latency.SeriesLock, p.SLOs)) == 0 {
 			continue
 		}
-		series, slower := latency.SeriesLock, network
-		if second, ok := p.Reconnected(network); ok && path.WaitsForReplicas {
-			series, slower = latency.SeriesNagle, second
-			for _, step := range c.Lock {
-				if slices.Contains(p.Rates, step.RatePerS) && step.Outcome != latency.SLOMissed {
-					add(&repeats, stepID{path.Name, series, step.RatePerS, slower})
-				}
+		series, slower := p.slowerState(path)
+		for _, rate := range p.Rates {
+			if step := c.Lock.At(rate); step.RatePerS == rate && step.Outcome != latency.SLOMissed {
+				add(&repeats, stepID{path.Name, series, rate, slower}) // it has this step already unless there are two states
 			}
 		}
 		if rate := nextRate(c.Lock, sweep); slices.Contains(p.Rates, rate) {
@@ -141,6 +138,14 @@ func (p Plan) nextSteps(r *latency.Record, fits func(stepID) bool) []stepID {
 		}
 	}
 	return lags
+}
+
+// slowerState returns the series and the network in which a lock is slowest.
+func (p Plan) slowerState(path latency.SweptPath) (latency.Series, results.Network) {
+	if second, ok := p.Reconnected(p.Networks()[0]); ok && path.WaitsForReplicas {
+		return latency.SeriesNagle, second
+	}
+	return latency.SeriesLock, p.Networks()[0]
 }
 
 // lagStart returns the step of a lock at whose rate the replica is delayed. That is the highest of the user's rates at

@@ -72,8 +72,9 @@ func (s subject) shortage(c latency.SLOCheck) latency.Bottleneck {
 	return s.waitedFor(c, ofRounds, spikes)
 }
 
-// blamesLink reports whether callers that have waited did so for the replica, which was made slow on purpose. If that is
-// its only state, a lock without WAIT can show that they did not. Beyond the user's rates, the machine is more likely.
+// blamesLink reports whether callers that have waited did so for the replica, which was made slow on purpose. If that
+// is its only state, a lock without WAIT can show that they did not. Beyond the user's rates, the machine is more
+// likely.
 func (s subject) blamesLink(c latency.SLOCheck) bool {
 	if s.Series == latency.SeriesLag || !s.ReplicaNagle || !s.atUsersRate() {
 		return s.Series == latency.SeriesLag
