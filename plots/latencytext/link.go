@@ -81,7 +81,7 @@ func LinkLabel(r *latency.Record) string {
 	case hasBothStates(r):
 		return ""
 	case onlySlow(r.Plan):
-		return "slow replica (Nagle's algorithm)"
+		return "Nagle's algorithm at the replica"
 	case !simulatesNoDelay(r):
 		return ""
 	case !fast:

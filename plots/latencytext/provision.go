@@ -158,7 +158,7 @@ func (s Sweep) otherMiss() (other latency.Step) {
 	for _, c := range s.Capacity {
 		outcome, step := analysis.Verdict(c, s.Plan.Sweep.RatesPerS)
 		if outcome == latency.SLOMissed && step.Bottleneck != latency.BottleneckBlocked && !s.ranOut(c) &&
-			(!blocksConnection(c) || !step.Reconnected) && !s.holdsUpLedger(c, step) {
+			(!blocksConnection(c) || !step.Reconnected && !onlySlow(s.Plan)) && !s.holdsUpLedger(c, step) {
 			other = step
 		}
 	}

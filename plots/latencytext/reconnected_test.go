@@ -87,3 +87,11 @@ func TestSweep_OnlySlowStateMissesAtEveryRate(t *testing.T) {
 		}
 	}
 }
+
+func TestSweep_SharedConnectionWithOnlySlowStateNeedsAPool(t *testing.T) {
+	s := withSecondState(t, 6, 0, map[float64]int64{1000: 41.5e6})
+	s.Plan.Networks[0].ReplicaNagle, s.Capacity[1].Shared, s.Capacity[1].Lock[0].Reconnected = true, true, false
+	if got := s.poolAdvice(); !strings.Contains(got, "needs a pool of its own") {
+		t.Errorf("got %q, want the advice to give WAIT a pool", got)
+	}
+}

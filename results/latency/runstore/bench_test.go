@@ -103,8 +103,8 @@ func TestWriteBench_Benchfmt(t *testing.T) {
 			}
 		}
 	}
-	if lines != len(r.Entries)+r.Count() {
-		t.Errorf("got %d results, want one for each path, and for each of %d runs", lines, r.Count())
+	if lines != len(latency.Metrics)*(len(r.Entries)+r.Count()) {
+		t.Errorf("got %d results, want both metrics for each path, and for each of %d runs", lines, r.Count())
 	}
 }
 
