@@ -58,7 +58,7 @@ func (s *runPlotter) footnotes(t latency.Table) []string {
 	}
 	return []string{
 		text.JoinNonEmpty(" ", state, lines, latencytext.BriefNoise(r)),
-		text.JoinNonEmpty(" · ", network, latencytext.BriefServers(r), latencytext.LinkLabel(r)),
+		text.JoinNonEmpty(" · ", network, latencytext.BriefServers(r), latencytext.LinkOf(r).Label),
 	}
 }
 

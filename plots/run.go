@@ -40,7 +40,7 @@ func (s *runPlotter) page(title, caption string, body chart.Body) chart.Page {
 
 // headline names the conditions that all figures of a run share.
 func (s *runPlotter) headline() string {
-	return text.JoinNonEmpty(" · ", latencytext.Headline(s.record), latencytext.LinkLabel(s.record))
+	return text.JoinNonEmpty(" · ", latencytext.Headline(s.record), latencytext.LinkOf(s.record).Label)
 }
 
 // hasJob reports whether the run measured the whole job, not only the lock.

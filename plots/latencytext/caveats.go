@@ -6,7 +6,6 @@ import (
 
 	"lockcost/plots/text"
 	"lockcost/results/latency"
-	"lockcost/results/latency/analysis"
 	"lockcost/results/units"
 )
 
@@ -17,7 +16,7 @@ func (s Sweep) Caveats() []string {
 		notes = append(notes, s.CutShort+".")
 	}
 	if !s.Review { // which says both in its own words
-		notes = append(notes, linkNote(r), IntentNote(r))
+		notes = append(notes, LinkOf(r).note, IntentNote(r))
 	}
 	return text.NonEmpty(slices.Concat(notes, s.jobNotes(),
 		[]string{s.stalls(), s.slowServer(), s.failures(), s.Noise()},
@@ -30,7 +29,7 @@ func (s Sweep) Caveats() []string {
 // miss says at which of the user's rates, in which state and why a path has missed the SLO, or returns "" if it has
 // not.
 func (s Sweep) miss(c latency.Capacity) string {
-	outcome, step := analysis.Verdict(c, s.Plan.Sweep.RatesPerS)
+	outcome, step := s.verdict(c)
 	if outcome != latency.SLOMissed {
 		return ""
 	}
@@ -63,7 +62,7 @@ func (s Sweep) Shortfall(paths []latency.Capacity) (predicate string) {
 func (s Sweep) Doubts() (notes []string) {
 	const needsDatabase = " without a sweep of the real database."
 	for _, g := range s.groups(func(c latency.Capacity) string {
-		switch outcome, step := analysis.Verdict(c, s.Plan.Sweep.RatesPerS); {
+		switch outcome, step := s.verdict(c); {
 		case outcome == "" && c.LockOf == "" && !s.Plan.External():
 			return needsDatabase
 		case outcome != latency.SLOInconclusive:
@@ -110,16 +109,14 @@ func (s Sweep) whatDecides(step latency.Step) string {
 // the user's rates come first.
 func (s Sweep) stalls() string {
 	var worst, longest latency.Step
-	for _, c := range s.Capacity {
-		for _, step := range slices.Concat(c.Lock, c.Job) {
-			switch given := slices.Contains(s.Plan.Sweep.RatesPerS, step.RatePerS); {
-			case step.Stalls.LongestNS() <= step.SLO.LimitNS, mayCauseStalls(step):
-			case step.Outcome == latency.SLOMet && step.Stalls.LongestNS() < int64(notablePause):
-			case given && step.Stalls.Ratio() > worst.Stalls.Ratio():
-				worst = step
-			case step.Stalls.LongestNS() > longest.Stalls.LongestNS():
-				longest = step
-			}
+	for _, step := range stepsOf(s.Capacity...) {
+		switch {
+		case step.Stalls.LongestNS() <= step.SLO.LimitNS, mayCauseStalls(step):
+		case step.Outcome == latency.SLOMet && step.Stalls.LongestNS() < int64(notablePause):
+		case s.given(step.RatePerS) && step.Stalls.Ratio() > worst.Stalls.Ratio():
+			worst = step
+		case step.Stalls.LongestNS() > longest.Stalls.LongestNS():
+			longest = step
 		}
 	}
 	if seen := worst.Stalls; seen.LengthsNS != nil {
@@ -148,7 +145,7 @@ func mayCauseStalls(step latency.Step) bool {
 // larger pool may not help. Otherwise it returns "".
 func (s Sweep) slowServer() string {
 	for _, c := range s.Capacity {
-		_, step := analysis.Verdict(c, s.Plan.Sweep.RatesPerS)
+		_, step := s.verdict(c)
 		useNS := int64(1e9 * c.LockPool.Busy * float64(s.Plan.Pools(c.SweptPath)) / s.Plan.Sweep.Peak())
 		if step.Bottleneck == latency.BottleneckPool && useNS > step.SLO.LimitNS {
 			return fmt.Sprintf("The SLO may be missed with any pool, since %s takes %s to acquire and release.",
@@ -162,8 +159,8 @@ func (s Sweep) slowServer() string {
 // returns "" if none had.
 func (s Sweep) failures() string {
 	worst := func(c latency.Capacity) (ratio float64) {
-		for _, step := range slices.Concat(c.Lock, c.Job) {
-			if slices.Contains(s.Plan.Sweep.RatesPerS, step.RatePerS) && step.Outcome != latency.SLOMissed {
+		for _, step := range stepsOf(c) {
+			if s.given(step.RatePerS) && step.Outcome != latency.SLOMissed {
 				ratio = max(ratio, step.FailedRatio)
 			}
 		}
@@ -180,7 +177,7 @@ func (s Sweep) failures() string {
 func (s Sweep) rttNote() string {
 	var entries []*latency.Entry
 	for i, e := range s.Entries {
-		if e.Series == latency.SeriesLock && slices.Contains(s.Plan.Sweep.RatesPerS, e.RatePerS) {
+		if e.Series == latency.SeriesLock && s.given(e.RatePerS) {
 			entries = append(entries, &s.Entries[i])
 		}
 	}

@@ -131,11 +131,11 @@ func Network(plan latency.Plan, n results.Network) string {
 // Conditions describes the rate and the network of a comparison, such as
 // "1,000 jobs/s, loopback".
 func Conditions(plan latency.Plan, c latency.Conditions) string {
-	unit := " jobs/s" + amongLocks(c.JobRate(), c.RatePerS) + ", "
+	rate := Rate(c, latency.SpanJob)
 	if c.Effect != latency.EffectCharge {
-		unit = " acquires/s without a job, "
+		rate = units.Rate(c.JobRate()) + " acquires/s without a job"
 	}
-	text := units.Rate(c.JobRate()) + unit + Network(plan, c.Network)
+	text := rate + ", " + Network(plan, c.Network)
 	if c.LedgerSync {
 		text += ", commits synced"
 	}
@@ -151,34 +151,4 @@ func rowName(plan latency.Plan, e *latency.Entry, span latency.SpanName) string 
 		return WithUntimedCalls(plan, e.Name(), e.Name())
 	}
 	return e.Name()
-}
-
-// rowGroup is a part of a table below a heading. Each row begins with the name of a path.
-type rowGroup struct {
-	heading string
-	rows    [][]string
-}
-
-// pathTable formats a table with aligned columns. It begins with the header rows in rows, and continues with each
-// group below its heading.
-func pathTable(rows [][]string, groups []rowGroup) []string {
-	above := map[int][]string{} // lines to insert, by row
-	for _, g := range groups {
-		above[len(rows)] = append(above[len(rows)], text.NonEmpty([]string{g.heading})...)
-		rows = append(rows, g.rows...)
-	}
-	// The longest names get lines of their own until the table fits.
-	for length := text.Width; length > 0 && !text.FitsTerminal(rows); length-- {
-		for i, row := range rows {
-			if len(row[0]) >= length {
-				above[i] = append(above[i], "  "+row[0])
-				row[0] = ""
-			}
-		}
-	}
-	var lines []string
-	for i, line := range text.Columns(rows) {
-		lines = append(append(lines, above[i]...), line)
-	}
-	return lines
 }

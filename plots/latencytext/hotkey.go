@@ -40,19 +40,19 @@ func hotKeyTables(r *latency.Record) []string {
 }
 
 func hotKeyTable(r *latency.Record, header []string, cells func(*latency.HotKey) []string) []string {
-	var groups []rowGroup
+	var groups []text.RowGroup
 	for _, c := range latency.Comparisons(r.Entries) {
-		g := rowGroup{heading: Conditions(r.Plan, c.Conditions)}
+		g := text.RowGroup{Heading: Conditions(r.Plan, c.Conditions)}
 		for _, e := range c.Entries {
 			values := slices.Repeat([]string{text.Absent}, len(header)-1)
 			if e.HotKey != nil {
 				values = cells(e.HotKey)
 			}
-			g.rows = append(g.rows, append([]string{rowName(r.Plan, e, latency.SpanJob)}, values...))
+			g.Rows = append(g.Rows, append([]string{rowName(r.Plan, e, latency.SpanJob)}, values...))
 		}
 		groups = append(groups, g)
 	}
-	return pathTable([][]string{header}, groups)
+	return text.GroupedColumns(header, groups)
 }
 
 // hotKeyNotes says what limits each path, and explains the columns.

@@ -44,50 +44,43 @@ func SimulatedNagle(plan latency.Plan) string {
 	return "This simulates a slow replica, with Nagle's algorithm and no other writers."
 }
 
-func statesOf(r *latency.Record) results.ReplicaStates {
+// A Link says which states of the replica a record simulates. It is empty if the record simulates none.
+type Link struct {
+	Label string // a few words for a figure, or "" if each state stands beside its results
+	note  string // sentences that also say how to get the states of another version
+}
+
+// LinkOf describes the link to the replica of a record.
+func LinkOf(r *latency.Record) Link {
+	const (
+		both    = "A replica of Redis 8.12+ stays fast (--replica-nagle=false), and one of Valkey 8.1+ is always slow."
+		slow    = "Nagle's algorithm at the replica"
+		fast    = "replica with TCP_NODELAY"
+		noDelay = "This simulates a replica with TCP_NODELAY, the best case for WAIT. "
+	)
 	primary := r.Environment.Primary()
-	return results.StatesOf(primary.Kind, primary.Version)
-}
-
-// linkNote says which states of the replica a record simulates, and how to get those of another version. It returns ""
-// if none is simulated.
-func linkNote(r *latency.Record) string {
-	const noDelay = "This simulates a replica with TCP_NODELAY, the best case for WAIT. "
-	switch has := statesOf(r); {
+	switch has := results.StatesOf(primary.Kind, primary.Version); {
 	case hasBothStates(r) && !has.Fast:
-		return "This Valkey always answers WAIT as slowly as after a reconnection."
-	case hasBothStates(r):
-		return "A replica of Redis 8.12+ stays fast (--replica-nagle=false), and one of Valkey 8.1+ is always slow."
-	case onlySlow(r.Plan) && !has.Fast:
-		return SimulatedNagle(r.Plan) + " Valkey 8.1+ has no other; for Redis 8.12+, use --replica-nagle=false."
-	case !simulatesNoDelay(r):
-		return SimulatedNagle(r.Plan)
-	case !has.Fast:
-		return noDelay + "This Valkey never sets that option, so measure its WAIT with --replica-nagle."
-	case !has.Slow:
-		return "This Redis keeps its replica fast after a reconnection. For one before 8.12, or Valkey, use --replica-nagle."
-	}
-	return noDelay + "For one that has reconnected, use --replica-nagle."
-}
-
-// LinkLabel names the state of the replica's link in a few words for a figure. It returns "" if none is simulated, or
-// if each stands beside its results.
-func LinkLabel(r *latency.Record) string {
-	switch fast := statesOf(r).Fast; {
-	case hasBothStates(r) && !fast:
-		return "this Valkey is always as slow as after a reconnection"
+		return Link{"this Valkey is always as slow as after a reconnection",
+			"This Valkey always answers WAIT as slowly as after a reconnection."}
 	case hasBothStates(r) && r.Plan.Sweep != nil:
-		return "WAIT in the worse state of the replica"
+		return Link{"WAIT in the worse state of the replica", both}
 	case hasBothStates(r):
-		return ""
+		return Link{note: both}
+	case onlySlow(r.Plan) && !has.Fast:
+		return Link{slow, SimulatedNagle(r.Plan) + " Valkey 8.1+ has no other; for Redis 8.12+, use --replica-nagle=false."}
 	case onlySlow(r.Plan):
-		return "Nagle's algorithm at the replica"
+		return Link{slow, SimulatedNagle(r.Plan)}
 	case !simulatesNoDelay(r):
-		return ""
-	case !fast:
-		return "simulated TCP_NODELAY at the replica, which this Valkey lacks"
+		return Link{}
+	case !has.Fast:
+		return Link{"simulated TCP_NODELAY at the replica, which this Valkey lacks",
+			noDelay + "This Valkey never sets that option, so measure its WAIT with --replica-nagle."}
+	case !has.Slow:
+		return Link{fast,
+			"This Redis keeps its replica fast after a reconnection. For one before 8.12, or Valkey, use --replica-nagle."}
 	}
-	return "replica with TCP_NODELAY"
+	return Link{fast, noDelay + "For one that has reconnected, use --replica-nagle."}
 }
 
 // simulatesNoDelay reports whether a path has waited for a distant replica that had TCP_NODELAY.

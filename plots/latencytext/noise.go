@@ -78,15 +78,13 @@ func whyLeftOut(n latency.Noise) string {
 // of those. It returns "" if neither can have changed a P99.
 func (s Sweep) Noise() string {
 	var most latency.Step
-	for _, c := range s.Capacity {
-		for _, step := range slices.Concat(c.Lock, c.Job) {
-			switch {
-			case !slices.Contains(s.Plan.Sweep.RatesPerS, step.RatePerS):
-			case step.Disturbed:
-				return howBusy(step.Noise) + " during the test, so the latencies are probably too high."
-			case step.LeftOutRatio > most.LeftOutRatio:
-				most = step
-			}
+	for _, step := range stepsOf(s.Capacity...) {
+		switch {
+		case !s.given(step.RatePerS):
+		case step.Disturbed:
+			return howBusy(step.Noise) + " during the test, so the latencies are probably too high."
+		case step.LeftOutRatio > most.LeftOutRatio:
+			most = step
 		}
 	}
 	if most.LeftOutRatio <= notableRatio {

@@ -65,7 +65,8 @@ func ledgerCommits(entries []latency.Entry) string {
 // legend explains the notation of the summary's table.
 const legend = "In the summary, +P50 and +P99 are what a path adds to the first one, and ping takes no lock. " +
 	"Ranges and < are 95 % confidence intervals, and ~ marks a wide one. ≥ marks a lower bound, due to timeouts or a " +
-	"growing backlog, and ≤ a value that a stall of the load generator may have raised."
+	"growing backlog, and ≤ a value that a stall of the load generator may have raised. A cost is " +
+	"“unresolved” if there are too few rounds for an interval, and “inconclusive” if the summary names a problem."
 
 // code says what each of the well-known paths does.
 func code(r *latency.Record) text.Section {

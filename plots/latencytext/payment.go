@@ -58,9 +58,9 @@ func (s Sweep) jobNotes() (notes []string) {
 			notes = append(notes, skippedJobNote(s.Name(c), *c.SkippedJob, s.Plan))
 		}
 		failed := slices.IndexFunc(c.Job, func(step latency.Step) bool {
-			return len(step.Errors) > 0 && slices.Contains(s.Plan.Sweep.RatesPerS, step.RatePerS)
+			return len(step.Errors) > 0 && s.given(step.RatePerS)
 		})
-		if _, step := analysis.Verdict(c, s.Plan.Sweep.RatesPerS); failed >= 0 {
+		if _, step := s.verdict(c); failed >= 0 {
 			step = c.Job[failed]
 			notes = append(notes, fmt.Sprintf("Jobs of %s failed at %s: %s.%s", s.Name(c), perSecond(step.RatePerS),
 				analysis.Outcomes{ByKind: step.Errors}.Kinds(), lostTransactionHint(step.Errors)))

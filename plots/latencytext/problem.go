@@ -18,17 +18,10 @@ func Problems(r *latency.Record) string { return strings.Join(problemNotes(r), "
 
 // problemNotes explains the first problem of each kind, and names the other paths that have one like it.
 func problemNotes(r *latency.Record) (notes []string) {
-	for problems := analysis.Problems(r.Entries); len(problems) > 0; {
-		first := problems[0]
-		var others []string
-		problems = slices.DeleteFunc(problems[1:], func(p *analysis.Problem) bool {
-			alike := p.Kind == first.Kind && p.Bottleneck == first.Bottleneck && holdsUpLedger(p) == holdsUpLedger(first) &&
-				p.Entry.ReplicaNagle == first.Entry.ReplicaNagle
-			if alike && p.Entry.Name() != first.Entry.Name() && !slices.Contains(others, p.Entry.Name()) {
-				others = append(others, p.Entry.Name())
-			}
-			return alike
-		})
+	for _, alike := range text.GroupBy(analysis.Problems(r.Entries), func(p *analysis.Problem) any {
+		return [...]any{p.Kind, p.Bottleneck, holdsUpLedger(p), p.Entry.ReplicaNagle}
+	}) {
+		first, others := alike[0], text.Distinct(alike, func(p *analysis.Problem) string { return p.Entry.Name() })[1:]
 		metric := string(first.Metric)
 		if first.Kind == analysis.BusyServers {
 			metric = "job P99"
@@ -41,7 +34,7 @@ func problemNotes(r *latency.Record) (notes []string) {
 		if holdsUpLedger(first) {
 			note += " It " + holds(first.Entry.JobRate(), first.Entry.HeldNS) + "."
 		}
-		if others != nil {
+		if len(others) > 0 {
 			note += " The same goes for " + text.List(others, "and") + "."
 		}
 		notes = append(notes, note)

@@ -98,13 +98,8 @@ func qualified[T comparable](s Sweep, name string, property func(latency.Capacit
 		if property(c) == property(s.Capacity[0]) {
 			return name
 		}
-		var alike []string
-		for _, other := range s.Capacity {
-			if property(other) == property(c) {
-				alike = append(alike, s.jobName(other))
-			}
-		}
-		return name + " with " + text.List(alike, "or")
+		alike := s.where(func(other latency.Capacity) bool { return property(other) == property(c) })
+		return name + " with " + text.List(text.Distinct(alike, s.jobName), "or")
 	}
 }
 
@@ -156,7 +151,7 @@ func (s Sweep) heldPoolName(c latency.Capacity) string {
 // otherMiss returns a miss at the user's rates that is not due to the connections, or the zero Step.
 func (s Sweep) otherMiss() (other latency.Step) {
 	for _, c := range s.Capacity {
-		outcome, step := analysis.Verdict(c, s.Plan.Sweep.RatesPerS)
+		outcome, step := s.verdict(c)
 		if outcome == latency.SLOMissed && step.Bottleneck != latency.BottleneckBlocked && !s.ranOut(c) &&
 			(!blocksConnection(c) || !step.Reconnected && !onlySlow(s.Plan)) && !s.holdsUpLedger(c, step) {
 			other = step
@@ -241,6 +236,6 @@ func (s Sweep) largerPool() (advice string) {
 
 // ranOut reports whether the pool of a path was its bottleneck at one of the user's rates.
 func (s Sweep) ranOut(c latency.Capacity) bool {
-	_, step := analysis.Verdict(c, s.Plan.Sweep.RatesPerS)
+	_, step := s.verdict(c)
 	return step.Bottleneck == latency.BottleneckPool
 }

@@ -23,8 +23,8 @@ func amongLocks(jobsPerS, locksPerS float64) string {
 	return " among " + units.Rate(locksPerS) + " locks/s"
 }
 
-// Unsustained says why the user's servers got fewer whole jobs than planned, or returns "" if they got all. On servers
-// that lockcost has started, that only reflects this machine.
+// Unsustained says why the user's servers got fewer whole jobs than planned, or returns "" if they got all. It also
+// returns "" for servers that lockcost has started, where a lower rate is a limit of the test machine.
 func Unsustained(r *latency.Record) string {
 	if !r.Plan.External() {
 		return ""

@@ -5,7 +5,6 @@ import (
 
 	"lockcost/plots/text"
 	"lockcost/results/latency"
-	"lockcost/results/latency/analysis"
 )
 
 // because ends a clause about a step that has missed the SLO with its cause, and with the state of the replica if that
@@ -27,8 +26,8 @@ func (s Sweep) because(c latency.Capacity, step latency.Step) string {
 // and what would help them. It returns "" if none does.
 func (s Sweep) reconnectionAdvice(missed []latency.Capacity) string {
 	paths := slices.DeleteFunc(slices.Clone(missed), func(c latency.Capacity) bool {
-		_, step := analysis.Verdict(c, s.Plan.Sweep.RatesPerS)
-		return !step.Reconnected || step.Bottleneck.Local() || !slices.Contains(s.Plan.Sweep.RatesPerS, step.RatePerS)
+		_, step := s.verdict(c)
+		return !step.Reconnected || step.Bottleneck.Local() || !s.given(step.RatePerS)
 	})
 	advice := AfterReconnection + ". " + upgradeAdvice(slices.ContainsFunc(paths, blocksConnection))
 	switch len(paths) {

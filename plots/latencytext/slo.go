@@ -22,22 +22,20 @@ func sloNotes(r *latency.Record) []string {
 // SLOVerdicts returns a paragraph for each SLO that has the outcome for any path of a record, and for each doubt.
 func SLOVerdicts(r *latency.Record, outcome latency.SLOOutcome) (verdicts []string) {
 	checks := slices.DeleteFunc(slices.Clone(r.SLOChecks), func(c latency.SLOCheck) bool { return c.Outcome != outcome })
-	for len(checks) > 0 {
-		first := checks[0]
+	kind := func(c latency.SLOCheck) any { return [...]any{c.SLO, c.Doubt, bothRates(c)} }
+	for _, alike := range text.GroupBy(checks, kind) {
 		var paths []string
-		advice := whatDecides(first)
-		checks = slices.DeleteFunc(checks, func(c latency.SLOCheck) bool {
-			alike := c.SLO == first.SLO && c.Doubt == first.Doubt && bothRates(c) == bothRates(first)
-			if alike && c.Doubt != latency.DoubtNotRun && isListed(r, c) {
+		first, advice := alike[0], whatDecides(alike[0])
+		for _, c := range alike {
+			if c.Doubt != latency.DoubtNotRun && isListed(r, c) {
 				paths = append(paths, checkedPath(r, c))
 			}
-			if other := otherState(r, c); alike && c.Outcome == latency.SLOMissed && c.Reconnected && other != nil &&
+			if other := otherState(r, c); outcome == latency.SLOMissed && c.Reconnected && other != nil &&
 				other.Outcome != latency.SLOMissed {
 				path, _, _ := strings.Cut(c.Path, "@")
 				advice = upgradeAdvice(r.Plan.SharedConnection || r.Plan.Form(path).Pool == "shared")
 			}
-			return alike
-		})
+		}
 		if outcome == latency.SLOMet && paths == nil {
 			continue
 		}

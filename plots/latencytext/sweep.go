@@ -78,11 +78,7 @@ func (s Sweep) list(paths []latency.Capacity) string {
 }
 
 func (s Sweep) join(paths []latency.Capacity, conjunction string) string {
-	var names []string
-	for _, c := range paths {
-		names = append(names, s.Name(c))
-	}
-	return text.List(names, conjunction)
+	return text.List(text.Distinct(paths, s.Name), conjunction)
 }
 
 // where returns the paths that match.
@@ -97,10 +93,25 @@ func (s Sweep) waiting() []latency.Capacity {
 
 func blocksConnection(c latency.Capacity) bool { return c.Shared && c.WaitsForReplicas }
 
-// outcome returns the worst outcome of a path at the user's rates.
+// verdict returns the worst outcome of a path at the user's rates, and the step that has it.
+func (s Sweep) verdict(c latency.Capacity) (latency.SLOOutcome, latency.Step) {
+	return analysis.Verdict(c, s.Plan.Sweep.RatesPerS)
+}
+
 func (s Sweep) outcome(c latency.Capacity) latency.SLOOutcome {
-	outcome, _ := analysis.Verdict(c, s.Plan.Sweep.RatesPerS)
+	outcome, _ := s.verdict(c)
 	return outcome
+}
+
+// given reports whether a rate is one of the user's.
+func (s Sweep) given(ratePerS float64) bool { return slices.Contains(s.Plan.Sweep.RatesPerS, ratePerS) }
+
+// stepsOf returns the steps of the locks and the jobs of some paths, at all rates.
+func stepsOf(paths ...latency.Capacity) (steps []latency.Step) {
+	for _, c := range paths {
+		steps = slices.Concat(steps, c.Lock, c.Job)
+	}
+	return steps
 }
 
 func (s Sweep) met(c latency.Capacity) bool { return s.outcome(c) == latency.SLOMet }
@@ -113,12 +124,9 @@ type pathGroup struct {
 
 // groups groups the paths by a text about each. It leaves out those whose text is "".
 func (s Sweep) groups(about func(latency.Capacity) string) (all []pathGroup) {
-	for _, c := range s.Capacity {
-		text := about(c)
-		if i := slices.IndexFunc(all, func(g pathGroup) bool { return g.text == text }); i >= 0 {
-			all[i].paths = append(all[i].paths, c)
-		} else if text != "" {
-			all = append(all, pathGroup{text, []latency.Capacity{c}})
+	for _, paths := range text.GroupBy(s.Capacity, about) {
+		if said := about(paths[0]); said != "" {
+			all = append(all, pathGroup{said, paths})
 		}
 	}
 	return all
@@ -190,7 +198,7 @@ func (s Sweep) SLOs() string {
 func (s Sweep) Conditions() []string {
 	return []string{
 		text.JoinNonEmpty(" · ", "SLO: "+s.SLOs(), pools(s.Plan), arrivals(s.Plan)+contention(s.Plan)),
-		text.JoinNonEmpty(", ", "Network: "+Network(s.Plan, s.Plan.Networks[0]), LinkLabel(s.Record)),
+		text.JoinNonEmpty(", ", "Network: "+Network(s.Plan, s.Plan.Networks[0]), LinkOf(s.Record).Label),
 		text.JoinNonEmpty(" · ", servers(s.Record), s.Environment.TLS,
 			"test machine with "+units.Count(s.Environment.CPUs, "CPU")),
 	}

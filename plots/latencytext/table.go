@@ -40,19 +40,19 @@ func anyFailed(r *latency.Record) bool {
 func summaryTable(r *latency.Record) (lines []string) {
 	for _, t := range latency.Tables(r.Entries) {
 		l := layout{plan: r.Plan, costs: len(t.Job.Subjects()) > 1, failed: anyFailed(r)}
-		groups := []rowGroup{{rows: l.rows(t.Acquire, t.Job)}}
+		groups := []text.RowGroup{{Rows: l.rows(t.Acquire, t.Job)}}
 		if c := t.Reconnected; c.Entries != nil {
 			heading := AfterReconnection + " (simulated, with no other writers)"
 			if c.RatePerS != t.Acquire.RatePerS {
 				heading += ", at " + perSecond(c.RatePerS)
 			}
-			groups = append(groups, rowGroup{heading, l.rows(c, c)})
+			groups = append(groups, text.RowGroup{Heading: heading, Rows: l.rows(c, c)})
 		}
 		if c := t.Synced; c.Entries != nil {
 			heading := text.JoinNonEmpty(", ", "commits synced", Rate(c.Conditions, latency.SpanJob), BeforeReconnection(t))
-			groups = append(groups, rowGroup{heading, l.rows(c, c)})
+			groups = append(groups, text.RowGroup{Heading: heading, Rows: l.rows(c, c)})
 		}
-		table := pathTable([][]string{l.header()}, groups)
+		table := text.GroupedColumns(l.header(), groups)
 		network := text.JoinNonEmpty(", ", Network(r.Plan, t.Job.Network), BeforeReconnection(t))
 		lines = slices.Concat(lines, text.Wrap("", "  ", network+":"), []string{l.metrics(t, table[0])}, table)
 	}

@@ -31,7 +31,7 @@ func Warnings(r *latency.Record) []string {
 		utilizationNote(r, entries), rttNote(entries), stalls, heldUpNote(r),
 		Disturbed(r), leftOutOfSummary(r.Entries),
 		SkippedJobs(r), notRunNote(r.Plan), unavailableNote(r.Environment), releaseNote(r),
-		linkNote(r), strings.Join(serverNotes(r.Environment), " "),
+		LinkOf(r).note, strings.Join(serverNotes(r.Environment), " "),
 	})
 }
 

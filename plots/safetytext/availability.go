@@ -13,25 +13,23 @@ import (
 
 // crashTables shows the measured effect of one crash, in a table for each setup.
 func crashTables(f *safety.Failover) (tables []text.Section) {
-	for _, s := range safety.Crashes(f) {
-		title := "One lock server killed under load (" + crashSetup(s) + ")"
-		i := slices.IndexFunc(tables, func(t text.Section) bool { return t.Title == title })
-		if i < 0 {
-			i, tables = len(tables), append(tables, text.Section{
-				Title: title,
-				Rows:  [][]string{{"path", "jobs/s", "hold", "trials", "outage", "locks at risk", "orphaned", "lost"}},
+	for _, crashes := range text.GroupBy(safety.Crashes(f), crashSetup) {
+		rows := [][]string{{"path", "jobs/s", "hold", "trials", "outage", "locks at risk", "orphaned", "lost"}}
+		for _, s := range crashes {
+			mean := func(event safety.Event) string {
+				if _, n := s.Occurrences(event); n > 0 {
+					return meanCount(float64(*s.EventSum(event)) / float64(n))
+				}
+				return text.Absent
+			}
+			rows = append(rows, []string{
+				text.Code(s.PathLabel()), units.Rate(s.RatePerS), time.Duration(s.HoldNS).String(),
+				fmt.Sprint(len(s.Conclusive())), crashOutage(s), meanCount(safety.MeanHeld(s)), mean(safety.OrphanedLock),
+				mean(safety.LostGrant),
 			})
 		}
-		mean := func(event safety.Event) string {
-			if _, n := s.Occurrences(event); n > 0 {
-				return meanCount(float64(*s.EventSum(event)) / float64(n))
-			}
-			return text.Absent
-		}
-		tables[i].Rows = append(tables[i].Rows, []string{
-			text.Code(s.PathLabel()), units.Rate(s.RatePerS), time.Duration(s.HoldNS).String(), fmt.Sprint(len(s.Conclusive())),
-			crashOutage(s), meanCount(safety.MeanHeld(s)), mean(safety.OrphanedLock), mean(safety.LostGrant),
-		})
+		title := "One lock server killed under load (" + crashSetup(crashes[0]) + ")"
+		tables = append(tables, text.Section{Title: title, Rows: rows})
 	}
 	return tables
 }

@@ -191,39 +191,27 @@ func badVerdict(round latency.Round) []string {
 // findings returns a note for each kind of finding in the rounds of some entries. It has the first of them, and says
 // where they occurred. The kind is the text before the colon.
 func findings(entries []latency.Entry, of func(latency.Round) []string) (notes []string) {
-	type group struct {
-		first  string
-		labels []string
-		rounds map[int]bool
-	}
-	var groups []*group
-	byKind := map[string]*group{}
+	type finding struct{ text, label, round string }
+	var all []finding
 	for _, e := range entries {
 		for _, round := range e.Rounds {
-			for _, finding := range of(round) {
-				kind, _, _ := strings.Cut(finding, ":")
-				g := byKind[kind]
-				if g == nil {
-					g = &group{first: strings.TrimSuffix(finding, "."), rounds: map[int]bool{}}
-					groups, byKind[kind] = append(groups, g), g
-				}
-				if g.rounds[round.Number] = true; !slices.Contains(g.labels, e.Label()) {
-					g.labels = append(g.labels, e.Label())
-				}
+			for _, text := range of(round) {
+				all = append(all, finding{text, e.Label(), fmt.Sprint(round.Number)})
 			}
 		}
 	}
-	for _, g := range groups {
+	for _, alike := range text.GroupBy(all, func(f finding) string { return strings.Split(f.text, ":")[0] }) {
 		const maxLabels = 3
-		example := ""
-		if len(g.labels) > 1 {
+		labels, example := text.Distinct(alike, func(f finding) string { return f.label }), ""
+		if len(labels) > 1 {
 			example = ", for example"
 		}
-		if len(g.labels) > maxLabels {
-			g.labels = []string{g.labels[0], units.Count(len(g.labels)-1, "other measurement")}
+		if len(labels) > maxLabels {
+			labels = []string{labels[0], units.Count(len(labels)-1, "other measurement")}
 		}
-		notes = append(notes, fmt.Sprintf("%s, in %s%s: %s.",
-			text.List(g.labels, "and"), units.Count(len(g.rounds), "round"), example, g.first))
+		rounds := text.Distinct(alike, func(f finding) string { return f.round })
+		notes = append(notes, fmt.Sprintf("%s, in %s%s: %s.", text.List(labels, "and"),
+			units.Count(len(rounds), "round"), example, strings.TrimSuffix(alike[0].text, ".")))
 	}
 	return notes
 }

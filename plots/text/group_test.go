@@ -1,0 +1,21 @@
+package text
+
+import (
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+)
+
+func TestGroupBy_KeepsTheOrder(t *testing.T) {
+	got := GroupBy([]string{"bb", "a", "cc", "d"}, func(s string) int { return len(s) })
+	if want := [][]string{{"bb", "cc"}, {"a", "d"}}; !reflect.DeepEqual(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestDistinct(t *testing.T) {
+	if got, want := Distinct([]string{"b", "", "a", "B"}, strings.ToLower), []string{"b", "a"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
