@@ -37,7 +37,8 @@ type Entry struct {
 	// of the replica.
 	Solo   *Round  `json:"solo,omitempty"`
 	Rounds []Round `json:"runs"` // one for each round
-	// FailedSolo is the solo round with twice as many whole jobs, if this path is the one for which they were halved.
+	// FailedSolo is set if this path could not sustain its whole jobs, so that their rate was halved for all paths. It is
+	// the solo round at the rate before that.
 	FailedSolo *Round `json:"failed_solo,omitempty"`
 	// IdleStalls are those of Redis without any load, right after a step in most of whose rounds it has stalled.
 	IdleStalls ServerStalls `json:"idle_stalls,omitzero"`
