@@ -62,26 +62,41 @@ func TestSweep_AdviceHolds(t *testing.T) {
 	envtest.Idle(t)
 	envtest.Weekly(t)
 	const rate, rtt = 300, 40 * time.Millisecond // keeps 4 connections of each instance busy
-	plan := oneRateSweep(t, rate, rtt*3/2, "setnx-wait", "setnx")
-	plan.Instances, plan.Pool, plan.ReplicaRTTs, plan.OpTimeout = 3, 3, []time.Duration{rtt}, 400*time.Millisecond
-	stack := processtest.Start(t, plan.Spec())
-	short := costtest.Record(t, plan.Run, stack).Capacity[0]
-	if step := short.Lock.At(rate); step.Outcome != latency.SLOMissed || step.Bottleneck != latency.BottleneckPool {
-		t.Fatalf("with a pool of 3: got %+v, want a miss because of the pool", step)
-	}
+	for _, c := range []struct {
+		name     string
+		oneState bool
+		limit    time.Duration
+		most     int // a server that takes twice as long doubles the busy connections, and random arrivals need more
+	}{
+		{"fast replica", true, rtt * 3 / 2, 19},
+		{"both states", false, rtt * 9 / 4, 32}, // a slow replica answers within two round trips, instead of one
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			plan := oneRateSweep(t, rate, c.limit, "setnx-wait", "setnx")
+			plan.Instances, plan.Pool, plan.OpTimeout = 3, 3, 400*time.Millisecond
+			plan.ReplicaRTTs, plan.OneState = []time.Duration{rtt}, c.oneState
+			stack := processtest.Start(t, plan.Spec())
+			short := costtest.Record(t, plan.Run, stack).Capacity[0]
+			if step := short.Lock.At(rate); step.Outcome != latency.SLOMissed || step.Bottleneck != latency.BottleneckPool {
+				t.Fatalf("with a pool of 3: got %+v, want a miss because of the pool", step)
+			}
 
-	plan.Pool = short.LockPool.Size
-	capacity := costtest.Record(t, plan.Run, stack).Capacity
-	wait, plain := capacity[0], capacity[1]
-	const most = 19 // a server that takes twice as long keeps 8 busy, which takes 17 with random arrivals
-	if step := wait.Lock.At(rate); step.Outcome != latency.SLOMet || plan.Pool > most {
-		t.Errorf("with the advised pool of %d: got %+v, want the SLO met with at most %d", plan.Pool, step, most)
-	}
-	if last := wait.Lag[len(wait.Lag)-1]; last.ReplicaRTTNS <= int64(plan.WaitTimeout) || last.FailedRatio < 0.9 {
-		t.Errorf("at the longest lag: got %+v, want hardly any lock beyond the timeout", last)
-	}
-	if len(plain.Lag) != 2 || plain.Lag[1].FailedRatio > 0 {
-		t.Errorf("got %+v for the plain lock, want all locks granted at the longest lag", plain.Lag)
+			plan.Pool = short.LockPool.Size
+			capacity := costtest.Record(t, plan.Run, stack).Capacity
+			wait, plain := capacity[0], capacity[1]
+			if step := wait.Lock.At(rate); step.Outcome != latency.SLOMet || plan.Pool > c.most {
+				t.Errorf("with the advised pool of %d: got %+v, want the SLO met with at most %d", plan.Pool, step, c.most)
+			}
+			if slow := wait.Nagle.At(rate); !c.oneState && slow.Outcome != latency.SLOMet {
+				t.Errorf("after a reconnection: got %+v, want the SLO measured and met", slow)
+			}
+			if last := wait.Lag[len(wait.Lag)-1]; last.ReplicaRTTNS <= int64(plan.WaitTimeout) || last.FailedRatio < 0.9 {
+				t.Errorf("at the longest lag: got %+v, want hardly any lock beyond the timeout", last)
+			}
+			if len(plain.Lag) != 2 || plain.Lag[1].FailedRatio > 0 {
+				t.Errorf("got %+v for the plain lock, want all locks granted at the longest lag", plain.Lag)
+			}
+		})
 	}
 }
 
