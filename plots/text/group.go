@@ -15,10 +15,10 @@ func GroupBy[T any, K comparable](items []T, key func(T) K) (groups [][]T) {
 	return groups
 }
 
-// Distinct returns a text for each item, without repeated or empty ones.
+// Distinct returns a text for each item, without repeated ones, in the order of the items.
 func Distinct[T any](items []T, about func(T) string) (texts []string) {
 	for _, item := range items {
-		if text := about(item); text != "" && !slices.Contains(texts, text) {
+		if text := about(item); !slices.Contains(texts, text) {
 			texts = append(texts, text)
 		}
 	}

@@ -15,7 +15,8 @@ func TestGroupBy_KeepsTheOrder(t *testing.T) {
 }
 
 func TestDistinct(t *testing.T) {
-	if got, want := Distinct([]string{"b", "", "a", "B"}, strings.ToLower), []string{"b", "a"}; !slices.Equal(got, want) {
+	got := Distinct([]string{"b", "", "a", "B"}, strings.ToLower)
+	if want := []string{"b", "", "a"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
