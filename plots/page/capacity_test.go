@@ -112,6 +112,17 @@ func checkLength(t *testing.T, sheet string) {
 	}
 }
 
+// endLag lets WAIT meet the SLO at today's lag, and have an outcome at the next.
+func endLag(outcome latency.SLOOutcome, cause latency.Bottleneck) func(*assessment.Review) {
+	return func(r *assessment.Review) {
+		for _, name := range []string{"setnx-then-wait", "setnx-wait"} {
+			c := swept(r, name)
+			c.Lag = c.Lag[:2]
+			c.Lag[0].Outcome, c.Lag[1].Outcome, c.Lag[1].Bottleneck = latency.SLOMet, outcome, cause
+		}
+	}
+}
+
 func TestSave_FirstSheet(t *testing.T) {
 	for want, change := range map[string]func(*assessment.Review){
 		"payment intent stored with each new order":         func(*assessment.Review) {},
@@ -129,7 +140,9 @@ func TestSave_FirstSheet(t *testing.T) {
 		"| on 6 instances | at 2,000/s | at 3,000/s |": func(r *assessment.Review) { r.Service.RatePerS = 2000 },
 		"| on 6 instances | at 3,000/s |\n":            func(r *assessment.Review) { r.Service.RatePerS = 3000 },
 		"| Redis CPU, of one core | – | ":              func(*assessment.Review) {},
-		"today) | WAIT is not known to meet":           func(*assessment.Review) {},
+
+		"today) | WAIT can miss the SLO":     endLag(latency.SLOMissed, latency.BottleneckReplica),
+		"today) | WAIT is not known to meet": endLag(latency.SLOInconclusive, latency.BottleneckMachine),
 
 		"with 2 CPUs. Up to 89.1 % of the samples are left out": func(r *assessment.Review) {
 			steps := swept(r, "setnx").Lock

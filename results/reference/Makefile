@@ -27,7 +27,7 @@ shared: ## WAIT on a pool and on a shared connection (4 min)
 reconnected: ## the same after the replica has reconnected (4 min)
 	$(MEASURE) reconnected $(WAITS) --replica-nagle
 
-remedies: ## the cost of the payment intent, of idempotency keys and of claims (3 min)
+remedies: ## the cost of the payment intent, of idempotency keys and of claims (2 min)
 	$(MEASURE) remedies run --env process --client-rtt 1ms --replica-rtt 1ms --ledger-rtt 1ms --ledger-sync \
 		--rounds 12 \
 		--paths setnx,intent,conditional,$(KEYED),idempotent:provider-key=yes,setnx:guard=claim,optimistic:provider-key=yes
