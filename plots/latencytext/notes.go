@@ -66,7 +66,8 @@ func ledgerCommits(entries []latency.Entry) string {
 const legend = "In the summary, +P50 and +P99 are what a path adds to the first one, and ping takes no lock. " +
 	"Ranges and < are 95 % confidence intervals, and ~ marks a wide one. ≥ marks a lower bound, due to timeouts or a " +
 	"growing backlog, and ≤ a value that a stall of the load generator may have raised. A cost is " +
-	"“unresolved” if there are too few rounds for an interval, and “inconclusive” if the summary names a problem."
+	"“unresolved” if there are too few rounds for an interval. Any other word stands for a problem that the summary " +
+	"names."
 
 // code says what each of the well-known paths does.
 func code(r *latency.Record) text.Section {

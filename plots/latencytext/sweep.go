@@ -78,7 +78,11 @@ func (s Sweep) list(paths []latency.Capacity) string {
 }
 
 func (s Sweep) join(paths []latency.Capacity, conjunction string) string {
-	return text.List(text.Distinct(paths, s.Name), conjunction)
+	var names []string
+	for _, c := range paths {
+		names = append(names, s.Name(c))
+	}
+	return text.List(names, conjunction)
 }
 
 // where returns the paths that match.
