@@ -76,6 +76,7 @@ func TestSweep_AdviceHolds(t *testing.T) {
 			plan.Instances, plan.Pool, plan.OpTimeout = 3, 3, 400*time.Millisecond
 			plan.ReplicaRTTs, plan.OneState = []time.Duration{rtt}, c.oneState
 			stack := processtest.Start(t, plan.Spec())
+			_, twoStates := plan.WithStatesOf(t.Context(), stack).Reconnected(results.Network{ReplicaRTTNS: int64(rtt)})
 			short := costtest.Record(t, plan.Run, stack).Capacity[0]
 			if step := short.Lock.At(rate); step.Outcome != latency.SLOMissed || step.Bottleneck != latency.BottleneckPool {
 				t.Fatalf("with a pool of 3: got %+v, want a miss because of the pool", step)
@@ -87,7 +88,7 @@ func TestSweep_AdviceHolds(t *testing.T) {
 			if step := wait.Lock.At(rate); step.Outcome != latency.SLOMet || plan.Pool > c.most {
 				t.Errorf("with the advised pool of %d: got %+v, want the SLO met with at most %d", plan.Pool, step, c.most)
 			}
-			if slow := wait.Nagle.At(rate); !c.oneState && slow.Outcome != latency.SLOMet {
+			if slow := wait.Nagle.At(rate); twoStates && slow.Outcome != latency.SLOMet {
 				t.Errorf("after a reconnection: got %+v, want the SLO measured and met", slow)
 			}
 			if last := wait.Lag[len(wait.Lag)-1]; last.ReplicaRTTNS <= int64(plan.WaitTimeout) || last.FailedRatio < 0.9 {
