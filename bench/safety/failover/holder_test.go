@@ -56,9 +56,11 @@ func TestDelayedWrite_EveryPath(t *testing.T) {
 	for w, o := range runTrials(t, all...) {
 		t.Run(w.path, func(t *testing.T) {
 			path := findPath(t, w.path)
+			// A transaction's row lock lasts as long as its connection, and the provider pays once for each key.
+			paysOnce := path.Guard().HoldsTransaction || path.SendsProviderKey()
 			o.expect(t, events{
 				safety.RecordedTwice: !path.Guarded(),
-				safety.ChargedTwice:  !path.Guard().HoldsTransaction, // its row lock lasts as long as the connection
+				safety.ChargedTwice:  !paysOnce,
 				safety.LostCharge:    none,
 			})
 		})
