@@ -8,8 +8,8 @@ import (
 )
 
 // The servers that lockcost starts share the machine with whatever else keeps it busy. In a round with hardly a quiet
-// moment, that work can cause any delay, timeout or queue, so such a round shows nothing against a path. A miss, a limit
-// or a cause is therefore reported only if enough calm rounds show it, whatever the other rules of this package find.
+// moment, that work can cause any delay, timeout or queue, so such a round shows nothing against a path. A miss, a
+// limit or a cause is therefore reported only if enough calm rounds show it, whatever the other rules find.
 
 // tooBusy reports whether the machine was too busy to blame a path on lockcost's own servers for what shows finds.
 func tooBusy(e latency.Entry, shows func(latency.Entry) bool) bool {
