@@ -19,9 +19,10 @@ import (
 	"lockcost/workloads/lock/postgres"
 )
 
+// A round has no P50 if a stall spoils half of it, so the rounds are much longer than a hypervisor's pause of 100 ms.
 func TestBenchmarks_EachRepetitionIsMeasured(t *testing.T) {
 	envtest.Long(t)
-	out, err := exec.Command(os.Args[0], "-test.bench=.", "-test.benchtime=100ms", "-test.count=2").CombinedOutput()
+	out, err := exec.Command(os.Args[0], "-test.bench=.", "-test.benchtime=500ms", "-test.count=2").CombinedOutput()
 	if err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
@@ -41,12 +42,12 @@ func TestBenchmarks_EachRepetitionIsMeasured(t *testing.T) {
 		t.Errorf("got\n%s\nwant no note that benchstat takes for a result", out)
 	}
 	var p50s [2][]string
-	result := regexp.MustCompile(`(?m)^(Benchmark\S+/rate=\d+)\S*\s+100\s+(\d+) p50-ns`)
+	result := regexp.MustCompile(`(?m)^(Benchmark\S+/rate=\d+)\S*\s+500\s+(\d+) p50-ns`)
 	for i, line := range result.FindAllStringSubmatch(string(out), -1) {
 		got, p50s[i%2] = append(got, line[1]), append(p50s[i%2], line[2])
 	}
 	if !slices.Equal(got, want) || slices.Equal(p50s[0], p50s[1]) {
-		t.Errorf("got\n%s\nwant %q, each with 100 iterations and the P50 first, and with new values in the second repetition",
+		t.Errorf("got\n%s\nwant %q, each with 500 iterations and the P50 first, and with new values in the second repetition",
 			out, want)
 	}
 }
