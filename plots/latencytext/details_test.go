@@ -1,6 +1,7 @@
 package latencytext
 
 import (
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -42,6 +43,17 @@ func TestNotes_WarnOnceForAllPaths(t *testing.T) {
 	got := slices.DeleteFunc(notes(r), func(note string) bool { return !strings.Contains(note, "replica RTT") })
 	if len(got) != 1 || !strings.Contains(got[0], "other measurements, in 2 rounds, for example: replica RTT: median 2") {
 		t.Errorf("got %q, want one note about all paths and two rounds", got)
+	}
+}
+
+func TestNotes_StoredRunWasKeptAwake(t *testing.T) {
+	r := fourPaths()
+	if err := json.Unmarshal([]byte(`{"placement": {"kept_awake": true}}`), &r.Environment); err != nil {
+		t.Fatal(err)
+	}
+	const want = "A loop at idle priority kept the servers' CPU from halting."
+	if got := notes(r); !slices.Contains(got, want) {
+		t.Errorf("got %q, want %q among them", got, want)
 	}
 }
 

@@ -211,20 +211,15 @@ func TestSummary_CalmRun(t *testing.T) {
 }
 
 func TestSummary_OfMakePlotsFitsOnOneScreen(t *testing.T) {
-	r := resultstest.Reference[latency.Record](t, "charge/run.json")
-	for _, e := range r.Entries {
-		for i := range e.Rounds {
-			e.Rounds[i].ReplicaRTT = nil // the warning about a missed RTT may take a line beyond the limits
-		}
-	}
 	var summary strings.Builder
-	if err := WriteSummary(&summary, r); err != nil {
+	if err := WriteSummary(&summary, resultstest.Reference[latency.Record](t, "charge/run.json")); err != nil {
 		t.Fatal(err)
 	}
 	resultstest.CheckWidth(t, summary.String())
 	prose := summary.String()[strings.LastIndex(summary.String(), "\n\n")+2:]
-	if strings.Count(summary.String(), "\n") > 32 || strings.Count(prose, "\n") > 5 {
-		t.Errorf("got\n%swant at most 32 lines, of which five are prose", &summary)
+	warnings := strings.Count(prose, "The injected delay missed its target")
+	if strings.Count(summary.String(), "\n")-warnings > 32 || strings.Count(prose, "\n")-warnings > 5 {
+		t.Errorf("got\n%swant at most 32 lines, of which five are prose, and one more for a missed RTT", &summary)
 	}
 }
 
