@@ -131,7 +131,9 @@ func TestRun_Verdicts(t *testing.T) {
 			})
 		}},
 		{way: "worker-exits", only: "reply-lost", holds: func(r *report.Report) bool { return r.Restarts != nil },
-			change: func(p *Plan) { p.Start, p.Recovery = p.Start+" work & "+p.Start, time.Second }},
+			change: func(p *Plan) {
+				p.Start, p.Recovery = "DIR="+t.TempDir()+"/ "+p.Start+" work & "+p.Start, time.Second
+			}},
 		{weekly: true, way: "worker-stops-early", only: "repeat",
 			holds:  func(r *report.Report) bool { return r.Restarts != nil },
 			change: func(p *Plan) { p.Start, p.Timeout = p.Start+" work & "+p.Start, 5*time.Second }},

@@ -4,8 +4,10 @@ import (
 	"crypto/rand"
 	"database/sql"
 	"errors"
+	"os"
 	"slices"
 	"sync"
+	"syscall"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -147,6 +149,15 @@ func workOnce() {
 		creditOnce(id)
 		exec(db, "UPDATE jobs SET done = TRUE WHERE number = $1", number)
 	}
+}
+
+// exclusively runs f under a file lock in $DIR, which lockcost does not see as a step. Without it, two workers on a
+// slow machine can take the same job in the serial runs, whose steps then never come again.
+func exclusively(f func()) {
+	file := must(os.Create(os.Getenv("DIR") + "worker.lock"))
+	defer file.Close()
+	must(0, syscall.Flock(int(file.Fd()), syscall.LOCK_EX))
+	f()
 }
 
 // pollAfterPause returns a create function that starts a poller when it has not been called for three seconds. That is

@@ -237,12 +237,12 @@ var ways = map[string]way{
 		}
 	})},
 	"worker-exits": {credit: enqueue, worker: func() {
-		// Workers that start together would poll together, and now and then take the same job by themselves.
+		// The offset gives each worker about half of the jobs.
 		const period = 200 * time.Millisecond
 		offset := time.Duration(cache.Incr(ctx, "workers").Val()%2) * period / 2
 		time.Sleep(time.Until(time.Now().Truncate(period).Add(period + offset)))
 		for range time.Tick(period) {
-			workOnce()
+			exclusively(workOnce)
 		}
 	}},
 	"second-worker-exits": {credit: enqueue, worker: func() {
