@@ -1,7 +1,9 @@
 package results
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -88,6 +90,16 @@ type MeasuredRTT struct {
 	Failed   int64 `json:"failed_probes"`
 }
 
+// MedianRTT returns the RTT whose P50 is the lower median of those that are not nil, or nil if there is none.
+func MedianRTT(rtts []*MeasuredRTT) *MeasuredRTT {
+	rtts = slices.DeleteFunc(slices.Clone(rtts), func(m *MeasuredRTT) bool { return m == nil })
+	if len(rtts) == 0 {
+		return nil
+	}
+	slices.SortFunc(rtts, func(a, b *MeasuredRTT) int { return cmp.Compare(a.P50NS, b.P50NS) })
+	return rtts[(len(rtts)-1)/2]
+}
+
 // rttTolerance is how far the median may be from the target without a warning, unless 1 % of it is more.
 const rttTolerance = 50 * time.Microsecond
 
@@ -100,7 +112,7 @@ func (m *MeasuredRTT) Warning(h Hop) string {
 		return fmt.Sprintf("%s RTT not verified: a direct PING took %s, more than the target of %s",
 			h.Peer(), units.Duration(m.DirectNS), units.Duration(m.TargetNS))
 	case time.Duration(m.P50NS-m.TargetNS).Abs() > max(rttTolerance, time.Duration(m.TargetNS/100)):
-		return fmt.Sprintf("%s RTT: median %s, target %s", h.Peer(), units.Duration(m.P50NS), units.Duration(m.TargetNS))
+		return fmt.Sprintf("%s RTT %s, not %s", h.Peer(), units.Duration(m.P50NS), units.Duration(m.TargetNS))
 	}
 	return ""
 }

@@ -45,7 +45,7 @@ func TestSummary_EachStateHasItsOwnBaseline(t *testing.T) {
 	for _, want := range []string{
 		"before the replica has reconnected: acquire at 1,000/s job at 1,000/s",
 		"setnx 1.00 1.00 1.00 1.00 setnx-wait 3.00 3.00 2.00 3.00 3.00 2.00 2.00",
-		"after the replica has reconnected (simulated, with no other writers) setnx 1.10 1.10 1.10 1.10",
+		"after the replica has reconnected (simulated, no other writers) setnx 1.10 1.10 1.10 1.10",
 		"setnx-wait 5.00 5.00 3.90 5.00 5.00 3.90 3.90",
 		"Redis 8.12+ stays fast",
 	} {
@@ -58,9 +58,36 @@ func TestSummary_EachStateHasItsOwnBaseline(t *testing.T) {
 func TestSummary_OtherRateAfterTheReconnection(t *testing.T) {
 	r := bothStates(t)
 	r.Entries[2].RatePerS, r.Entries[3].RatePerS = 250, 250
-	const want = "with no other writers), at 250/s setnx"
+	const want = "no other writers), at 250/s setnx"
 	if got := summaryOf(t, r); !strings.Contains(got, want) {
 		t.Errorf("got %q, want it to say %q", got, want)
+	}
+}
+
+// A reader must see which rows were measured with another RTT than the planned one.
+func TestSummary_MissedRTT(t *testing.T) {
+	const (
+		heading  = "at 250/s; replica RTT 1.20 ms, not 1.00 ms setnx"
+		sentence = "missed its target in most rounds: replica RTT 1.20 ms, not 1.00 ms."
+	)
+	for name, c := range map[string]struct{ fast, slow bool }{
+		"neither": {}, "fast replica": {fast: true}, "slow replica": {slow: true}, "both": {true, true},
+	} {
+		r := bothStates(t)
+		r.Entries[2].RatePerS, r.Entries[3].RatePerS = 250, 250 // so that the heading needs a second line
+		eachPath(r, func(e *latency.Entry) {
+			rtt := &results.MeasuredRTT{TargetNS: 1e6, P50NS: 1e6}
+			if e.ReplicaNagle && c.slow || !e.ReplicaNagle && c.fast {
+				rtt.P50NS = 1.2e6
+			}
+			for i := range e.Rounds {
+				e.Rounds[i].ReplicaRTT = rtt
+			}
+			e.Rounds[0].ReplicaRTT = &results.MeasuredRTT{TargetNS: 1e6, P50NS: 3e6} // one round decides nothing
+		})
+		if got := summaryOf(t, r); strings.Contains(got, heading) != c.slow || strings.Contains(got, sentence) != c.fast {
+			t.Errorf("%s: got %q, want the RTT in the heading = %t, and below the table = %t", name, got, c.slow, c.fast)
+		}
 	}
 }
 

@@ -217,9 +217,8 @@ func TestSummary_OfMakePlotsFitsOnOneScreen(t *testing.T) {
 	}
 	resultstest.CheckWidth(t, summary.String())
 	prose := summary.String()[strings.LastIndex(summary.String(), "\n\n")+2:]
-	warnings := strings.Count(prose, "The injected delay missed its target")
-	if strings.Count(summary.String(), "\n")-warnings > 32 || strings.Count(prose, "\n")-warnings > 5 {
-		t.Errorf("got\n%swant at most 32 lines, of which five are prose, and one more for a missed RTT", &summary)
+	if strings.Count(summary.String(), "\n") > 32 || strings.Count(prose, "\n") > 5 {
+		t.Errorf("got\n%swant at most 32 lines, of which five are prose", &summary)
 	}
 }
 

@@ -42,10 +42,11 @@ func summaryTable(r *latency.Record) (lines []string) {
 		l := layout{plan: r.Plan, costs: len(t.Job.Subjects()) > 1, failed: anyFailed(r)}
 		groups := []text.RowGroup{{Rows: l.rows(t.Acquire, t.Job)}}
 		if c := t.Reconnected; c.Entries != nil {
-			heading := AfterReconnection + " (simulated, with no other writers)"
+			heading := AfterReconnection + " (simulated, no other writers)"
 			if c.RatePerS != t.Acquire.RatePerS {
 				heading += ", at " + perSecond(c.RatePerS)
 			}
+			heading = text.JoinNonEmpty("; ", heading, missedRTT(c.Subjects()))
 			groups = append(groups, text.RowGroup{Heading: heading, Rows: l.rows(c, c)})
 		}
 		if c := t.Synced; c.Entries != nil {

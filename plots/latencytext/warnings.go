@@ -21,14 +21,18 @@ func Warnings(r *latency.Record) []string {
 	for _, c := range latency.Comparisons(r.Entries) {
 		entries = append(entries, c.Subjects()...)
 	}
-	var stalls string
-	if r.Plan.Keys == 0 { // a long wait for a hot key is not a stall
-		stalls = stallNote(r)
+	stalls, delayed := "", slices.Clone(entries)
+	if r.Plan.Keys == 0 {
+		stalls = stallNote(r)                         // a long wait for a hot key is not a stall
+		for _, t := range latency.Tables(r.Entries) { // the heading of the second state has its own warning
+			slow := t.Reconnected.Entries
+			delayed = slices.DeleteFunc(delayed, func(e *latency.Entry) bool { return slices.Contains(slow, e) })
+		}
 	}
 	return text.NonEmpty([]string{
 		errorNote(entries), abortedNote(r), failoverNote(r),
 		text.JoinNonEmpty(" ", halvedNote(r), r.RateNote, keptUpNote(r)),
-		utilizationNote(r, entries), rttNote(entries), stalls, heldUpNote(r),
+		utilizationNote(r, entries), rttNote(delayed), stalls, heldUpNote(r),
 		Disturbed(r), leftOutOfSummary(r.Entries),
 		SkippedJobs(r), notRunNote(r.Plan), unavailableNote(r.Environment), releaseNote(r),
 		LinkOf(r).note, strings.Join(serverNotes(r.Environment), " "),
@@ -88,17 +92,24 @@ func utilizationNote(r *latency.Record, entries []*latency.Entry) string {
 		100*min(highest/cpus, 1))
 }
 
-// rttNote warns of a proxy that missed its RTT in most rounds.
 func rttNote(entries []*latency.Entry) string {
+	if missed := missedRTT(entries); missed != "" {
+		return "The injected delay missed its target in most rounds: " + missed + "."
+	}
+	return ""
+}
+
+// missedRTT describes an RTT that missed its target in the median round of a path, or returns "".
+func missedRTT(entries []*latency.Entry) string {
 	for _, e := range entries {
-		var warnings []string
+		var replica, client []*results.MeasuredRTT
 		for _, round := range e.Rounds {
-			warnings = append(warnings, cmp.Or(round.ReplicaRTT.Warning(results.ReplicaRTT),
-				round.ClientRTT.Warning(results.ClientRTT)))
+			replica, client = append(replica, round.ReplicaRTT), append(client, round.ClientRTT)
 		}
-		warnings = text.NonEmpty(warnings)
-		if 2*len(warnings) > len(e.Rounds) {
-			return "The injected delay missed its target in most rounds; " + warnings[0] + "."
+		missed := cmp.Or(results.MedianRTT(replica).Warning(results.ReplicaRTT),
+			results.MedianRTT(client).Warning(results.ClientRTT))
+		if missed != "" {
+			return missed
 		}
 	}
 	return ""

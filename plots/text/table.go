@@ -103,7 +103,7 @@ func GroupedColumns(header []string, groups []RowGroup) []string {
 	rows := [][]string{header}
 	above := map[int][]string{} // lines to insert, by row
 	for _, g := range groups {
-		above[len(rows)] = append(above[len(rows)], NonEmpty([]string{g.Heading})...)
+		above[len(rows)] = append(above[len(rows)], NonEmpty(Wrap("", "  ", g.Heading))...)
 		rows = append(rows, g.Rows...)
 	}
 	// The longest names get lines of their own until the table fits.
