@@ -51,7 +51,7 @@ func (s *runPlotter) footnotes(t latency.Table) []string {
 		lines = "Lines: 95 % confidence."
 	}
 	if t.Reconnected.Entries != nil {
-		state = "Slow replica: reconnected before Redis 8.12; always on Valkey 8.1+."
+		state = "Slow replica (simulated): reconnected before Redis 8.12; always on Valkey 8.1+."
 	}
 	if commonRTT(r.Plan, t.Job.Network) == "" {
 		network = text.Capitalize(latencytext.Network(r.Plan, t.Job.Network))

@@ -258,7 +258,7 @@ func (r review) capacityConditions() string {
 		if r.libraryPipelines() {
 			form += " in a pipeline"
 		}
-		waits = "Our " + r.library() + " sends " + form + ", so no remedy costs less."
+		waits = "Our " + r.library() + " sends " + form + ", whose cost is our minimum."
 	}
 	client := "its own client, not " + cmp.Or(r.library(), "ours") + ","
 	if r.library() != "" && r.Sweep.Plan.Form(r.sweptLock().Name).Lock == r.library() {
