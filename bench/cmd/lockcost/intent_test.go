@@ -13,6 +13,7 @@ import (
 )
 
 func TestRun_WorkOfTheIntent(t *testing.T) {
+	t.Parallel()
 	for _, engine := range []string{"mysql", "postgres"} {
 		t.Run(engine, func(t *testing.T) {
 			if engine == "postgres" {

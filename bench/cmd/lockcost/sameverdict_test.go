@@ -42,6 +42,7 @@ func TestRunAndSweep_SameVerdictOnWait(t *testing.T) {
 		"that of Valkey": {processtest.NewestValkey(), "", false, true},
 	} {
 		t.Run(name, func(t *testing.T) {
+			envtest.Weekly(t, "chosen", "Valkey")
 			flags := append(strings.Fields("--ledger-engine none --nodes sentinel=0 --rounds 6 --duration 250ms"),
 				"--redis-server", c.version.Program(t), "--config", configFile(t, service+c.file))
 			want, wantStatus := latency.SLOMet, exitOK

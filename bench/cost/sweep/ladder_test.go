@@ -1,6 +1,7 @@
 package sweep
 
 import (
+	"fmt"
 	"math/rand/v2"
 	"slices"
 	"testing"
@@ -145,26 +146,29 @@ func TestNeedsRound_RarelyMetByChance(t *testing.T) {
 	plan := NewPlan(testbed.DefaultPlan(), nil, []float64{1000})
 	plan.Rounds, plan.SLOs = stats.MinRounds, []latency.SLO{DefaultSLO}
 	for _, burst := range []int{1, 5, 10} { // how many slow acquires come together
-		random, met := rand.New(rand.NewPCG(1, uint64(burst))), 0
-		for range sweeps {
-			entry := latency.Entry{Series: latency.SeriesLock, Conditions: latency.Conditions{RatePerS: 1000}}
-			for needsRound(plan, entry) {
-				var all []int64
-				for len(all) < samples {
-					ns := DefaultSLO.LimitNS / 5
-					if random.Float64() < slowRatio {
-						ns = DefaultSLO.LimitNS * 11 / 10
+		t.Run(fmt.Sprint("bursts of ", burst), func(t *testing.T) {
+			t.Parallel()
+			random, met := rand.New(rand.NewPCG(1, uint64(burst))), 0
+			for range sweeps {
+				entry := latency.Entry{Series: latency.SeriesLock, Conditions: latency.Conditions{RatePerS: 1000}}
+				for needsRound(plan, entry) {
+					var all []int64
+					for len(all) < samples {
+						ns := DefaultSLO.LimitNS / 5
+						if random.Float64() < slowRatio {
+							ns = DefaultSLO.LimitNS * 11 / 10
+						}
+						all = append(all, slices.Repeat([]int64{ns}, burst)...)
 					}
-					all = append(all, slices.Repeat([]int64{ns}, burst)...)
+					entry.Rounds = append(entry.Rounds, resultstest.Round(len(entry.Rounds), all...))
 				}
-				entry.Rounds = append(entry.Rounds, resultstest.Round(len(entry.Rounds), all...))
+				if analysis.StepOf(resultstest.SweepOf(entry, DefaultSLO), entry).Outcome == latency.SLOMet {
+					met++
+				}
 			}
-			if analysis.StepOf(resultstest.SweepOf(entry, DefaultSLO), entry).Outcome == latency.SLOMet {
-				met++
+			if t.Logf("met in %d of %d sweeps", met, sweeps); met > sweeps/20 {
+				t.Errorf("want the SLO met in at most %d", sweeps/20)
 			}
-		}
-		if t.Logf("bursts of %d: met in %d of %d sweeps", burst, met, sweeps); met > sweeps/20 {
-			t.Errorf("bursts of %d: want the SLO met in at most %d", burst, sweeps/20)
-		}
+		})
 	}
 }
