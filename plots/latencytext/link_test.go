@@ -91,6 +91,25 @@ func TestSummary_MissedRTT(t *testing.T) {
 	}
 }
 
+func TestMissedRTT_NeedsMostRounds(t *testing.T) {
+	for name, c := range map[string]struct {
+		micros []int64
+		want   string
+	}{
+		"half of the rounds": {[]int64{800, 800, 800, 1000, 1000, 1000}, ""},
+		"the median":         {[]int64{3000, 1100, 1200, 1300, 1000}, "replica RTT 1.20 ms, not 1.00 ms"},
+		"both directions":    {[]int64{1100, 1100, 1000, 1000, 900, 900}, "replica RTT 1.10 ms, not 1.00 ms"},
+	} {
+		e := latency.Entry{Rounds: make([]latency.Round, len(c.micros))}
+		for i, micros := range c.micros {
+			e.Rounds[i].ReplicaRTT = &results.MeasuredRTT{TargetNS: 1e6, P50NS: micros * 1e3}
+		}
+		if got := missedRTT([]*latency.Entry{&e}); got != c.want {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+}
+
 func TestSLO_NamesTheUntimedCall(t *testing.T) {
 	r := resultstest.Reference[latency.Record](t, "charge/run.json")
 	slo := latency.SLO{Span: latency.SpanJob, Percentile: results.P50, LimitNS: 1e9}

@@ -99,17 +99,21 @@ func rttNote(entries []*latency.Entry) string {
 	return ""
 }
 
-// missedRTT describes an RTT that missed its target in the median round of a path, or returns "".
+// missedRTT describes an RTT that a proxy missed in most rounds of a path, or returns "". It quotes the median round,
+// unless that one was on target.
 func missedRTT(entries []*latency.Entry) string {
+	warning := func(replica, client *results.MeasuredRTT) string {
+		return cmp.Or(replica.Warning(results.ReplicaRTT), client.Warning(results.ClientRTT))
+	}
 	for _, e := range entries {
+		var warnings []string
 		var replica, client []*results.MeasuredRTT
 		for _, round := range e.Rounds {
+			warnings = append(warnings, warning(round.ReplicaRTT, round.ClientRTT))
 			replica, client = append(replica, round.ReplicaRTT), append(client, round.ClientRTT)
 		}
-		missed := cmp.Or(results.MedianRTT(replica).Warning(results.ReplicaRTT),
-			results.MedianRTT(client).Warning(results.ClientRTT))
-		if missed != "" {
-			return missed
+		if warnings = text.NonEmpty(warnings); 2*len(warnings) > len(e.Rounds) {
+			return cmp.Or(warning(results.MedianRTT(replica), results.MedianRTT(client)), warnings[0])
 		}
 	}
 	return ""
