@@ -29,7 +29,7 @@ func queued(t *testing.T, source, framework, only string) Plan {
 
 // Celery sends heartbeats all the time, and has its default settings here.
 func TestRun_Celery(t *testing.T) {
-	envtest.Weekly(t) // TestRun_Verdicts has a worker with heartbeats too
+	envtest.Weekly(t) // TestRun_Sidekiq has a real queue too
 	p := queued(t, "celery", "/usr/lib/python3/dist-packages/celery", "holder-killed")
 	p.Start = `cd "$APP"; /usr/bin/python3 -B -m celery -A app worker --concurrency 2 & /usr/bin/python3 -B app.py`
 	p.Request, p.Recovery = "./wallet ask /$ID", 10*time.Second

@@ -258,7 +258,7 @@ func (r review) capacityConditions() string {
 		if r.libraryPipelines() {
 			form += " in a pipeline"
 		}
-		waits = "Our " + r.library() + " sends " + form + ", whose cost is our minimum."
+		waits = "Our " + r.library() + " adds " + form + " to every other remedy."
 	}
 	client := "its own client, not " + cmp.Or(r.library(), "ours") + ","
 	if r.library() != "" && r.Sweep.Plan.Form(r.sweptLock().Name).Lock == r.library() {
