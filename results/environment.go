@@ -74,7 +74,7 @@ type Placement struct {
 	// RedisPriority is "others lowered" if the ledger had a lower priority than Redis on their CPUs. Before run/v10, root
 	// got "realtime" or "nice".
 	RedisPriority string `json:"redis_priority,omitempty"`
-	// KeptAwake is set only in older records, if a loop at idle priority kept the servers' only CPU from halting.
+	// KeptAwake is set if a loop at idle priority kept the servers' only CPU from halting.
 	KeptAwake bool   `json:"kept_awake,omitempty"`
 	Note      string `json:"note,omitempty"` // what is not pinned, and why
 }

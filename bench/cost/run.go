@@ -38,7 +38,12 @@ func (p Plan) Run(ctx context.Context, stack *env.Stack, dir *store.Dir[latency.
 
 // measure takes the planner's actions until the record is complete.
 func (p planner) measure(ctx context.Context, r *rounds.Runner) (err error) {
-	p.newEntries = r.Testbed.Entries
+	t := r.Testbed
+	if loop := t.KeepAwake(ctx); loop != nil { // waking a CPU is no cost of a path
+		defer loop.Close()
+		r.Record.Environment.Placement.KeptAwake = true
+	}
+	p.newEntries = t.Entries
 	for err == nil && ctx.Err() == nil {
 		next := p.next(r.Record.Entries, r.Solos)
 		r.Record.Entries = next.entries

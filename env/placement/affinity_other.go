@@ -27,4 +27,7 @@ func ShortenSlice() {}
 // Prioritize does nothing on this system.
 func Prioritize(first, others []int) bool { return false }
 
+// FillIdleTime always fails on this system, with errors.ErrUnsupported.
+func FillIdleTime() error { return errors.ErrUnsupported }
+
 func setProcessAffinity([]int) bool { return false }

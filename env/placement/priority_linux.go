@@ -15,6 +15,9 @@ import (
 // loweredNice is the nice value of the servers that Prioritize does not put first.
 const loweredNice = 10
 
+// lowestNice needs no privileges, whatever the nice value of a thread is.
+const lowestNice = 19
+
 // shortSlice is the shortest time slice that a thread may ask for. It needs no privileges,
 // and lets a thread that wakes up preempt one that would keep the CPU for another 3 ms.
 // Linux before 6.12 ignores it.
@@ -31,6 +34,23 @@ func Prioritize(first, others []int) bool {
 	// starve it.
 	return len(first) > 0 && len(others) > 0 &&
 		eachThread(others, schedule(unix.SchedAttr{Policy: unix.SCHED_BATCH, Nice: loweredNice}))
+}
+
+// FillIdleTime gives this process the lowest priority, and starts a goroutine that uses all the CPU time that it can
+// get with that, until the process exits.
+func FillIdleTime() error {
+	// The runtime's own threads would otherwise preempt a server each time that they check on the goroutine.
+	self, idle := []int{os.Getpid()}, schedule(unix.SchedAttr{Policy: unix.SCHED_IDLE, Nice: lowestNice})
+	eachThread(self, idle)
+	if !eachThread(self, idle) { // again, for a thread that one of the others has started meanwhile
+		return errors.New("this system does not allow SCHED_IDLE")
+	}
+	go func() {
+		for { // a loop that did not yield would now and then be given a whole time slice
+			_, _, _ = unix.RawSyscall(unix.SYS_SCHED_YIELD, 0, 0, 0)
+		}
+	}()
+	return nil
 }
 
 // notForks keeps a child that Redis forks for a snapshot from inheriting the short slice.

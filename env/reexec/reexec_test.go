@@ -61,6 +61,23 @@ func TestProcess_Call(t *testing.T) {
 	}
 }
 
+// A stopped worker stands for one that gets no CPU time.
+func TestProcess_Idle(t *testing.T) {
+	p, err := Start(t.Context(), Options{Worker: "echo", Config: "world", Idle: true}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if group, err := syscall.Getpgid(p.PID); err != nil || group != syscall.Getpgrp() {
+		t.Errorf("got group %d and %v, want that of this process, which Ctrl-Z suspends", group, err)
+	}
+	_ = syscall.Kill(p.PID, syscall.SIGSTOP)
+	began := time.Now()
+	if err := p.Close(); err != nil || time.Since(began) >= exitTimeout {
+		t.Errorf("got %v after %v, want Close not to wait", err, time.Since(began))
+	}
+	<-p.Done()
+}
+
 func TestStart_Errors(t *testing.T) {
 	for worker, want := range map[string]string{
 		"broken":  "starting the broken: bad config",
@@ -75,9 +92,11 @@ func TestStart_Errors(t *testing.T) {
 }
 
 func TestStart_Canceled(t *testing.T) {
-	ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
-	defer cancel()
-	if _, err := Start(ctx, Options{Worker: "mute"}, nil); !errors.Is(err, context.DeadlineExceeded) {
-		t.Errorf("got %v, want DeadlineExceeded", err)
+	for _, idle := range []bool{false, true} {
+		ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
+		defer cancel()
+		if _, err := Start(ctx, Options{Worker: "mute", Idle: idle}, nil); !errors.Is(err, context.DeadlineExceeded) {
+			t.Errorf("idle %v: got %v, want DeadlineExceeded", idle, err)
+		}
 	}
 }

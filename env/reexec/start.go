@@ -29,6 +29,9 @@ type Options struct {
 	Config     any    // sent as JSON
 	CPUs       []int  // CPU affinity; empty means this process's original affinity
 	ShortSlice bool   // see child.Options
+	// Idle is for a worker that has nothing to clean up, and runs only when nothing else does. It stays in this process's
+	// group, so that Ctrl-Z suspends it too. Nothing waits for its exit, which takes seconds on a busy CPU.
+	Idle bool
 }
 
 // Process is a running worker.
@@ -36,6 +39,7 @@ type Process struct {
 	PID int
 
 	worker string
+	idle   bool
 	cmd    *exec.Cmd
 	in     io.WriteCloser
 	out    *json.Decoder
@@ -68,10 +72,10 @@ func launch(o Options) (_ *Process, err error) {
 	cmd := exec.Command(path)
 	cmd.Args[0] = "lockcost " + o.Worker
 	cmd.Env = append(placement.Environ(), workerEnv+"="+o.Worker)
-	p := &Process{worker: o.Worker, cmd: cmd, stderr: new(bytes.Buffer)}
+	p := &Process{worker: o.Worker, idle: o.Idle, cmd: cmd, stderr: new(bytes.Buffer)}
 	cmd.Stderr = p.stderr
 	p.in, p.pipe, p.done, err = child.StartPiped(cmd, child.Options{
-		CPUs: o.CPUs, ShortSlice: o.ShortSlice, NewGroup: true,
+		CPUs: o.CPUs, ShortSlice: o.ShortSlice, NewGroup: !o.Idle,
 	})
 	if err != nil {
 		return nil, err
@@ -122,7 +126,7 @@ func (p *Process) roundTrip(value, reply any) error {
 
 // exitError replaces an I/O error with the reason that the worker exited, if it has.
 func (p *Process) exitError(err error) error {
-	if !child.Wait(p.done, time.Second) {
+	if p.idle || !child.Wait(p.done, time.Second) {
 		return err
 	}
 	detail := cmp.Or(strings.TrimSpace(p.stderr.String()), p.cmd.ProcessState.String())
@@ -132,9 +136,13 @@ func (p *Process) exitError(err error) error {
 // Done returns a channel that is closed when the process has exited.
 func (p *Process) Done() <-chan struct{} { return p.done }
 
-// Close closes the worker's stdin and waits for it to exit, killing it after a timeout. It
-// is idempotent.
+// Close closes the worker's stdin and waits for it to exit, killing it after a timeout. An
+// idle worker is only killed. Close is idempotent.
 func (p *Process) Close() error {
+	if p.idle {
+		p.kill()
+		return nil
+	}
 	_ = p.in.Close()
 	if !child.Wait(p.done, exitTimeout) {
 		p.kill()
@@ -146,4 +154,9 @@ func (p *Process) Close() error {
 	return nil
 }
 
-func (p *Process) kill() { _ = p.cmd.Process.Kill() }
+func (p *Process) kill() {
+	_ = p.cmd.Process.Kill()
+	if p.idle {
+		_ = p.pipe.Close() // a read would otherwise last until the exit
+	}
+}

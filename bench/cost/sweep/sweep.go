@@ -51,7 +51,8 @@ type climber struct {
 }
 
 // climb measures steps until every ladder is complete. The steps that were added together alternate their rounds, so
-// that a slow minute of the machine affects all paths alike.
+// that a slow minute of the machine affects all paths alike. It does not keep the servers' CPU awake, because that
+// would lower the CPU time from which a sweep says what to provision.
 func (p Plan) climb(ctx context.Context, runner *rounds.Runner) (err error) {
 	r := &climber{Runner: runner, plan: p}
 	if p.Uses(workloads.Redis) {

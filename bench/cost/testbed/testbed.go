@@ -14,6 +14,7 @@ import (
 	"fmt"
 	"slices"
 
+	"lockcost/bench/cost/internal/awake"
 	"lockcost/bench/cost/internal/delayserver"
 	"lockcost/bench/cost/internal/monitor"
 	"lockcost/bench/cost/internal/noise"
@@ -182,6 +183,19 @@ func (t *Testbed) join(ctx context.Context) error {
 	return errors.Join(private.Remove(ctx), shared.Register(ctx))
 }
 
+// KeepAwake keeps the servers' CPU from halting until the caller closes the returned process. It returns nil unless
+// they share one CPU. That takes as much CPU time as the driver's polling, and so has the same conditions. On a larger
+// machine it would slow down SMT siblings. It also lowers the CPU time that the servers are charged.
+func (t *Testbed) KeepAwake(ctx context.Context) *reexec.Process {
+	notChild := func(n env.Node) bool { return n.PID == 0 }
+	if !t.Stack.Owned || len(t.Stack.Pinned) != 1 || slices.ContainsFunc(t.Stack.Nodes, notChild) ||
+		!t.Driver.Spins || !load.Spins(load.Plan{}) {
+		return nil
+	}
+	loop, _ := awake.Keep(ctx, t.Stack.Pinned[0]) // without it, the latencies only vary more
+	return loop
+}
+
 // ProbeRedis watches Redis for stalls from now on, and notes them in the rounds. Close stops the probe.
 func (t *Testbed) ProbeRedis(ctx context.Context) *monitor.Probe {
 	t.probe = monitor.StartProbe(ctx, t.Stack, t.namespace.KeyPrefix())
@@ -214,5 +228,5 @@ func (t *Testbed) Report(anomalies *[]latency.Anomaly, e *results.Environment) (
 
 // Subprocesses returns the helper processes of a Testbed. A program must first pass them to reexec.Main.
 func Subprocesses() []reexec.Worker {
-	return []reexec.Worker{delayserver.Worker(), noise.Worker(), proxy.Worker()}
+	return []reexec.Worker{awake.Worker(), delayserver.Worker(), noise.Worker(), proxy.Worker()}
 }
