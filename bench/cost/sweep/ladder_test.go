@@ -147,6 +147,9 @@ func TestNeedsRound_RarelyMetByChance(t *testing.T) {
 	plan.Rounds, plan.SLOs = stats.MinRounds, []latency.SLO{DefaultSLO}
 	for _, burst := range []int{1, 5, 10} { // how many slow acquires come together
 		t.Run(fmt.Sprint("bursts of ", burst), func(t *testing.T) {
+			if burst < 10 {
+				envtest.Weekly(t)
+			}
 			t.Parallel()
 			random, met := rand.New(rand.NewPCG(1, uint64(burst))), 0
 			for range sweeps {

@@ -119,7 +119,7 @@ func TestScenarios_Anomalies(t *testing.T) {
 	envtest.Linux(t)
 	for _, service := range slices.Sorted(maps.Keys(expectations)) {
 		t.Run(service, func(t *testing.T) {
-			envtest.Weekly(t, "zookeeper")
+			envtest.Weekly(t, "zookeeper", "redlock")
 			cases := expectations[service]
 			switch {
 			case service == "setnx" && envtest.Short(t):
