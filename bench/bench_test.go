@@ -33,6 +33,7 @@ import (
 	"lockcost/plots/text"
 	"lockcost/results"
 	"lockcost/results/latency"
+	"lockcost/results/latency/analysis"
 	"lockcost/results/latency/runstore"
 	"lockcost/workloads"
 )
@@ -226,27 +227,27 @@ func failOn(b testing.TB, err error) {
 	}
 }
 
-// find returns the entry that has a metric of the named path, or nil if the path was skipped.
-func find(record *latency.Record, name string, metric latency.SpanName) *latency.Entry {
-	for i, e := range record.Entries {
-		if e.Name() == name && e.Measures(metric) {
-			return &record.Entries[i]
+// find returns the row that has a metric of the named path. ok is false if the path was skipped.
+func find(record *latency.Record, name string, metric latency.SpanName) (_ analysis.Row, ok bool) {
+	for _, row := range analysis.Rows(record.Entries) {
+		if row.Name() == name && row.Measures(metric) {
+			return row, true
 		}
 	}
-	return nil
+	return analysis.Row{}, false
 }
 
 func report(b *testing.B, record *latency.Record, name string, metric latency.SpanName) {
-	entry := find(record, name, metric)
-	if entry == nil && record.Plan.External() { // as in lockcost run, also in the user's CI
+	row, ok := find(record, name, metric)
+	if !ok && record.Plan.External() { // as in lockcost run, also in the user's CI
 		b.Skip(serverflags.InVariables(strings.Join(record.Plan.NotRun, "; ")))
 	}
-	if entry == nil {
+	if !ok {
 		envtest.Missing(b, record.Plan.NotRun)
 		return
 	}
 	b.ReportMetric(0, "ns/op") // it would only restate the rate
-	for _, m := range runstore.BenchMetrics(*entry, metric) {
+	for _, m := range runstore.BenchMetrics(row, metric) {
 		b.ReportMetric(m.Value, m.Unit)
 	}
 }

@@ -20,7 +20,7 @@ func edited(t *testing.T, change func(*latency.Record)) *latency.Record {
 	t.Helper()
 	r := resultstest.Reference[latency.Record](t, "charge/run.json")
 	change(r)
-	if err := analysis.Summarize(r.Entries); err != nil {
+	if err := analysis.SummarizeRecord(r); err != nil {
 		t.Fatal(err)
 	}
 	return r
@@ -78,8 +78,11 @@ func TestCost_TitleAndPanels(t *testing.T) {
 		worst   bool
 		answers bool
 	}{
-		"quiet":     {func(*latency.Record) {}, "1,000 locks/s", false, true},
-		"disturbed": {eachRound("", disturb), "The machine was busy", false, true},
+		"quiet": {func(*latency.Record) {}, "1,000 locks/s", false, true},
+		"disturbed": {func(r *latency.Record) {
+			r.Plan.Env = results.ExternalEnv
+			eachRound("", disturb)(r)
+		}, "The machine was busy", false, true},
 		"saturated": {eachRound("setnx-then", saturate), "SETNX then WAIT 1 100 is overloaded", true, true},
 		"baseline":  {eachRound("setnx", saturate), "3 paths are overloaded", true, true},
 		"failing":   {eachRound("setnx-wait", timeOut), "in a pipeline is failing", true, true},

@@ -84,11 +84,11 @@ func TestFigures_LabelsAndLayout(t *testing.T) {
 			for i := range runsOf(r, "fencing") {
 				runsOf(r, "fencing")[i].Verdict = latency.Invalid
 				runsOf(r, "idempotent")[i].Verdict = latency.Saturated
-				disturb(&runsOf(r, "idempotent")[i]) // or the overload would be a result
 				none := &runsOf(r, "setnx-wait")[i]
 				none.Granted, none.Errors = 0, map[string]int64{"dial": none.Offered}
 			}
 		}),
+		"run-busy-machine": run(eachRound("", disturb)),
 		"run-invalid-setnx": run(func(r *latency.Record) {
 			for i := range runsOf(r, "setnx") {
 				runsOf(r, "setnx")[i].Verdict = latency.Invalid

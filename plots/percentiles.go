@@ -7,8 +7,10 @@ import (
 	"lockcost/plots/internal/chart"
 	"lockcost/plots/latencytext"
 	"lockcost/plots/text"
+	"lockcost/results"
 	"lockcost/results/hlog"
 	"lockcost/results/latency"
+	"lockcost/results/latency/analysis"
 	"lockcost/results/stats"
 )
 
@@ -34,7 +36,7 @@ func (s *runPlotter) distribution(title string, metric latency.SpanName) chart.P
 		var shared, others []chart.Line
 		for _, e := range c.Entries {
 			h, _, _ := hlog.MergeRounds(e.Usable(), metric) // summarizing has checked the histograms
-			if !e.Measures(metric) || h.Count() == 0 {
+			if !analysis.RowOf(c, e).Has(metric, results.P99) || h.Count() == 0 {
 				continue
 			}
 			end = max(end, highestQuantile(h.Count()))

@@ -29,7 +29,8 @@ func runFigures(r *latency.Record) []figure {
 
 // page returns a page with the text that all figures of a run share.
 func (s *runPlotter) page(title, caption string, body chart.Body) chart.Page {
-	banner := text.JoinNonEmpty(". ", latencytext.Anomalies(s.record.Anomalies), interrupted(s.record.Interrupted))
+	banner := text.JoinNonEmpty(". ", latencytext.Anomalies(s.record.Anomalies), interrupted(s.record.Interrupted),
+		strings.TrimSuffix(latencytext.Withheld(s.record), "."))
 	page := chart.Page{Title: title, Warning: banner, Caption: []string{s.headline()}, Body: body}
 	page.Notes = text.NonEmpty([]string{latencytext.Noise(s.record), latencytext.IntentNote(s.record)})
 	if caption != "" {

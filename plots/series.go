@@ -49,12 +49,16 @@ func (v series) fill(median, tail color.Color) color.Color {
 	return median
 }
 
+func (v series) cell(e *latency.Entry) analysis.Cell {
+	return analysis.RowOf(v.Comparison, e).Cell(v.metric, v.at)
+}
+
 // total draws the percentile of a path.
 func (v series) total(e *latency.Entry) chart.Bar {
-	measured, problem := e.Summary[v.metric][v.at], analysis.ProblemAt(*e, v.metric, v.at)
-	bar := barOf(latencytext.QuoteLatency(measured), measured.ValueNS, measured.Interval)
-	if problem != nil {
-		return chart.Bar{Text: bar.Text, Note: latencytext.ProblemWord(problem), Worst: problem.IsResult()}
+	cell := v.cell(e)
+	bar := barOf(latencytext.QuoteLatency(cell.Latency), cell.Latency.ValueNS, cell.Latency.Interval)
+	if cell.Problem != nil {
+		return chart.Bar{Text: bar.Text, Note: latencytext.ProblemWord(cell.Problem), Worst: cell.Problem.IsResult()}
 	}
 	bar.Fill = v.fill(chart.LightGray, chart.Gray)
 	return bar
@@ -63,16 +67,15 @@ func (v series) total(e *latency.Entry) chart.Bar {
 // added draws what a path adds to the percentile. A cost that is not resolved is not filled, because the lengths of
 // such bars would rank the paths by chance.
 func (v series) added(e *latency.Entry) chart.Bar {
-	if e == v.Baseline() {
-		if analysis.ProblemAt(*e, v.metric, v.at) != nil {
-			return v.total(e)
-		}
-		return chart.Bar{Text: "baseline: " + v.total(e).Text}
-	}
-	quote, cost := latencytext.QuoteAdded(v.Comparison, e, v.metric, v.at), e.Cost[v.metric][v.at]
+	cell := v.cell(e)
+	quote, cost := latencytext.QuoteAdded(cell), cell.Cost
 	switch {
-	case cost.Interval == nil || !latencytext.Comparable(v.Comparison, e, v.metric, v.at):
-		return chart.Bar{Text: quote.Value, Worst: analysis.ProblemOf(*e, v.metric).IsResult()}
+	case e == v.Baseline() && cell.Problem != nil:
+		return v.total(e)
+	case e == v.Baseline():
+		return chart.Bar{Text: "baseline: " + v.total(e).Text}
+	case cost.Interval == nil:
+		return chart.Bar{Text: quote.Value, Worst: cell.Problem.IsResult()}
 	case !cost.Resolved():
 		return barOf(quote, cost.BoundNS(), cost.Interval)
 	}

@@ -6,7 +6,7 @@ import (
 
 	"lockcost/bench/cost/internal/rounds"
 	"lockcost/results/latency"
-	"lockcost/results/latency/analysis"
+	"lockcost/results/latency/quiet"
 )
 
 // A planner decides what a run measures. Its Plan has a JobRate.
@@ -22,19 +22,25 @@ type action struct {
 	solo  *latency.Entry      // the entry to measure alone
 	round *latency.Comparison // the comparison to measure for one round; it points into entries
 
+	jobRate float64         // the planned rate of whole jobs, if this action has decided the entries
 	entries []latency.Entry // the paths of the record from now on; nil until the solo rounds have ended
 	left    []int           // how many more rounds each of their comparisons needs, as far as is known
 }
 
 // next returns what is measured next, given the entries of the record and the solo rounds so far. It changes neither.
 //
-//  1. Each path runs alone, and the rate of whole jobs is halved until it is not too high for any of them. That decides
-//     the entries (see chooseEntries). A resumed record has them already.
-//  2. The comparisons get their rounds one after the other (see analysis.RoundsLeft).
+//  1. Each path runs alone, which decides the rate of whole jobs (see chooseShare). That is halved until it is not too
+//     high for any path, which decides the entries (see chooseEntries). A resumed record has them already.
+//  2. The comparisons get their rounds one after the other (see quiet.RoundsLeft).
 func (p planner) next(entries []latency.Entry, solos rounds.Solos) action {
 	next := action{entries: slices.Clone(entries)}
 	if len(entries) == 0 {
-		next.entries, next.solo = p.chooseEntries(solos)
+		if p.JobRate, next.solo = p.chooseShare(solos); next.solo != nil {
+			return next
+		}
+		if next.entries, next.solo = p.chooseEntries(solos); next.solo == nil {
+			next.jobRate = p.JobRate
+		}
 	}
 	for _, c := range latency.Comparisons(next.entries) {
 		left := p.roundsLeft(c)
@@ -50,7 +56,7 @@ func (p Plan) roundsLeft(c latency.Comparison) int {
 	if p.Share.Count > 0 || p.Keys > 0 { // all drivers must follow the same plan, and hot keys leave nothing out
 		return max(p.Rounds-c.Rounds(), 0)
 	}
-	return analysis.RoundsLeft(c, p.Rounds)
+	return quiet.RoundsLeft(c, p.Rounds)
 }
 
 // soloDuration returns the measured time of a solo round.

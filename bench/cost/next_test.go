@@ -31,7 +31,7 @@ func testPlanner(t *testing.T, paths ...string) planner {
 
 // outcome returns a run whose jobs take 1 ms at the ledger. A letter says what else happens: "D" the machine is
 // busy throughout, "d" the disk takes 3 ms, "s" the ledger is saturated, "S" on a busy machine, "l" the lock is, "i"
-// the round is invalid, and "." nothing.
+// the round is invalid, "c" the ledger needs most of the CPU time, and "." nothing.
 func outcome(number int, letter byte) latency.Round {
 	const ms = int64(time.Millisecond)
 	round := latency.Round{
@@ -42,6 +42,8 @@ func outcome(number int, letter byte) latency.Round {
 	switch letter {
 	case 'd':
 		effect = resultstest.SpanOf(3 * ms)
+	case 'c':
+		round.ServersBusyRatio, round.CPUNS = 0.8, map[string]float64{"primary": 100e3, "ledger": 700e3}
 	case 's', 'S':
 		round.Verdict = latency.Saturated
 	case 'l':

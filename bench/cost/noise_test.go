@@ -48,7 +48,7 @@ func TestRun_LeavesOutDisturbedMoments(t *testing.T) {
 		if len(setnx.Rounds) != plan.Rounds {
 			t.Fatalf("got %d rounds, want the planned %d", len(setnx.Rounds), plan.Rounds)
 		}
-		if got := setnx.Rounds[1].DisturbedRatio; got < 0.1 || got > 0.6 || setnx.Disturbed(latency.SpanAcquire) {
+		if got := setnx.Rounds[1].DisturbedRatio; got < 0.1 || got > 0.6 || len(setnx.TooNoisy) > 0 {
 			times.Errorf("the round has the noise %+v, want an eighth of it and the backlog left out", setnx.Rounds[1].Noise)
 			return
 		}
@@ -66,7 +66,7 @@ func TestRun_MachineStaysDisturbed(t *testing.T) {
 	envtest.Long(t)
 	envtest.Idle(t)
 	plan, stack := noisePlan(t)
-	plan.Paths, plan.Duration = append(plan.Paths, costtest.Find(t, "fencing")), 2*plan.Duration
+	plan.Paths = append(plan.Paths, costtest.Find(t, "fencing"))
 	envtest.Disturb(t, runtime.NumCPU())
 	announced := false
 	record, err := plan.Run(t.Context(), stack, costtest.NewDir(t), nil, func(p experiment.Progress) {
@@ -78,10 +78,10 @@ func TestRun_MachineStaysDisturbed(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if cost := record.Entries[2].Cost[latency.SpanAcquire]; cost[results.P99].Rounds == 0 {
-		t.Errorf("got the costs %v, want one at P99", cost)
+	if e := record.Entries[2]; len(e.Summary) > 0 || len(e.Cost[latency.SpanAcquire]) > 0 {
+		t.Errorf("got the percentiles %v and the costs %v, want none", e.Summary, e.Cost)
 	}
-	costtest.CheckWarning(t, record, `[\d.]+ % of the CPU time, so the P99s and costs are probably too high`)
+	costtest.CheckWarning(t, record, `[\d.]+ % of the CPU time, which left too few quiet samples, so the numbers are `)
 	if warnings := strings.Join(latencytext.Warnings(record), " "); strings.Contains(warnings, "A server stalled") {
 		t.Errorf("the warnings blame a server: %s", warnings)
 	}
@@ -120,9 +120,7 @@ func TestRun_KeepsStallOfRedis(t *testing.T) {
 					times.Errorf("P99 = %v, want a good part of %v", p99, stall)
 					return
 				}
-				if !setnx.Disturbed(latency.SpanAcquire) { // otherwise the warning is about the machine
-					costtest.CheckWarning(t, record, `^(A server|Something) stalled during the acquire`)
-				}
+				costtest.CheckWarning(t, record, `^(A server|Something) stalled during the acquire`)
 			})
 		})
 	}

@@ -39,6 +39,8 @@ type Plan struct {
 	JobRate float64
 	// JobDuration, if not 0, replaces Duration in the rounds of LedgerSync, which measure only the job.
 	JobDuration time.Duration
+
+	choosesShare bool // JobRate is only the upper limit; see withJobRate
 }
 
 // DefaultPlan returns the defaults of `lockcost run`, without paths.

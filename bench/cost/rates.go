@@ -7,29 +7,10 @@ import (
 	"time"
 
 	"lockcost/bench/cost/internal/rounds"
-	"lockcost/env"
-	"lockcost/env/placement"
 	"lockcost/results"
 	"lockcost/results/latency"
 	"lockcost/results/latency/analysis"
 )
-
-// withJobRate returns the plan with the rate of whole jobs that the servers have room for, unless it has one. A CPU of
-// a shared VM changes its speed by a factor of two, so the ledger needs far more headroom than keeping up takes.
-func (p Plan) withJobRate(stack *env.Stack) Plan {
-	const oneCore, perCore = 250, 500 // whole jobs a second; on one core, Redis takes its share too
-	switch cores := placement.ServerCores(stack.Pinned); {
-	case p.JobRate > 0:
-		p.JobRate = min(p.JobRate, p.Rate)
-	case !stack.Owned || !p.Ledger || p.Keys > 0 || p.Share.Count > 0 || p.Durability == env.Strict:
-		p.JobRate = p.Rate
-	case cores == 1:
-		p.JobRate = min(oneCore, p.Rate)
-	default:
-		p.JobRate = min(perCore*float64(cores), p.Rate)
-	}
-	return p
-}
 
 // plannedConditions returns the conditions to measure, in order. Synced commits come last, because their disk writes
 // can disturb whatever follows.
@@ -187,5 +168,5 @@ func (p Plan) duration(c latency.Comparison) time.Duration {
 			seconds = max(seconds, secondsFor(slo.Percentile))
 		}
 	}
-	return max(p.Duration, time.Duration(seconds*float64(time.Second)).Round(time.Millisecond))
+	return max(p.usualDuration(c.Conditions), time.Duration(seconds*float64(time.Second)).Round(time.Millisecond))
 }

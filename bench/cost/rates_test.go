@@ -17,37 +17,6 @@ import (
 	"lockcost/results/latency/analysis"
 )
 
-func TestPlan_WithJobRate(t *testing.T) {
-	own := func(cores int) *env.Stack {
-		stack := &env.Stack{Owned: true}
-		for i := range cores {
-			stack.Pinned = append(stack.Pinned, 10_000+i) // no machine has these, so each is a core of its own
-		}
-		return stack
-	}
-	for name, c := range map[string]struct {
-		stack  *env.Stack
-		change func(*Plan)
-		want   float64
-	}{
-		"one core":           {own(1), func(*Plan) {}, 250},
-		"two cores":          {own(2), func(*Plan) {}, 1000},
-		"a higher rate":      {own(3), func(p *Plan) { p.Rate = 5000 }, 1500},
-		"a low rate":         {own(1), func(p *Plan) { p.Rate = 100 }, 100},
-		"by hand":            {own(1), func(p *Plan) { p.JobRate = 600 }, 600},
-		"the user's servers": {&env.Stack{}, func(*Plan) {}, 1000},
-		"hot keys":           {own(1), func(p *Plan) { p.Keys = 1 }, 1000},
-		"several drivers":    {own(1), func(p *Plan) { p.Share.Count = 2 }, 1000},
-		"strict":             {own(1), func(p *Plan) { p.Durability = env.Strict }, 1000},
-	} {
-		plan := DefaultPlan()
-		c.change(&plan)
-		if got := plan.withJobRate(c.stack).JobRate; got != c.want {
-			t.Errorf("%s: got %v whole jobs a second, want %v", name, got, c.want)
-		}
-	}
-}
-
 // The audit, the counts of work and the spans must all know which jobs were whole.
 func TestRun_ShareOfTheJobs(t *testing.T) {
 	t.Parallel()

@@ -31,8 +31,14 @@ func (p Plan) Run(ctx context.Context, stack *env.Stack, dir *store.Dir[latency.
 	}
 	return rounds.Experiment{
 		Plan: p.Plan, Demands: demands, SLOs: p.SLOs, SoloDuration: p.soloDuration(), Duration: p.duration,
-		Describe: func(t *testbed.Testbed) latency.Plan { return p.describe(t.StoredPlan()) },
-		Measure:  planner{Plan: p, ownServers: stack.Owned, fixedJobRate: fixedJobRate}.measure,
+		Describe: func(t *testbed.Testbed) latency.Plan {
+			stored := p.describe(t.StoredPlan())
+			if p.choosesShare && previous != nil {
+				stored.JobRatePerS = previous.Plan.JobRatePerS
+			}
+			return stored
+		},
+		Measure: planner{Plan: p, ownServers: stack.Owned, fixedJobRate: fixedJobRate}.measure,
 	}.Run(ctx, stack, dir, previous, watch)
 }
 
@@ -46,7 +52,9 @@ func (p planner) measure(ctx context.Context, r *rounds.Runner) (err error) {
 	p.newEntries = t.Entries
 	for err == nil && ctx.Err() == nil {
 		next := p.next(r.Record.Entries, r.Solos)
-		r.Record.Entries = next.entries
+		if r.Record.Entries = next.entries; next.jobRate > 0 && next.jobRate < p.Rate {
+			r.Record.Plan.JobRatePerS = next.jobRate
+		}
 		switch {
 		case next.solo != nil:
 			step := fmt.Sprintf("trying %s alone at %s/s", next.solo.Name(), units.Rate(next.solo.JobRate()))

@@ -28,7 +28,7 @@ func TestRun_OverloadOnABusyMachine(t *testing.T) {
 	disturb := sync.OnceFunc(func() { envtest.Disturb(t, runtime.NumCPU()) })
 	record, err := plan.Run(t.Context(), stack, costtest.NewDir(t), nil, func(experiment.Progress) { disturb() })
 	costtest.NoError(t, err)
-	costtest.CheckWarning(t, record, `this machine did not sustain the rate`)
+	costtest.CheckWarning(t, record, `too few quiet samples, so the numbers are withheld`)
 	if got := record.SLOChecks; got[0].Outcome == latency.SLOMissed || got[1].Doubt != latency.DoubtNoise {
 		t.Errorf("got %+v, want no miss, and the noise as the reason", got)
 	}

@@ -32,11 +32,13 @@ type collector struct {
 	from      time.Duration
 	steps     int // samples handled since it last yielded the CPU
 	recorders []*recorder
-	moments   []Moment // those that an operation in flight may have met
+
+	moments          []Moment // those that an operation in flight may have met
+	ofAcquire, ofJob noise
 
 	// Totals over all jobs:
-	offered, inWindow, disturbed int64
-	stats                        latency.DriverStats
+	offered, inWindow int64
+	stats             latency.DriverStats
 }
 
 func newCollector(d *driver) (*collector, error) {
@@ -121,17 +123,22 @@ func (c *collector) drain(until time.Duration) (err error) {
 		b.drain()
 	}
 	stalls := d.stalls.list() // after the drain, so that it includes every stall that a sample overlapped
+	c.step(stepSamples)       // if a pause has just ended, the driver notices it meanwhile
+	if pauses := d.stalls.takePauses(); d.plan.Noise != nil {
+		c.addMoments(d.plan.Noise(pauses))
+	}
 	for _, b := range buffers {
 		for _, s := range b.drained {
 			c.add(s, stalls)
 			c.step(1)
 		}
 	}
-	if pauses := d.stalls.takePauses(); d.plan.Noise != nil {
-		c.addQuiet(d.plan.Noise(pauses))
-	}
 
 	for _, r := range c.recorders {
+		if r.watched {
+			r.addQuiet(c.ofAcquire, c.ofJob)
+			c.step(len(r.acquires) + len(r.jobs))
+		}
 		interval := r.endInterval(c.step)
 		if d.plan.Observe != nil {
 			err = errors.Join(err, d.plan.Observe(interval))
@@ -140,21 +147,13 @@ func (c *collector) drain(until time.Duration) (err error) {
 	return err
 }
 
-// addQuiet records the operations of this interval a second time, without those that were due in a disturbed moment.
-func (c *collector) addQuiet(latest []Moment) {
+// addMoments brings the collector's view of the noise up to date.
+func (c *collector) addMoments(latest []Moment) {
 	d := c.driver
 	c.moments = slices.DeleteFunc(c.moments, func(m Moment) bool { return time.Since(m.To) > d.stalls.retention })
 	c.moments = append(c.moments, latest...)
 	slices.SortFunc(c.moments, func(a, b Moment) int { return a.From.Compare(b.From) })
-	ofAcquire := acquireSensitivity.disturbances(c.moments, d.clock.Base)
-	ofJob := jobSensitivity.disturbances(c.moments, d.clock.Base)
-	for _, r := range c.recorders {
-		stalls := serverStalls(r.acquires, ofAcquire)
-		c.disturbed += int64(r.addQuiet(spanAcquireQuiet, spanWriteQuiet, r.acquires, ofAcquire, stalls))
-		c.step(len(r.acquires))
-		r.addQuiet(spanJobQuiet, spanEffectQuiet, r.jobs, ofJob, append(stalls, serverStalls(r.jobs, ofJob)...))
-		c.step(len(r.jobs))
-	}
+	c.ofAcquire, c.ofJob = noiseOf(c.moments, d.clock.Base, acquireBacklog), noiseOf(c.moments, d.clock.Base, jobBacklog)
 }
 
 // step counts work equivalent to n samples, and yields the CPU whenever the count reaches stepSamples.
@@ -168,8 +167,15 @@ func (c *collector) step(n int) {
 
 func (c *collector) add(s sample, stalls []driverStall) {
 	lag, queueing := s.delays(stalls)
-	end := c.end()
+	end, seen := c.end(), c.ofAcquire
+	if s.acquired() {
+		seen = c.ofJob
+	}
+	s.paused = c.ofJob.anyLongPause.hit(s.intended, s.done)
+	s.disturbed = s.paused || len(seen.all.during(s.intended, s.intended)) > 0
 	switch {
+	case s.disturbed: // the queue that noise leaves at the end is no backlog of the servers
+		c.inWindow++
 	case s.done >= end:
 		c.stats.InFlightAtEnd++
 		if s.ends[0] == 0 || s.ends[0] >= end {
@@ -186,7 +192,7 @@ func (c *collector) add(s sample, stalls []driverStall) {
 		return
 	}
 	c.offered++
-	if s.done < end && !s.expired {
+	if s.disturbed || s.done < end && !s.expired {
 		c.recorders[s.job].recording.OnTime++
 	}
 	// A long wait for a worker overlaps many short driver stalls, but the system under test causes it.
@@ -221,10 +227,14 @@ func (c *collector) snapshotStats() {
 
 func (c *collector) finish() (all []*Recording) {
 	d := c.driver
+	var disturbed int64
+	for _, recorder := range c.recorders {
+		disturbed += recorder.disturbed
+	}
 	for _, recorder := range c.recorders {
 		r := recorder.finish(c.stats)
 		r.Interrupted = d.stopped.Load()
-		r.DisturbedRatio = float64(c.disturbed) / float64(max(c.offered, 1))
+		r.DisturbedRatio = float64(disturbed) / float64(max(c.offered, 1))
 		r.Slots = d.schedule.taken()
 		r.Window = c.end() - d.plan.Warmup
 		r.InWindow = c.inWindow

@@ -16,6 +16,7 @@ const (
 	GaveUp                  // like Refused, but always after a wait, such as for a replica
 	Failed                  // any other error
 	TimedOut                // deadline exceeded: the latency is a lower bound
+	Lapsed                  // like Failed, but any delay can cause it, as it can the loss of a lease
 )
 
 // Operation does the work of one slot. Its context carries the deadline.
@@ -45,6 +46,7 @@ type Op struct {
 	clock  *timer.Clock
 	timer  timer.Timer
 	marked time.Duration
+	sleeps int
 	stages [MaxStages]time.Duration // notReached for a stage that the operation did not reach
 	ends   [MaxStages]time.Duration // since the start of the run; 0 unless End was called for the stage
 }
@@ -73,6 +75,7 @@ func (o *Op) Skip() { o.marked = o.clock.Now() }
 // to no stage; see Outside. It returns early if the run is stopped.
 func (o *Op) Sleep(d time.Duration) {
 	if d > 0 {
+		o.sleeps++
 		o.Outside(func() { _ = o.timer.Wait(o.clock.Now() + d) })
 	}
 }

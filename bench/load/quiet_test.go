@@ -8,89 +8,163 @@ import (
 	"time"
 
 	"lockcost/env/timer"
+	"lockcost/results/latency"
 )
 
+const ms = time.Millisecond
+
+// moment returns a moment at an offset from a start, of which all is lost.
+func moment(start time.Time, from, length time.Duration) Moment {
+	return Moment{From: start.Add(from), To: start.Add(from + length), Lost: length}
+}
+
 // simulate returns a minute of operations at 1000 a second, which take 1 ms unless the server stalls or there is a
-// burst of noise. The bursts take 5 % of the time. If scripted is set, another one begins with each stall.
-func simulate(stall, every time.Duration, scripted bool) (all []timing, noise disturbances) {
-	const ms = time.Millisecond
+// burst of noise, and those that are quiet. The bursts take 5 % of the time.
+func simulate(stall, every time.Duration) (all, quiet []timing) {
 	random, start := rand.New(rand.NewPCG(1, 2)), time.Now()
 	var moments []Moment
 	var burstEnd time.Duration
 	for due := time.Duration(0); due < time.Minute; due += ms {
-		if due >= burstEnd && (random.IntN(220) == 0 || scripted && due%every == 0) {
+		if due >= burstEnd && random.IntN(220) == 0 {
 			burstEnd = due + time.Duration(2+random.IntN(19))*ms
-			moments = append(moments, Moment{start.Add(due), start.Add(burstEnd), burstEnd - due, true})
+			moments = append(moments, moment(start, due, burstEnd-due))
 		}
-		all = append(all, timing{due: due, latency: ms + max(stall-due%every, min(burstEnd-due, 3*ms), 0)})
+		took := ms + max(stall-due%every, min(burstEnd-due, 3*ms), 0)
+		all = append(all, timing{due: due, done: due + took, latency: took})
 	}
-	return all, acquireSensitivity.disturbances(moments, start)
+	n := noiseOf(moments, start, acquireBacklog)
+	return all, slices.DeleteFunc(slices.Clone(all), func(t timing) bool { return n.disturbs(t, ms) })
 }
 
-func TestPickQuiet_LeavesOutNoise(t *testing.T) {
-	all, noise := simulate(0, time.Second, false)
-	quiet, disturbed := pickQuiet(all, noise, serverStalls(all, noise))
-	slow := slices.ContainsFunc(quiet, func(t timing) bool { return t.latency > time.Millisecond })
-	if slow || len(quiet)+disturbed != len(all) || disturbed > len(all)/7 {
-		t.Errorf("kept %d of %d, with %d disturbed and slow = %v; want most, and no slow one",
-			len(quiet), len(all), disturbed, slow)
+func TestNoise_LeavesOutBursts(t *testing.T) {
+	all, quiet := simulate(0, time.Second)
+	slow := slices.ContainsFunc(quiet, func(t timing) bool { return t.latency > ms })
+	if slow || len(all)-len(quiet) > len(all)/7 {
+		t.Errorf("kept %d of %d, with slow = %v; want most, and no slow one", len(quiet), len(all), slow)
 	}
-	if quiet, _ = pickQuiet(all, nil, nil); len(quiet) != len(all) {
-		t.Errorf("kept %d of %d without any evidence of noise", len(quiet), len(all))
+	if (noise{}).disturbs(timing{done: time.Hour, latency: time.Hour}, ms) {
+		t.Error("a slow operation counts as disturbed without any evidence of noise")
 	}
 }
 
-func TestPickQuiet_StallsKeepTheirShare(t *testing.T) {
+func TestNoise_StallsKeepTheirShare(t *testing.T) {
 	for stall, every := range map[time.Duration]time.Duration{30e6: time.Second, 450e6: 9 * time.Second} {
 		share := func(all []timing) float64 {
 			slow := slices.DeleteFunc(slices.Clone(all), func(t timing) bool { return t.latency < stall/2 })
 			return float64(len(slow)) / float64(len(all))
 		}
-		for _, scripted := range []bool{false, true} {
-			all, noise := simulate(stall, every, scripted)
-			quiet, _ := pickQuiet(all, noise, serverStalls(all, noise))
-			if got, want := share(quiet), share(all); math.Abs(got-want) > want/20 {
-				t.Errorf("stalls of %v, scripted = %v: their share is %.4f, want %.4f", stall, scripted, got, want)
-			}
+		all, quiet := simulate(stall, every)
+		if got, want := share(quiet), share(all); math.Abs(got-want) > want/20 {
+			t.Errorf("stalls of %v: their share is %.4f, want %.4f", stall, got, want)
 		}
 	}
 }
 
-// A job that pays for 200 ms is disturbed by a burst at its end, but not by one while it waits.
-func TestPickQuiet_LongJob(t *testing.T) {
-	for at, want := range map[time.Duration]int{0: 0, 100e6: 1, 195e6: 0} {
-		quiet, _ := pickQuiet([]timing{{latency: 200e6}}, disturbances{{period: period{at, at + 2e6}}}, nil)
-		if len(quiet) != want {
-			t.Errorf("with a burst after %v, %d jobs were kept, want %d", at, len(quiet), want)
+// A job that takes 200 ms is disturbed by a burst while it works, but not by one while it waits for the provider.
+func TestNoise_LongJob(t *testing.T) {
+	start := time.Now()
+	for _, c := range []struct {
+		calls int
+		burst time.Duration
+		want  bool
+	}{{1, 0, true}, {1, 98 * ms, false}, {1, 195 * ms, true}, {2, 50 * ms, false}, {2, 98 * ms, true}} {
+		n := noiseOf([]Moment{moment(start, c.burst, 2*ms)}, start, jobBacklog)
+		if got := n.disturbs(timing{done: 200 * ms, latency: 200 * ms, sleeps: c.calls}, 200*ms); got != c.want {
+			t.Errorf("%+v: disturbed = %v", c, got)
 		}
 	}
 }
 
-// A script takes 40 ms to start, and then stalls the lock server. That could explain any delay at the ledger.
+// collect records a second of operations that take 1 ms, except for what change does to them.
+func collect(t *testing.T, moments func(start time.Time) []Moment, change func(*sample)) *Recording {
+	t.Helper()
+	plan := Plan{Rate: 1000, Duration: time.Second, NewTimer: timer.New, Noise: func([]Moment) []Moment { return nil }}
+	d := newDriver(t.Context(), plan, make([]Job, 1))
+	c, err := newCollector(d)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.timer.Close()
+	c.addMoments(moments(d.clock.Base))
+	for due := time.Duration(0); due < time.Second; due += ms {
+		s := sample{intended: due, started: due, done: due + ms}
+		change(&s)
+		c.add(s, nil)
+	}
+	c.recorders[0].addQuiet(c.ofAcquire, c.ofJob)
+	c.recorders[0].endInterval(func(int) {})
+	return c.finish()[0]
+}
+
+// A script takes 40 ms to start, and then stalls the lock server for longer than its backlog lasts.
 func TestCollector_StallAfterABurst(t *testing.T) {
-	const ms, burst = time.Millisecond, 40 * time.Millisecond
-	for _, stall := range []time.Duration{30 * ms, 960 * ms} {
-		d := newDriver(t.Context(), Plan{Rate: 1000, NewTimer: timer.New}, make([]Job, 1))
-		c, err := newCollector(d)
-		if err != nil {
-			t.Fatal(err)
+	const burst, stall = 40 * ms, 900 * ms
+	r := collect(t, func(start time.Time) []Moment { return []Moment{moment(start, 0, burst)} }, func(s *sample) {
+		if s.intended >= burst {
+			s.done = max(s.done, burst+stall)
 		}
-		defer c.timer.Close()
-		for due := time.Duration(0); due < time.Second; due += ms {
-			s := sample{intended: due, started: due, done: due + ms}
-			if due >= burst {
-				s.done = max(s.done, burst+stall)
+	})
+	for _, span := range []latency.SpanName{latency.SpanAcquireQuiet, latency.SpanJobQuiet} {
+		if p99 := time.Duration(r.Spans[span].Quantile(0.99)); p99 < stall-3*burst {
+			t.Errorf("a stall of %v gives %s a P99 of %v", stall, span, p99)
+		}
+	}
+}
+
+func TestCollector_Pause(t *testing.T) {
+	const from, length = 400 * ms, 100 * ms
+	pause := func(strained bool) func(time.Time) []Moment {
+		return func(start time.Time) []Moment {
+			m := moment(start, from, length)
+			m.Pause, m.Strained = true, strained
+			return []Moment{m}
+		}
+	}
+	// The pause also catches the operations that were in flight, however long before it they were due.
+	heldUp := func(outcome Outcome) func(*sample) {
+		return func(s *sample) {
+			if s.intended >= from-30*ms && s.intended < from+length {
+				s.done, s.outcome = from+length+20*ms, outcome
 			}
-			c.add(s, nil)
 		}
-		exit := d.clock.Base.Add(burst + stall)
-		c.addQuiet([]Moment{{d.clock.Base, d.clock.Base.Add(burst), burst, true}, {exit, exit.Add(ms), ms, true}})
-		for _, i := range []int{spanAcquireQuiet, spanJobQuiet} {
-			span := c.recorders[0].spans[i]
-			slices.Sort(span.samples)
-			if p99 := time.Duration(span.samples[len(span.samples)*99/100]); (p99 - (stall - 10*ms)).Abs() > 2*ms {
-				t.Errorf("a stall of %v gives %s a P99 of %v, want 10 ms less", stall, span.name, p99)
-			}
+	}
+	for name, c := range map[string]struct {
+		outcome        Outcome
+		strained       bool
+		paused, failed int64
+		slowest        time.Duration // of the quiet acquires
+	}{
+		"slow":              {outcome: Done, slowest: ms},
+		"timed out":         {outcome: TimedOut, paused: 130, slowest: ms},
+		"WAIT gave up":      {outcome: GaveUp, paused: 130, slowest: ms},
+		"lost the lease":    {outcome: Lapsed, paused: 130, slowest: ms},
+		"rejected":          {outcome: Failed, failed: 130, slowest: ms},
+		"during a snapshot": {outcome: Done, strained: true, slowest: 150 * ms},
+	} {
+		r := collect(t, pause(c.strained), heldUp(c.outcome))
+		slowest := time.Duration(r.Recorded[latency.SpanAcquireQuiet].MaxNS)
+		if r.Paused != c.paused || r.Completed-r.Done-r.Paused != c.failed || slowest != c.slowest {
+			t.Errorf("%s: got %+v and a quiet acquire of %v, want %+v", name, r.Counts, slowest, c)
 		}
+		if all := r.Recorded[latency.SpanAcquire]; all.Count != 1000 || all.MaxNS != int64(150*ms) {
+			t.Errorf("%s: got %d samples of up to %d ns, want all of them kept", name, all.Count, all.MaxNS)
+		}
+	}
+}
+
+// Every WAIT times out, and each of them overlaps a burst and a brief pause.
+func TestCollector_NoiseExcusesNoOtherFailure(t *testing.T) {
+	r := collect(t, func(start time.Time) (all []Moment) {
+		for at := time.Duration(0); at < time.Second; at += 100 * ms {
+			brief := moment(start, at+50*ms, 2*ms)
+			brief.Pause = true
+			all = append(all, moment(start, at, 10*ms), brief)
+		}
+		return all
+	}, func(s *sample) { s.done, s.outcome, s.kind = s.intended+100*ms, GaveUp, "unreplicated" })
+	quiet, disturbed := r.Recorded[latency.SpanAcquireQuiet], r.Recorded[latency.SpanAcquire.FailedDisturbed()]
+	if r.Refused["unreplicated"] != 1000 || quiet.Count < 500 || quiet.Count+disturbed.Count != 1000 {
+		t.Errorf("got %+v with %d quiet and %d disturbed samples, want 1000 failures, most of them quiet",
+			r.Counts, quiet.Count, disturbed.Count)
 	}
 }

@@ -2,6 +2,7 @@ package load
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"time"
 
@@ -20,6 +21,8 @@ type recorder struct {
 
 	acquires, jobs   []timing // of the current interval
 	queued, excluded int64
+	// These count the operations whose acquire was disturbed, and those among them that are in excluded.
+	disturbed, excludedDisturbed int64
 }
 
 // These are the indexes into recorder.spans. The spans for Plan.Stages begin at spanStages.
@@ -34,6 +37,8 @@ const (
 	spanRefused
 	spanAcquireFailed
 	spanJobFailed
+	spanAcquireFailedDisturbed
+	spanJobFailedDisturbed
 	spanExcluded
 	spanAcquireQuiet
 	spanJobQuiet
@@ -55,7 +60,9 @@ func newRecorder(job int, plan Plan, start time.Time) *recorder {
 		spanLag: latency.SpanLag, spanQueueing: latency.SpanQueueing, spanPoolWait: latency.SpanPoolWait,
 		spanRefused: latency.SpanRefused, spanExcluded: latency.SpanExcluded,
 		spanAcquireFailed: latency.SpanAcquireFailed, spanJobFailed: latency.SpanJobFailed,
-		spanAcquireQuiet: latency.SpanAcquireQuiet, spanJobQuiet: latency.SpanJobQuiet,
+		spanAcquireFailedDisturbed: latency.SpanAcquire.FailedDisturbed(),
+		spanJobFailedDisturbed:     latency.SpanJob.FailedDisturbed(),
+		spanAcquireQuiet:           latency.SpanAcquireQuiet, spanJobQuiet: latency.SpanJobQuiet,
 		spanWriteQuiet: latency.SpanWriteQuiet, spanEffectQuiet: latency.SpanEffectQuiet,
 	}
 	for _, name := range append(names, plan.Stages...) {
@@ -111,11 +118,16 @@ func (r *recorder) add(s sample, lag, queueing time.Duration, stalls []driverSta
 	if lag > 0 || queueing == 0 {
 		r.spans[spanLag].add(lag, 0)
 	}
-	r.spans[spanPoolWait].add(s.poolWait, 0)
+	if !s.paused {
+		r.spans[spanPoolWait].add(s.poolWait, 0)
+	}
 	until := func(end time.Duration, part latency.SpanName) timing {
 		t := timing{
-			due: s.intended, lag: lag, latency: queueing + end - s.started,
-			stalled: stallOverlap(stalls, s.started, end), excluded: s.excluded,
+			due: s.intended, done: end, latency: queueing + end - s.started,
+			stalled: stallOverlap(stalls, s.started, end), excluded: s.excluded && s.outcome == Done,
+		}
+		if !part.InAcquire() {
+			t.sleeps = s.sleeps
 		}
 		if i := slices.Index(r.stages, part); i >= 0 {
 			t.part = s.stages[i]
@@ -154,13 +166,30 @@ func (r *recorder) add(s sample, lag, queueing time.Duration, stalls []driverSta
 	r.addStages(s, queueing, stalls)
 }
 
-// addQuiet records what pickQuiet picks, and returns how many operations were due in a disturbed moment.
-func (r *recorder) addQuiet(span, partSpan int, all []timing, noise disturbances, stalls []period) int {
-	quiet, disturbed := pickQuiet(all, noise, stalls)
-	for _, t := range quiet {
-		r.spans[span].add(t.latency, t.stalled)
-		if t.part > 0 {
-			r.spans[partSpan].add(t.part, t.stalled)
+// addQuiet records the successful operations of this interval a second time, without those that were disturbed.
+func (r *recorder) addQuiet(ofAcquire, ofJob noise) {
+	for _, t := range r.pick(spanAcquireQuiet, spanWriteQuiet, r.acquires, ofAcquire) {
+		if r.disturbed++; t.excluded {
+			r.excludedDisturbed++
+		}
+	}
+	r.pick(spanJobQuiet, spanEffectQuiet, r.jobs, ofJob)
+}
+
+// pick adds the quiet timings to a span and their parts to another, and returns the disturbed ones.
+func (r *recorder) pick(span, partSpan int, all []timing, n noise) (disturbed []timing) {
+	fastest := time.Duration(math.MaxInt64)
+	for _, t := range all {
+		fastest = min(fastest, t.latency)
+	}
+	for _, t := range all {
+		if n.disturbs(t, fastest) {
+			disturbed = append(disturbed, t)
+		} else if !t.excluded {
+			r.spans[span].add(t.latency, t.stalled)
+			if t.part > 0 {
+				r.spans[partSpan].add(t.part, t.stalled)
+			}
 		}
 	}
 	return disturbed
@@ -171,8 +200,11 @@ func (r *recorder) count(s sample, queueing time.Duration) {
 	if !s.partial {
 		r.recording.Whole.add(s)
 	}
-	if queueing > 0 {
+	if queueing > 0 && !s.paused {
 		r.queued++
+	}
+	if s.disturbed && (s.expired || s.outcome != Done) && !s.acquired() { // addQuiet counts the others
+		r.disturbed++
 	}
 	if s.expired {
 		r.interval.Expired++
@@ -181,26 +213,28 @@ func (r *recorder) count(s sample, queueing time.Duration) {
 	}
 }
 
-// addFailure records an operation that waited in vain. Neither noise nor a driver stall excludes or shortens it.
+// addFailure records an operation that waited in vain. A driver stall neither excludes nor shortens it.
 func (r *recorder) addFailure(s sample, latency time.Duration) {
 	lowerBound := s.expired || s.outcome == TimedOut
-	if !s.partial {
-		r.spans[spanJob].addFailure(latency, lowerBound)
-		if r.watched {
-			r.spans[spanJobQuiet].addFailure(latency, lowerBound)
+	add := func(all, intended, quiet, failed, failedDisturbed int) {
+		r.spans[all].addFailure(latency, lowerBound)
+		r.spans[intended].add(s.done-s.intended, 0)
+		if s.cutOff() {
+			return
 		}
-		r.spans[spanJobFailed].addFailure(latency, lowerBound)
-		r.spans[spanJobIntended].add(s.done-s.intended, 0)
+		if r.spans[failed].addFailure(latency, lowerBound); s.disturbed {
+			r.spans[failedDisturbed].addFailure(latency, lowerBound)
+		} else if r.watched {
+			r.spans[quiet].addFailure(latency, lowerBound)
+		}
+	}
+	if !s.partial {
+		add(spanJob, spanJobIntended, spanJobQuiet, spanJobFailed, spanJobFailedDisturbed)
 	}
 	if s.acquired() {
 		return
 	}
-	r.spans[spanAcquire].addFailure(latency, lowerBound)
-	if r.watched {
-		r.spans[spanAcquireQuiet].addFailure(latency, lowerBound)
-	}
-	r.spans[spanAcquireFailed].addFailure(latency, lowerBound)
-	r.spans[spanAcquireIntended].add(s.done-s.intended, 0)
+	add(spanAcquire, spanAcquireIntended, spanAcquireQuiet, spanAcquireFailed, spanAcquireFailedDisturbed)
 	if len(r.spans) > spanStages && !s.expired {
 		r.spans[spanStages].addFailure(s.done-s.started, lowerBound)
 	}
@@ -234,7 +268,7 @@ func (r *recorder) finish(in latency.DriverStats) *Recording {
 		}
 	}
 	in.Queued = r.queued
-	in.Excluded = r.excluded
+	in.Excluded, in.ExcludedDisturbed = r.excluded, r.excludedDisturbed
 	out.Stats = in
 	return out
 }

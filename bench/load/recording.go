@@ -21,13 +21,14 @@ type Interval struct {
 	Expired       int64
 }
 
-// Counts says how some operations have ended. Offered = Completed + Expired, and Completed = Done + the sums of
-// Refused and Failed.
+// Counts says how some operations have ended. Offered = Completed + Expired, and Completed = Done + Paused + the
+// sums of Refused and Failed.
 type Counts struct {
 	Offered   int64
 	Completed int64
 	Expired   int64 // not started within the timeout
 	Done      int64
+	Paused    int64            // would have failed or expired, but only because this machine was paused
 	Refused   map[string]int64 // counts by the kind that Plan.Classify returns
 	Failed    map[string]int64 // counts by the kind that Plan.Classify returns
 	TimedOut  int64            // the part of Failed that timed out
@@ -40,6 +41,11 @@ func newCounts() Counts { return Counts{Refused: map[string]int64{}, Failed: map
 
 func (c *Counts) add(s sample) {
 	c.Offered++
+	if s.cutOff() {
+		c.Completed++
+		c.Paused++
+		return
+	}
 	if s.expired {
 		c.Expired++
 		return
@@ -48,7 +54,7 @@ func (c *Counts) add(s sample) {
 	switch s.outcome {
 	case Refused, GaveUp:
 		c.Refused[s.kind]++
-	case Failed, TimedOut:
+	case Failed, TimedOut, Lapsed:
 		c.Failed[s.kind]++
 		if s.outcome == TimedOut {
 			c.TimedOut++
@@ -72,9 +78,9 @@ type Recording struct {
 	// Slots is how many operations started or expired, including the warm-up.
 	Slots int64
 	// InWindow counts operations that completed inside the measured window, whatever their
-	// intended start. It is close to Offered unless the system is saturated.
+	// intended start, and those that noise may have held up. It is close to Offered unless the system is saturated.
 	InWindow int64
-	// OnTime counts those of this job's Offered operations that completed inside the window.
+	// OnTime counts those of this job's Offered operations that are in InWindow.
 	OnTime int64
 	// Window is the planned length of the measured window, or its real length if the run was cut short. Rates
 	// are computed by dividing by it.
@@ -82,7 +88,7 @@ type Recording struct {
 	WindowStart time.Time // start of the measured window
 	Interrupted bool      // cut short, by its context or by an error
 	// DisturbedRatio is the share of all operations of the schedule, 0 to 1, whose acquire was due in a disturbed moment
-	// (see Plan.Noise) and succeeded.
+	// (see Plan.Noise).
 	DisturbedRatio float64
 	// Spans has a histogram of the observed durations for each span. Successful operations that a driver stall
 	// delayed are counted in Stats.Excluded, and left out of the spans for the acquire, the job and the stages.

@@ -13,6 +13,8 @@ type sample struct {
 	queued                  bool          // claimed late, because all workers were busy
 	excluded                bool          // part of a burst after a driver stall; see backlog
 	partial                 bool          // see Op.Partial
+	sleeps                  int           // calls of Op.Sleep
+	paused, disturbed       bool          // the collector sets these; see disturbances.hit and Plan.Noise
 	expired                 bool
 	outcome                 Outcome
 	kind                    string // the kind of refusal or failure
@@ -22,6 +24,11 @@ type sample struct {
 
 // acquired reports whether the operation completed its first stage.
 func (s sample) acquired() bool { return s.ends[0] > 0 }
+
+// cutOff reports whether the operation failed because a pause of this machine made it take too long.
+func (s sample) cutOff() bool {
+	return s.paused && (s.expired || s.outcome == TimedOut || s.outcome == GaveUp || s.outcome == Lapsed)
+}
 
 // delays splits the time from the intended to the actual start into lag, caused by the
 // driver, and queueing, caused by the system. Driver stalls during the wait for a worker

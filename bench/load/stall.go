@@ -66,7 +66,8 @@ func (p *stallTracker) observe(from, to time.Duration) {
 		p.count++
 		p.longest = max(p.longest, late)
 		if late-work >= p.minPause {
-			p.pauses = append(p.pauses, Moment{From: p.clock.Base.Add(from), To: p.clock.Base.Add(to), Lost: late - work})
+			base := p.clock.Base
+			p.pauses = append(p.pauses, Moment{From: base.Add(from), To: base.Add(to), Lost: late - work, Pause: true})
 		}
 	}
 }

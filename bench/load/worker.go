@@ -69,7 +69,7 @@ func (w *worker) run() {
 		job := w.jobs[s.job]
 		ctx, cancel := context.WithDeadline(job.ctx, d.clock.Base.Add(s.intended+d.plan.Timeout+d.plan.Hold))
 		o.Slot, o.Partial = s.slot, s.partial
-		o.PoolWait = 0
+		o.PoolWait, o.sleeps = 0, 0
 		for i := range o.stages {
 			o.stages[i], o.ends[i] = notReached, 0
 		}
@@ -82,7 +82,7 @@ func (w *worker) run() {
 		if err != nil {
 			s.outcome, s.kind = d.plan.Classify(err)
 		}
-		s.poolWait = o.PoolWait
+		s.poolWait, s.sleeps = o.PoolWait, o.sleeps
 		s.stages = o.stages
 		s.ends = o.ends
 		w.store(s)

@@ -15,6 +15,7 @@ import (
 	"lockcost/results/assessment"
 	"lockcost/results/latency"
 	"lockcost/results/latency/analysis"
+	"lockcost/results/latency/quiet"
 	"lockcost/results/latency/runstore"
 	"lockcost/results/safety"
 	"lockcost/results/store"
@@ -204,7 +205,8 @@ func (r *review) measureHotKeys(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	r.record.HotKey, r.record.HotKeyBusy = run.Entries[0].HotKey, analysis.StayedBusy(run.Entries[0])
+	today := run.Entries[0]
+	r.record.HotKey, r.record.HotKeyBusy = today.HotKey, quiet.Busy(quiet.Mean(today.Selected()))
 	r.record.Anomalies = append(r.record.Anomalies, run.Anomalies...)
 	return nil
 }
@@ -226,7 +228,7 @@ func (r *review) measureCost(ctx context.Context) error {
 	}
 	comparison := latency.Tables(run.Entries)[0].Job
 	for i, entry := range comparison.Subjects() {
-		r.record.Costs()[i].SetCost(*entry)
+		r.record.Costs()[i].SetCost(analysis.RowOf(comparison, entry))
 	}
 	r.record.CostRatePerS = comparison.JobRate()
 	r.record.Anomalies = append(r.record.Anomalies, run.Anomalies...)

@@ -81,9 +81,6 @@ func coresOf(cpus []int, coreOf func(cpu int) string) (cores []string) {
 // ServerCPUs returns how many CPUs the servers have if they are pinned to some. If they are not, the driver takes one.
 func ServerCPUs(pinned []int) int { return cmp.Or(len(pinned), max(runtime.NumCPU()-1, 1)) }
 
-// ServerCores is ServerCPUs with SMT siblings counted once, if the servers are pinned.
-func ServerCores(pinned []int) int { return cmp.Or(len(coresOf(pinned, coreOf)), ServerCPUs(nil)) }
-
 // coreOf names the core of a CPU. If Linux does not tell, each CPU is a core of its own.
 func coreOf(cpu int) string {
 	siblings, _ := os.ReadFile(fmt.Sprintf("/sys/devices/system/cpu/cpu%d/topology/thread_siblings_list", cpu))

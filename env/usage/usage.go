@@ -7,6 +7,7 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
+	"os"
 	"strconv"
 	"strings"
 	"sync"
@@ -117,6 +118,12 @@ func CPUTime(s *env.Stack) (total time.Duration) {
 		total += used
 	}
 	return total
+}
+
+// OwnCPUTime returns the CPU time of this process so far, or 0 if it is unknown.
+func OwnCPUTime() time.Duration {
+	used, _ := cpuTime(os.Getpid(), false)
+	return used
 }
 
 func readRedis(ctx context.Context, client *redis.Client, owned bool, set func(Kind, float64)) {

@@ -6,6 +6,7 @@ import (
 	"lockcost/plots/text"
 	"lockcost/results"
 	"lockcost/results/latency"
+	"lockcost/results/latency/analysis"
 )
 
 // answer says what the recommended design buys, and what it costs on the first network. It returns "" if that was not
@@ -17,11 +18,14 @@ func answer(r *latency.Record) string {
 	}
 	c := tables[0].Job
 	e := c.Find("intent")
-	if e == nil || e.Cost[latency.SpanJob][results.P99].Interval == nil ||
-		!Comparable(c, e, latency.SpanJob, results.P99) {
+	if e == nil {
 		return ""
 	}
-	added := text.JoinNonEmpty(" ", Cost(e.Cost[latency.SpanJob][results.P99]), UntimedCalls(r.Plan, e.Name()))
+	cost := analysis.RowOf(c, e).Cell(latency.SpanJob, results.P99).Cost
+	if cost.Interval == nil {
+		return ""
+	}
+	added := text.JoinNonEmpty(" ", Cost(cost), UntimedCalls(r.Plan, e.Name()))
 	return fmt.Sprintf("The recommended payment intent (intent) stops a second charge even if the lock's holder dies, "+
 		"and adds %s to the job's P99%s.", added, networkPhrase(r, c.Network))
 }

@@ -22,7 +22,8 @@ func (s Sweep) Caveats() []string {
 		[]string{s.stalls(), s.slowServer(), s.failures(), s.Noise()},
 		serverNotes(s.Environment), text.Clients(s.Environment),
 		[]string{
-			s.rttNote(), abortedNote(r), failoverNote(r), heldUpNote(r), notRunNote(r.Plan), unavailableNote(r.Environment),
+			s.rttNote(), abortedNote(r), repeatedNote(r), failoverNote(r), heldUpNote(r),
+			notRunNote(r.Plan), unavailableNote(r.Environment),
 		}))
 }
 
@@ -112,7 +113,7 @@ func (s Sweep) stalls() string {
 	for _, step := range stepsOf(s.Capacity...) {
 		switch {
 		case step.Stalls.LongestNS() <= step.SLO.LimitNS, mayCauseStalls(step):
-		case step.Outcome == latency.SLOMet && step.Stalls.LongestNS() < int64(notablePause):
+		case step.Outcome == latency.SLOMet && step.Stalls.LongestNS() < int64(latency.NotableDelay):
 		case s.given(step.RatePerS) && step.Stalls.Ratio() > worst.Stalls.Ratio():
 			worst = step
 		case step.Stalls.LongestNS() > longest.Stalls.LongestNS():
@@ -125,7 +126,7 @@ func (s Sweep) stalls() string {
 			"that; look for the cause with SLOWLOG GET and LATENCY DOCTOR.",
 			howOften(len(long)), float64(seen.WatchedNS)/1e9, units.MillisUp(seen.LongestNS()))
 	}
-	if ns := longest.Stalls.LongestNS(); ns > int64(notablePause) && s.Plan.External() {
+	if ns := longest.Stalls.LongestNS(); ns > int64(latency.NotableDelay) && s.Plan.External() {
 		return fmt.Sprintf("At %s, Redis stalled for %s ms; more --rounds would show whether it does at the given rates too.",
 			perSecond(longest.RatePerS), units.MillisUp(ns))
 	}

@@ -1,7 +1,6 @@
 package latencytext
 
 import (
-	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -10,6 +9,7 @@ import (
 
 	"lockcost/plots/text"
 	"lockcost/results"
+	"lockcost/results/hlog"
 	"lockcost/results/latency"
 	"lockcost/results/latency/analysis"
 	"lockcost/results/units"
@@ -22,7 +22,7 @@ func WriteDetails(w io.Writer, r *latency.Record) error {
 		sections = append(sections,
 			text.Section{Lead: []string{"== " + Conditions(r.Plan, c.Conditions)}},
 			latencies(r.Plan, c, "Acquire latency", latency.SpanAcquire), latencies(r.Plan, c, "WAIT alone", latency.SpanWait),
-			latencies(r.Plan, c, "Job latency", latency.SpanJob), outcomes(c), disturbedRounds(r.Plan, c))
+			latencies(r.Plan, c, "Job latency", latency.SpanJob), outcomes(c), disturbedRounds(c))
 	}
 	return text.Write(w, text.Fold(append(sections, code(r), work(r), text.Section{Title: "Not run", Notes: r.Plan.NotRun},
 		text.Section{Title: "Notes", Notes: notes(r)})))
@@ -82,16 +82,18 @@ func fsyncSettings(plan latency.Plan, e results.Environment, entries []latency.E
 func latencies(plan latency.Plan, c latency.Comparison, title string, span latency.SpanName) text.Section {
 	rows := [][]string{{"path", "", "all rounds", "typical round", "intended start", "added, in ms"}}
 	filtered := slices.ContainsFunc(c.Entries, func(e *latency.Entry) bool {
-		return e.Summary[span][results.P50].UnfilteredNS > 0
+		return e.Summary[span][results.P50].UnfilteredNS > 0 || slices.Contains(e.TooNoisy, span)
 	})
 	if filtered {
 		rows[0] = slices.Replace(rows[0], 2, 3, "when quiet", "all moments")
 	}
 	for _, e := range c.Entries {
 		name := rowName(plan, e, span)
+		everything, _, _ := hlog.MergeRounds(e.Unfiltered().Usable(), span) // summarizing has checked the histograms
 		for _, at := range []results.Percentile{results.P50, results.P99, results.P999} {
-			l, ok := e.Summary[span][at]
-			if !ok || !e.Measures(span) {
+			l := e.Summary[span][at]
+			all, ok := everything.At(at)
+			if l.Samples == 0 && (!ok || !slices.Contains(e.TooNoisy, span)) || !e.Measures(span) {
 				continue
 			}
 			pooled, typical, intended := Latency(l), text.Absent, text.Absent
@@ -103,7 +105,7 @@ func latencies(plan latency.Plan, c latency.Comparison, title string, span laten
 			}
 			row := []string{name, at.Title(), pooled, typical, intended, QuoteCost(e.Cost[span][at]).Cell()}
 			if filtered {
-				row = slices.Insert(row, 3, units.Duration(cmp.Or(l.UnfilteredNS, l.ValueNS)))
+				row = slices.Insert(row, 3, units.Duration(all))
 			}
 			rows = append(rows, row)
 			name = ""
@@ -166,6 +168,10 @@ func notes(r *latency.Record) (notes []string) {
 		if o.Errors > 0 {
 			notes = append(notes, fmt.Sprintf("Errors of %s: %s.", e.Label(), o.Kinds()))
 		}
+		if o.Paused > 0 {
+			notes = append(notes, fmt.Sprintf("Pauses of this machine cut off %s of %s, which count as no errors.",
+				units.Count(int(o.Paused), "operation"), e.Label()))
+		}
 		if e.NoJob && e.LedgerQueue != "" {
 			notes = append(notes, fmt.Sprintf("The job of %s at %s/s is not shown, because %s.",
 				e.Label(), units.Rate(e.RatePerS), e.LedgerQueue))
@@ -180,9 +186,9 @@ func notes(r *latency.Record) (notes []string) {
 	return append(append(notes, text.SingleHostNote(r.Plan.Env)...), r.Environment.Notes...)
 }
 
-// badVerdict explains the verdict of a round, unless it is valid or the noise explains it.
+// badVerdict explains the verdict of a round, unless it is valid or does not count.
 func badVerdict(round latency.Round) []string {
-	if len(round.Reasons) == 0 || round.Interrupted || round.Disturbance != "" {
+	if len(round.Reasons) == 0 || round.Interrupted || round.LeftOut {
 		return nil
 	}
 	return []string{string(round.Verdict) + ": " + explainVerdict(round, latency.SpanJob)}

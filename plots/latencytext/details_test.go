@@ -7,29 +7,21 @@ import (
 	"strings"
 	"testing"
 
-	"lockcost/results"
 	"lockcost/results/latency"
 	"lockcost/results/latency/analysis"
 	"lockcost/results/resultstest"
 )
 
-func TestDisturbedRounds_UnknownIsNotZero(t *testing.T) {
-	for _, test := range []struct {
-		env   string
-		noise latency.Noise
-		want  string // other processes, steal, throttled, unrelated writes and driver paused
-	}{
-		{"", latency.Noise{DriverPauseRatio: 0.5}, "[0 % 0 % 0 % 0 MiB/s 50.0 %]"},
-		{results.ExternalEnv, latency.Noise{DriverPauseRatio: 0.5}, "[unknown unknown 0 % unknown 50.0 %]"},
-		{"", latency.Noise{StealRatio: 0.5, OthersHidden: true}, "[unknown 50.0 % 0 % unknown 0 %]"},
-		{"", latency.Noise{OtherProcessesRatio: 0.5, Strained: true}, "[50.0 % unknown 0 % unknown unknown]"},
-	} {
-		test.noise.DisturbedRatio = 0.5
-		c := latency.Comparison{Entries: []*latency.Entry{{Rounds: []latency.Round{{Noise: test.noise}}}}}
-		rows := disturbedRounds(latency.Plan{Stack: latency.Stack{Env: test.env}}, c).Rows
-		if got := fmt.Sprint(rows[len(rows)-1][2:]); got != test.want {
-			t.Errorf("%q, %+v: got %s, want %s", test.env, test.noise, got, test.want)
-		}
+// A pause during a snapshot may be the servers' own work, so it is not named as noise.
+func TestDisturbedRounds(t *testing.T) {
+	c := latency.Comparison{Entries: []*latency.Entry{{Rounds: []latency.Round{
+		{Number: 0},
+		{Number: 1, Noise: latency.Noise{DisturbedRatio: 0.5, DriverPauseRatio: 0.25}},
+		{Number: 2, Noise: latency.Noise{DriverPauseRatio: 0.25, Strained: true}},
+	}}}}
+	const want = "[[2 50.0 % The load generator was paused for 25.0 % of the time]]"
+	if got := fmt.Sprint(disturbedRounds(c).Rows[1:]); got != want {
+		t.Errorf("got %s, want %s", got, want)
 	}
 }
 

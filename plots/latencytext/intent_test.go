@@ -24,7 +24,7 @@ func TestSummary_IntentHasItsCall(t *testing.T) {
 	} {
 		r := fourPaths()
 		r.Entries[3].Path, r.Plan.Paths, r.Plan.Locking = "intent", []string{"setnx", "intent"}, c.locking
-		if err := analysis.Summarize(r.Entries); err != nil {
+		if err := analysis.SummarizeRecord(r); err != nil {
 			t.Fatal(err)
 		}
 		got := summaryOf(t, r) + IntentNote(r)

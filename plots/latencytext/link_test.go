@@ -23,7 +23,7 @@ func bothStates(t *testing.T) *latency.Record {
 		e.ReplicaNagle = i >= 2
 		r.Entries = append(r.Entries, e)
 	}
-	if err := analysis.Summarize(r.Entries); err != nil {
+	if err := analysis.SummarizeRecord(r); err != nil {
 		t.Fatal(err)
 	}
 	return r

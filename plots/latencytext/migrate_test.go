@@ -49,7 +49,7 @@ func TestSummary_JobThatWasMeasuredAgain(t *testing.T) {
 		var r latency.Record
 		var summary strings.Builder
 		content, err := json.Marshal(fields{"schema": "lockcost/run/v10", "plan": fourPaths().Plan, "paths": entries})
-		err = errors.Join(err, json.Unmarshal(content, &r), analysis.Summarize(r.Entries), WriteSummary(&summary, &r))
+		err = errors.Join(err, json.Unmarshal(content, &r), analysis.SummarizeRecord(&r), WriteSummary(&summary, &r))
 		if err != nil {
 			t.Fatal(err)
 		}

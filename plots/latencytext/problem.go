@@ -18,7 +18,10 @@ func Problems(r *latency.Record) string { return strings.Join(problemNotes(r), "
 
 // problemNotes explains the first problem of each kind, and names the other paths that have one like it.
 func problemNotes(r *latency.Record) (notes []string) {
-	for _, alike := range text.GroupBy(analysis.Problems(r.Entries), func(p *analysis.Problem) any {
+	problems := slices.DeleteFunc(analysis.Problems(r.Entries), func(p *analysis.Problem) bool {
+		return p.Kind == analysis.BusyMachine // Withheld has one sentence for all of these
+	})
+	for _, alike := range text.GroupBy(problems, func(p *analysis.Problem) any {
 		return [...]any{p.Kind, p.Bottleneck, holdsUpLedger(p), p.Entry.ReplicaNagle}
 	}) {
 		first, others := alike[0], text.Distinct(alike, func(p *analysis.Problem) string { return p.Entry.Name() })[1:]
@@ -37,9 +40,12 @@ func problemNotes(r *latency.Record) (notes []string) {
 		if len(others) > 0 {
 			note += " The same goes for " + text.List(others, "and") + "."
 		}
+		if first.Kind == analysis.BusyServers {
+			note += " " + adviceForBusyServers(r)
+		}
 		notes = append(notes, note)
 	}
-	return notes
+	return text.NonEmpty(append(notes, Withheld(r)))
 }
 
 // holdsUpLedger reports whether the ledger is the bottleneck of a path that holds a connection while it pays.
@@ -50,6 +56,8 @@ func holdsUpLedger(p *analysis.Problem) bool {
 // ProblemWord returns "failing", "overloaded" or "inconclusive".
 func ProblemWord(p *analysis.Problem) string {
 	switch {
+	case p != nil && p.Kind == analysis.BusyMachine:
+		return "withheld"
 	case !p.IsResult():
 		return "inconclusive"
 	case p.Bottleneck == latency.BottleneckErrors, p.Bottleneck == latency.BottleneckReplica,

@@ -63,6 +63,8 @@ func keptUpNote(r *latency.Record) string {
 		case e.Solo == nil || e.LedgerSync:
 		case r.Plan.Halved(e.Conditions):
 			return ""
+		case e.Solo.LeftOut && (e.Solo.Whole != nil || e.Solo.Verdict != latency.Valid):
+			unknown = append(unknown, name)
 		case e.Solo.Whole != nil || analysis.Saturated(e):
 			slow = append(slow, name)
 		case e.Solo.Verdict != latency.Valid:
@@ -83,6 +85,15 @@ func keptUpNote(r *latency.Record) string {
 func explainBusy(e latency.Entry) string {
 	return fmt.Sprintf("the servers used %.0f %% of their CPU time, and above %.0f %% that tail is this machine's queue",
 		100*analysis.ServersBusy(e), 100*analysis.MaxServersBusy)
+}
+
+// adviceForBusyServers says how to leave lockcost's own servers more room.
+func adviceForBusyServers(r *latency.Record) string {
+	advice := "Lower --job-rate or --rate, or use a machine with more CPUs."
+	if strings.HasPrefix(r.Environment.Ledger(), "MySQL") {
+		advice += " MariaDB needs about half the CPU time of MySQL."
+	}
+	return advice
 }
 
 func explainDisk(e latency.Entry) string {

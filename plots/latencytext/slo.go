@@ -22,7 +22,7 @@ func sloNotes(r *latency.Record) []string {
 // SLOVerdicts returns a paragraph for each SLO that has the outcome for any path of a record, and for each doubt.
 func SLOVerdicts(r *latency.Record, outcome latency.SLOOutcome) (verdicts []string) {
 	checks := slices.DeleteFunc(slices.Clone(r.SLOChecks), func(c latency.SLOCheck) bool { return c.Outcome != outcome })
-	kind := func(c latency.SLOCheck) any { return [...]any{c.SLO, c.Doubt, bothRates(c)} }
+	kind := func(c latency.SLOCheck) any { return [...]any{c.SLO, c.Doubt, bothRates(c), onlyWhenQuiet(r, c)} }
 	for _, alike := range text.GroupBy(checks, kind) {
 		var paths []string
 		first, advice := alike[0], whatDecides(alike[0])
@@ -44,10 +44,19 @@ func SLOVerdicts(r *latency.Record, outcome latency.SLOOutcome) (verdicts []stri
 			preposition = "for"
 		}
 		verdict := text.JoinNonEmpty(" ", "The SLO", first.SLO.String(), "is", string(outcome), bothRates(first),
-			clause(preposition, paths)) + "."
-		verdicts = append(verdicts, text.JoinNonEmpty(" ", verdict, advice))
+			clause(preposition, paths))
+		if onlyWhenQuiet(r, first) {
+			verdict += ", but only without the disturbed moments"
+		}
+		verdicts = append(verdicts, text.JoinNonEmpty(" ", verdict+".", advice))
 	}
 	return verdicts
+}
+
+// onlyWhenQuiet reports whether a check is met, but would not be with all samples, in either state of the replica.
+func onlyWhenQuiet(r *latency.Record, c latency.SLOCheck) bool {
+	other := otherState(r, c)
+	return c.Outcome == latency.SLOMet && (c.OnlyWhenQuiet || other != nil && other.OnlyWhenQuiet)
 }
 
 // bothRates names the rates of a check, or returns "" if all its jobs were whole.
@@ -95,9 +104,6 @@ func checkedPath(r *latency.Record, c latency.SLOCheck) string {
 		name = text.JoinNonEmpty(" ", name, jobConditions(r, c))
 	}
 	if c.Outcome == latency.SLOMet {
-		if c.OnlyWhenQuiet || other != nil && other.OnlyWhenQuiet {
-			name += " (only without the disturbed moments)"
-		}
 		return name
 	}
 	if c.Reconnected {
@@ -134,12 +140,15 @@ func sloEvidence(c latency.SLOCheck) string {
 		value += " if the " + units.Percent(c.FailedRatio) + " that failed count as the slowest"
 	}
 	switch {
-	case c.Outcome == latency.SLOMissed && c.ValueNS <= c.SLO.LimitNS && c.FailedRatio > analysis.MaxErrorRatio:
+	case c.Outcome == latency.SLOMissed && c.ValueNS <= c.SLO.LimitNS &&
+		c.FailedRatio > min(analysis.MaxErrorRatio, 1-c.SLO.Percentile.Quantile()):
 		return failed
 	case c.Outcome == latency.SLOMissed && c.ValueNS <= c.SLO.LimitNS:
 		return "its queue grows without a limit"
 	case c.Doubt == latency.DoubtSkipped:
 		return "not measured"
+	case c.ValueNS == 0 && c.Doubt == latency.DoubtNoise:
+		return "too few quiet samples"
 	case c.ValueNS == 0:
 		return "too few samples"
 	case c.ValueNS == latency.Never:
@@ -169,9 +178,9 @@ func whatDecides(c latency.SLOCheck) string {
 		return "The limit is within the confidence interval, which four times the --rounds would about halve."
 	case latency.DoubtNoise:
 		if c.Disturbance == latency.Throttling {
-			return "CPU throttling can explain the slow operations; a run with a higher CPU quota would decide."
+			return "CPU throttling has disturbed the measurement; a run with a higher CPU quota would decide."
 		}
-		return "Other work on this machine can explain the slow operations; a run without it would decide."
+		return "This machine was too busy; a run without its other work would decide."
 	case latency.DoubtDriver:
 		return "The load generator itself can explain the slow operations; a run with more CPU time for it would decide."
 	case latency.DoubtBacklog:

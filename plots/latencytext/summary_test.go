@@ -56,10 +56,21 @@ func TestDetails_Bursts(t *testing.T) {
 	r.Entries = r.Entries[:2]
 	disturb(r, 50)
 	var details strings.Builder
-	if err := errors.Join(analysis.Summarize(r.Entries), WriteDetails(&details, r)); err != nil {
+	if err := errors.Join(analysis.SummarizeRecord(r), WriteDetails(&details, r)); err != nil {
 		t.Fatal(err)
 	}
 	resultstest.Golden(t, "bursts-details.txt", details.String())
+}
+
+func TestDetails_HaveWhatIsWithheld(t *testing.T) {
+	r := fourPaths()
+	r.Entries = r.Entries[:2]
+	disturb(r, 450)
+	var details strings.Builder
+	if err := errors.Join(analysis.SummarizeRecord(r), WriteDetails(&details, r)); err != nil {
+		t.Fatal(err)
+	}
+	resultstest.Golden(t, "never-calm-details.txt", details.String())
 }
 
 func TestSummary_Golden(t *testing.T) {
@@ -67,8 +78,19 @@ func TestSummary_Golden(t *testing.T) {
 		"unresolved": func(r *latency.Record) {
 			r.Entries[0].Durability = &latency.Durability{Ledger: "not synced"}
 		},
-		"bursts":       func(r *latency.Record) { disturb(r, 50) },
-		"never-calm":   func(r *latency.Record) { disturb(r, 450) },
+		"bursts":     func(r *latency.Record) { disturb(r, 50) },
+		"never-calm": func(r *latency.Record) { disturb(r, 450) },
+		"never-calm-on-your-servers": func(r *latency.Record) {
+			r.Plan.Env = results.ExternalEnv
+			disturb(r, 450)
+		},
+		"ctrl-z": func(r *latency.Record) {
+			eachPath(r, func(e *latency.Entry) {
+				paused := resultstest.Round(6, slices.Repeat([]int64{3e9}, 500)...)
+				paused.Interrupted, paused.LongestPauseNS = true, 3e9
+				e.Rounds = append(e.Rounds, paused)
+			})
+		},
 		"in-container": func(r *latency.Record) { stallRound(r, latency.Noise{OthersHidden: true}) },
 		"paused-in-snapshot": func(r *latency.Record) {
 			stallRound(r, latency.Noise{WindowNS: 2e9, CPUs: 2, DriverPauseRatio: 0.1, Strained: true})
@@ -179,7 +201,7 @@ func TestSummary_Golden(t *testing.T) {
 			r := fourPaths()
 			edit(r)
 			var summary, table strings.Builder
-			err := errors.Join(analysis.Summarize(r.Entries), WriteSummary(&summary, r), runstore.WriteCSV(&table, r))
+			err := errors.Join(analysis.SummarizeRecord(r), WriteSummary(&summary, r), runstore.WriteCSV(&table, r))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -204,7 +226,7 @@ func TestSummary_CalmRun(t *testing.T) {
 		}
 	}
 	var summary strings.Builder
-	if err := errors.Join(analysis.Summarize(r.Entries), WriteSummary(&summary, r)); err != nil {
+	if err := errors.Join(analysis.SummarizeRecord(r), WriteSummary(&summary, r)); err != nil {
 		t.Fatal(err)
 	}
 	resultstest.Golden(t, "calm.txt", summary.String())

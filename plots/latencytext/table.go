@@ -13,23 +13,17 @@ import (
 	"lockcost/results/units"
 )
 
-// Comparable reports whether neither a path nor the baseline of its comparison has a problem in a percentile.
-func Comparable(c latency.Comparison, e *latency.Entry, metric latency.SpanName, at results.Percentile) bool {
-	return analysis.ProblemAt(*e, metric, at) == nil && analysis.ProblemAt(*c.Baseline(), metric, at) == nil
-}
-
-// QuoteAdded quotes what a path adds to a percentile of the baseline. If they are not Comparable, a word says why.
-func QuoteAdded(c latency.Comparison, e *latency.Entry, metric latency.SpanName, at results.Percentile) Quote {
-	own := analysis.ProblemAt(*e, metric, at)
-	switch problem := cmp.Or(own, analysis.ProblemAt(*c.Baseline(), metric, at)); {
+// QuoteAdded quotes what a path adds to a percentile of the baseline. If that is withheld, a word says why.
+func QuoteAdded(cell analysis.Cell) Quote {
+	switch problem := cmp.Or(cell.Problem, cell.BaselineProblem); {
 	case problem == nil:
-		return QuoteCost(e.Cost[metric][at])
+		return QuoteCost(cell.Cost)
 	case problem.Kind == analysis.BusyServers:
 		return Quote{Value: "servers too busy"}
-	case own != nil:
-		return Quote{Value: ProblemWord(own)}
+	case problem.Kind == analysis.BusyMachine:
+		return Quote{Value: ProblemWord(problem)}
 	}
-	return Quote{Value: "inconclusive"}
+	return Quote{Value: ProblemWord(cell.Problem)}
 }
 
 func anyFailed(r *latency.Record) bool {
@@ -140,17 +134,18 @@ func (l layout) rows(acquires, jobs latency.Comparison) (rows [][]string) {
 // cells returns the P50 and the P99 of a metric, and what the path adds. A cost at P99 has room for its interval, and
 // so has a latency if there are no costs.
 func (l layout) cells(c latency.Comparison, e *latency.Entry, metric latency.SpanName) (cells []string) {
-	has := func(at results.Percentile) bool { // with synced commits, the tail is the disk's
-		return e.Measures(metric) && (!e.Control || metric == latency.SpanAcquire) && (!e.LedgerSync || !at.InTail())
+	row := analysis.RowOf(c, e)
+	has := func(at results.Percentile) bool {
+		return row.Has(metric, at) && (!e.Control || metric == latency.SpanAcquire)
 	}
 	for _, at := range []results.Percentile{results.P50, results.P99} {
 		if cells = append(cells, ""); has(at) {
-			cells[len(cells)-1] = QuoteLatency(e.Summary[metric][at]).Short(!l.costs)
+			cells[len(cells)-1] = QuoteLatency(row.Cell(metric, at).Latency).Short(!l.costs)
 		}
 	}
 	for _, at := range l.added(metric) {
 		if cells = append(cells, ""); has(at) && e.Cost != nil {
-			cells[len(cells)-1] = QuoteAdded(c, e, metric, at).Short(at.InTail())
+			cells[len(cells)-1] = QuoteAdded(row.Cell(metric, at)).Short(at.InTail())
 		}
 	}
 	return cells

@@ -25,7 +25,7 @@ func degrade(t *testing.T, r *latency.Record) *latency.Record {
 	bad := &r.Entries[2].Rounds[1]
 	bad.Verdict, bad.Reasons = latency.Invalid, []latency.Reason{latency.ReasonDriverStalls}
 	bad.Driver.Excluded, bad.Warnings = 300, []string{"drift: it went up"}
-	if err := analysis.Summarize(r.Entries); err != nil {
+	if err := analysis.SummarizeRecord(r); err != nil {
 		t.Fatal(err)
 	}
 	return r

@@ -29,11 +29,15 @@ func Warnings(r *latency.Record) []string {
 			delayed = slices.DeleteFunc(delayed, func(e *latency.Entry) bool { return slices.Contains(slow, e) })
 		}
 	}
+	omitted := leftOut(mostLeftOut(r))
+	if omitted != "" {
+		omitted = strings.TrimSuffix(omitted, ".") + "; see --details."
+	}
 	return text.NonEmpty([]string{
 		errorNote(entries), abortedNote(r), failoverNote(r),
 		text.JoinNonEmpty(" ", halvedNote(r), r.RateNote, keptUpNote(r)),
 		utilizationNote(r, entries), rttNote(delayed), stalls, heldUpNote(r),
-		Disturbed(r), leftOutOfSummary(r.Entries),
+		repeatedNote(r), Disturbed(r), omitted,
 		SkippedJobs(r), notRunNote(r.Plan), unavailableNote(r.Environment), releaseNote(r),
 		LinkOf(r).note, strings.Join(serverNotes(r.Environment), " "),
 	})
@@ -119,53 +123,39 @@ func missedRTT(entries []*latency.Entry) string {
 	return ""
 }
 
-// notablePause is longer than the delays that any shared machine has now and then.
-const notablePause = 50 * time.Millisecond
-
-// stallNote reports the stalls of the acquire. It reports those of the job too, unless they are just the same
-// stalls. It blames a server only for a stall that this machine's noise cannot explain, and otherwise only
-// names the operation that took longest.
+// stallNote reports the stalls of the acquire. It reports those of the job too, unless they are just the same stalls.
 func stallNote(r *latency.Record) string {
-	var stalls, outliers []string
+	var stalls []string
 	var example string
 	var reportedNS int64
 	subject, caveat := "A server", ""
 	for _, span := range latency.Metrics {
 		s := analysis.FindStalls(r.Entries, span)
 		// The ledger runs at a low priority, so its short pauses matter only if they raise a P99.
-		notable := span == latency.SpanAcquire || s.LongestNS > int64(notablePause) || s.Worst != nil
+		notable := span == latency.SpanAcquire || s.LongestNS > int64(latency.NotableDelay) || s.Worst != nil
 		if notable && s.LongestNS > 2*reportedNS {
 			reportedNS = s.LongestNS
-			switch {
-			case s.Ambiguous:
+			switch n := s.Round.Noise; {
+			case n.Strained && 2*n.PausedNS() > s.LongestNS:
 				subject, caveat = "Something", "The whole machine was held up in the same round, "+
 					"perhaps because a server forked, grew or wrote to disk."
-			case s.OthersHidden:
+			case n.OthersHidden:
 				subject, caveat = "Something", "It may have been a process that lockcost cannot see from here."
 			}
 			stalls = append(stalls, fmt.Sprintf("during the %s, which took up to %s", span, units.Duration(s.LongestNS)))
-		} else if o := s.Slowest; o.NS > max(2*reportedNS, o.MedianNS+int64(notablePause)) {
-			reportedNS = o.NS
-			outliers = append(outliers, fmt.Sprintf("%s of %s took %s (%s times its P50)",
-				span, o.Entry.Name(), units.Duration(o.NS), units.Int(o.NS/o.MedianNS)))
 		}
-		if s.Worst == nil || example != "" || s.Worst.Disturbed(span) {
+		if s.Worst == nil || example != "" {
 			continue
 		}
-		if p99 := s.Worst.Summary[span][results.P99]; reportedNS > 0 && p99.TypicalNS > 0 &&
-			2*p99.TypicalNS < p99.ValueNS {
+		if p99 := s.Worst.Summary[span][results.P99]; p99.TypicalNS > 0 && 2*p99.TypicalNS < p99.ValueNS && stalls != nil {
 			example = fmt.Sprintf("The %s P99 of %s is %s, but only %s in a typical round.",
 				span, s.Worst.Name(), Latency(p99), units.Duration(p99.TypicalNS))
 		}
 	}
-	var sentences []string
-	if stalls != nil {
-		sentences = append(sentences, subject+" stalled "+strings.Join(stalls, ", and ")+".", caveat)
+	if stalls == nil {
+		return ""
 	}
-	if outliers != nil {
-		sentences = append(sentences, "One "+strings.Join(outliers, ", and one ")+".")
-	}
-	return text.JoinNonEmpty(" ", append(sentences, example)...)
+	return text.JoinNonEmpty(" ", subject+" stalled "+strings.Join(stalls, ", and ")+".", caveat, example)
 }
 
 func heldUpNote(r *latency.Record) string {

@@ -158,17 +158,23 @@ type Remedy struct {
 	// Cost is the latency that the remedy adds to a job whose payment takes no time.
 	Cost    map[results.Percentile]latency.Cost `json:"cost,omitempty"`
 	Problem analysis.ProblemKind                `json:"problem,omitempty"` // why Cost is inconclusive
-	// Disturbed is set if Cost is probably too high (see latency.Entry.Disturbed). LeftOutRatio is the share of the
-	// samples, 0 to 1, that it leaves out because they were disturbed.
-	LeftOutRatio float64    `json:"left_out_ratio,omitempty"`
-	Disturbed    bool       `json:"disturbed,omitempty"`
-	Safety       safety.Row `json:"safety"` // only a few faults are tested
+	// LeftOutRatio is the share of the samples, 0 to 1, that Cost leaves out because they were disturbed.
+	LeftOutRatio float64 `json:"left_out_ratio,omitempty"`
+	// Disturbed is set in a stored review whose Cost has the disturbed samples, and is probably too high.
+	Disturbed bool       `json:"disturbed,omitempty"`
+	Safety    safety.Row `json:"safety"` // only a few faults are tested
 }
 
-// SetCost copies the cost and the work of a summarized path.
-func (r *Remedy) SetCost(e latency.Entry) {
-	r.Work, r.Cost = analysis.WorkOf(e), e.Cost[latency.SpanJob]
-	r.Disturbed, r.LeftOutRatio = e.Disturbed(latency.SpanJob), analysis.LeftOutRatio(e, latency.SpanJob)
+// SetCost copies the cost and the work of a path.
+func (r *Remedy) SetCost(row analysis.Row) {
+	e := *row.Entry
+	r.Work, r.Cost = analysis.WorkOf(e), map[results.Percentile]latency.Cost{}
+	for _, at := range results.Percentiles {
+		if cost := row.Cell(latency.SpanJob, at).Cost; cost.Rounds > 0 {
+			r.Cost[at] = cost
+		}
+	}
+	r.LeftOutRatio = analysis.LeftOutRatio(e, latency.SpanJob)
 	if problem := analysis.ProblemOf(e, latency.SpanJob); problem != nil {
 		r.Problem = problem.Kind
 	}

@@ -182,7 +182,7 @@ func (h *Histogram) Encode() string {
 func Record(name latency.SpanName, observed, adjusted *Histogram) results.Span {
 	span := observed.Span()
 	span.AdjustedNS = adjusted.lowerPercentiles(observed)
-	partOf := func(s latency.SpanName) bool { return name == s || name == s.Quiet() }
+	partOf := func(s latency.SpanName) bool { return name == s || name == s.Quiet() || name == s.FailedDisturbed() }
 	if slices.ContainsFunc(latency.PooledSpans, partOf) {
 		span.Histogram = observed.Encode()
 		if adjusted.sum < observed.sum*(1-1e-9) { // sums of merged histograms differ by rounding

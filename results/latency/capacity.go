@@ -143,7 +143,7 @@ type Step struct {
 	PlainP99NS int64 `json:"plain_command_p99_ns,omitempty"`
 	// Overloaded is set if most rounds fell behind, so that a longer run would be slower.
 	Overloaded bool `json:"overloaded,omitempty"`
-	Disturbed  bool `json:"disturbed,omitempty"` // see Entry.Disturbed
+	Disturbed  bool `json:"disturbed,omitempty"` // see Entry.Disturbed and Entry.TooNoisy
 	// Bottleneck is set if the step is beyond the path's limit, or beyond what this machine can measure.
 	Bottleneck Bottleneck `json:"bottleneck,omitempty"`
 	// Transient is set if that bottleneck came and went, so that it says nothing about the rate.

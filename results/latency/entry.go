@@ -42,6 +42,8 @@ type Entry struct {
 	FailedSolo *Round `json:"failed_solo,omitempty"`
 	// IdleStalls are those of Redis without any load, right after a step in most of whose rounds it has stalled.
 	IdleStalls ServerStalls `json:"idle_stalls,omitzero"`
+	// TooNoisy lists the Metrics that lack a percentile because too few of their samples were quiet. quiet.Pick sets it.
+	TooNoisy []SpanName `json:"too_noisy,omitempty"`
 	// Summary holds the percentiles of the Usable rounds, for each of PooledSpans.
 	Summary map[SpanName]map[results.Percentile]Latency `json:"summary"`
 	// Cost holds the differences from the baseline, for acquire and job. A difference is missing if

@@ -19,6 +19,7 @@ type Noise struct {
 	// DriverPauseRatio is the share of the window, 0 to 1, in which the driver was stalled by something other than its
 	// own work.
 	DriverPauseRatio float64 `json:"driver_pause_ratio,omitempty"`
+	LongestPauseNS   int64   `json:"longest_pause_ns,omitempty"`   // of the driver or of a CPU of the servers
 	OtherWritesBytes int64   `json:"other_writes_bytes,omitempty"` // written to disk for unrelated processes
 	// QuotaCPUs is the CPU quota of lockcost's cgroup, and ThrottledRatio the share of the time of the CPUs, 0 to 1, for
 	// which the kernel has enforced it.
@@ -40,8 +41,16 @@ func (n Noise) WriteRate() float64 {
 	return 1e9 * float64(n.OtherWritesBytes) / float64(max(n.WindowNS, 1))
 }
 
-// MinStall is the shortest stall of a server that can be told from noise that has gone unseen.
-const MinStall = 4 * time.Millisecond
+// PausedNS returns for how long the driver or a CPU of the servers did not run.
+func (n Noise) PausedNS() int64 {
+	return int64((n.StealRatio*float64(n.CPUs) + n.DriverPauseRatio) * float64(n.WindowNS))
+}
+
+// LongPause is the length of a pause from which its round is measured again.
+const LongPause = 500 * time.Millisecond
+
+// Repeated reports whether another round has taken the place of this one, because of a LongPause.
+func (r Round) Repeated() bool { return r.Interrupted && time.Duration(r.LongestPauseNS) >= LongPause }
 
 // Disturbance names the kind of noise that disturbed a round most.
 type Disturbance string
@@ -73,48 +82,73 @@ func (d Disturbance) Title() string {
 	return "pauses of the load generator"
 }
 
-// Selection says which samples of a round count. analysis.Summarize sets it.
+// Selection says which samples of a round count. quiet.Pick sets it.
 type Selection struct {
 	// QuietOnly lists the Metrics of which only the quiet moments count (see SpanName.Quiet).
 	QuietOnly []SpanName `json:"quiet_only,omitempty"`
-	// LeftOut is set if none of the samples count, because the round had hardly a quiet moment.
+	// LeftOut is set if none of the samples count, because the machine was too busy.
 	LeftOut bool `json:"left_out,omitempty"`
-	// FromIntended is set in such a round if the other Metrics count from the intended start (see SpanName.Intended).
-	// The driver then stalls so often that few samples would remain without the operations that it has started late.
+	// FromIntended is set if the other Metrics have disturbed samples, and count from the intended start (see
+	// SpanName.Intended). Few would remain without the operations that the driver has started late.
 	FromIntended bool `json:"from_intended,omitempty"`
 }
 
 // Filtered reports whether the disturbed moments are left out of a span.
 func (s Selection) Filtered(span SpanName) bool { return slices.Contains(s.QuietOnly, span) }
 
-// Selected returns the path's rounds as their Selection describes them, with the chosen spans in the place of the
-// Metrics.
+// Picked returns the round with the spans of its Selection in the place of the Metrics.
+func (r Round) Picked() Round {
+	r.Spans = maps.Clone(r.Spans)
+	for _, metric := range Metrics {
+		if r.Filtered(metric) {
+			r.Spans[metric] = r.Spans[metric.Quiet()]
+		} else if span, ok := r.Spans[metric.Intended()]; ok && r.FromIntended {
+			span.TimedOutNS = r.Spans[metric].TimedOutNS
+			r.Spans[metric], r.Driver.Excluded = span, 0
+		}
+	}
+	if r.Filtered(SpanAcquire) {
+		r.Spans[SpanWrite] = r.Spans[SpanWrite.Quiet()]
+		// The driver's stalls say something about the driver only if they have spoiled more than the noise has.
+		if float64(r.Driver.Excluded-r.Driver.ExcludedDisturbed) < r.DisturbedRatio*float64(r.Offered) {
+			r.Driver.Excluded = 0
+		}
+	}
+	return r
+}
+
+// PickedFailures counts the failed operations among those that the Selection picks. Those that failed at once have no
+// sample to go by, so they get the share of all operations.
+func (r Round) PickedFailures(span SpanName) int64 {
+	failed, _ := r.Failures(span)
+	if !r.Filtered(span) {
+		return failed
+	}
+	atOnce := failed - r.Spans[span.Failed()].Count
+	return failed - r.Spans[span.FailedDisturbed()].Count - int64(r.DisturbedRatio*float64(atOnce))
+}
+
+// Selected returns the Picked rounds of the path, without those that are left out.
 func (e Entry) Selected() (rounds []Round) {
 	for _, round := range e.Rounds {
-		if round.LeftOut {
-			continue
+		if !round.LeftOut {
+			rounds = append(rounds, round.Picked())
 		}
-		round.Spans = maps.Clone(round.Spans)
-		for _, metric := range Metrics {
-			if round.Filtered(metric) {
-				round.Spans[metric] = round.Spans[metric.Quiet()]
-			} else if span, ok := round.Spans[metric.Intended()]; ok && round.FromIntended {
-				span.TimedOutNS = round.Spans[metric].TimedOutNS
-				round.Spans[metric], round.Driver.Excluded = span, 0
-			}
-		}
-		if round.Filtered(SpanAcquire) {
-			round.Spans[SpanWrite] = round.Spans[SpanWrite.Quiet()]
-		}
-		rounds = append(rounds, round)
 	}
 	return rounds
 }
 
-// Disturbed reports whether a span of the path includes disturbances of the machine that could not be left out. Its
-// percentiles above the median are then probably too high.
-func (e Entry) Disturbed(span SpanName) bool {
-	return slices.ContainsFunc(e.Rounds, func(r Round) bool {
-		return r.Disturbance != "" && !r.LeftOut && !r.Filtered(span)
-	})
+// Unfiltered returns a copy of the path in which all moments count.
+func (e Entry) Unfiltered() Entry {
+	e.Rounds = slices.Clone(e.Rounds)
+	for i := range e.Rounds {
+		e.Rounds[i].QuietOnly, e.Rounds[i].LeftOut = nil, false
+	}
+	return e
+}
+
+// Disturbed reports whether the path's samples include disturbances that could not be left out, as happens with hot keys
+// and on the user's servers. Its percentiles above the median are then probably too high.
+func (e Entry) Disturbed() bool {
+	return slices.ContainsFunc(e.Rounds, func(r Round) bool { return r.FromIntended && !r.LeftOut })
 }

@@ -11,12 +11,12 @@ import (
 // Round covers all the slices of its path. Each round uses new keys.
 //
 //	Offered   = Completed + Expired
-//	Completed = Granted + Held + Unreplicated + the sum of Errors
+//	Completed = Granted + Held + Unreplicated + Paused + the sum of Errors
 type Round struct {
 	Number      int       `json:"round"`       // from 0
 	Interleaved int       `json:"interleaved"` // paths sharing the schedule; 1 if solo
 	StartedAt   time.Time `json:"started_at"`
-	Interrupted bool      `json:"interrupted"`
+	Interrupted bool      `json:"interrupted"`       // it does not count as a round, and another one takes its place
 	Aborted     string    `json:"aborted,omitempty"` // the error that interrupted it, such as a dead server
 	Judgment
 	Counts
@@ -65,6 +65,9 @@ type Counts struct {
 	Unreplicated int64            `json:"unreplicated"`
 	Errors       map[string]int64 `json:"errors"`
 	TimedOut     int64            `json:"timed_out,omitempty"` // those of Errors that were timeouts
+	// Paused counts those that timed out, expired or lost their lease because this machine was paused. They are no
+	// failures of the path, and are in no other count but Offered and Completed.
+	Paused int64 `json:"paused,omitempty"`
 	// The parts of Errors and TimedOut that come from operations that already held the lock.
 	FailedAfterAcquire   int64 `json:"failed_after_acquire,omitempty"`
 	TimedOutAfterAcquire int64 `json:"timed_out_after_acquire,omitempty"`
@@ -128,8 +131,8 @@ const (
 	SpanAcquireIntended SpanName = "acquire_intended"
 	SpanJobIntended     SpanName = "job_intended"
 
-	// The acquires and jobs that were due while the machine was not disturbed, and all that waited in vain. A stall of a
-	// server has the same share of them as of all operations.
+	// The acquires and jobs that were due while the machine was not disturbed. A stall of a server has the same share of
+	// them as of all operations.
 	SpanAcquireQuiet SpanName = "acquire_quiet"
 	SpanJobQuiet     SpanName = "job_quiet"
 	SpanWriteQuiet   SpanName = "write_quiet"  // of the acquires in acquire_quiet
@@ -153,6 +156,7 @@ const MinWait = 10 * time.Millisecond
 func (s SpanName) InAcquire() bool {
 	return !slices.Contains([]SpanName{
 		SpanEffect, SpanEffectQuiet, SpanRelease, SpanJob, SpanJobIntended, SpanJobQuiet, SpanJobFailed,
+		SpanJob.FailedDisturbed(),
 	}, s)
 }
 
@@ -170,6 +174,9 @@ func (s SpanName) Intended() SpanName {
 
 // Failed returns the span that repeats those samples of SpanAcquire, SpanJob or SpanKeyWait whose operations failed.
 func (s SpanName) Failed() SpanName { return s + "_failed" }
+
+// FailedDisturbed returns the span that repeats those samples of s.Failed that are not in s.Quiet.
+func (s SpanName) FailedDisturbed() SpanName { return s + "_failed_disturbed" }
 
 // Quiet returns the span that has the quiet moments of SpanAcquire, SpanJob, SpanWrite or SpanEffect.
 func (s SpanName) Quiet() SpanName { return s + "_quiet" }
@@ -201,6 +208,8 @@ type DriverStats struct {
 	StallMaxNS       int64   `json:"driver_stall_max_ns"`
 	CPUBusyRatio     float64 `json:"cpu_busy_ratio"` // utilization of the driver's CPUs, 0 to 1, without polling
 	Overflow         int64   `json:"overflow"`       // samples outside the histograms' range
+	// ExcludedDisturbed counts those of Excluded that were due in a disturbed moment, so that the driver is not to blame.
+	ExcludedDisturbed int64 `json:"excluded_disturbed,omitempty"`
 	// BlocksConnection is set if the path waits for replicas on a connection that all callers of an instance share.
 	BlocksConnection bool `json:"blocks_connection,omitempty"`
 	// The shortest and the mean time for which an acquire and its release together used a connection. They include the

@@ -1,6 +1,18 @@
 package latency
 
-import "slices"
+import (
+	"slices"
+	"time"
+)
+
+// NotableDelay is longer than the delays that any shared machine has now and then.
+const NotableDelay = 50 * time.Millisecond
+
+// IsStall reports whether something that normally takes up to normalNS has stalled, if it took ns.
+func IsStall(ns, normalNS int64) bool {
+	const shortest = 20 * time.Millisecond // a scheduler can keep any server waiting for less
+	return ns > max(2*normalNS, normalNS+int64(shortest))
+}
 
 // ServerStalls are the times in which a Redis primary did not even answer a probe on an idle connection, for example
 // because it ran another client's slow command. Such a stall holds up whichever path has its turn.

@@ -15,7 +15,7 @@ import (
 func TestPlot_EveryVersion(t *testing.T) {
 	t.Parallel()
 	// The table of steps has the P99s even of a sweep on a busy machine, which the first table leaves out.
-	const p99 = ` +lock +\S+ +\S+ ms +[\d.]+ [mµ]s `
+	const p99 = ` +lock +\S+ +\S+ ms +(– +)?[\d.]+ [mµ]s `
 	measured := regexp.MustCompile(`(?s)\n  setnx` + p99 + `.*\n  setnx-wait` + p99)
 	for _, schema := range append([]string{latency.Schema}, runstore.Runs.Earlier...) {
 		dir, figures := t.TempDir(), t.TempDir()

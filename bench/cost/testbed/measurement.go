@@ -20,6 +20,7 @@ import (
 	"lockcost/results"
 	"lockcost/results/latency"
 	"lockcost/results/latency/analysis"
+	"lockcost/results/latency/quiet"
 	"lockcost/workloads"
 	"lockcost/workloads/lock"
 )
@@ -278,7 +279,7 @@ func (m *measurement) annotate(rounds []latency.Round, failovers []string, seen 
 		round.Driver.MinUseNS, round.Driver.MeanUseNS = m.tasks[i].Use.Nanoseconds()
 		round.Driver.BlocksConnection = m.schedule.Paths[i].BlocksConnection(m.plan.Settings())
 		round.Failovers, round.ServersBusyRatio = failovers, serversBusy
-		round.Noise, round.Disturbance = seen, analysis.Disturbance(seen)
+		round.Noise, round.Disturbance = seen, quiet.Disturbance(seen)
 		lockWait, ledgerWait := session.PoolWaits()
 		round.Driver.PoolSize, round.Driver.PoolWaitNS = session.PoolSize, int64(lockWait)
 		round.Driver.LedgerPoolSize, round.Driver.LedgerPoolWaitNS = session.LedgerPoolSize, int64(ledgerWait)
@@ -292,8 +293,8 @@ func (m *measurement) annotate(rounds []latency.Round, failovers []string, seen 
 // addStalls adds what the probe has seen to the rounds of the paths that lock in Redis.
 func (m *measurement) addStalls(rounds []latency.Round) {
 	seen := m.probe.Take()
-	if m.Stack.Owned { // Redis has to share its CPU here
-		seen.LengthsNS = slices.DeleteFunc(seen.LengthsNS, func(ns int64) bool { return analysis.Explains(rounds, ns) })
+	if m.Stack.Owned {
+		seen.LengthsNS = quiet.ServerStalls(seen.LengthsNS, rounds)
 	}
 	for i, path := range m.schedule.Paths {
 		if path.Service() == workloads.Redis {

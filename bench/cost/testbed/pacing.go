@@ -16,7 +16,7 @@ import (
 	"lockcost/results"
 	"lockcost/results/hlog"
 	"lockcost/results/latency"
-	"lockcost/results/latency/analysis"
+	"lockcost/results/latency/quiet"
 	"lockcost/results/stats"
 	"lockcost/workloads"
 	"lockcost/workloads/lock"
@@ -49,7 +49,7 @@ func choosePacing(ctx context.Context, s servers) (driver latency.Driver, err er
 	for range pacingAttempts {
 		watcher := noise.Watch(ctx, s.Stack, false)
 		driver, err = comparePacing(ctx, s, conditions, plan)
-		if seen := watcher.Stop(); err != nil || driver.Spins || analysis.Disturbance(seen) == "" {
+		if seen := watcher.Stop(); err != nil || driver.Spins || quiet.Disturbance(seen) == "" {
 			break
 		}
 	}

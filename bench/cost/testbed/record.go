@@ -145,7 +145,7 @@ func toRounds(recordings []*load.Recording, c latency.Conditions, round int) []l
 
 func toCounts(c load.Counts) latency.Counts {
 	return latency.Counts{
-		Offered: c.Offered, Completed: c.Completed, Expired: c.Expired, Granted: c.Done,
+		Offered: c.Offered, Completed: c.Completed, Expired: c.Expired, Granted: c.Done, Paused: c.Paused,
 		Held: c.Refused[job.KindHeld], Unreplicated: c.Refused[job.KindUnreplicated], Errors: c.Failed,
 		TimedOut: c.TimedOut, FailedAfterAcquire: c.FailedLate, TimedOutAfterAcquire: c.TimedOutLate,
 	}

@@ -27,6 +27,7 @@ func busyEntry(letters string) latency.Entry {
 		case 'w': // nearly every WAIT times out beside an editor, which disturbs the one that does not
 			round = resultstest.WithWaitTimeouts(499, i, 99e6)
 			round.Noise = latency.Noise{WindowNS: 2e9, CPUs: 2, OtherProcessesRatio: 0.03, DisturbedRatio: 0.002}
+			round.Spans[latency.SpanAcquireQuiet] = round.Spans[latency.SpanAcquireFailed]
 		case 'S': // even the fastest is slow
 			round = resultstest.Round(i, repeat(500, 30e6)...)
 			busy(1)
@@ -56,8 +57,9 @@ func TestBusyMachine_NoMissLimitOrCause(t *testing.T) {
 			run := &latency.Record{Entries: []latency.Entry{busyEntry(rounds)}}
 			sweep := resultstest.SweepOf(busyEntry(rounds), p99Within10ms)
 			sweep.Plan.Env, sweep.Entries[0].Series = "process", latency.SeriesLock
+			sweep.Plan.Networks = []results.Network{{}}
 			for _, r := range []*latency.Record{run, sweep} {
-				if err := Summarize(r.Entries); err != nil {
+				if err := SummarizeRecord(r); err != nil {
 					t.Fatal(err)
 				}
 			}

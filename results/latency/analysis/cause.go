@@ -16,8 +16,10 @@ func (s subject) cause(c latency.SLOCheck) (_ latency.Bottleneck, transient bool
 	short := s.shortage(c)
 	lasts := s.lasts(c, short)
 	switch {
-	case s.jobsFail():
+	case s.jobsFail(), c.Outcome == latency.SLOMissed && s.noiseMayDecide(c):
 		return latency.BottleneckErrors, false
+	case s.tooNoisy(c):
+		return latency.BottleneckNoise, true
 	case c.Outcome != latency.SLOMissed && !lasts && (!s.atUsersRate() || !s.stallsBreak(c.SLO)):
 		return "", false
 	case s.replicaChanged() && !poolTooSmall(s.Entry):
@@ -180,7 +182,7 @@ func (s subject) outgrowsPool() bool {
 		return poolTooSmall(s.Entry)
 	}
 	lowest, size := s.lowest(), float64(s.Rounds[0].Driver.PoolSize)
-	hasBaseline := s.RatePerS > lowest.RatePerS && !lowest.Disturbed(latency.SpanAcquire)
+	hasBaseline := s.RatePerS > lowest.RatePerS && !lowest.Disturbed()
 	return poolTooSmall(s.Entry) || hasBaseline && size > 0 && s.RatePerS*lockUse(lowest) > size
 }
 

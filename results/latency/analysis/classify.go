@@ -39,7 +39,7 @@ func Classify(r latency.Round, e latency.Entry, plan latency.Plan, span latency.
 	c := classifier{round: r, plan: plan, span: span, lockless: e.Lockless()}
 	c.invalid.addIf(r.ProxyFault != "", latency.ReasonProxy)
 	c.invalid.addIf(r.Driver.Overflow > 0, latency.ReasonOverflow)
-	c.invalid.addIf(spoiledByStalls(r) && !stalledByNoise(r), latency.ReasonDriverStalls)
+	c.invalid.addIf(spoiledByStalls(r), latency.ReasonDriverStalls)
 	c.checkRate()
 	c.checkTimeouts()
 	c.checkRedisCPU()
@@ -61,14 +61,14 @@ func Classify(r latency.Round, e latency.Entry, plan latency.Plan, span latency.
 	return latency.Valid, nil
 }
 
-// spoiledByStalls reports whether stalls of the driver hit most operations of a round. A driver that is starved of CPU
+// spoiledByStalls reports whether the driver's own stalls hit most operations of a round. A driver that is starved of CPU
 // time also lets operations time out, and those are never excluded, so there only the successful ones are compared.
 // A driver that a server's timeouts keep busy starts its operations late too, but is not starved.
 func spoiledByStalls(r latency.Round) bool {
 	const nearlyAll, longLag, littleCPU = 0.9, 10 * time.Millisecond, 0.5
 	lag, _ := r.Spans[latency.SpanLag].At(results.P50)
 	starved := r.Censored() > 0 && lag > int64(longLag) && r.Driver.CPUBusyRatio < littleCPU
-	excluded := float64(r.Driver.Excluded)
+	excluded := float64(r.Driver.Excluded - r.Driver.ExcludedDisturbed)
 	return excluded > maxExcludedRatio*float64(r.Offered) || starved && excluded >= nearlyAll*float64(r.Granted)
 }
 

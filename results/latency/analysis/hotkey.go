@@ -50,7 +50,7 @@ func hotKeyOf(e latency.Entry) *latency.HotKey {
 		HandOverNS:  stats.Nearest(per(handOverNS, int64(handOvers))),
 		GaveUpRatio: per(float64(c.GaveUp), c.Jobs), OvertakenRatio: per(float64(c.Overtaken), c.Waiters),
 		Requests: per(requests, c.Granted), Payments: per(float64(c.Payments), c.Granted),
-		Disturbed: e.Disturbed(latency.SpanKeyWait),
+		Disturbed: e.Disturbed(),
 	}
 	if e.Solo != nil && !e.Lockless() {
 		// If a waiter is notified of the release, the hand-over takes about as long as two acquires, one for the

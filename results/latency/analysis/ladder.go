@@ -7,6 +7,7 @@ import (
 
 	"lockcost/results"
 	"lockcost/results/latency"
+	"lockcost/results/latency/quiet"
 	"lockcost/results/stats"
 )
 
@@ -27,24 +28,31 @@ func StepOf(r *latency.Record, e latency.Entry) latency.Step {
 		if s.Others = append(s.Others, check); check.Outcome.Worse(s.Outcome) {
 			s.SLOCheck = check
 		}
-		if i == 0 && check.ValueNS > 0 {
-			s.LatencyNS = sloTail(e.Usable(), check.Span, asObserved).Pooled(slo.Percentile.Quantile())
+		if i == 0 {
+			s.LatencyNS, s.UnfilteredNS = observedAt(e, check), observedAt(e.Unfiltered(), check)
 		}
 	}
-	describeNoise(&s, e)
+	s.LeftOutRatio, s.Noise = LeftOutRatio(e, latency.Metrics...), quiet.Mean(e.Rounds)
+	s.Disturbed = e.Disturbed() || of.tooNoisy(s.SLOCheck)
 	s.Others = slices.DeleteFunc(s.Others, func(c latency.SLOCheck) bool { return c.SLO == s.SLO })
 	if blocksConnection(e) {
 		s.PlainP99NS = e.Summary[latency.SpanWrite][results.P99].ValueNS
 	}
 	rejected := func(round latency.Round) bool { return rejections(round) > 0 }
-	if e.Series == latency.SeriesJob && slices.ContainsFunc(counted(unfiltered(e)), rejected) {
+	if e.Series == latency.SeriesJob && slices.ContainsFunc(counted(e.Unfiltered()), rejected) {
 		s.Errors = CountOutcomes(&e).ByKind
 	}
 	s.Bottleneck, s.Transient = of.cause(s.SLOCheck)
-	if s.Bottleneck != "" && of.tooBusyFor(s.SLOCheck) {
-		s.Bottleneck, s.Transient, s.Stalls = latency.BottleneckNoise, true, latency.ServerStalls{}
-	}
 	return s
+}
+
+// observedAt returns the percentile of a check, in which a failed operation counts with the time that it took. It
+// returns 0 with too few operations.
+func observedAt(e latency.Entry, c latency.SLOCheck) int64 {
+	if sloTail(e.Usable(), c.Span, asMeasured).Count() < results.MinSamples(c.SLO.Percentile) {
+		return 0
+	}
+	return sloTail(e.Usable(), c.Span, asObserved).Pooled(c.SLO.Percentile.Quantile())
 }
 
 // stalls returns what the probe has seen while the subject, or a path with which it took turns, was measured.
@@ -147,11 +155,14 @@ func mostRounds(e latency.Entry, match func(latency.Round) bool) bool {
 	return len(rounds) > 0 && 3*len(filter(rounds, match)) >= 2*len(rounds)
 }
 
-// medianOf returns the median of a value over the rounds of a path, which must have some.
+// medianOf returns the median of a value over the Selected rounds of a path, or 0 if it has none.
 func medianOf(e latency.Entry, value func(latency.Round) float64) float64 {
 	var values []float64
 	for _, round := range e.Selected() {
 		values = append(values, value(round))
+	}
+	if values == nil {
+		return 0
 	}
 	return stats.Median(values)
 }

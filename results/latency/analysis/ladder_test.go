@@ -46,8 +46,7 @@ func TestCapacity_Limits(t *testing.T) {
 			eachRound(3, func(r *latency.Round) { r.CPUNS["primary"] = 95e3 }), plain, 8000, latency.BottleneckLockCPU,
 		},
 		"noise": {eachRound(3, func(r *latency.Round) {
-			*r = noisyRound(r.Number, 8e6, busyLoop)
-			r.Disturbance = latency.OtherProcesses
+			*r = resultstest.WithNoise(r.Number, nil, repeat(500, 8e6))
 		}), plain, 8000, latency.BottleneckNoise},
 		"the driver": {
 			eachRound(3, func(r *latency.Round) { r.Verdict = latency.Invalid }), plain, 8000, latency.BottleneckDriver,

@@ -12,8 +12,9 @@ import (
 // Outcomes counts how the operations of one or more paths ended.
 type Outcomes struct {
 	Offered, Granted, Held int64
+	Paused                 int64 // see latency.Counts
 	// Excluded counts the operations that are in no percentile, because they followed a driver stall
-	// or their round is invalid.
+	// on a quiet machine, or their round is invalid.
 	Excluded int64
 	// Errors is the sum of ByKind, which includes the kinds "unreplicated" and "expired".
 	Errors int64
@@ -24,7 +25,7 @@ type Outcomes struct {
 func CountOutcomes(entries ...*latency.Entry) Outcomes {
 	o := Outcomes{ByKind: map[string]int64{}}
 	for _, e := range entries {
-		for _, round := range counted(unfiltered(*e)) {
+		for _, round := range counted(e.Unfiltered()) {
 			o.add(round)
 		}
 	}
@@ -48,11 +49,12 @@ func (o *Outcomes) add(round latency.Round) {
 	if round.Verdict == latency.Invalid {
 		o.Excluded += round.Offered
 	} else {
-		o.Excluded += round.Driver.Excluded
+		o.Excluded += max(round.Driver.Excluded-round.Driver.ExcludedDisturbed, 0)
 	}
 	o.Offered += round.Offered
 	o.Granted += round.Granted
 	o.Held += round.Held
+	o.Paused += round.Paused
 	o.Errors += round.Unreplicated + round.Expired + round.Failed()
 	o.ByKind["unreplicated"] += round.Unreplicated
 	o.ByKind["expired"] += round.Expired
@@ -75,7 +77,7 @@ func (o Outcomes) Kinds() string {
 
 // Failures adds up latency.Round.Failures over the rounds of a path that count.
 func Failures(e latency.Entry, span latency.SpanName) (failed, offered int64) {
-	for _, round := range counted(unfiltered(e)) {
+	for _, round := range counted(e.Unfiltered()) {
 		f, o := round.Failures(span)
 		failed, offered = failed+f, offered+o
 	}
@@ -86,6 +88,54 @@ func Failures(e latency.Entry, span latency.SpanName) (failed, offered int64) {
 func FailedRatio(e latency.Entry, span latency.SpanName) float64 {
 	failed, offered := Failures(e, span)
 	return float64(failed) / float64(max(offered, 1))
+}
+
+// rejections counts the errors of a round that no delay can have caused. A statement that times out also closes its
+// connection, and leaves the outcome of a commit unresolved.
+func rejections(round latency.Round) (total int64) {
+	for kind, n := range round.Errors {
+		afterTimeout := round.TimedOut > 0 && (kind == "ledger-connection" || kind == "ledger-unresolved")
+		if !strings.HasSuffix(kind, "timeout") && !afterTimeout {
+			total += n
+		}
+	}
+	return total
+}
+
+// rejectedRatio is FailedRatio for the rejections alone.
+func rejectedRatio(e latency.Entry, span latency.SpanName) float64 {
+	var rejected int64
+	for _, round := range counted(e.Unfiltered()) {
+		failed, _ := round.FailedIn(span)
+		rejected += min(rejections(round), failed)
+	}
+	_, offered := Failures(e, span)
+	return float64(rejected) / float64(max(offered, 1))
+}
+
+// leftOut returns how many samples of a metric are missing from a path's Selected rounds.
+func leftOut(e latency.Entry, metric latency.SpanName) (n int64) {
+	for _, round := range e.Rounds {
+		if round.LeftOut && !round.Repeated() {
+			n += round.CountsOf(metric).Offered
+		} else if round.Filtered(metric) {
+			n += max(round.Spans[metric].Count, round.Spans[metric.Intended()].Count) - round.Spans[metric.Quiet()].Count
+		}
+	}
+	return n
+}
+
+// LeftOutRatio returns the share of a summarized path's samples, from 0 to 1, that are in no percentile because the
+// machine was disturbed or the driver stalled. It is the highest of the given Metrics that the path measures.
+func LeftOutRatio(e latency.Entry, metrics ...latency.SpanName) (ratio float64) {
+	outcomes := CountOutcomes(&e)
+	for _, metric := range metrics {
+		if e.Measures(metric) && e.HotKey == nil { // no wait for a hot key is left out
+			_, offered := Failures(e, metric)
+			ratio = max(ratio, float64(leftOut(e, metric))/float64(max(offered, 1)), outcomes.Ratio(outcomes.Excluded))
+		}
+	}
+	return ratio
 }
 
 // spanOf returns the span to use in place of the given one for this path. SpanAcquire is replaced by SpanKeyWait

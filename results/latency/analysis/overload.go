@@ -9,48 +9,38 @@ import (
 	"lockcost/results/stats"
 )
 
-// overload returns a Problem of the kind Overloaded, or nil if the path kept up. Its bottleneck is the machine's noise
-// if the machine was too busy (see busy.go), or the path would have kept up without all that this noise can explain.
+// overload returns a Problem of the kind Overloaded, or nil if the path kept up.
 func overload(e latency.Entry, metric latency.SpanName) *Problem {
-	problem := shownOverload(e, metric)
-	if problem != nil && overloadedByNoise(e, metric) {
-		problem.Bottleneck = latency.BottleneckNoise
-	}
-	return problem
-}
-
-// shownOverload is overload for rounds that can be taken at their word.
-func shownOverload(e latency.Entry, metric latency.SpanName) *Problem {
 	problem := &Problem{Kind: Overloaded, Entry: e, Metric: metric}
 	var found bool
-	if problem.Round, found = overloadedRound(e, metric, excused); found {
-		if problem.Bottleneck = bottleneck(problem.Round, metric); problem.Bottleneck == latency.BottleneckLatency {
-			problem.Bottleneck = latency.BottleneckErrors // of several kinds, none of which is frequent by itself
-		}
-	} else if problem.Round, found = overloadedRound(e, metric, nothingExcused); found {
-		problem.Bottleneck = latency.BottleneckNoise
+	if problem.Round, found = overloadedRound(e, metric); found {
+		problem.Bottleneck = bottleneck(problem.Round, metric)
 	}
 	switch {
 	case e.HotKey != nil && e.HotKey.Utilization >= 1 && problem.Round.Verdict != latency.Failing:
-		problem.Bottleneck = keyOrNoise(e)
+		problem.Bottleneck = latency.BottleneckKey
 	case !found:
 		return nil
+	case problem.Bottleneck == latency.BottleneckLatency:
+		problem.Bottleneck = latency.BottleneckErrors // of several kinds, none of which is frequent by itself
+	}
+	if e.Disturbed() && !poolTooSmall(e) && rejectedRatio(e, metric) <= MaxErrorRatio {
+		problem.Bottleneck = latency.BottleneckNoise
 	}
 	return problem
 }
 
-func nothingExcused(latency.Round, latency.SpanName) bool { return false }
-
-// overloadedRound returns a round that shows that a path is overloaded, if the rounds without an excuse suffice for
-// that. A stall in a few rounds is no overload, because its timeouts show in the percentiles, and a cost ignores the
-// slowest quarter of the rounds.
-func overloadedRound(e latency.Entry, metric latency.SpanName, excuse func(latency.Round, latency.SpanName) bool,
-) (_ latency.Round, found bool) {
+// overloadedRound returns a round that shows that a path is overloaded. A stall in a few rounds is no overload, because
+// its timeouts show in the percentiles, and a cost ignores the slowest quarter of the rounds.
+func overloadedRound(e latency.Entry, metric latency.SpanName) (_ latency.Round, found bool) {
 	rejected := func(round latency.Round) int64 {
 		failed, timedOut := round.FailedIn(metric)
 		return failed - timedOut + round.CountsOf(metric).Unreplicated
 	}
-	rounds := filter(counted(e), func(round latency.Round) bool { return !excuse(round, metric) })
+	rounds := counted(e)
+	if rejectedRatio(e, metric) > MaxErrorRatio { // errors outrank noise
+		rounds = counted(e.Unfiltered())
+	}
 	var total int64
 	for _, round := range rounds {
 		total += rejected(round)
@@ -58,10 +48,10 @@ func overloadedRound(e latency.Entry, metric latency.SpanName, excuse func(laten
 	_, offered := Failures(e, metric)
 	switch behind := filter(rounds, func(round latency.Round) bool { return fellBehind(round, metric) }); {
 	case poolTooSmall(e):
-		return e.Rounds[0], true
+		return e.Selected()[0], true
 	case float64(total) > MaxErrorRatio*float64(offered):
 		return slices.MaxFunc(rounds, func(a, b latency.Round) int { return cmp.Compare(rejected(a), rejected(b)) }), true
-	case e.Solo != nil && fellBehind(*e.Solo, metric) && !excuse(*e.Solo, metric):
+	case e.Solo != nil && !e.Solo.LeftOut && fellBehind(*e.Solo, metric):
 		return *e.Solo, true // unlike a round that was interleaved, it has the servers' CPU time
 	case len(behind) > stats.TrimCount(len(e.Usable())):
 		return behind[0], true
@@ -70,9 +60,10 @@ func overloadedRound(e latency.Entry, metric latency.SpanName, excuse func(laten
 }
 
 // poolTooSmall reports whether a path's pool could not carry the rate even if all operations were as fast as the
-// fastest of any round. No noise explains that, and the queue grows for as long as the load lasts.
+// fastest of any round. The queue then grows for as long as the load lasts.
 func poolTooSmall(e latency.Entry) bool {
-	return len(e.Rounds) > 0 && !slices.ContainsFunc(e.Rounds, func(round latency.Round) bool {
+	rounds := e.Selected()
+	return len(rounds) > 0 && !slices.ContainsFunc(rounds, func(round latency.Round) bool {
 		return !hasReason(round, latency.SpanAcquire, latency.ReasonPoolTooSmall)
 	})
 }

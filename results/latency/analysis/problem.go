@@ -30,6 +30,7 @@ const (
 	BusyDisk      ProblemKind = "busy disk"                   // see DiskTooBusy; only from WhyHalved
 	InvalidRounds ProblemKind = "invalid rounds"              // the driver or a proxy spoiled too many samples
 	TooFewSamples ProblemKind = "too few samples"
+	BusyMachine   ProblemKind = "the test machine was too busy" // see latency.Entry.TooNoisy
 )
 
 // IsResult reports whether the problem is a finding about the system, and not a flaw of the measurement. It is false
@@ -51,11 +52,13 @@ func ProblemOf(e latency.Entry, metric latency.SpanName) *Problem {
 	if waits := e.Summary[latency.SpanKeyWait]; waits != nil { // this span excludes no job
 		tooFew, invalid, problem.Needed = waits[results.P99].Samples == 0, nil, results.P99
 	}
-	switch unaudited := filter(e.Usable(), func(r latency.Round) bool { return r.AuditFailure != "" }); {
+	switch unaudited := filter(e.Unfiltered().Usable(), func(r latency.Round) bool { return r.AuditFailure != "" }); {
 	case len(e.Rounds) == 0:
 		problem.Kind = NotMeasured
 	case metric == latency.SpanJob && unaudited != nil:
 		problem.Kind, problem.Round = Unaudited, unaudited[0]
+	case slices.Contains(e.TooNoisy, metric):
+		problem.Kind = BusyMachine
 	case metric == latency.SpanJob && e.LedgerQueue != "":
 		problem.Kind = NoHeadroom
 	case tooFew && invalid != nil:

@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"lockcost/results"
-	"lockcost/results/hlog"
 	"lockcost/results/latency"
+	"lockcost/results/latency/quiet"
 	"lockcost/results/stats"
 )
 
@@ -24,6 +24,17 @@ func CheckSLOs(r *latency.Record, slos []latency.SLO) (checks []latency.SLOCheck
 		}
 	}
 	return checks
+}
+
+// recheckSLOs replaces the verdicts that are stored in a summarized run if they rest on numbers that are withheld.
+func recheckSLOs(r *latency.Record) {
+	for i, c := range r.SLOChecks {
+		for _, now := range CheckSLOs(r, []latency.SLO{c.SLO}) {
+			if now.Path == c.Path && now.RatePerS == c.RatePerS && now.Doubt == latency.DoubtNoise {
+				r.SLOChecks[i] = now
+			}
+		}
+	}
 }
 
 // isChecked reports whether an entry gets a verdict. A path that cannot wait for a replica is measured again after
@@ -78,7 +89,7 @@ func (s subject) check(slo latency.SLO) latency.SLOCheck {
 	if s.jobsFail() {
 		c.FailedRatio = FailedRatio(s.Entry, latency.SpanJob)
 	}
-	c.Disturbance, _ = MainNoise(MeanNoise(s.Rounds))
+	c.Disturbance, _ = quiet.Cause(quiet.Mean(s.Rounds))
 	measured := sloTail(s.Usable(), span, asMeasured)
 	if measured.Count() >= results.MinSamples(slo.Percentile) {
 		c.ValueNS, c.Interval = measured.Pooled(q), measured.Interval(q)
@@ -87,7 +98,7 @@ func (s subject) check(slo latency.SLO) latency.SLOCheck {
 		c.Interval.HighNS = max(c.Interval.HighNS, measured.BurstBound(q))
 	}
 	c.Outcome, c.Doubt = s.verdict(c)
-	c.OnlyWhenQuiet = c.Outcome == latency.SLOMet && above(c, unfiltered(s.Entry).Usable(), asMeasured)
+	c.OnlyWhenQuiet = c.Outcome == latency.SLOMet && above(c, s.Unfiltered().Usable(), asMeasured)
 	return c
 }
 
@@ -95,11 +106,11 @@ func (s subject) check(slo latency.SLO) latency.SLOCheck {
 // evidence can only make that inconclusive. The one exception is a queue that a stall of Redis explains, which is no
 // overload (see backlogged).
 func (s subject) verdict(c latency.SLOCheck) (latency.SLOOutcome, latency.Doubt) {
-	if s.spoiledByNoise(c) {
-		return latency.SLOInconclusive, latency.DoubtNoise
-	}
-	if s.jobsFail() {
+	switch noisy := s.noiseMayDecide(c); {
+	case s.jobsFail(), noisy && rejectedRatio(s.Entry, c.Span) > 1-c.SLO.Percentile.Quantile():
 		return latency.SLOMissed, latency.NoDoubt
+	case noisy:
+		return latency.SLOInconclusive, latency.DoubtNoise
 	}
 	outcome, doubtOf := latency.SLOMet, s.doubtOfPass
 	if s.exceeds(c) {
@@ -109,6 +120,23 @@ func (s subject) verdict(c latency.SLOCheck) (latency.SLOOutcome, latency.Doubt)
 		return latency.SLOInconclusive, doubt
 	}
 	return outcome, latency.NoDoubt
+}
+
+// tooNoisy reports whether a check has no percentile because too few samples were quiet.
+func (s subject) tooNoisy(c latency.SLOCheck) bool {
+	return c.ValueNS == 0 && slices.Contains(s.TooNoisy, c.Span)
+}
+
+// noiseMayDecide reports whether the picked samples cannot decide a check. They are too few, or they are disturbed and
+// too slow, or they would pass only because they lack the failures of the disturbed moments.
+func (s subject) noiseMayDecide(c latency.SLOCheck) bool {
+	if s.tooNoisy(c) {
+		return true
+	}
+	if s.exceeds(c) {
+		return s.Disturbed() && !poolTooSmall(s.Entry)
+	}
+	return c.FailedRatio > 1-c.SLO.Percentile.Quantile() && leftOut(s.Entry, c.Span) > 0
 }
 
 // exceeds reports whether the percentile is above the limit, or the operations form a queue that outgrows any limit.
@@ -126,9 +154,9 @@ func (s subject) doubtOfMiss(c latency.SLOCheck) latency.Doubt {
 	case lacksHeadroom(s.Entry, c):
 		return latency.DoubtHeadroom
 	case behind != nil && behind.Bottleneck == latency.BottleneckDriver,
-		c.ValueNS > c.SLO.LimitNS && !aboveAtBest(s.Entry, c),
+		c.ValueNS > c.SLO.LimitNS && !above(c, s.Usable(), withoutDriverStalls),
 		c.ValueNS <= c.SLO.LimitNS && behind != nil && behind.Bottleneck.Local():
-		return noiseOrDriver(s.Entry, c, behind)
+		return s.noiseOrDriver()
 	case s.Series != "" && !s.atUsersRate() && !s.lasts(c, short): // one event must not end the search for a limit
 		return latency.DoubtStall
 	case short == latency.BottleneckDriver:
@@ -142,7 +170,7 @@ func (s subject) doubtOfMiss(c latency.SLOCheck) latency.Doubt {
 func (s subject) doubtOfPass(c latency.SLOCheck) latency.Doubt {
 	switch behind := overload(s.Entry, c.Span); {
 	case behind != nil && behind.Bottleneck.Local(), s.passDependsOnDriver(c):
-		return noiseOrDriver(s.Entry, c, behind)
+		return s.noiseOrDriver()
 	case c.ValueNS == 0:
 		return latency.DoubtSamples
 	case s.stallsBreak(c.SLO):
@@ -171,15 +199,16 @@ func (s subject) passDependsOnDriver(c latency.SLOCheck) bool {
 	replaced := s.Series == "" && (2*valid >= len(rounds) || valid < stats.MinRounds)
 	samples := func(round latency.Round, span latency.SpanName) []stats.Bucket {
 		if replaced && round.Verdict == latency.Invalid {
-			return withoutNoise(round, span)
+			return withoutDriverStalls(round, span)
 		}
 		return withExcluded(round, span)
 	}
-	return CountOutcomes(&s.Entry).Excluded > 0 && (c.ValueNS == 0 || above(c, rounds, samples))
+	spoiled := func(r latency.Round) bool { return r.Verdict == latency.Invalid || r.Driver.Excluded > 0 }
+	return slices.ContainsFunc(rounds, spoiled) && (c.ValueNS == 0 || above(c, rounds, samples))
 }
 
 // overloaded reports whether most rounds of a sweep's step fell behind. The acquire can be fast at such a rate.
-func (s subject) overloaded() bool { return s.Series != "" && mostRounds(s.Entry, overloadedAnyway) }
+func (s subject) overloaded() bool { return s.Series != "" && mostRounds(s.Entry, backlogged) }
 
 // jobsFail reports whether too many jobs have failed under their locks in most rounds, for a reason that no delay
 // explains. In a run, it applies only if they hold a connection while they pay. The path does not sustain such a rate,
@@ -201,8 +230,9 @@ func lacksHeadroom(e latency.Entry, c latency.SLOCheck) bool {
 	return c.Span == latency.SpanJob && TooBusy(e) || c.ValueNS > c.SLO.LimitNS && mostRounds(e, sharedCPUsBusy)
 }
 
-func noiseOrDriver(e latency.Entry, c latency.SLOCheck, behind *Problem) latency.Doubt {
-	if noiseDecides(e, c) || behind != nil && behind.Bottleneck == latency.BottleneckNoise {
+// noiseOrDriver names the reason why the driver has spoiled operations.
+func (s subject) noiseOrDriver() latency.Doubt {
+	if s.Disturbed() {
 		return latency.DoubtNoise
 	}
 	return latency.DoubtDriver
@@ -220,50 +250,7 @@ func (s subject) stalledOutsideRounds(c latency.SLOCheck) bool {
 	if s.Series != "" { // a sweep has its probe for Redis, which treats all paths alike
 		return int64(HeldUp(s.Entry)) > c.SLO.LimitNS
 	}
-	sameLoad := s.Solo != nil && s.Solo.JobRatePerS == s.JobRatePerS
-	return max(int64(HeldUp(s.Entry)), LongestLeftOut(s.Entry)) > c.SLO.LimitNS ||
-		sameLoad && above(c, append(s.Usable(), *s.Solo), withoutNoise)
-}
-
-// above reports whether the percentile of a check is above its limit in one view of some rounds.
-func above(c latency.SLOCheck, rounds []latency.Round, samples sampleView) bool {
-	return sloTail(rounds, c.Span, samples).Pooled(c.SLO.Percentile.Quantile()) > c.SLO.LimitNS
-}
-
-// A sampleView returns the latencies with which the operations of a round count against an SLO.
-type sampleView func(latency.Round, latency.SpanName) []stats.Bucket
-
-func sloTail(rounds []latency.Round, span latency.SpanName, samples sampleView) stats.Tail {
-	byRound := make([][]stats.Bucket, len(rounds))
-	for i, round := range rounds {
-		byRound[i] = samples(round, span)
-	}
-	return stats.NewTail(byRound)
-}
-
-func asMeasured(round latency.Round, span latency.SpanName) []stats.Bucket {
-	return withFailuresAt(latency.Never, asObserved(round, span), round, span)
-}
-
-// asObserved counts a failed operation with the time that it took. A corrupt histogram has no samples here, and
-// Summarize reports it.
-func asObserved(round latency.Round, span latency.SpanName) []stats.Bucket {
-	observed, _, _ := hlog.Buckets(round, span)
-	return observed
-}
-
-// withFailuresAt gives each failed operation of a round the latency ns, in place of the sample that it may have in the
-// buckets. Those must be in ascending order, and are modified.
-func withFailuresAt(ns int64, buckets []stats.Bucket, round latency.Round, span latency.SpanName) []stats.Bucket {
-	waits := asObserved(round, span.Failed())
-	var due int64 // counted from the intended start, a sample can be in a later bucket
-	for i := range buckets {
-		for ; len(waits) > 0 && waits[0].NS <= buckets[i].NS; waits = waits[1:] {
-			due += waits[0].Count
-		}
-		removed := min(due, buckets[i].Count)
-		buckets[i].Count, due = buckets[i].Count-removed, due-removed
-	}
-	failed, _ := round.Failures(span)
-	return append(buckets, stats.Bucket{NS: ns, Count: failed})
+	sameLoad := s.Solo != nil && !s.Solo.LeftOut && s.Solo.JobRatePerS == s.JobRatePerS
+	return int64(HeldUp(s.Entry)) > c.SLO.LimitNS ||
+		sameLoad && above(c, append(s.Usable(), s.Solo.Picked()), withoutDriverStalls)
 }

@@ -9,9 +9,12 @@ import (
 	"lockcost/results/resultstest"
 )
 
-var busyLoop = latency.Noise{WindowNS: 2e9, CPUs: 2, OtherProcessesRatio: 0.4}
-
 func repeat(n int, ns int64) []int64 { return slices.Repeat([]int64{ns}, n) }
+
+// withTail returns a round in which a fifth of the operations take ns, and the others 100 µs.
+func withTail(ns int64) latency.Round {
+	return resultstest.Round(0, append(repeat(400, 100e3), repeat(100, ns)...)...)
+}
 
 func TestCheckSLOs(t *testing.T) {
 	// Each edit changes a record with ten rounds of 500 operations that take 1 ms.
@@ -36,9 +39,7 @@ func TestCheckSLOs(t *testing.T) {
 	saturated := func(reason latency.Reason) edit {
 		return rounds(10, func(r *latency.Round) { r.Verdict, r.Reasons = latency.Saturated, []latency.Reason{reason} })
 	}
-	noise := func(n latency.Noise) edit {
-		return rounds(10, func(r *latency.Round) { r.Noise, r.Disturbance = n, latency.OtherProcesses })
-	}
+	disturbed := rounds(10, func(r *latency.Round) { r.FromIntended = true }) // as the user's servers can be
 	rejections := rounds(9, func(r *latency.Round) { r.Errors = map[string]int64{"redis-oom": 5} })
 	// The driver starts the operations of a spoiled round late. Those that it has not excluded take ns.
 	spoiled := func(n int, ns int64) edit {
@@ -82,20 +83,15 @@ func TestCheckSLOs(t *testing.T) {
 			r.UnloadedNS = []int64{25e9, 1e7}[r.Number]
 		})}, open, latency.DoubtStall},
 		{"a stall in the solo round", "p99=5ms", []edit{func(r *latency.Record) {
-			r.Entries[0].Solo = new(noisyRound(0, 180e6, latency.Noise{}))
+			r.Entries[0].Solo = new(withTail(180e6))
 		}}, open, latency.DoubtStall},
 		{"a backlog", "p99=1s", []edit{saturated(latency.ReasonBacklog)}, open, latency.DoubtBacklog},
 
-		{"noise explains slow operations", "p99=5ms", []edit{rounds(10, slow(50, 9e6)), noise(busyLoop)},
+		{"disturbed samples show no miss", "p99=5ms", []edit{rounds(10, slow(50, 9e6)), disturbed},
 			open, latency.DoubtNoise},
-		{"but not longer ones than it lasts", "p99=5ms", []edit{
-			rounds(10, slow(50, 300e6)), noise(latency.Noise{WindowNS: 2e9, CPUs: 2, OtherProcessesRatio: 0.02}),
-		}, missed, ""},
-		{"nor the fastest", "p99=500us", []edit{noise(busyLoop)}, missed, ""},
-		{"nor errors", "p99.9=1s", []edit{rejections, noise(busyLoop)}, missed, ""},
-		{"nor that no lock is granted", "p99=1s", []edit{rounds(10, waitTimeouts(500, 0)), noise(busyLoop)}, missed, ""},
-		{"nor a pool that is too small", "p99=1s", []edit{saturated(latency.ReasonPoolTooSmall), noise(busyLoop)},
-			missed, ""},
+		{"but a pass", "p99=10ms", []edit{rounds(10, slow(50, 9e6)), disturbed}, met, ""},
+		{"and errors", "p99.9=1s", []edit{rejections, disturbed}, missed, ""},
+		{"and a pool that is too small", "p99=1s", []edit{saturated(latency.ReasonPoolTooSmall), disturbed}, missed, ""},
 
 		{"above only with driver stalls", "p99=900us", []edit{func(r *latency.Record) {
 			editSpans(r.Entries[0], latency.SpanAcquire, func(s *results.Span) {
@@ -104,7 +100,7 @@ func TestCheckSLOs(t *testing.T) {
 		}}, open, latency.DoubtDriver},
 		{"met only after exclusions", "p99=5ms", []edit{rounds(10, func(r *latency.Round) {
 			r.Driver.Excluded = 35
-			r.Spans[latency.SpanAcquireIntended] = noisyRound(0, 9e6, latency.Noise{}).Spans[latency.SpanAcquire]
+			r.Spans[latency.SpanAcquireIntended] = withTail(9e6).Spans[latency.SpanAcquire]
 		})}, open, latency.DoubtDriver},
 		{"an invalid round", "p99=10ms", []edit{spoiled(1, 1e6)}, met, ""},
 		{"in which Redis stalled", "p99=10ms", []edit{spoiled(1, 80e6)}, open, latency.DoubtDriver},

@@ -1,12 +1,15 @@
-// Package analysis derives the results of a run or a sweep from its record:
+// Package analysis derives the results of a run or a sweep from the samples that package quiet has picked. It computes:
 //
-//   - quiet.go leaves out the disturbed moments, and noise.go says what the noise that remains can explain.
-//   - busy.go keeps a machine that was too busy for that from giving a miss, a limit or a cause.
-//   - classify.go decides whether a round has kept up.
-//   - summary.go computes the percentiles, such as the P99 (Summarize), and cost.go their differences.
-//   - slo.go decides an SLO, cause.go then says why a sweep did not meet it, and overload.go why a round fell behind.
-//   - headroom.go finds the jobs that were too much for this machine.
-//   - ladder.go and capacity.go find the limits and the needs of the paths in a sweep.
+//   - the percentiles, such as the P99, in summary.go, and their differences in cost.go.
+//
+// It then judges:
+//
+//   - whether a round has kept up, in classify.go, and why a path has not, in overload.go;
+//   - whether the jobs were too much for this machine, in headroom.go;
+//   - an SLO, in slo.go, and why a sweep did not meet it, in cause.go;
+//   - the limits and the needs of the paths in a sweep, in ladder.go and capacity.go.
+//
+// Last, problem.go says why a number must not be shown, and cell.go has the table that every report prints.
 package analysis
 
 import (
@@ -16,16 +19,20 @@ import (
 	"lockcost/results"
 	"lockcost/results/hlog"
 	"lockcost/results/latency"
+	"lockcost/results/latency/quiet"
 	"lockcost/results/stats"
 )
 
-// SummarizeRecord is Summarize for the paths of a record. For a sweep, it also computes the limits.
+// SummarizeRecord picks the samples of a record, and summarizes its paths. For a sweep, it also computes the limits.
 func SummarizeRecord(r *latency.Record) error {
+	for _, c := range latency.Comparisons(r.Entries) {
+		quiet.Pick(c, r.Plan)
+	}
 	if err := Summarize(r.Entries); err != nil {
 		return err
 	}
 	if r.Plan.Sweep == nil {
-		recheckBusy(r)
+		recheckSLOs(r)
 		return nil
 	}
 	return summarizeSweep(r)
@@ -44,7 +51,6 @@ func Summarize(entries []latency.Entry) error {
 
 // SummarizeComparison is Summarize for the paths of one comparison.
 func SummarizeComparison(c latency.Comparison) (err error) {
-	selectSamples(c)
 	for _, e := range c.Entries {
 		if e.Summary, err = percentilesOf(*e); err != nil {
 			return fmt.Errorf("%s: %w", e.Label(), err)
@@ -75,9 +81,11 @@ func percentilesOf(entry latency.Entry) (map[latency.SpanName]map[results.Percen
 		if err != nil {
 			return nil, err
 		}
-		everything, err := unfilteredHistogram(entry, span)
-		if err != nil {
-			return nil, err
+		everything := hlog.NewHistogram()
+		if slices.Contains(latency.Metrics, span) && leftOut(entry, span) > 0 {
+			if everything, _, err = hlog.MergeRounds(entry.Unfiltered().Usable(), span); err != nil {
+				return nil, err
+			}
 		}
 		latencies := map[results.Percentile]latency.Latency{}
 		for _, p := range results.Percentiles {

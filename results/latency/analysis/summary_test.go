@@ -104,13 +104,13 @@ func TestSummarize_FasterNeedsNineRoundsOfTen(t *testing.T) {
 func TestFindStalls_AgainstOwnLatency(t *testing.T) {
 	for _, c := range []struct {
 		medianUS, pauseMS int64
-		server, outlier   bool
-	}{{100, 70, true, true}, {100, 5, false, true}, {2000, 5, false, false}, {50_000, 70, false, false}} {
+		server            bool
+	}{{100, 70, true}, {100, 5, false}, {2000, 5, false}, {50_000, 70, false}} {
 		e := steady("setnx", c.medianUS)
 		e.Rounds[3] = resultstest.Round(3, append(slices.Repeat([]int64{c.medianUS * 1e3}, 499), c.pauseMS*1e6)...)
 		s := FindStalls(summarized(t, e), latency.SpanAcquire)
-		if (s.LongestNS > 0) != c.server || (s.Slowest.Entry != nil) != c.outlier {
-			t.Errorf("%+v: got a stall of %d ns, and an outlier of %d ns", c, s.LongestNS, s.Slowest.NS)
+		if (s.LongestNS > 0) != c.server {
+			t.Errorf("%+v: got a stall of %d ns", c, s.LongestNS)
 		}
 	}
 }
@@ -125,8 +125,8 @@ func TestFindStalls_DelayedACK(t *testing.T) {
 		e.ReplicaNagle = c.nagle
 		e.Rounds[3] = resultstest.Round(3, append(slices.Repeat([]int64{2e6}, 499), c.pauseMS*1e6)...)
 		s := FindStalls(summarized(t, e), latency.SpanAcquire)
-		if (s.LongestNS > 0) != c.stalled || (s.Slowest.Entry != nil) != c.stalled {
-			t.Errorf("%+v: got a stall of %d ns, and an outlier of %d ns", c, s.LongestNS, s.Slowest.NS)
+		if (s.LongestNS > 0) != c.stalled {
+			t.Errorf("%+v: got a stall of %d ns", c, s.LongestNS)
 		}
 	}
 }

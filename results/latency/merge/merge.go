@@ -9,6 +9,7 @@ import (
 	"lockcost/results/hlog"
 	"lockcost/results/latency"
 	"lockcost/results/latency/analysis"
+	"lockcost/results/latency/quiet"
 	"lockcost/results/store"
 )
 
@@ -46,7 +47,7 @@ func (d Drivers) Merge(dst *store.Dir[latency.Record]) (_ *latency.Record, err e
 		merged.Entries = append(merged.Entries, entry)
 		merged.Interrupted = merged.Interrupted || len(entry.Rounds) < merged.Plan.Rounds
 	}
-	if err := analysis.Summarize(merged.Entries); err != nil {
+	if err := analysis.SummarizeRecord(merged); err != nil {
 		return nil, err
 	}
 	return merged, dst.Save(merged)
@@ -73,7 +74,7 @@ func (d Drivers) mergePath(i int, merged *latency.Record, dir string) (latency.E
 		if err != nil {
 			return entry, err
 		}
-		round.Disturbance = analysis.Disturbance(round.Noise)
+		round.Disturbance = quiet.Disturbance(round.Noise)
 		classify(&round, rounds, entry, merged.Plan)
 		if err := writeLog(dir, entry, round, intervals); err != nil {
 			return entry, err

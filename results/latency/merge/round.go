@@ -32,6 +32,7 @@ func mergeRounds(rounds []latency.Round, log []hlog.Interval) (latency.Round, er
 		sum.TimedOutAfterAcquire += round.TimedOutAfterAcquire
 		sum.Granted += round.Granted
 		sum.Held += round.Held
+		sum.Paused += round.Paused
 		sum.Unreplicated += round.Unreplicated
 		sum.RatePerS += round.RatePerS
 		sum.AchievedPerS += round.AchievedPerS
@@ -88,6 +89,7 @@ func mergeDriverStats(in *latency.DriverStats, o latency.DriverStats) {
 	in.Workers += o.Workers
 	in.Queued += o.Queued
 	in.Excluded += o.Excluded
+	in.ExcludedDisturbed += o.ExcludedDisturbed
 	in.InFlightAtStart += o.InFlightAtStart
 	in.InFlightAtEnd += o.InFlightAtEnd
 	in.AcquiringAtEnd += o.AcquiringAtEnd

@@ -60,7 +60,7 @@ func writeBench(w io.Writer, r *latency.Record) error {
 	}
 	fmt.Fprint(out, VersionComment(r.Environment))
 	for _, control := range []bool{false, true} {
-		for _, e := range r.Entries {
+		for _, e := range analysis.Rows(r.Entries) {
 			for _, span := range latency.Metrics {
 				if e.Control == control && e.Measures(span) {
 					writeBenchmark(out, e, span)
@@ -85,7 +85,8 @@ var benchPercentiles = []results.Percentile{results.P50, results.P99, results.P9
 
 func benchUnit(at results.Percentile) string { return strings.ToLower(at.Title()) + "-ns" }
 
-func writeBenchmark(w io.Writer, e latency.Entry, span latency.SpanName) {
+func writeBenchmark(w io.Writer, row analysis.Row, span latency.SpanName) {
+	e := *row.Entry
 	name := "BenchmarkCharge/" + BenchName(e, span)
 	if span == latency.SpanAcquire {
 		name = "BenchmarkAcquire/" + BenchName(e, span)
@@ -95,12 +96,15 @@ func writeBenchmark(w io.Writer, e latency.Entry, span latency.SpanName) {
 	for _, round := range e.Usable() {
 		n := round.CountsOf(span).Completed
 		completed += n
-		if metrics := roundMetrics(round, benchSpan(e, span)); metrics != nil && n > 0 {
+		if metrics := roundMetrics(row, round, benchSpan(e, span)); metrics != nil && n > 0 {
 			writeLine(&rounds, name, n, metrics)
 		}
 	}
+	if completed == 0 && len(e.TooNoisy) > 0 { // a gate must find the warning
+		_, completed = analysis.Failures(e, span)
+	}
 	if completed > 0 {
-		writeLine(w, name, completed, BenchMetrics(e, span))
+		writeLine(w, name, completed, BenchMetrics(row, span))
 		fmt.Fprint(w, rounds.String())
 	}
 	if completed > 0 && e.RateOf(span) < e.RatePerS {
@@ -139,18 +143,18 @@ type BenchMetric struct {
 //
 // Package testing prints metrics in the order of their units, and some tools chart the first. So all other units must
 // sort after those of the percentiles.
-func BenchMetrics(e latency.Entry, metric latency.SpanName) (all []BenchMetric) {
-	span := benchSpan(e, metric)
+func BenchMetrics(row analysis.Row, metric latency.SpanName) (all []BenchMetric) {
+	span := benchSpan(*row.Entry, metric)
 	for _, at := range benchPercentiles {
-		if measured, ok := e.Summary[span][at]; ok {
+		if measured := row.Cell(span, at).Latency; measured.Samples > 0 {
 			all = append(all, BenchMetric{float64(measured.ValueNS), benchUnit(at)})
 		}
 	}
-	all = append(all, BenchMetric{analysis.FailedRatio(e, span), "unsuccessful/op"})
-	if e.Disturbed(span) {
+	all = append(all, BenchMetric{analysis.FailedRatio(*row.Entry, span), "unsuccessful/op"})
+	if row.Disturbed() {
 		all = append(all, BenchMetric{1, "warning-DISTURBED"})
 	}
-	switch problem := analysis.ProblemAt(e, metric, results.P99); {
+	switch problem := cmp.Or(row.Cell(metric, results.P99).Problem, row.Cell(metric, results.P50).Problem); {
 	case problem != nil && problem.Kind == analysis.BusyServers:
 		all = append(all, BenchMetric{1, "warning-BUSY"})
 	case problem.IsResult():
@@ -161,9 +165,9 @@ func BenchMetrics(e latency.Entry, metric latency.SpanName) (all []BenchMetric) 
 	return all
 }
 
-func roundMetrics(round latency.Round, span latency.SpanName) (all []BenchMetric) {
+func roundMetrics(row analysis.Row, round latency.Round, span latency.SpanName) (all []BenchMetric) {
 	for _, at := range benchPercentiles {
-		if ns, ok := round.Spans[span].At(at); ok {
+		if ns, ok := round.Spans[span].At(at); ok && row.Has(span, at) {
 			all = append(all, BenchMetric{float64(ns), "round-" + benchUnit(at)})
 		}
 	}

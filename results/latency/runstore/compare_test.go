@@ -53,7 +53,7 @@ func TestGuide_ComparisonFlagsARegression(t *testing.T) {
 		for range 6 {
 			e := noisyRun(t, random, slowdown).Entries[0]
 			result := testing.BenchmarkResult{N: 6000, Extra: map[string]float64{}}
-			for _, m := range BenchMetrics(e, latency.SpanAcquire) {
+			for _, m := range BenchMetrics(analysis.Row{Entry: &e}, latency.SpanAcquire) {
 				result.Extra[m.Unit] = m.Value
 			}
 			out += fmt.Sprintf("BenchmarkAcquire/%s-2\t%s\n", BenchName(e, latency.SpanAcquire), result)

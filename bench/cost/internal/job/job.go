@@ -273,7 +273,7 @@ func Classify(err error) (load.Outcome, string) {
 	case errors.Is(err, lock.ErrUnreplicated):
 		return load.GaveUp, KindUnreplicated
 	case errors.Is(err, lock.ErrLost): // takes precedence over any ledger error that the lost lock caused
-		return load.Failed, lock.Kind(lock.ErrLost)
+		return load.Lapsed, lock.Kind(lock.ErrLost)
 	case errors.Is(err, ledger.ErrStale):
 		return load.Failed, ledger.Kind(err)
 	}

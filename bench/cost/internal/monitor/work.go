@@ -62,15 +62,26 @@ func CountWork(ctx context.Context, meter *usage.Meter, session *workloads.Sessi
 	}
 }
 
-// WatchCPUs starts adding up the CPU time of the servers. The returned function divides it by what their CPUs offer
-// during a load of some length. That is 0 unless lockcost has started the servers, and can read their CPU time.
+// WatchCPUs starts adding up the CPU time of the servers. The returned function divides it by what they may use during
+// a load of some length. That is 0 unless lockcost has started the servers, and can read their CPU time.
 func WatchCPUs(stack *env.Stack) (busy func(time.Duration) float64) {
 	if !stack.Owned {
 		return func(time.Duration) float64 { return 0 }
 	}
-	before := usage.CPUTime(stack)
+	quota := usage.ReadQuota(placement.Current().CPUs())
+	servers, driver := usage.CPUTime(stack), usage.OwnCPUTime()
 	return func(length time.Duration) float64 {
-		used := max(usage.CPUTime(stack)-before, 0) // a server may have died
-		return float64(used) / float64(length) / float64(placement.ServerCPUs(stack.Pinned))
+		cpus := func(used time.Duration) float64 { return float64(max(used, 0)) / float64(length) } // a server may have died
+		return busyRatio(cpus(usage.CPUTime(stack)-servers), cpus(usage.OwnCPUTime()-driver),
+			float64(placement.ServerCPUs(stack.Pinned)), quota.CPUs)
 	}
+}
+
+// busyRatio divides the CPUs that the servers have used by those that they have, or by what the driver has left of a
+// quota if that is less. A quota of 0 is no limit.
+func busyRatio(servers, driver, serverCPUs, quota float64) float64 {
+	if quota > 0 && servers > 0 {
+		serverCPUs = min(serverCPUs, max(quota-driver, servers))
+	}
+	return servers / serverCPUs
 }

@@ -35,9 +35,9 @@ type config struct {
 
 // report is what the subprocess has seen since its last report.
 type report struct {
-	Bursts, Pauses, Throttles []load.Moment
-	OtherCPUTime              time.Duration // including what was too little for a burst
-	Strained                  bool          // see latency.Noise
+	Moments, Pauses []load.Moment // Moments has the bursts of other processes, and the throttling
+	OtherCPUTime    time.Duration // including what was too little for a burst
+	Strained        bool          // see latency.Noise
 }
 
 // A Watcher watches the machine during one schedule. It is not safe for concurrent use.
@@ -54,8 +54,8 @@ type Watcher struct {
 	throttled time.Duration
 
 	// These add up what Moments has seen.
-	others, serversPaused, driverPaused time.Duration
-	strained                            bool
+	others, serversPaused, driverPaused, longestPause time.Duration
+	strained                                          bool
 }
 
 // Watch starts watching. synced says whether a server syncs to disk in every job. It returns nil if FilterEnv is off.
@@ -101,21 +101,17 @@ func (w *Watcher) Moments(driverPauses []load.Moment) []load.Moment {
 		}
 		r.Strained = r.Strained || w.synced
 	}
-	w.others += r.OtherCPUTime
-	w.serversPaused += lost(r.Pauses)
-	w.driverPaused += lost(driverPauses)
-	if r.Strained { // the servers may have caused the pauses
-		w.strained = true
-		return slices.Concat(r.Bursts, r.Throttles)
+	w.others, w.strained = w.others+r.OtherCPUTime, w.strained || r.Strained
+	add := func(total *time.Duration, pauses []load.Moment) {
+		for _, m := range pauses {
+			*total += m.Lost
+			w.longestPause, m.Strained = max(w.longestPause, m.Lost), r.Strained
+			r.Moments = append(r.Moments, m)
+		}
 	}
-	return slices.Concat(r.Bursts, r.Throttles, r.Pauses, driverPauses)
-}
-
-func lost(moments []load.Moment) (total time.Duration) {
-	for _, m := range moments {
-		total += m.Lost
-	}
-	return total
+	add(&w.serversPaused, r.Pauses)
+	add(&w.driverPaused, driverPauses)
+	return r.Moments
 }
 
 // Stop ends the watching, and returns the noise since Watch. That is zero if w is nil.
@@ -130,6 +126,7 @@ func (w *Watcher) Stop() latency.Noise {
 		WindowNS: int64(window), CPUs: len(w.CPUs), OthersHidden: w.owned, Strained: w.strained,
 		OtherProcessesRatio: float64(w.others) / capacity, DriverPauseRatio: float64(w.driverPaused) / float64(window),
 		QuotaCPUs: w.quota.CPUs, ThrottledRatio: float64(w.quota.Throttled()-w.throttled) / capacity,
+		LongestPauseNS: int64(w.longestPause),
 	}
 	if w.process != nil {
 		_ = w.process.Close()

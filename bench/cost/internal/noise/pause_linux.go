@@ -21,6 +21,8 @@ const (
 	period = time.Millisecond
 	// minPause is well above the ordinary lateness of a timer, which includes waking an idle CPU.
 	minPause = 300 * time.Microsecond
+	// minPauseAwake replaces minPause between two sleeps, where the thread can also wait for the Go runtime.
+	minPauseAwake = 20 * time.Millisecond
 )
 
 // tick calls f once in each period from a thread on the given CPUs, until the process exits. paused is for how long the
@@ -34,15 +36,21 @@ func tick(cpus []int, f func(now time.Time, paused time.Duration)) {
 	runtime.LockOSThread()
 	stats, unprepared := prepareThread(cpus)
 	var usual lateness
+	last := time.Now()
 	for before, _ := runQueueDelay(stats); ; {
-		late := sleep() - period
+		slept := sleep()
 		after, err := runQueueDelay(stats)
-		paused := late - (after - before)
-		if !usual.isPause(paused) || err != nil || unprepared != nil {
-			paused = 0
+		now, expected := time.Now(), period+after-before
+		var paused time.Duration
+		switch {
+		case err != nil || unprepared != nil:
+		case now.Sub(last)-expected >= minPauseAwake:
+			paused = now.Sub(last) - expected
+		case usual.isPause(slept - expected):
+			paused = slept - expected
 		}
-		f(time.Now(), paused)
-		before = after
+		f(now, paused)
+		before, last = after, now
 	}
 }
 

@@ -84,7 +84,8 @@ func (s *sampler) addPause(now time.Time, paused time.Duration) {
 	if n := len(s.report.Pauses); n > 0 { // a pause of several CPUs counts once
 		paused = min(paused, max(now.Sub(s.report.Pauses[n-1].To), 0))
 	}
-	s.report.Pauses = append(s.report.Pauses, load.Moment{From: now.Add(-paused - period), To: now, Lost: paused})
+	from := now.Add(-paused - period)
+	s.report.Pauses = append(s.report.Pauses, load.Moment{From: from, To: now, Lost: paused, Pause: true})
 }
 
 func (s *sampler) poll(now time.Time) {
@@ -106,14 +107,14 @@ func (s *sampler) endWindow(now time.Time) {
 	r := &s.report
 	r.OtherCPUTime += s.burst.Lost
 	if s.burst.Lost -= time.Duration(s.spareCPUs * float64(length)); s.burst.Lost >= minBurst {
-		if s.burst.Shared = !s.others.Crowded(); !s.burst.Shared {
+		if s.others.Crowded() {
 			s.burst.Lost = max(s.burst.Lost, length)
 		}
-		r.Bursts = append(r.Bursts, s.burst)
+		r.Moments = append(r.Moments, s.burst)
 	}
 	const usualPeriod = 100 * time.Millisecond // no throttling lasts longer, but the kernel adds up that of all CPUs
 	if lost := min(throttled-s.throttled, usualPeriod); lost > 0 {
-		r.Throttles = append(r.Throttles, load.Moment{From: now.Add(-lost - window), To: now, Lost: lost})
+		r.Moments = append(r.Moments, load.Moment{From: now.Add(-lost - window), To: now, Lost: lost, Pause: true})
 	}
 	s.windowStart, s.burst, s.throttled, s.knownUntil = now, load.Moment{}, throttled, s.others.KnownUntil()
 }

@@ -14,6 +14,7 @@ import (
 	"lockcost/bench/internal/experiment"
 	"lockcost/results/latency"
 	"lockcost/results/latency/analysis"
+	"lockcost/results/latency/quiet"
 	"lockcost/workloads"
 	"lockcost/workloads/lock"
 )
@@ -41,6 +42,10 @@ func (r *Runner) Round(ctx context.Context, c latency.Comparison, extraWarmup ti
 		for i, round := range rounds {
 			group[i].Rounds = append(group[i].Rounds, withoutUnusedHistograms(*group[i], round))
 		}
+		if r.e.Plan.Share.Count == 0 { // all drivers must follow the same plan
+			quiet.Repeat(c, number)
+		}
+		quiet.Pick(c, r.Record.Plan)
 		saveErr := collecting(func() error { return errors.Join(analysis.SummarizeComparison(c), r.save()) })
 		if err = errors.Join(err, saveErr); err != nil || ctx.Err() != nil {
 			return err
@@ -143,10 +148,15 @@ func (r *Runner) Solo(ctx context.Context, entry latency.Entry) error {
 		return err
 	}
 	entry.Solo = &rounds[0]
-	if r.Solos = append(r.Solos, entry); len(r.Solos) == 1 && analysis.Busy(entry.Solo.Noise) {
+	if r.Solos = append(r.Solos, entry); len(r.Solos) == 1 && quiet.Busy(entry.Solo.Noise) {
 		// Give the user the chance to end other work.
-		r.Watch(experiment.Progress{Warning: "this machine is busy because of " + entry.Solo.Disturbance.Title() +
-			". If it stays busy, the measurement will take longer, and its P99s will probably be too high."})
+		outcome := "there will be no numbers"
+		if r.Record.Plan.External() || r.e.Plan.Keys > 0 {
+			outcome = "the P99s will probably be too high"
+		}
+		r.Watch(experiment.Progress{
+			Warning: "this machine is busy because of " + entry.Solo.Disturbance.Title() + ". If it stays busy, " + outcome + ".",
+		})
 	}
 	return nil
 }

@@ -1,0 +1,84 @@
+package cost
+
+import (
+	"testing"
+	"time"
+
+	"lockcost/env"
+	"lockcost/results/latency"
+)
+
+func TestPlan_WithJobRate(t *testing.T) {
+	own := &env.Stack{Owned: true}
+	for name, c := range map[string]struct {
+		stack   *env.Stack
+		change  func(*Plan)
+		want    float64
+		chooses bool
+	}{
+		"own servers":        {own, func(*Plan) {}, 1000, true},
+		"by hand":            {own, func(p *Plan) { p.JobRate = 600 }, 600, false},
+		"the user's servers": {&env.Stack{}, func(*Plan) {}, 1000, false},
+		"hot keys":           {own, func(p *Plan) { p.Keys = 1 }, 1000, false},
+		"several drivers":    {own, func(p *Plan) { p.Share.Count = 2 }, 1000, false},
+		"strict":             {own, func(p *Plan) { p.Durability = env.Strict }, 1000, false},
+	} {
+		plan := DefaultPlan()
+		c.change(&plan)
+		if got := plan.withJobRate(c.stack); got.JobRate != c.want || got.choosesShare != c.chooses {
+			t.Errorf("%s: got %v whole jobs a second and choosesShare = %v", name, got.JobRate, got.choosesShare)
+		}
+	}
+}
+
+func TestShareFor(t *testing.T) {
+	for name, c := range map[string]struct {
+		rate         float64
+		lock, ledger float64 // their shares of the CPU time with all jobs whole
+		want         float64
+	}{
+		"MariaDB on one CPU":    {1000, 0.12, 0.27, 250},
+		"while it is fast":      {1000, 0.08, 0.19, 250},
+		"while it is slow":      {1000, 0.16, 0.37, 250},
+		"MySQL on one CPU":      {1000, 0.14, 0.60, 125},
+		"MariaDB on three":      {1000, 0.04, 0.09, 1000},
+		"MySQL on three":        {1000, 0.04, 0.20, 500},
+		"a higher rate":         {5000, 0.10, 0.30, 1000},
+		"a low rate":            {200, 0.04, 0.13, 200},
+		"below the ladder":      {100, 0.10, 0.50, 100},
+		"no step is low enough": {1000, 0.40, 0.60, 125},
+		"unknown CPU time":      {1000, 0, 0, 250},
+	} {
+		trial := latency.Round{Usage: latency.Usage{
+			ServersBusyRatio: c.lock + c.ledger, CPUNS: map[string]float64{"primary": 1e6 * c.lock, "ledger": 1e6 * c.ledger},
+		}}
+		if got := shareFor(c.rate, []latency.Round{trial}); got != c.want {
+			t.Errorf("%s: got %v whole jobs a second, want %v", name, got, c.want)
+		}
+	}
+}
+
+// The solo rounds that choose the share are also those that show whether a path keeps up.
+func TestPlanner_ChoosesTheShare(t *testing.T) {
+	p := testPlanner(t, "setnx", "fencing")
+	p.choosesShare = true
+	solos, rounds, _ := play(t, p, "cc", "")
+	if got := summarize(solos) + ", " + summarize(rounds); got != "1000*2, both@125*6" {
+		t.Errorf("got the solo rounds and rounds %q", got)
+	}
+}
+
+func TestPlan_UsualDuration(t *testing.T) {
+	const ms = time.Millisecond
+	for _, c := range []struct {
+		rounds int
+		share  float64
+		want   time.Duration
+	}{{8, 250, 700 * ms}, {8, 125, 1200 * ms}, {20, 125, 700 * ms}, {1, 125, 1400 * ms}} {
+		plan := DefaultPlan()
+		plan.Rounds, plan.Duration, plan.choosesShare = c.rounds, 700*ms, true
+		if got := plan.usualDuration(latency.Conditions{RatePerS: 1000, JobRatePerS: c.share}); got != c.want {
+			t.Errorf("%+v: got %v", c, got)
+		}
+	}
+}
