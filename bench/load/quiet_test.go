@@ -146,7 +146,7 @@ func TestCollector_Pause(t *testing.T) {
 		if r.Paused != c.paused || r.Completed-r.Done-r.Paused != c.failed || slowest != c.slowest {
 			t.Errorf("%s: got %+v and a quiet acquire of %v, want %+v", name, r.Counts, slowest, c)
 		}
-		if all := r.Recorded[latency.SpanAcquire]; all.Count != 1000 || all.MaxNS != int64(150*ms) {
+		if all := r.Recorded[latency.SpanAcquireIntended]; all.Count != 1000 || all.MaxNS != int64(150*ms) {
 			t.Errorf("%s: got %d samples of up to %d ns, want all of them kept", name, all.Count, all.MaxNS)
 		}
 	}

@@ -16,6 +16,7 @@ type sample struct {
 	sleeps                  int           // calls of Op.Sleep
 	paused, disturbed       bool          // the collector sets these; see disturbances.hit and Plan.Noise
 	expired                 bool
+	overdue                 bool // it ended after its deadline, which can also show as a closed connection
 	outcome                 Outcome
 	kind                    string // the kind of refusal or failure
 	poolWait                time.Duration
@@ -27,7 +28,8 @@ func (s sample) acquired() bool { return s.ends[0] > 0 }
 
 // cutOff reports whether the operation failed because a pause of this machine made it take too long.
 func (s sample) cutOff() bool {
-	return s.paused && (s.expired || s.outcome == TimedOut || s.outcome == GaveUp || s.outcome == Lapsed)
+	tooLong := s.outcome == TimedOut || s.outcome == GaveUp || s.outcome == Lapsed || s.outcome == Failed && s.overdue
+	return s.paused && (s.expired || tooLong)
 }
 
 // delays splits the time from the intended to the actual start into lag, caused by the

@@ -67,7 +67,8 @@ func (w *worker) run() {
 			continue
 		}
 		job := w.jobs[s.job]
-		ctx, cancel := context.WithDeadline(job.ctx, d.clock.Base.Add(s.intended+d.plan.Timeout+d.plan.Hold))
+		deadline := s.intended + d.plan.Timeout + d.plan.Hold
+		ctx, cancel := context.WithDeadline(job.ctx, d.clock.Base.Add(deadline))
 		o.Slot, o.Partial = s.slot, s.partial
 		o.PoolWait, o.sleeps = 0, 0
 		for i := range o.stages {
@@ -81,6 +82,7 @@ func (w *worker) run() {
 		cancel()
 		if err != nil {
 			s.outcome, s.kind = d.plan.Classify(err)
+			s.overdue = s.done >= deadline
 		}
 		s.poolWait, s.sleeps = o.PoolWait, o.sleeps
 		s.stages = o.stages

@@ -19,7 +19,7 @@ func TestDisturbedRounds(t *testing.T) {
 		{Number: 1, Noise: latency.Noise{DisturbedRatio: 0.5, DriverPauseRatio: 0.25}},
 		{Number: 2, Noise: latency.Noise{DriverPauseRatio: 0.25, Strained: true}},
 	}}}}
-	const want = "[[2 50.0 % The load generator was paused for 25.0 % of the time]]"
+	const want = "[[2 50.0 % This machine held up the load generator for 25.0 % of the time]]"
 	if got := fmt.Sprint(disturbedRounds(c).Rows[1:]); got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}

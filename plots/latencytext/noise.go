@@ -35,7 +35,7 @@ func BriefNoise(r *latency.Record) string {
 // mostLeftOut returns the highest share of samples that a path with numbers lacks, and its noise.
 func mostLeftOut(r *latency.Record) (highest float64, noise latency.Noise) {
 	for _, e := range r.Entries {
-		if ratio := analysis.LeftOutRatio(e, latency.Metrics...); ratio > highest && len(e.Selected()) > 0 {
+		if ratio := analysis.LeftOutRatio(e, latency.Metrics...); ratio > highest && len(e.Usable()) > 0 {
 			highest, noise = ratio, quiet.Mean(slices.DeleteFunc(slices.Clone(e.Rounds), latency.Round.Repeated))
 		}
 	}
@@ -159,7 +159,7 @@ func howBusy(n latency.Noise) string {
 	case latency.Steal:
 		return "CPU steal took " + units.Percent(n.StealRatio) + " of the CPU time"
 	}
-	return "The load generator was paused for " + units.Percent(n.DriverPauseRatio) + " of the time"
+	return "This machine held up the load generator for " + units.Percent(n.DriverPauseRatio) + " of the time"
 }
 
 // disturbedRounds lists the rounds of a comparison in which the machine was disturbed, with the main evidence. If paths

@@ -173,6 +173,9 @@ func explainReason(reason latency.Reason, round latency.Round, span latency.Span
 	case latency.ReasonOverflow:
 		return fmt.Sprintf("%d samples were outside the histograms' range", stats.Overflow)
 	case latency.ReasonDriverStalls:
+		if analysis.Starved(round) {
+			return "other work on this machine held up the load generator, which spoiled " + share(stats.Excluded)
+		}
 		return "stalls of the load generator spoiled " + share(stats.Excluded)
 	case latency.ReasonDriverLate:
 		return achieved + ", although workers were idle"

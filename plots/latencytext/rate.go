@@ -63,7 +63,7 @@ func keptUpNote(r *latency.Record) string {
 		case e.Solo == nil || e.LedgerSync:
 		case r.Plan.Halved(e.Conditions):
 			return ""
-		case e.Solo.LeftOut && (e.Solo.Whole != nil || e.Solo.Verdict != latency.Valid):
+		case e.Solo.LeftOut:
 			unknown = append(unknown, name)
 		case e.Solo.Whole != nil || analysis.Saturated(e):
 			slow = append(slow, name)

@@ -6,6 +6,7 @@ import (
 	"context"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -65,8 +66,10 @@ func runWithPauses(t *testing.T, pauses ...pause) (*latency.Record, string, int)
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
 	go func() {
-		for !runstore.Runs.ExistsIn(dir) && poll.Sleep(ctx, 100*time.Millisecond) == nil {
-		}
+		_ = poll.Until(ctx, poll.NoTimeout, func() error {
+			_, err := os.Stat(filepath.Join(dir, "setnx.hlog"))
+			return err
+		})
 		for _, p := range pauses {
 			if poll.Sleep(ctx, 700*time.Millisecond) != nil {
 				return

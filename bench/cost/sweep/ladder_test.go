@@ -7,13 +7,13 @@ import (
 	"testing"
 	"time"
 
-	"lockcost/bench/cost/internal/costtest"
 	"lockcost/bench/cost/testbed"
 	"lockcost/bench/load"
 	"lockcost/env"
 	"lockcost/env/envtest"
 	"lockcost/results/latency"
 	"lockcost/results/latency/analysis"
+	"lockcost/results/latency/quiet"
 	"lockcost/results/resultstest"
 	"lockcost/results/stats"
 )
@@ -100,7 +100,7 @@ func TestNeedsRound_AfterNoise(t *testing.T) {
 			round = resultstest.WithNoise(round.Number, nil, slices.Repeat([]int64{1e6, 1e6, 9e6}, 200))
 		}
 		entry.Rounds = append(entry.Rounds, round)
-		costtest.NoError(t, analysis.SummarizeComparison(c))
+		quiet.Pick(c, latency.Plan{})
 	}
 	step := analysis.StepOf(resultstest.SweepOf(entry, DefaultSLO), entry)
 	if step.Outcome != latency.SLOMet || step.Disturbed {

@@ -20,6 +20,7 @@ const (
 	maxRedisUtilization = 0.90 // share of a CPU
 	maxUnstartedRatio   = 0.10 // share of the operations that did not start although workers were idle
 	maxPoolWaitRatio    = 0.10 // share of the acquire latency that is spent waiting for a connection
+	littleCPU           = 0.5  // share of its CPUs below which the driver has not stalled itself
 )
 
 // SetVerdicts classifies the job and the acquire of a round.
@@ -65,11 +66,16 @@ func Classify(r latency.Round, e latency.Entry, plan latency.Plan, span latency.
 // time also lets operations time out, and those are never excluded, so there only the successful ones are compared.
 // A driver that a server's timeouts keep busy starts its operations late too, but is not starved.
 func spoiledByStalls(r latency.Round) bool {
-	const nearlyAll, longLag, littleCPU = 0.9, 10 * time.Millisecond, 0.5
+	const nearlyAll, longLag = 0.9, 10 * time.Millisecond
 	lag, _ := r.Spans[latency.SpanLag].At(results.P50)
 	starved := r.Censored() > 0 && lag > int64(longLag) && r.Driver.CPUBusyRatio < littleCPU
 	excluded := float64(r.Driver.Excluded - r.Driver.ExcludedDisturbed)
 	return excluded > maxExcludedRatio*float64(r.Offered) || starved && excluded >= nearlyAll*float64(r.Granted)
+}
+
+// Starved reports whether a round is invalid because the driver was kept from a CPU of which it needed little.
+func Starved(r latency.Round) bool {
+	return slices.Contains(r.Reasons, latency.ReasonDriverStalls) && r.Driver.CPUBusyRatio < littleCPU
 }
 
 // classifier collects the reasons for a verdict.

@@ -94,7 +94,7 @@ func FailedRatio(e latency.Entry, span latency.SpanName) float64 {
 // connection, and leaves the outcome of a commit unresolved.
 func rejections(round latency.Round) (total int64) {
 	for kind, n := range round.Errors {
-		afterTimeout := round.TimedOut > 0 && (kind == "ledger-connection" || kind == "ledger-unresolved")
+		afterTimeout := round.TimedOut+round.Paused > 0 && (kind == "ledger-connection" || kind == "ledger-unresolved")
 		if !strings.HasSuffix(kind, "timeout") && !afterTimeout {
 			total += n
 		}

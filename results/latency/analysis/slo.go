@@ -232,7 +232,7 @@ func lacksHeadroom(e latency.Entry, c latency.SLOCheck) bool {
 
 // noiseOrDriver names the reason why the driver has spoiled operations.
 func (s subject) noiseOrDriver() latency.Doubt {
-	if s.Disturbed() {
+	if s.Disturbed() || mostRounds(s.Entry, Starved) {
 		return latency.DoubtNoise
 	}
 	return latency.DoubtDriver

@@ -109,6 +109,9 @@ func TestCheckSLOs(t *testing.T) {
 		})}, open, latency.DoubtDriver},
 		{"too few valid rounds", "p99=10ms", []edit{spoiled(5, 1e6)}, open, latency.DoubtRounds},
 		{"mostly invalid rounds", "p99=10ms", []edit{moreRounds, spoiled(8, 1e6)}, open, latency.DoubtDriver},
+		{"other work keeps the driver from its CPU", "p99=10ms", []edit{spoiled(10, 1e6), rounds(10, func(r *latency.Round) {
+			r.Reasons, r.Driver.CPUBusyRatio = []latency.Reason{latency.ReasonDriverStalls}, 0.1
+		})}, open, latency.DoubtNoise},
 		{"no valid round", "p99=1s", []edit{rounds(10, func(r *latency.Round) {
 			r.Verdict = latency.Invalid
 		})}, open, latency.DoubtDriver},

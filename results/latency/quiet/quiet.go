@@ -139,7 +139,11 @@ func lacksSamples(e latency.Entry, metric latency.SpanName, busy map[int]bool) b
 // RoundsLeft returns how many more rounds a comparison needs, as far as is known. After the planned ones, it gets up to
 // as many again while noise or invalid rounds leave it too few rounds or samples, unless no round at all was good.
 func RoundsLeft(c latency.Comparison, planned int) int {
-	spoiled := roundsWhere(c, func(r latency.Round) bool { return isBusy(r) || r.Verdict == latency.Invalid })
+	spoiled := roundsWhere(c, func(r latency.Round) bool {
+		r.Selection = selection(r, false)
+		lostMedian := r.Spans[latency.SpanJob].P50NS != nil && r.Picked().Spans[latency.SpanJob].P50NS == nil
+		return isBusy(r) || r.Verdict == latency.Invalid || lostMedian
+	})
 	done, good := c.Rounds(), completeRounds(c, spoiled)
 	left := max(planned-done, 0)
 	if good > 0 && planned >= stats.MinRounds && done+stats.MinRounds-good <= planned+max(planned, stats.MinRounds) {
