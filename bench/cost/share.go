@@ -1,6 +1,7 @@
 package cost
 
 import (
+	"math"
 	"time"
 
 	"lockcost/bench/cost/internal/rounds"
@@ -23,7 +24,7 @@ const (
 // on one machine mostly agree.
 const (
 	maxBusyUpToUsual  = 0.36
-	maxBusyAboveUsual = 0.25
+	maxBusyAboveUsual = 0.2
 )
 
 // withJobRate returns the plan with a JobRate. If that is still to be chosen, it is the highest that it can be.
@@ -70,11 +71,10 @@ func shareFor(rate float64, trials []latency.Round) float64 {
 		return min(usualShare, rate)
 	}
 	lock, ledger := stats.Median(locks), stats.Median(ledgers)
-	if rate > usualShare {
-		ledger *= 2 // a job takes about twice the CPU time if the ledger's caches go cold between jobs
-	}
 	fits := func(share float64) bool {
-		busy := lock + ledger*share/rate
+		// A quarter of the jobs leaves the servers about half as busy, because their caches go cold between jobs. The
+		// locks need their part in any case.
+		busy := max((lock+ledger)*math.Sqrt(share/rate), lock+ledger*share/rate)
 		return busy <= maxBusyAboveUsual || busy <= maxBusyUpToUsual && share <= usualShare
 	}
 	if fits(rate) {

@@ -38,9 +38,9 @@ func TestShareFor(t *testing.T) {
 		want         float64
 	}{
 		"MariaDB on one CPU":    {1000, 0.12, 0.27, 250},
-		"while it is fast":      {1000, 0.08, 0.19, 250},
-		"while it is slow":      {1000, 0.16, 0.37, 250},
-		"MySQL on one CPU":      {1000, 0.14, 0.60, 125},
+		"while it is fast":      {1000, 0.09, 0.21, 250},
+		"while it is slow":      {1000, 0.20, 0.47, 250},
+		"MySQL on one CPU":      {1000, 0.15, 0.65, 125},
 		"MariaDB on three":      {1000, 0.04, 0.09, 1000},
 		"MySQL on three":        {1000, 0.04, 0.20, 500},
 		"a higher rate":         {5000, 0.10, 0.30, 1000},

@@ -18,21 +18,17 @@ func unsyncedLedger(spec env.Spec) bool {
 	return spec.Durability == env.Relaxed || spec.RelaxedLedger && spec.Durability != env.Strict
 }
 
-// ledgerOptions returns the options for a ledger on a single CPU. They make MariaDB run one statement at a time.
+// ledgerOptions returns the options that make a MariaDB on a single CPU run one statement at a time.
 //
 // InnoDB opens a read view by spinning until every writer has published its transaction ID
 // (trx_sys_t::snapshot_ids). Suppose that a writer is preempted just before it does so. With one thread per
 // connection, the other threads then spin on the only CPU, which the writer needs, and all jobs stall for 100 to
 // 400 ms. A ledger that syncs its commits gets no such options, because group commit needs concurrent statements.
-//
-// MySQL also does without its performance schema, as MariaDB does by default. With it, MySQL needs a sixth more CPU
-// time, and some jobs wait for tens of milliseconds.
 func ledgerOptions(spec env.Spec) []string {
 	if len(spec.Pin) != 1 || !unsyncedLedger(spec) {
 		return nil
 	}
-	// MySQL Community has no thread pool, and ignores its size.
-	return []string{"--loose-thread-pool-size=1", "--performance-schema=OFF"}
+	return []string{"--loose-thread-pool-size=1"} // MySQL has no thread pool; see ledger.sh
 }
 
 // bufferedLog turns off O_DIRECT for MariaDB's redo log. With O_DIRECT, a commit would wait for the disk even

@@ -43,6 +43,14 @@ case $("$server" --no-defaults --version) in
 *)
 	server=$(readlink -f "$server") # it looks for its other files relative to this path
 	set -- "$@" --loose-mysqlx=OFF --secure-file-priv=NULL
+	# On a single CPU, MySQL's page cleaner holds up all statements for 10 to 30 ms
+	# once a second. Like MariaDB, it then flushes only what it must, and has no
+	# performance schema, which takes a sixth of the servers' CPU time.
+	case $* in *thread-pool-size=*)
+		set -- "$@" --innodb-io-capacity=200 --loose-innodb-idle-flush-pct=0 \
+			--innodb-max-dirty-pages-pct-lwm=0 --performance-schema=OFF
+		;;
+	esac
 	make() { "$server" "$@" --initialize-insecure; }
 	text="DROP USER 'root'@'localhost';
 $text"
