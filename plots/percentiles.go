@@ -36,7 +36,7 @@ func (s *runPlotter) distribution(title string, metric latency.SpanName) chart.P
 		var shared, others []chart.Line
 		for _, e := range c.Entries {
 			h, _, _ := hlog.MergeRounds(e.Usable(), metric) // summarizing has checked the histograms
-			if !analysis.RowOf(c, e).Has(metric, results.P99) || h.Count() == 0 {
+			if !analysis.RowOf(c, e).Shows(metric, results.P99) || h.Count() == 0 {
 				continue
 			}
 			end = max(end, highestQuantile(h.Count()))

@@ -23,7 +23,7 @@ const (
 // The servers should use about 30 % of their CPU time. These limits leave a margin around usualShare, so that the runs
 // on one machine mostly agree.
 const (
-	maxBusyUpToUsual  = 0.36
+	maxBusyUpToUsual  = 1.0 / 3
 	maxBusyAboveUsual = 0.2
 )
 

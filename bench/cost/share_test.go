@@ -39,7 +39,7 @@ func TestShareFor(t *testing.T) {
 	}{
 		"MariaDB on one CPU":    {1000, 0.12, 0.27, 250},
 		"while it is fast":      {1000, 0.09, 0.21, 250},
-		"while it is slow":      {1000, 0.20, 0.47, 250},
+		"while it is slow":      {1000, 0.19, 0.44, 250},
 		"MySQL on one CPU":      {1000, 0.15, 0.65, 125},
 		"MariaDB on three":      {1000, 0.04, 0.09, 1000},
 		"MySQL on three":        {1000, 0.04, 0.20, 500},

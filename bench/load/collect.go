@@ -171,7 +171,10 @@ func (c *collector) add(s sample, stalls []driverStall) {
 	if s.acquired() {
 		seen = c.ofJob
 	}
-	s.paused = c.ofJob.anyLongPause.hit(s.intended, s.done)
+	if delay, ok := s.delay(c.driver.plan.Hold); ok {
+		s.cutOff = c.ofJob.anyLongPause.caused(s.intended, s.done, delay)
+	}
+	s.paused = s.cutOff || c.ofJob.anyLongPause.hit(s.intended, s.done)
 	s.disturbed = s.paused || len(seen.all.during(s.intended, s.intended)) > 0
 	switch {
 	case s.disturbed: // the queue that noise leaves at the end is no backlog of the servers

@@ -43,6 +43,7 @@ const (
 type disturbance struct {
 	from, to time.Duration
 	end      time.Duration // of the last moment
+	longest  time.Duration // the most that one of the moments has lost
 }
 
 // disturbances are in ascending order, and do not overlap.
@@ -55,7 +56,7 @@ func (all disturbances) add(m Moment, start time.Time, backlogFactor time.Durati
 		all = append(all, disturbance{from: from, to: from})
 	}
 	last, backlog := &all[len(all)-1], backlogFactor*m.Lost
-	last.end = max(last.end, to)
+	last.end, last.longest = max(last.end, to), max(last.longest, m.Lost)
 	// No earlier backlog shrinks while the time is lost.
 	last.to = max(last.to, min(max(to, last.to+m.Lost)+backlog, last.end+max(maxBacklog, backlog)))
 	return all
@@ -67,12 +68,17 @@ func (all disturbances) during(from, to time.Duration) disturbances {
 	return all[:sort.Search(len(all), func(i int) bool { return all[i].from > to })]
 }
 
-// hit reports whether an operation was due in a disturbance, or spent most of its time in the moments of one. A brief
-// moment thus excuses no long wait.
+// hit reports whether an operation was due in a disturbance, or spent most of its time in the moments of one. A long
+// wait is thus no more likely to be hit by a brief moment than a short one.
 func (all disturbances) hit(due, done time.Duration) bool {
 	return slices.ContainsFunc(all.during(due, done), func(d disturbance) bool {
 		return d.from <= due || 2*(min(d.end, done)-d.from) >= done-due
 	})
+}
+
+// caused reports whether an operation has met a moment that was at least half as long as its delay.
+func (all disturbances) caused(due, done, delay time.Duration) bool {
+	return slices.ContainsFunc(all.during(due, done), func(d disturbance) bool { return 2*d.longest >= delay })
 }
 
 // noise has the disturbances of one metric.

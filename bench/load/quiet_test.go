@@ -152,13 +152,13 @@ func TestCollector_Pause(t *testing.T) {
 	}
 }
 
-// Every WAIT times out, and each of them overlaps a burst and a brief pause.
+// Every WAIT times out, and each of them overlaps a burst and a pause that is too short to be the cause.
 func TestCollector_NoiseExcusesNoOtherFailure(t *testing.T) {
 	r := collect(t, func(start time.Time) (all []Moment) {
 		for at := time.Duration(0); at < time.Second; at += 100 * ms {
-			brief := moment(start, at+50*ms, 2*ms)
+			brief := moment(start, at+50*ms, 12*ms)
 			brief.Pause = true
-			all = append(all, moment(start, at, 10*ms), brief)
+			all = append(all, moment(start, at, 2*ms), brief)
 		}
 		return all
 	}, func(s *sample) { s.done, s.outcome, s.kind = s.intended+100*ms, GaveUp, "unreplicated" })

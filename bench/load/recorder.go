@@ -219,7 +219,7 @@ func (r *recorder) addFailure(s sample, latency time.Duration) {
 	add := func(all, intended, quiet, failed, failedDisturbed int) {
 		r.spans[all].addFailure(latency, lowerBound)
 		r.spans[intended].add(s.done-s.intended, 0)
-		if s.cutOff() {
+		if s.cutOff {
 			return
 		}
 		if r.spans[failed].addFailure(latency, lowerBound); s.disturbed {

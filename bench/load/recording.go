@@ -41,7 +41,7 @@ func newCounts() Counts { return Counts{Refused: map[string]int64{}, Failed: map
 
 func (c *Counts) add(s sample) {
 	c.Offered++
-	if s.cutOff() {
+	if s.cutOff {
 		c.Completed++
 		c.Paused++
 		return

@@ -14,22 +14,30 @@ type sample struct {
 	excluded                bool          // part of a burst after a driver stall; see backlog
 	partial                 bool          // see Op.Partial
 	sleeps                  int           // calls of Op.Sleep
-	paused, disturbed       bool          // the collector sets these; see disturbances.hit and Plan.Noise
 	expired                 bool
 	overdue                 bool // it ended after its deadline, which can also show as a closed connection
 	outcome                 Outcome
 	kind                    string // the kind of refusal or failure
 	poolWait                time.Duration
 	stages, ends            [MaxStages]time.Duration
+
+	// The collector sets these (see Plan.Noise). Each implies the one before.
+	disturbed bool // it was due in a disturbed moment
+	paused    bool // a long pause has hit it
+	cutOff    bool // it has failed, but only because of that pause
 }
 
 // acquired reports whether the operation completed its first stage.
 func (s sample) acquired() bool { return s.ends[0] > 0 }
 
-// cutOff reports whether the operation failed because a pause of this machine made it take too long.
-func (s sample) cutOff() bool {
+// delay returns by how much a failed operation took too long, given the time for which it holds its lock on purpose.
+// ok is false if it has not failed, or not for taking too long.
+func (s sample) delay(hold time.Duration) (_ time.Duration, ok bool) {
+	if !s.acquired() || s.outcome == Lapsed { // a lease also runs out while it is held on purpose
+		hold = 0
+	}
 	tooLong := s.outcome == TimedOut || s.outcome == GaveUp || s.outcome == Lapsed || s.outcome == Failed && s.overdue
-	return s.paused && (s.expired || tooLong)
+	return s.done - s.intended - hold, s.expired || tooLong
 }
 
 // delays splits the time from the intended to the actual start into lag, caused by the

@@ -93,7 +93,7 @@ func latencies(plan latency.Plan, c latency.Comparison, title string, span laten
 		for _, at := range []results.Percentile{results.P50, results.P99, results.P999} {
 			l := e.Summary[span][at]
 			all, ok := everything.At(at)
-			if l.Samples == 0 && (!ok || !slices.Contains(e.TooNoisy, span)) || !e.Measures(span) {
+			if l.Samples == 0 && (!ok || !filtered) || !e.Measures(span) {
 				continue
 			}
 			pooled, typical, intended := Latency(l), text.Absent, text.Absent

@@ -42,7 +42,7 @@ type Entry struct {
 	FailedSolo *Round `json:"failed_solo,omitempty"`
 	// IdleStalls are those of Redis without any load, right after a step in most of whose rounds it has stalled.
 	IdleStalls ServerStalls `json:"idle_stalls,omitzero"`
-	// TooNoisy lists the Metrics that lack a percentile because too few of their samples were quiet. quiet.Pick sets it.
+	// TooNoisy lists the Metrics that are withheld because too few of their samples were quiet. quiet.Pick sets it.
 	TooNoisy []SpanName `json:"too_noisy,omitempty"`
 	// Summary holds the percentiles of the Usable rounds, for each of PooledSpans.
 	Summary map[SpanName]map[results.Percentile]Latency `json:"summary"`

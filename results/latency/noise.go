@@ -122,7 +122,7 @@ func (r Round) Picked() Round {
 func (r Round) PickedFailures(span SpanName) int64 {
 	failed, _ := r.Failures(span)
 	if !r.Filtered(span) {
-		return failed
+		return failed + r.CountsOf(span).Paused // with all samples, they must not pass for successes
 	}
 	atOnce := failed - r.Spans[span.Failed()].Count
 	return failed - r.Spans[span.FailedDisturbed()].Count - int64(r.DisturbedRatio*float64(atOnce))

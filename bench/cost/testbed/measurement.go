@@ -13,7 +13,6 @@ import (
 	"lockcost/bench/cost/internal/intervallog"
 	"lockcost/bench/cost/internal/job"
 	"lockcost/bench/cost/internal/monitor"
-	"lockcost/bench/cost/internal/noise"
 	"lockcost/bench/internal/experiment"
 	"lockcost/bench/load"
 	"lockcost/env"
@@ -154,14 +153,13 @@ func (m *measurement) run(ctx context.Context) ([]latency.Round, error) {
 	}
 
 	stopSeeding := m.data.SeedInBackground(ctx)
-	watcher := noise.Watch(ctx, m.Stack, m.synced(m.schedule))
-	if watcher != nil {
-		plan.Noise = watcher.Moments
+	if m.noise.Begin(ctx, m.Stack, m.synced(m.schedule)) {
+		plan.Noise = m.noise.Moments
 	}
 	serversBusy := monitor.WatchCPUs(m.Stack)
 	recordings, err := load.Interleave(ctx, plan, jobs)
 	busy := serversBusy(plan.Warmup + plan.Duration)
-	seen := watcher.Stop()
+	seen := m.noise.End()
 	stopSeeding()
 
 	cleanup, cancel := context.WithTimeout(context.WithoutCancel(ctx), dataset.CleanupTimeout)

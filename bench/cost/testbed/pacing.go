@@ -46,10 +46,12 @@ func choosePacing(ctx context.Context, s servers) (driver latency.Driver, err er
 		return latency.Driver{}, nil
 	}
 	// Spinning suffers more than sleeping from a passing disturbance, which must not decide for the whole run.
+	var watcher noise.Watcher
+	defer watcher.Close()
 	for range pacingAttempts {
-		watcher := noise.Watch(ctx, s.Stack, false)
+		watcher.Begin(ctx, s.Stack, false)
 		driver, err = comparePacing(ctx, s, conditions, plan)
-		if seen := watcher.Stop(); err != nil || driver.Spins || quiet.Disturbance(seen) == "" {
+		if seen := watcher.End(); err != nil || driver.Spins || quiet.Disturbance(seen) == "" {
 			break
 		}
 	}

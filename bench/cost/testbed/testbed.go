@@ -46,6 +46,7 @@ type Testbed struct {
 	meter     *usage.Meter
 	primary   *monitor.Primary
 	probe     *monitor.Probe // nil until ProbeRedis
+	noise     noise.Watcher
 	anomalies []latency.Anomaly
 	reports   results.ServerReports
 	refusals  map[latency.Conditions]error // see CheckRoom
@@ -205,6 +206,7 @@ func (t *Testbed) ProbeRedis(ctx context.Context) *monitor.Probe {
 // Close removes lockcost's keys and tables, and nothing else.
 func (t *Testbed) Close(ctx context.Context) error {
 	t.probe.Close()
+	t.noise.Close()
 	t.pools.Close()
 	err := t.namespace.Remove(ctx)
 	if err != nil {

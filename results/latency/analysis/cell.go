@@ -2,6 +2,7 @@ package analysis
 
 import (
 	"cmp"
+	"slices"
 
 	"lockcost/results"
 	"lockcost/results/latency"
@@ -46,6 +47,11 @@ func (r Row) Has(span latency.SpanName, at results.Percentile) bool {
 	return r.Measures(span) && (span != latency.SpanJob || !r.LedgerSync || !at.InTail())
 }
 
+// Shows reports whether the samples behind a cell may be shown in any form, such as a curve or the value of a round.
+func (r Row) Shows(span latency.SpanName, at results.Percentile) bool {
+	return r.Has(span, at) && !slices.Contains(r.TooNoisy, span)
+}
+
 // Cell returns a percentile of one of latency.Metrics, or of the wait for a hot key. It is zero unless the row Has it.
 func (r Row) Cell(span latency.SpanName, at results.Percentile) Cell {
 	if !r.Has(span, at) {
@@ -55,7 +61,10 @@ func (r Row) Cell(span latency.SpanName, at results.Percentile) Cell {
 	if span == latency.SpanKeyWait {
 		metric = latency.SpanAcquire
 	}
-	cell := Cell{Latency: r.Summary[span][at], Problem: ProblemAt(*r.Entry, metric, at)}
+	cell := Cell{Problem: ProblemAt(*r.Entry, metric, at)}
+	if r.Shows(span, at) {
+		cell.Latency = r.Summary[span][at]
+	}
 	if r.baseline != nil {
 		cell.BaselineProblem = ProblemAt(*r.baseline, metric, at)
 	}

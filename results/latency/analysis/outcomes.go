@@ -107,7 +107,9 @@ func rejectedRatio(e latency.Entry, span latency.SpanName) float64 {
 	var rejected int64
 	for _, round := range counted(e.Unfiltered()) {
 		failed, _ := round.FailedIn(span)
-		rejected += min(rejections(round), failed)
+		if rejected += min(rejections(round), failed); e.Disturbed() && round.Granted == 0 {
+			rejected += round.CountsOf(span).Unreplicated // this machine cannot slow down the user's replica that much
+		}
 	}
 	_, offered := Failures(e, span)
 	return float64(rejected) / float64(max(offered, 1))

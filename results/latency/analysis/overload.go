@@ -24,10 +24,18 @@ func overload(e latency.Entry, metric latency.SpanName) *Problem {
 	case problem.Bottleneck == latency.BottleneckLatency:
 		problem.Bottleneck = latency.BottleneckErrors // of several kinds, none of which is frequent by itself
 	}
-	if e.Disturbed() && !poolTooSmall(e) && rejectedRatio(e, metric) <= MaxErrorRatio {
+	if e.Disturbed() && !poolTooSmall(e) && rejectedRatio(e, metric) <= MaxErrorRatio &&
+		overload(undisturbed(e), metric) == nil {
 		problem.Bottleneck = latency.BottleneckNoise
 	}
 	return problem
+}
+
+// undisturbed returns a path with hot keys or on the user's servers without the rounds that make it Disturbed.
+func undisturbed(e latency.Entry) latency.Entry {
+	e.Rounds, e.Solo = filter(e.Rounds, func(round latency.Round) bool { return !round.FromIntended }), nil
+	e.HotKey = hotKeyOf(e)
+	return e
 }
 
 // overloadedRound returns a round that shows that a path is overloaded. A stall in a few rounds is no overload, because

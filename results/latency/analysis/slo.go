@@ -134,7 +134,7 @@ func (s subject) noiseMayDecide(c latency.SLOCheck) bool {
 		return true
 	}
 	if s.exceeds(c) {
-		return s.Disturbed() && !poolTooSmall(s.Entry)
+		return s.Disturbed() && !poolTooSmall(s.Entry) && !above(c, undisturbed(s.Entry).Usable(), asMeasured)
 	}
 	return c.FailedRatio > 1-c.SLO.Percentile.Quantile() && leftOut(s.Entry, c.Span) > 0
 }

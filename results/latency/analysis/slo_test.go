@@ -91,6 +91,13 @@ func TestCheckSLOs(t *testing.T) {
 			open, latency.DoubtNoise},
 		{"but a pass", "p99=10ms", []edit{rounds(10, slow(50, 9e6)), disturbed}, met, ""},
 		{"and errors", "p99.9=1s", []edit{rejections, disturbed}, missed, ""},
+		{"and that no lock is granted", "p99=1s", []edit{rounds(10, waitTimeouts(500, 0)), disturbed}, missed, ""},
+		{"and a miss in the other rounds", "p99=5ms", []edit{
+			rounds(10, slow(50, 9e6)), rounds(1, func(r *latency.Round) { r.FromIntended = true }),
+		}, missed, ""},
+		{"what a pause has cut off is no success", "p99=1s", []edit{
+			disturbed, rounds(10, func(r *latency.Round) { r.Paused = 100 }),
+		}, open, latency.DoubtNoise},
 		{"and a pool that is too small", "p99=1s", []edit{saturated(latency.ReasonPoolTooSmall), disturbed}, missed, ""},
 
 		{"above only with driver stalls", "p99=900us", []edit{func(r *latency.Record) {

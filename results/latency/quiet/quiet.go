@@ -21,7 +21,11 @@ import (
 func Pick(c latency.Comparison, plan latency.Plan) {
 	busy := roundsWhere(c, isBusy)
 	tooFew := tooFewRounds(c, busy)
-	keepAll := plan.External() && (tooFew || tooFewSamples(c, busy))
+	tooNoisy := lackingSamples(c, busy)
+	if tooFew {
+		tooNoisy = latency.Metrics
+	}
+	keepAll := plan.External() && len(tooNoisy) > 0
 	for _, e := range c.Entries {
 		for i, round := range e.Rounds {
 			s := selection(round, busy[round.Number] || tooFew)
@@ -36,11 +40,11 @@ func Pick(c latency.Comparison, plan latency.Plan) {
 			e.Rounds[i].Selection = s
 		}
 		if e.Solo != nil {
-			e.Solo.Selection = selection(*e.Solo, isBusy(*e.Solo))
+			e.Solo.Selection = selection(*e.Solo, isBusy(*e.Solo) && !keepAll)
 		}
-		e.TooNoisy = slices.DeleteFunc(slices.Clone(latency.Metrics), func(metric latency.SpanName) bool {
-			return keepAll || plan.Keys > 0 || !tooFew && !lacksSamples(*e, metric, busy)
-		})
+		if e.TooNoisy = nil; !keepAll && plan.Keys == 0 {
+			e.TooNoisy = tooNoisy
+		}
 	}
 }
 
@@ -112,13 +116,13 @@ func tooFewRounds(c latency.Comparison, busy map[int]bool) bool {
 	return calm == 0 && all > 0 || calm < stats.MinRounds && all >= stats.MinRounds
 }
 
-func tooFewSamples(c latency.Comparison, busy map[int]bool) bool {
-	return slices.ContainsFunc(c.Entries, func(e *latency.Entry) bool {
-		return lacksSamples(*e, latency.SpanAcquire, busy) || lacksSamples(*e, latency.SpanJob, busy)
+// lackingSamples returns the Metrics of which the picking takes away a percentile that the summary shows, for any path.
+func lackingSamples(c latency.Comparison, busy map[int]bool) []latency.SpanName {
+	return slices.DeleteFunc(slices.Clone(latency.Metrics), func(metric latency.SpanName) bool {
+		return !slices.ContainsFunc(c.Entries, func(e *latency.Entry) bool { return lacksSamples(*e, metric, busy) })
 	})
 }
 
-// lacksSamples reports whether the picking takes away a percentile of a metric that the summary shows.
 func lacksSamples(e latency.Entry, metric latency.SpanName, busy map[int]bool) bool {
 	var all, kept int64
 	for _, round := range e.Rounds {
@@ -149,7 +153,8 @@ func RoundsLeft(c latency.Comparison, planned int) int {
 	if good > 0 && planned >= stats.MinRounds && done+stats.MinRounds-good <= planned+max(planned, stats.MinRounds) {
 		left = max(left, stats.MinRounds-good)
 	}
-	if left == 0 && good >= min(planned, stats.MinRounds) && done < 2*planned && tooFewSamples(c, spoiled) {
+	enoughRounds := good >= stats.MinRounds || good > 0 && planned < stats.MinRounds
+	if left == 0 && enoughRounds && done < 2*planned && len(lackingSamples(c, spoiled)) > 0 {
 		return 1
 	}
 	return left

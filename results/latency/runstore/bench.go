@@ -167,7 +167,7 @@ func BenchMetrics(row analysis.Row, metric latency.SpanName) (all []BenchMetric)
 
 func roundMetrics(row analysis.Row, round latency.Round, span latency.SpanName) (all []BenchMetric) {
 	for _, at := range benchPercentiles {
-		if ns, ok := round.Spans[span].At(at); ok && row.Has(span, at) {
+		if ns, ok := round.Spans[span].At(at); ok && row.Shows(span, at) {
 			all = append(all, BenchMetric{float64(ns), "round-" + benchUnit(at)})
 		}
 	}

@@ -21,7 +21,7 @@ const FilterEnv = "LOCKCOST_NOISE_FILTER"
 
 const workerName = "noise watcher"
 
-// Worker returns the subprocess that Watch starts. Its threads cannot be in the driver's process, because they would
+// Worker returns the subprocess that a Watcher starts. Its threads cannot be in the driver's process, because they would
 // compete with it for the Go scheduler.
 func Worker() reexec.Worker { return reexec.NewWorker(workerName, serve) }
 
@@ -40,7 +40,8 @@ type report struct {
 	Strained        bool          // see latency.Noise
 }
 
-// A Watcher watches the machine during one schedule. It is not safe for concurrent use.
+// A Watcher watches the machine during one schedule at a time. Its subprocess stays from one to the next, so that it
+// also sees a pause that begins as a schedule does. The zero Watcher is ready for use, by one goroutine at a time.
 type Watcher struct {
 	config
 	process *reexec.Process // nil if only the driver and the quota can be watched
@@ -58,14 +59,15 @@ type Watcher struct {
 	strained                                          bool
 }
 
-// Watch starts watching. synced says whether a server syncs to disk in every job. It returns nil if FilterEnv is off.
-// The caller must call Stop.
-func Watch(ctx context.Context, stack *env.Stack, synced bool) *Watcher {
+// Begin starts watching a schedule, unless FilterEnv is off, and reports whether it has. synced says whether a server
+// syncs to disk in every job. The caller must call Close after the last schedule.
+func (w *Watcher) Begin(ctx context.Context, stack *env.Stack, synced bool) bool {
 	if os.Getenv(FilterEnv) == "off" {
-		return nil
+		return false
 	}
+	w.Moments(nil) // those between two schedules have disturbed nothing
 	place := placement.Current()
-	w := &Watcher{owned: stack.Owned, synced: synced, quota: usage.ReadQuota(place.CPUs())}
+	*w = Watcher{process: w.process, owned: stack.Owned, synced: synced, quota: usage.ReadQuota(place.CPUs())}
 	w.CPUs, w.PauseCPUs, w.Ours = slices.Concat(place.Driver, place.Pin()), place.Pin(), []int{os.Getpid()}
 	watched := 3 // on a large machine, some idle CPU is nearly always paused
 	if w.quota.CPUs > 0 {
@@ -81,11 +83,12 @@ func Watch(ctx context.Context, stack *env.Stack, synced bool) *Watcher {
 	// from that of unrelated programs.
 	if stack.Owned && !slices.Contains(w.Ours, 0) {
 		w.machine = usage.ReadMachine(w.CPUs, w.Ours)
-		options := reexec.Options{Worker: workerName, Config: w.config, CPUs: place.Pin()}
-		w.process, _ = reexec.Start(ctx, options, nil) // Stop reports a failure as OthersHidden
+		if w.process == nil { // End reports a failure as OthersHidden
+			w.process, _ = reexec.Start(ctx, reexec.Options{Worker: workerName, Config: w.config, CPUs: place.Pin()}, nil)
+		}
 	}
 	w.start, w.throttled = time.Now(), w.quota.Throttled()
-	return w
+	return true
 }
 
 // Moments implements load.Plan.Noise. It waits until the clock of every other process has been read again, which takes
@@ -96,8 +99,7 @@ func (w *Watcher) Moments(driverPauses []load.Moment) []load.Moment {
 		ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 		defer cancel()
 		if w.process.Call(ctx, time.Now(), &r) != nil {
-			_ = w.process.Close()
-			w.process = nil
+			w.Close()
 		}
 		r.Strained = r.Strained || w.synced
 	}
@@ -114,9 +116,9 @@ func (w *Watcher) Moments(driverPauses []load.Moment) []load.Moment {
 	return r.Moments
 }
 
-// Stop ends the watching, and returns the noise since Watch. That is zero if w is nil.
-func (w *Watcher) Stop() latency.Noise {
-	if w == nil {
+// End returns the noise since Begin, which is zero if FilterEnv is off.
+func (w *Watcher) End() latency.Noise {
+	if w.start.IsZero() {
 		return latency.Noise{}
 	}
 	w.Moments(nil)
@@ -129,11 +131,18 @@ func (w *Watcher) Stop() latency.Noise {
 		LongestPauseNS: int64(w.longestPause),
 	}
 	if w.process != nil {
-		_ = w.process.Close()
 		now := usage.ReadMachine(w.CPUs, w.Ours)
 		// A harmless trickle of steal advances the kernel's count by a whole step now and then.
 		steal := max(now.Steal(w.machine)-usage.StealResolution, w.serversPaused)
 		n.StealRatio, n.OtherWritesBytes, n.OthersHidden = float64(steal)/capacity, now.OtherWrites(w.machine), !now.Complete
 	}
 	return n
+}
+
+// Close ends the subprocess.
+func (w *Watcher) Close() {
+	if w.process != nil {
+		_ = w.process.Close()
+		w.process = nil
+	}
 }

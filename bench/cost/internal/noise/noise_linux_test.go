@@ -34,7 +34,7 @@ func start(t *testing.T) (w *Watcher, cpus []int) {
 	if w.process, err = reexec.Start(t.Context(), reexec.Options{Worker: workerName, Config: w.config}, nil); err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { w.Stop() })
+	t.Cleanup(w.Close)
 	w.Moments(nil) // it returns once the thread is running
 	return w, cpus
 }

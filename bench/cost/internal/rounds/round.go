@@ -165,15 +165,15 @@ func (r *Runner) Solo(ctx context.Context, entry latency.Entry) error {
 type Solos []latency.Entry
 
 // Find returns the solo round that counts for an entry, or nil if another attempt is needed. That is the first one that
-// passed, or else the third, because a single stall can make an attempt fail. An attempt also fails if a pause
+// passed, or else the third, because a single stall can make an attempt fail. An attempt also fails if noise
 // took most of it, or if tooHigh says so. excuses is how many failures on a disturbed machine are not counted, for all
 // paths together.
 func (s Solos) Find(entry latency.Entry, tooHigh func(latency.Entry) bool, excuses int) *latency.Round {
 	const maxStalled = 0.02 // the slow command of another client would count as the CPU time of this path
 	attempts := 3
 	for _, solo := range s {
-		paused := quiet.Busy(solo.Solo.Noise) && solo.Solo.LongestPauseNS >= int64(latency.NotableDelay)
-		passed := solo.Solo.Verdict == latency.Valid && !paused && !tooHigh(solo) &&
+		untested := quiet.Busy(solo.Solo.Noise) && excuses > 0
+		passed := solo.Solo.Verdict == latency.Valid && !untested && !tooHigh(solo) &&
 			solo.Solo.ServerStalls.Ratio() < maxStalled
 		// A path that runs out of connections fails every time, and must not use up the excuses of the others.
 		switch {
