@@ -147,8 +147,8 @@ func (e Entry) Unfiltered() Entry {
 	return e
 }
 
-// Disturbed reports whether the path's samples include disturbances that could not be left out, as happens with hot keys
-// and on the user's servers. Its percentiles above the median are then probably too high.
+// Disturbed reports whether the path's samples include disturbances that could not be left out, as happens with hot
+// keys and on the user's servers. Its percentiles above the median are then probably too high.
 func (e Entry) Disturbed() bool {
 	return slices.ContainsFunc(e.Rounds, func(r Round) bool { return r.FromIntended && !r.LeftOut })
 }

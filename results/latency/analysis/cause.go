@@ -20,7 +20,7 @@ func (s subject) cause(c latency.SLOCheck) (_ latency.Bottleneck, transient bool
 		return latency.BottleneckErrors, false
 	case s.tooNoisy(c):
 		return latency.BottleneckNoise, true
-	case c.Outcome != latency.SLOMissed && !lasts && (!s.atUsersRate() || !s.stallsBreak(c.SLO)):
+	case !lasts && s.tooClose(c):
 		return "", false
 	case s.replicaChanged() && !poolTooSmall(s.Entry):
 		return latency.BottleneckReplica, true
@@ -37,6 +37,11 @@ func (s subject) cause(c latency.SLOCheck) (_ latency.Bottleneck, transient bool
 	}
 	// Nothing shows that a lower rate would be spared the spikes.
 	return short, !lasts || short == latency.BottleneckStalls && s.atUsersRate()
+}
+
+// tooClose reports whether a step has neither missed an SLO, nor had stalls that would break it at the user's rate.
+func (s subject) tooClose(c latency.SLOCheck) bool {
+	return c.Outcome != latency.SLOMissed && (!s.atUsersRate() || !s.stallsBreak(c.SLO))
 }
 
 // replicaChanged reports whether a replica came or went during a step that this may have slowed down.

@@ -62,8 +62,8 @@ func Classify(r latency.Round, e latency.Entry, plan latency.Plan, span latency.
 	return latency.Valid, nil
 }
 
-// spoiledByStalls reports whether the driver's own stalls hit most operations of a round. A driver that is starved of CPU
-// time also lets operations time out, and those are never excluded, so there only the successful ones are compared.
+// spoiledByStalls reports whether the driver's own stalls hit most operations of a round. A driver that is starved of
+// CPU time also lets operations time out, and those are never excluded, so there only the successful ones are compared.
 // A driver that a server's timeouts keep busy starts its operations late too, but is not starved.
 func spoiledByStalls(r latency.Round) bool {
 	const nearlyAll, longLag = 0.9, 10 * time.Millisecond

@@ -175,8 +175,8 @@ func Repeat(c latency.Comparison, number int) {
 	}
 }
 
-// ServerStalls returns those stalls that a probe has seen on lockcost's own Redis which the quiet acquires of a schedule
-// show too. The probe cannot tell a stall from noise on Redis's CPU.
+// ServerStalls returns those stalls that a probe has seen on lockcost's own Redis which the quiet acquires of a
+// schedule show too. The probe cannot tell a stall from noise on Redis's CPU.
 func ServerStalls(lengthsNS []int64, rounds []latency.Round) []int64 {
 	return slices.DeleteFunc(lengthsNS, func(ns int64) bool {
 		if rounds[0].WindowNS == 0 { // the machine was not watched

@@ -163,7 +163,7 @@ func TestPick_HotKey(t *testing.T) {
 		e.Rounds[0].Noise, e.Rounds[0].Contention = c.noise, &latency.Contention{}
 		quiet.Pick(latency.Comparison{Entries: []*latency.Entry{&e}}, latency.Plan{Locking: latency.Locking{Keys: 1}})
 		if e.Disturbed() != c.want || len(e.Selected()) != 1 || len(e.TooNoisy) > 0 {
-			t.Errorf("%s: got %+v and %v, want the round kept and disturbed = %v", name, e.Rounds[0].Selection, e.TooNoisy, c.want)
+			t.Errorf("%s: got %+v and %v, want disturbed = %v", name, e.Rounds[0].Selection, e.TooNoisy, c.want)
 		}
 	}
 }

@@ -38,7 +38,9 @@ func TestFiles_Withhold(t *testing.T) {
 		}, true, false},
 		"the baseline is not audited": {func(e, _ *latency.Entry, i int) { e.Rounds[i].AuditFailure = "gone" }, true, false},
 		"a busy machine":              {func(e, _ *latency.Entry, i int) { e.Rounds[i].DisturbedRatio = 1 }, false, false},
-		"the tail of the disk":        {func(a, b *latency.Entry, _ int) { a.LedgerSync, b.LedgerSync = true, true }, false, false},
+		"the tail of the disk": {func(a, b *latency.Entry, _ int) {
+			a.LedgerSync, b.LedgerSync = true, true
+		}, false, false},
 	} {
 		r := &latency.Record{Entries: []latency.Entry{
 			resultstest.Entry("setnx", slices.Repeat([]int64{100}, 6)...),

@@ -21,8 +21,8 @@ const FilterEnv = "LOCKCOST_NOISE_FILTER"
 
 const workerName = "noise watcher"
 
-// Worker returns the subprocess that a Watcher starts. Its threads cannot be in the driver's process, because they would
-// compete with it for the Go scheduler.
+// Worker returns the subprocess that a Watcher starts. Its threads cannot be in the driver's process, because they
+// would compete with it for the Go scheduler.
 func Worker() reexec.Worker { return reexec.NewWorker(workerName, serve) }
 
 // config tells the subprocess what to watch.

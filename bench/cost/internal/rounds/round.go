@@ -154,9 +154,8 @@ func (r *Runner) Solo(ctx context.Context, entry latency.Entry) error {
 		if r.Record.Plan.External() || r.e.Plan.Keys > 0 {
 			outcome = "the P99s will probably be too high"
 		}
-		r.Watch(experiment.Progress{
-			Warning: "this machine is busy because of " + entry.Solo.Disturbance.Title() + ". If it stays busy, " + outcome + ".",
-		})
+		busy := "this machine is busy because of " + entry.Solo.Disturbance.Title()
+		r.Watch(experiment.Progress{Warning: busy + ". If it stays busy, " + outcome + "."})
 	}
 	return nil
 }
