@@ -20,6 +20,7 @@ import (
 func TestRun_OverloadOnABusyMachine(t *testing.T) {
 	envtest.Long(t)
 	envtest.Idle(t)
+	envtest.Weekly(t)
 	costtest.FilterNoise(t)
 	plan := runPlan(t, "setnx", "setnx-wait:pool=1")
 	plan.Rate, plan.Duration, plan.ReplicaRTTs = 700, 200*time.Millisecond, []time.Duration{1500 * time.Microsecond}

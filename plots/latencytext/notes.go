@@ -3,10 +3,12 @@ package latencytext
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"lockcost/plots/text"
 	"lockcost/results"
 	"lockcost/results/latency"
+	"lockcost/results/latency/analysis"
 	"lockcost/results/stats"
 )
 
@@ -17,8 +19,24 @@ func Notes(r *latency.Record) []string {
 		return text.NonEmpty(slices.Concat(problemNotes(r), sloNotes(r), Warnings(r), text.Clients(r.Environment),
 			hotKeyNotes(r), []string{IntentNote(r)}))
 	}
-	return text.NonEmpty(slices.Concat(problemNotes(r), []string{answer(r)}, sloNotes(r), Warnings(r),
+	return text.NonEmpty(slices.Concat(problemNotes(r), busyHints(r), []string{answer(r)}, sloNotes(r), Warnings(r),
 		text.Clients(r.Environment), []string{text.JoinNonEmpty(" ", roundsHint(r), ledgerHint(r))}))
+}
+
+// busyHints says what to do about numbers that are missing because this machine or its servers were too busy.
+func busyHints(r *latency.Record) (hints []string) {
+	if slices.ContainsFunc(analysis.Problems(r.Entries), func(p *analysis.Problem) bool {
+		return p.Kind == analysis.BusyServers
+	}) {
+		hints = append(hints, "Lower --job-rate or --rate, or use a machine with more CPUs.")
+		if strings.HasPrefix(r.Environment.Ledger(), "MySQL") {
+			hints[0] += " MariaDB also needs less CPU time than MySQL."
+		}
+	}
+	if Withheld(r) != "" {
+		hints = append(hints, "Measure again once that has ended, or see all samples with --details.")
+	}
+	return hints
 }
 
 // roundsHint says why no cost has a number, or returns "" if that is not for want of rounds.

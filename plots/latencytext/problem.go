@@ -40,9 +40,6 @@ func problemNotes(r *latency.Record) (notes []string) {
 		if len(others) > 0 {
 			note += " The same goes for " + text.List(others, "and") + "."
 		}
-		if first.Kind == analysis.BusyServers {
-			note += " " + adviceForBusyServers(r)
-		}
 		notes = append(notes, note)
 	}
 	return text.NonEmpty(append(notes, Withheld(r)))

@@ -87,15 +87,6 @@ func explainBusy(e latency.Entry) string {
 		100*analysis.ServersBusy(e), 100*analysis.MaxServersBusy)
 }
 
-// adviceForBusyServers says how to leave lockcost's own servers more room.
-func adviceForBusyServers(r *latency.Record) string {
-	advice := "Lower --job-rate or --rate, or use a machine with more CPUs."
-	if strings.HasPrefix(r.Environment.Ledger(), "MySQL") {
-		advice += " MariaDB needs about half the CPU time of MySQL."
-	}
-	return advice
-}
-
 func explainDisk(e latency.Entry) string {
 	service := e.ServiceTime()
 	return fmt.Sprintf("the disk has to be idle half of the time, and %s × %s with synced commits is %.0f %%",

@@ -64,9 +64,6 @@ const (
 	DriverPause    Disturbance = "driver-pause"
 )
 
-// Disturbances lists the disturbances in the order in which reports name them.
-var Disturbances = []Disturbance{Throttling, OtherProcesses, OtherWrites, Steal, DriverPause}
-
 // Title returns the words for the disturbance, as they can follow "because of".
 func (d Disturbance) Title() string {
 	switch d {

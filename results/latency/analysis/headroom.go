@@ -4,7 +4,6 @@ import (
 	"cmp"
 
 	"lockcost/results/latency"
-	"lockcost/results/stats"
 )
 
 // A machine can sustain a rate and still be too close to its limit. Jobs then queue for a CPU or for the disk, and a
@@ -17,14 +16,7 @@ const MaxServersBusy = 0.4
 
 // ServersBusy returns the share of their CPUs' time, 0 to 1, that lockcost's servers used in a typical round of a path.
 func ServersBusy(e latency.Entry) float64 {
-	var ratios []float64
-	for _, round := range e.Usable() {
-		ratios = append(ratios, round.ServersBusyRatio)
-	}
-	if ratios == nil {
-		return 0
-	}
-	return stats.Median(ratios)
+	return medianOf(e, func(round latency.Round) float64 { return round.ServersBusyRatio })
 }
 
 // TooBusy reports whether the tail of a path's jobs is the queue for this machine's CPUs. In a sweep and with hot keys,

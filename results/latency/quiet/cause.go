@@ -1,7 +1,9 @@
 package quiet
 
 import (
+	"maps"
 	"math"
+	"slices"
 
 	"lockcost/results/latency"
 )
@@ -39,7 +41,7 @@ func Cause(n latency.Noise) (cause latency.Disturbance, level float64) {
 		latency.Steal:          maxNoise * n.StealRatio / maxSteal,
 		latency.DriverPause:    maxNoise * n.DriverPauseRatio / maxDriverPause,
 	}
-	for _, kind := range latency.Disturbances {
+	for _, kind := range slices.Sorted(maps.Keys(levels)) {
 		if level += levels[kind]; levels[kind] > levels[cause] {
 			cause = kind
 		}
