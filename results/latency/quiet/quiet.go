@@ -21,14 +21,14 @@ import (
 func Pick(c latency.Comparison, plan latency.Plan) {
 	busy := roundsWhere(c, isBusy)
 	tooFew := tooFewRounds(c, busy)
-	tooNoisy := lackingSamples(c, busy)
 	if tooFew {
-		tooNoisy = latency.Metrics
+		busy = roundsWhere(c, func(latency.Round) bool { return true })
 	}
-	keepAll := plan.External() && len(tooNoisy) > 0
+	tooNoisy := lackingSamples(c, busy)
+	keepAll := plan.External() && (tooFew || len(tooNoisy) > 0)
 	for _, e := range c.Entries {
 		for i, round := range e.Rounds {
-			s := selection(round, busy[round.Number] || tooFew)
+			s := selection(round, busy[round.Number])
 			switch {
 			case round.Repeated():
 				s = leftOut
@@ -129,7 +129,7 @@ func lacksSamples(e latency.Entry, metric latency.SpanName, busy map[int]bool) b
 		if round.Repeated() {
 			continue
 		}
-		all += round.Spans[metric].Count
+		all += max(round.Spans[metric].Count, round.Spans[metric.Intended()].Count)
 		if round.Selection = selection(round, busy[round.Number]); !round.LeftOut {
 			kept += round.Picked().Spans[metric].Count
 		}

@@ -150,6 +150,16 @@ func TestPick_AllPathsAlike(t *testing.T) {
 	}
 }
 
+// A run that is too short for any percentile would have none on a quiet machine either.
+func TestPick_OneDisturbedOperation(t *testing.T) {
+	e := resultstest.Entry("setnx")
+	e.Rounds = []latency.Round{resultstest.WithNoise(0, nil, repeat(1, 8e6))}
+	problem := analysis.ProblemOf(summarize(t, false, e).Entries[0], latency.SpanAcquire)
+	if problem == nil || problem.Kind != analysis.TooFewSamples {
+		t.Errorf("got %+v, want too few samples", problem)
+	}
+}
+
 func TestPick_HotKey(t *testing.T) {
 	for name, c := range map[string]struct {
 		noise latency.Noise
