@@ -58,7 +58,8 @@ plots: build ## latency of the seven paths, with figures (90 s; LONG=1 for narro
 review: build ## one page for your service (8 min; REVIEW_FLAGS='--config service.yaml')
 	$(BIN) review --out $(RUN) $(REVIEW_FLAGS) $(OR_INCONCLUSIVE)
 
-CHECK = $(BIN) check --config bench/check/examples/go/lockcost.yaml --quiet
+# A fenced command cannot start Ubuntu's snap of Go, but it can start the program within.
+CHECK = PATH="$$(go env GOROOT)/bin:$$PATH" $(BIN) check --config bench/check/examples/go/lockcost.yaml --quiet
 
 check: build ## check a small service that credits twice, and then its fixed version (2 min)
 	$(CHECK); [ $$? -eq 4 ]

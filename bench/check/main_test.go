@@ -92,13 +92,13 @@ func shop(t *testing.T, traits string, only ...string) Plan {
 }
 
 // ledger starts PostgreSQL for a shop with that trait, and otherwise MariaDB.
-type ledger struct{ traits string }
+type ledger struct{ Plan }
 
 func (l ledger) Start(ctx context.Context, spec env.Spec) (*env.Stack, error) {
-	if strings.Contains(l.traits, "postgres") {
+	if strings.Contains(l.Plan.Start+l.Setup, "postgres") {
 		spec.LedgerService = postgres.Servers
 	}
-	return servers.Backend{}.Start(ctx, spec)
+	return servers.Backend{Tools: l.Tools()}.Start(ctx, spec)
 }
 
 func run(ctx context.Context, t *testing.T, p Plan, progress func(experiment.Progress)) (*report.Report, error) {
@@ -106,7 +106,7 @@ func run(ctx context.Context, t *testing.T, p Plan, progress func(experiment.Pro
 	if err := p.Validate(); err != nil {
 		t.Fatal(err)
 	}
-	result, err := Run(ctx, p, ledger{p.Start + p.Setup}, progress)
+	result, err := Run(ctx, p, ledger{p}, progress)
 	processtest.SkipIfMissing(t, err)
 	return result, err
 }

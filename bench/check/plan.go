@@ -4,7 +4,7 @@
 // its commands, statements and calls. It then tries a race or a fault at each step, and compares the outcome with those
 // of serial runs. The work is divided among these internal packages:
 //
-//   - service runs the instances and the user's commands.
+//   - service runs the instances and the user's commands, and fence keeps them away from other servers.
 //   - proxy splits the traffic of an instance into steps, which trace defines.
 //   - provider simulates Stripe, and httpsproxy brings the calls to its real address there.
 //   - replicaset runs the failovers, and sees what each Redis command changes.

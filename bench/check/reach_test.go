@@ -6,30 +6,132 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
+	"lockcost/bench/check/internal/fence"
 	"lockcost/bench/check/report"
+	"lockcost/env"
 	"lockcost/env/envtest"
+	"lockcost/env/process/processtest"
 )
 
-// The service gets no request, so nothing could call these hosts even if they were allowed.
-func TestRun_ProviderCannotBeAllowed(t *testing.T) {
+// A migration empties the Redis whose address is in the project's .env, and psql falls back to a local socket.
+func TestRun_SetupReachesNoOtherServer(t *testing.T) {
 	envtest.Long(t)
 	t.Parallel()
-	for _, host := range []string{"pay.example", "stripe.com"} {
-		p := shop(t, "other-provider", "repeat")
-		p.Setup += "\necho NO_PROXY=" + host + " >> $LOCKCOST_ENV_FILE"
-		p.Request, p.Timeout = "false", 5*time.Second
-		_, err := run(t.Context(), t, p, silent)
-		if failed, ok := errors.AsType[*OutputError](err); !ok || !failed.Usage ||
-			!strings.Contains(failed.Message, "cannot allow "+host) {
-			t.Errorf("%s: got %v, want it refused as wrong usage", host, err)
-		}
+	stack, dir := processtest.Start(t, env.Spec{}), t.TempDir()
+	own := envtest.Client(t, stack, stack.Redis.Primary)
+	if err := os.WriteFile(dir+"/.env", []byte("LOCKCOST_REDIS="+stack.Redis.Primary), 0o600); err != nil {
+		t.Fatal(err)
 	}
+	socket, socketCalls := localServer(t, "unix", filepath.Join(shortTempDir(t), ".s.PGSQL.5432"))
+	ephemeral, ephemeralCalls := localServer(t, "tcp", "127.0.0.1:0")
+	psql := func(host, port string) string { return "psql -h " + host + " -p " + port + " -U shop -l" }
+	for _, c := range []struct {
+		name, setup, address string
+		needs                fence.Level
+		reached              func() bool
+	}{
+		{"a .env file", ". " + dir + "/.env; ./shop flush", stack.Redis.Primary, fence.Ports, func() bool {
+			return own.SetNX(t.Context(), "precious", 1, 0).Val()
+		}},
+		{"an ephemeral port", psql("127.0.0.1", strings.TrimPrefix(ephemeral, "127.0.0.1:")), ephemeral, fence.Ports,
+			func() bool { return ephemeralCalls.Swap(0) > 0 }},
+		{"a socket", psql(filepath.Dir(socket), "5432"), socket, fence.Sockets,
+			func() bool { return socketCalls.Swap(0) > 0 }},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			needFence(t, c.needs)
+			c.reached()
+			p := shop(t, "", "repeat")
+			p.Setup = c.setup + "; false"
+			for _, p.Allow = range [][]string{nil, {c.address}} {
+				_, err := run(t.Context(), t, p, silent)
+				failed, ok := errors.AsType[*OutputError](err)
+				if !ok || !strings.Contains(failed.Output, "Other servers are blocked") {
+					t.Errorf("got %#v, want an error that tells of the fence", err)
+				}
+				if reached := c.reached(); reached != (p.Allow != nil) {
+					t.Errorf("with --allow %q, the server was reached: %v, and the error is %#v", p.Allow, reached, err)
+				}
+			}
+		})
+	}
+}
+
+// Without the fence, this job would pass, because lockcost could neither see nor delete its lock.
+func TestRun_LockInAnotherRedis(t *testing.T) {
+	envtest.Long(t)
+	needFence(t, fence.Ports)
+	t.Parallel()
+	stack := processtest.Start(t, env.Spec{})
+	p := shop(t, "job", "race")
+	p.Request, p.Timeout = "LOCKCOST_REDIS="+stack.Redis.Primary+" "+p.Request, 5*time.Second
+	p.StartTimeout = p.Timeout
+	_, err := run(t.Context(), t, p, silent)
+	if failed, ok := errors.AsType[*OutputError](err); !ok || !strings.Contains(failed.Output, "--allow") {
+		t.Errorf("got %#v, want an error that says how to allow a server", err)
+	}
+	commands := envtest.Client(t, stack, stack.Redis.Primary).Info(t.Context(), "commandstats").Val()
+	if !strings.Contains(commands, "cmdstat_") || strings.Contains(commands, "cmdstat_select") {
+		t.Errorf("the job has reached the other Redis:\n%s", commands)
+	}
+}
+
+// Only the setup command may use the shell's proxy.
+func TestRun_DownloadsEndWithSetup(t *testing.T) {
+	envtest.Long(t)
+	needFence(t, fence.Ports)
+	proxy, calls := localServer(t, "tcp", "127.0.0.1:0")
+	t.Setenv("https_proxy", proxy)
+	p := shop(t, "job", "repeat")
+	ask := "PORT=" + strings.TrimPrefix(proxy, "127.0.0.1:") + " ./shop ask / >/dev/null 2>&1; "
+	p.Setup, p.Request = ask+p.Setup, ask+p.Request
+	if expect(t, p); calls.Load() != 1 {
+		t.Errorf("the proxy got %d connections, want one", calls.Load())
+	}
+}
+
+func needFence(t *testing.T, level fence.Level) {
+	t.Helper()
+	if fence.Supported() < level {
+		t.Skip("this kernel's Landlock cannot block that")
+	}
+}
+
+// shortTempDir is for Unix sockets, whose paths are limited to about 100 bytes.
+func shortTempDir(t *testing.T) string {
+	t.Helper()
+	dir, err := os.MkdirTemp("", "socket")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { os.RemoveAll(dir) })
+	return dir
+}
+
+// localServer stands for a server of the user's. It counts the connections, and closes them.
+func localServer(t *testing.T, network, address string) (_ string, calls *atomic.Int64) {
+	t.Helper()
+	listener, err := net.Listen(network, address)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { listener.Close() })
+	calls = new(atomic.Int64)
+	go func() {
+		for conn, err := listener.Accept(); err == nil; conn, err = listener.Accept() {
+			calls.Add(1)
+			conn.Close()
+		}
+	}()
+	return listener.Addr().String(), calls
 }
 
 // otherHost starts a provider that speaks plain HTTP. It listens on an address of this machine that is not a loopback
@@ -88,9 +190,8 @@ func TestRun_PlainHTTP(t *testing.T) {
 	t.Run("allowed", func(t *testing.T) {
 		t.Parallel()
 		address, calls := otherHost(t)
-		host, _, _ := net.SplitHostPort(address)
 		p := shop(t, "", "repeat")
-		p.Setup += "; echo NO_PROXY=" + host + " >> $LOCKCOST_ENV_FILE"
+		p.Allow = []string{address}
 		p.Start = "PROVIDER=http://" + address + " " + p.Start
 		var output strings.Builder
 		_ = report.WriteMarkdown(&output, expect(t, p), nil)
@@ -109,6 +210,8 @@ func TestRun_Bypass(t *testing.T) {
 			t.Parallel()
 			address, _ := otherHost(t)
 			p := shop(t, traits, "race")
+			_, port, _ := net.SplitHostPort(address)
+			p.Allow = []string{"localhost:" + port} // the fence knows no hosts, so this opens the port everywhere
 			command := map[string]*string{"server": &p.Start, "job": &p.Request}[traits]
 			*command = "HTTP_PROXY= http_proxy= PROVIDER=http://" + address + " " + *command
 			result, err := run(t.Context(), t, p, silent)

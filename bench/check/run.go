@@ -45,8 +45,10 @@ func Run(
 	}
 	defer svc.Close()
 
-	if notice := svc.LeftOutNotice(); notice != "" {
-		progress(experiment.Progress{Notice: notice})
+	for _, notice := range []string{svc.LeftOutNotice(), svc.FenceNotice()} {
+		if notice != "" {
+			progress(experiment.Progress{Notice: notice})
+		}
 	}
 	if plan.Setup != "" {
 		progress(experiment.Progress{Step: "running the setup command"})

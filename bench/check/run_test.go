@@ -110,7 +110,7 @@ func TestRun_AnotherRedis(t *testing.T) {
 	t.Parallel()
 	p := shop(t, "", "race", "planned-failover", "crash-disconnected")
 	own := processtest.Start(t, env.Spec{}).Redis.Primary
-	p.Start = "LOCKCOST_REDIS=" + own + " " + p.Start
+	p.Start, p.Allow = "LOCKCOST_REDIS="+own+" "+p.Start, []string{"all-ports"} // as on a system without Landlock
 	result := expect(t, p, "race?")
 	port := int(netip.MustParseAddrPort(own).Port())
 	var output strings.Builder

@@ -1,6 +1,7 @@
 package check
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -40,7 +41,7 @@ func TestRun_InheritedVariables(t *testing.T) {
 	}
 	var notices []string
 	if _, err := run(t.Context(), t, p, func(p experiment.Progress) {
-		if p.Notice != "" {
+		if strings.Contains(p.Notice, "--pass-env") {
 			notices = append(notices, p.Notice)
 		}
 	}); err != nil {
@@ -87,7 +88,7 @@ func TestRun_FailureNamesLeftOutVariables(t *testing.T) {
 	for _, p := range []Plan{setup, start} {
 		var notice string
 		_, err := run(t.Context(), t, p, func(now experiment.Progress) {
-			notice += now.Notice
+			notice = cmp.Or(notice, now.Notice)
 		})
 		failed, ok := errors.AsType[*OutputError](err)
 		if !ok || !strings.Contains(notice, "FLAGS") || !strings.HasSuffix(failed.Output, notice) {

@@ -25,6 +25,9 @@ type Options struct {
 	// that starts other processes.
 	KillGroup  bool
 	Credential *syscall.Credential // nil means the current user
+	// Thread calls start on a locked thread of the caller's, whose restrictions the child inherits. That thread must
+	// outlive the child. If Thread is nil, the child gets a thread of its own.
+	Thread func(start func() error) error
 }
 
 // Start starts cmd. The channel is closed once the child has exited and cmd.ProcessState
@@ -73,14 +76,10 @@ func Wait(exited <-chan struct{}, timeout time.Duration) bool {
 func supervise(cmd *exec.Cmd, o Options, started chan<- error, done chan<- struct{}) {
 	runtime.LockOSThread() // never unlocked, so that the thread and its settings end with this goroutine
 	defer close(done)
-	if err := placement.PinThread(o.CPUs); err != nil && !errors.Is(err, errors.ErrUnsupported) {
-		started <- fmt.Errorf("setting CPU affinity: %w", err)
-		return
+	if o.Thread == nil {
+		o.Thread = func(start func() error) error { return start() }
 	}
-	if o.ShortSlice {
-		placement.ShortenSlice()
-	}
-	if err := cmd.Start(); err != nil {
+	if err := o.Thread(func() error { return startFromThread(cmd, o) }); err != nil {
 		started <- err
 		return
 	}
@@ -96,4 +95,15 @@ func supervise(cmd *exec.Cmd, o Options, started chan<- error, done chan<- struc
 	}
 	started <- nil
 	_ = cmd.Wait()
+}
+
+// startFromThread gives the calling thread the settings that the child is to inherit, and starts the child.
+func startFromThread(cmd *exec.Cmd, o Options) error {
+	if err := placement.PinThread(o.CPUs); err != nil && !errors.Is(err, errors.ErrUnsupported) {
+		return fmt.Errorf("setting CPU affinity: %w", err)
+	}
+	if o.ShortSlice {
+		placement.ShortenSlice()
+	}
+	return cmd.Start()
 }

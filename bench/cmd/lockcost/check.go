@@ -62,6 +62,8 @@ Exit status: 0 no harm was found; 4 an outcome matches no serial run; 3 inconclu
 		set.BoolVar(&p.Repeatable, "repeatable", false, "each repetition of a request is meant to take effect")
 		set.StringSliceVar(&p.PassEnv, "pass-env", nil, "`names` of exported variables that the commands get besides "+
 			"PATH, HOME and those of toolchains; * matches any characters")
+		set.StringSliceVar(&p.Allow, "allow", nil, "other `servers` that the commands may reach, each as HOST:PORT or "+
+			"as the path of a Unix socket; all-ports blocks none")
 		flagvalue.Command.Mark(set, "setup", "start", "create", "request", "state", "other-request")
 	})
 	group(c, "The search", func(set *pflag.FlagSet) {

@@ -51,6 +51,26 @@ func (o Options) Check() error {
 	return err
 }
 
+// Hosts returns the names of the hosts in whose place a Gateway with valid options answers.
+func (o Options) Hosts() []string {
+	hosts := []string{stripeHost}
+	stubs, _ := parseStubs(o.Stubs)
+	for _, s := range stubs {
+		host, _, _ := strings.Cut(s.prefix, "/")
+		hosts = append(hosts, host)
+	}
+	return hosts
+}
+
+// StubPorts returns the ports that the URLs of valid stubs name.
+func (o Options) StubPorts() (ports []string) {
+	stubs, _ := parseStubs(o.Stubs)
+	for _, s := range stubs {
+		ports = append(ports, s.url.Port())
+	}
+	return ports
+}
+
 // Gateway receives all calls to providers. It is safe for concurrent use.
 type Gateway struct {
 	options Options
@@ -81,16 +101,6 @@ func NewGateway(o Options) (*Gateway, error) {
 		options: o, stubs: stubs, stripe: newStripe(),
 		keys: map[string]*firstUse{}, answered: map[stubAnswer]bool{}, problems: map[string]bool{},
 	}, nil
-}
-
-// Hosts returns the names of the hosts in whose place the Gateway answers.
-func (g *Gateway) Hosts() []string {
-	hosts := []string{stripeHost}
-	for _, s := range g.stubs {
-		host, _, _ := strings.Cut(s.prefix, "/")
-		hosts = append(hosts, host)
-	}
-	return hosts
 }
 
 // Serve makes a call take effect, and returns its reply.

@@ -93,7 +93,7 @@ func TestGateway_StripeLibraries(t *testing.T) {
 // startProxy returns the environment variables with which a program reaches the Gateway at Stripe's address.
 func startProxy(t *testing.T, g *Gateway, replied func(*Reply)) map[string]string {
 	t.Helper()
-	authority, err := httpsproxy.NewAuthority(t.TempDir(), g.Hosts())
+	authority, err := httpsproxy.NewAuthority(t.TempDir(), g.options.Hosts())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,45 +1,76 @@
 package service
 
 import (
+	"fmt"
 	"net"
-	"net/url"
+	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 )
 
-// This file knows the other machines that the user allows the commands to reach.
+// This file reads --allow, in which the user names the other servers that the commands may reach.
 
-// allowVariable is the variable in $LOCKCOST_ENV_FILE that lists the allowed hosts. Its value in the shell does not
-// count, because that is meant for another proxy, and often covers a company's whole network.
-const allowVariable = "NO_PROXY"
+// allPorts is the entry that removes the fence. Other hosts must still be named.
+const allPorts = "all-ports"
 
-const allowAdvice = `run "echo ` + allowVariable + `=HOST >> $LOCKCOST_ENV_FILE" in --setup`
+const allowAdvice = "name it in --allow, as HOST:PORT"
+
+// allowance is what the entries of Description.Allow permit.
+type allowance struct {
+	hosts    []string
+	ports    []uint16
+	sockets  []string // or directories of them
+	unfenced bool
+}
 
 var hostName = regexp.MustCompile(`^\w[\w.-]*$`)
 
-// allowedHosts returns the other machines to which the commands may connect.
-func (s *Deployment) allowedHosts() (allowed []string) {
-	allow := func(origin, host string) {
-		if provider := coveredHost(host, s.Gateway.Hosts()); provider != "" {
-			s.fail(&OutputError{Usage: true, Message: origin + " cannot allow " + host + ", because the calls to " +
-				provider + " would then go to the real host, and not to its simulation or stub"})
-			return
-		}
-		allowed = append(allowed, host)
-	}
-	if engine, err := url.Parse(s.inherited.getenv("DOCKER_HOST")); err == nil && engine.Hostname() != "" {
-		allow("$DOCKER_HOST", engine.Hostname())
-	}
-	for host := range strings.SplitSeq(s.shared()[allowVariable], ",") {
-		if hostName.MatchString(host) || net.ParseIP(host) != nil {
-			allow(allowVariable+" in $LOCKCOST_ENV_FILE", host)
-		} else if host != "" {
-			s.fail(&OutputError{Usage: true, Message: allowVariable + " in $LOCKCOST_ENV_FILE must list whole host names " +
-				"or IP addresses, without ports, and with only a comma between them"})
+// allowance parses Allow. The commands reach the providers only through lockcost, so those cannot be allowed.
+func (d Description) allowance(getenv func(string) string) (a allowance, _ error) {
+	for _, entry := range d.Allow {
+		if err := a.add(entry); err != nil {
+			return a, fmt.Errorf("--allow: %w", err)
 		}
 	}
-	return allowed
+	if engine := remoteEngine(getenv); engine != "" {
+		a.hosts = append(a.hosts, engine)
+	}
+	for _, host := range a.hosts {
+		if provider := coveredHost(host, d.Provider.Hosts()); provider != "" {
+			return a, fmt.Errorf("--allow and $DOCKER_HOST cannot allow %s, because the calls to %s would then go to the "+
+				"real host, and not to its simulation or stub", host, provider)
+		}
+	}
+	return a, nil
+}
+
+// add does not quote a wrong entry, because a URL may have a password.
+func (a *allowance) add(entry string) error {
+	switch {
+	case strings.EqualFold(entry, allPorts):
+		a.unfenced = true
+		return nil
+	case filepath.IsAbs(entry):
+		a.sockets = append(a.sockets, entry)
+		_, err := os.Stat(entry)
+		return err
+	}
+	host, number, _ := net.SplitHostPort(entry) // both are empty after an error
+	port, ok := parsePort(number)
+	if !ok || !hostName.MatchString(host) && net.ParseIP(host) == nil {
+		return fmt.Errorf("want a host with its port, such as localhost:9200, the absolute path of a Unix socket, or %s",
+			allPorts)
+	}
+	a.hosts, a.ports = append(a.hosts, host), append(a.ports, port)
+	return nil
+}
+
+func parsePort(number string) (port uint16, ok bool) {
+	n, err := strconv.ParseUint(number, 10, 16)
+	return uint16(n), err == nil && n > 0
 }
 
 // coveredHost returns one of the hosts that a client would call without a proxy if NO_PROXY had the entry, or "". Most

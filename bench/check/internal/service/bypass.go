@@ -13,7 +13,8 @@ import (
 	"lockcost/env/spelling"
 )
 
-// This file finds the connections of the service that pass no proxy.
+// This file finds the connections of the service that pass no proxy. The fence lets some through, because it
+// knows no hosts, and not every system has one.
 
 // thisMachine reports whether a connection to a host stays on this machine, whatever its network is.
 func thisMachine(host string) bool {
@@ -55,7 +56,7 @@ func (s *Deployment) noteConnections(p *process) {
 			if !s.bypassChecked.Load() {
 				s.direct.add(net.JoinHostPort(remote.String(), port))
 			}
-		case !s.ownsPort(port):
+		case !slices.Contains(s.ownPorts(), port):
 			s.localPorts.add(int(c.Raddr.Port))
 		}
 	}
@@ -70,12 +71,14 @@ func (s *Deployment) noteInstances() {
 	}
 }
 
-// ownsPort reports whether a port is that of an instance or of a proxy. That of a stub is not, because lockcost counts
-// no payment that goes straight there.
-func (s *Deployment) ownsPort(port string) bool {
-	return port == s.A.port || port == s.B.port || slices.ContainsFunc(s.networks, func(n *network) bool {
-		return slices.Contains(n.ports(), port)
-	})
+// ownPorts returns the ports of the instances and of the proxies. That of a stub is not among them, because lockcost
+// counts no payment that goes straight there.
+func (s *Deployment) ownPorts() []string {
+	ports := []string{s.A.port, s.B.port}
+	for _, n := range s.networks {
+		ports = append(ports, n.ports()...)
+	}
+	return ports
 }
 
 // LocalPorts returns the ports on this machine to which the service was seen to connect, apart from its own and
@@ -97,7 +100,7 @@ func (s *Deployment) DirectCalls() []string {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), s.Timeout)
 	defer cancel()
-	for _, host := range s.allowedHosts() {
+	for _, host := range s.allowed.hosts {
 		ips, _ := net.DefaultResolver.LookupIP(ctx, "ip", host) // a host without an address allows nothing
 		direct = slices.DeleteFunc(direct, func(address string) bool {
 			ip, _, _ := net.SplitHostPort(address)

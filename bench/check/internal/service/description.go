@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"net/url"
+	"os"
 	"strings"
 	"time"
 
@@ -32,6 +33,8 @@ type Description struct {
 	// PassEnv names the variables of this process that the commands get besides those of a fixed list. In a name, *
 	// stands for any characters.
 	PassEnv []string
+	// Allow lists the other servers that the commands may reach, each as HOST:PORT or as the path of a Unix socket.
+	Allow []string
 
 	// Webhook is the URL path at which an instance receives the provider's webhooks. Without Request, their delivery is
 	// the request.
@@ -81,6 +84,7 @@ func (d Description) Validate() error {
 			return fmt.Errorf("%s: do not name the Compose project; lockcost names it, to find its containers", s.name)
 		}
 	}
+	_, badAllowance := d.allowance(os.Getenv)
 	_, badPath := url.ParseRequestURI(d.Webhook)
 	return cmp.Or(
 		experiment.ErrorIf(strings.TrimSpace(d.Request) == "" && d.Webhook == "",
@@ -96,6 +100,7 @@ func (d Description) Validate() error {
 		experiment.ErrorIf(d.Recovery < 0, "--recovery %v: must not be negative", d.Recovery),
 		d.checkPassEnv(),
 		d.Provider.Check(),
+		badAllowance,
 		d.refuseLiveKeys(),
 	)
 }

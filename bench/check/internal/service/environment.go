@@ -31,14 +31,13 @@ func (s *Deployment) variables(n *network, in *Instance, id string) map[string]s
 // containerVariables returns the variables that an instance needs even in a container.
 func (s *Deployment) containerVariables(n *network, in *Instance, id string) map[string]string {
 	all := s.variables(n, in, id)
-	maps.Copy(all, n.https.Variables(s.inherited.getenv, s.allowedHosts()...))
+	maps.Copy(all, n.https.Variables(s.inherited.getenv, s.allowed.hosts...))
 	return all
 }
 
 // environ returns the whole environment of a command, given lockcost's variables and its Compose project.
 func (s *Deployment) environ(variables map[string]string, p project) []string {
 	all := s.shared()
-	delete(all, allowVariable) // it is part of the proxy's variables
 	all["PATH"] = cmp.Or(all["PATH"], s.path)
 	for name := range all {
 		if _, reserved := variables[name]; reserved {

@@ -28,6 +28,8 @@ var alwaysPassed = slices.Concat(
 		NPM_CONFIG_USERCONFIG NPM_CONFIG_CACHE`),
 	strings.Fields(`GEM_HOME GEM_PATH RUBYLIB BUNDLE_PATH BUNDLE_GEMFILE BUNDLE_APP_CONFIG RBENV_* PHP_INI_SCAN_DIR
 		COMPOSER_HOME ASDF_* MISE_*`),
+	// Without these, .NET would read the settings for production.
+	strings.Fields(`ASPNETCORE_ENVIRONMENT DOTNET_ENVIRONMENT`),
 	// The commands must use the engine in which lockcost looks for their containers, which may be behind SSH.
 	strings.Fields(`DOCKER_HOST DOCKER_CONTEXT DOCKER_CONFIG DOCKER_CERT_PATH DOCKER_TLS DOCKER_TLS_VERIFY
 		DOCKER_API_VERSION DOCKER_BUILDKIT CONTAINER_HOST SSH_AUTH_SOCK`),

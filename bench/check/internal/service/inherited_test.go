@@ -15,6 +15,7 @@ func TestDescription_Inherit(t *testing.T) {
 		"HOME=/home/me", "LC_ALL=C", "GOCACHE=/opt/build", "GOMODCACHE=/opt/modules", "GOFLAGS=-buildvcs=false",
 		"JAVA_HOME=/opt/jdk", "PYENV_ROOT=/opt/pyenv", "PIP_INDEX_URL=https://index.example", "https_proxy=proxy:3128",
 		"DOCKER_HOST=tcp://docker:2375", "WALLET_ADDRESS=0xabc123", "SHOP_HOST=0.0.0.0", "SHOP_EMPTY=",
+		"ASPNETCORE_ENVIRONMENT=Development", "DOTNET_ENVIRONMENT=Development",
 	}
 	others := []string{
 		"WALLET_ADDRESS_2=cache", "wallet_address=cache", "GOOGLE_APPLICATION_CREDENTIALS=/key", "PGHOSTADDR=10.0.0.1",

@@ -93,7 +93,7 @@ func (in *Instance) Start() (err error) {
 	in.connected.Store(false)
 	in.parts, in.lost, in.helper = nil, "", ""
 	s, output := in.service, in.writer()
-	in.process, err = startProcess(in.tag.Apply(s.Start), s.Dir, in.environ(in.network, ""), output, output)
+	in.process, err = s.startProcess(in.tag.Apply(s.Start), in.environ(in.network, ""), output, output)
 	if err != nil {
 		in.process = nil
 		return fmt.Errorf("--start: %w", err)
@@ -160,10 +160,10 @@ func (in *Instance) Send(ctx context.Context, c Command, id string) (stdout stri
 		return "", in.deliver(ctx, c)
 	case s.Start != "" && c != s.Reconciliation():
 		watch := func(p *process) { s.watchConnections(p, in.started.Load()) }
-		return runCommand(ctx, c.Flag, command, s.Dir, in.environ(s.outside, id), watch)
+		return s.runCommand(ctx, c.Flag, command, in.environ(s.outside, id), watch)
 	}
 	watch := func(p *process) { s.watchConnections(p, p) }
-	stdout, err = runCommand(ctx, c.Flag, command, s.Dir, in.environ(in.network, id), watch)
+	stdout, err = s.runCommand(ctx, c.Flag, command, in.environ(in.network, id), watch)
 	if in.log != nil {
 		output := stdout
 		if failed, ok := errors.AsType[*OutputError](err); ok {
@@ -199,7 +199,6 @@ func (in *Instance) Exited() error {
 }
 
 // Explain returns an error with the message, the output of the command that has caused err, and that of the instance.
-// It also names the variables that were left out, since the service may need one.
 func (in *Instance) Explain(message string, err error) error { return in.explain(message, err) }
 
 func (in *Instance) explain(message string, err error) *OutputError {
@@ -210,7 +209,7 @@ func (in *Instance) explain(message string, err error) *OutputError {
 	if output := in.output.String(); output != "" {
 		explained.addOutput("The output of instance " + in.Name + " ends with:\n" + Indent(output))
 	}
-	explained.addOutput(in.service.LeftOutNotice())
+	in.service.addHints(explained)
 	return explained
 }
 

@@ -29,11 +29,11 @@ type process struct {
 }
 
 // startProcess starts a command. It should have a child.Tag, so that its descendants die with this process.
-func startProcess(command, dir string, environ []string, stdout, stderr io.Writer) (*process, error) {
+func (s *Deployment) startProcess(command string, environ []string, stdout, stderr io.Writer) (*process, error) {
 	cmd := exec.Command("sh", "-c", command)
-	cmd.Dir, cmd.Env, cmd.Stdout, cmd.Stderr = dir, environ, stdout, stderr
+	cmd.Dir, cmd.Env, cmd.Stdout, cmd.Stderr = s.Dir, environ, stdout, stderr
 	cmd.WaitDelay = time.Second // a child in the background may keep the output open
-	exited, err := child.Start(cmd, child.Options{NewGroup: true})
+	exited, err := child.Start(cmd, child.Options{NewGroup: true, Thread: s.fence.Do})
 	return &process{cmd, exited}, err
 }
 
@@ -146,12 +146,12 @@ func (h *head) Write(p []byte) (int, error) {
 
 // runCommand runs a shell command until it exits or ctx ends, and returns its standard output.
 // flag names the command in errors. Each watcher runs beside the command.
-func runCommand(
-	ctx context.Context, flag, command, dir string, environ []string, watchers ...func(*process),
+func (s *Deployment) runCommand(
+	ctx context.Context, flag, command string, environ []string, watchers ...func(*process),
 ) (string, error) {
 	var stdout head
 	output := &child.Tail{Size: tailSize}
-	p, err := startProcess(command, dir, environ, io.MultiWriter(&stdout, output), output)
+	p, err := s.startProcess(command, environ, io.MultiWriter(&stdout, output), output)
 	if err != nil {
 		return "", fmt.Errorf("%s: %w", flag, err)
 	}

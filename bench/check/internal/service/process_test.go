@@ -7,7 +7,7 @@ import (
 
 // A state that was cut short would hide a difference.
 func TestRunCommand_LongOutput(t *testing.T) {
-	_, err := runCommand(t.Context(), "--state", "head -c 2000000 /dev/zero", "", nil)
+	_, err := new(Deployment).runCommand(t.Context(), "--state", "head -c 2000000 /dev/zero", nil)
 	if err == nil || !strings.Contains(err.Error(), "more than 1 MiB") {
 		t.Errorf("got %v, want an error about the size", err)
 	}

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"sync/atomic"
 
+	"lockcost/bench/check/internal/fence"
 	"lockcost/bench/check/internal/httpsproxy"
 	"lockcost/bench/check/internal/provider"
 	"lockcost/bench/check/internal/proxy"
@@ -51,6 +52,8 @@ type Deployment struct {
 	setup         *process   // nil without that command
 	path          string     // the PATH of the commands
 	inherited     inheritance
+	allowed       allowance
+	fence         *fence.Fence   // nil if there is none
 	private       string         // a temporary directory
 	remover       *child.Cleanup // of that directory
 	authority     *httpsproxy.Authority
@@ -77,10 +80,13 @@ func New(d Description, shell []string, stack *env.Stack, fail func(error)) (_ *
 	if s.Gateway, err = provider.NewGateway(d.Provider); err != nil {
 		return nil, err
 	}
+	if s.allowed, err = d.allowance(s.inherited.getenv); err != nil {
+		return nil, err
+	}
 	if err = s.makePrivateDir(); err != nil {
 		return nil, err
 	}
-	if s.authority, err = httpsproxy.NewAuthority(filepath.Join(s.private, "ca"), s.Gateway.Hosts()); err != nil {
+	if s.authority, err = httpsproxy.NewAuthority(filepath.Join(s.private, "ca"), d.Provider.Hosts()); err != nil {
 		return nil, err
 	}
 	if s.tag, err = child.NewTag(); err != nil {
@@ -151,12 +157,18 @@ func (s *Deployment) Other(in *Instance) *Instance {
 	return s.A
 }
 
-// SetUp runs the user's setup command, if there is one, and waits for the user's stubs.
+// SetUp fences the commands, runs the user's setup command if there is one, and waits for the user's stubs. No command
+// may run before it.
 func (s *Deployment) SetUp(ctx context.Context) error {
-	if s.Setup != "" {
-		if err := s.runSetup(ctx); err != nil {
-			return err
-		}
+	lasting, err := s.raiseFence(ctx)
+	if err == nil && s.Setup != "" {
+		err = s.runSetup(ctx)
+	}
+	if err == nil {
+		err = s.fence.Narrow(lasting)
+	}
+	if err != nil {
+		return err
 	}
 	if err := poll.Until(ctx, s.Timeout, func() error { return s.Gateway.DialStubs(ctx) }); err != nil {
 		return &OutputError{Message: err.Error() + "; start it in the background in --setup, whose output --logs keeps"}
@@ -174,7 +186,7 @@ func (s *Deployment) runSetup(ctx context.Context) error {
 	}
 	defer log.Close()
 	environ := s.environ(s.variables(s.outside, s.A, ""), s.project)
-	p, err := startProcess(s.tag.Apply(s.Setup), s.Dir, environ, log, log)
+	p, err := s.startProcess(s.tag.Apply(s.Setup), environ, log, log)
 	if err != nil {
 		return fmt.Errorf("--setup: %w", err)
 	}
@@ -186,8 +198,14 @@ func (s *Deployment) runSetup(ctx context.Context) error {
 	output := &child.Tail{Size: tailSize}
 	_, _ = io.Copy(output, io.NewSectionReader(log, 0, math.MaxInt64))
 	failed.Output = output.String()
-	failed.addOutput(s.LeftOutNotice())
+	s.addHints(failed)
 	return failed
+}
+
+// addHints tells what lockcost keeps from the commands, since one that has failed may have needed it.
+func (s *Deployment) addHints(failed *OutputError) {
+	failed.addOutput(s.fenceHint())
+	failed.addOutput(s.LeftOutNotice())
 }
 
 // run runs a command that is expected to finish within the timeout. Its $PORT is that of the instance.
@@ -197,7 +215,7 @@ func (s *Deployment) run(ctx context.Context, in *Instance, flag, command, id st
 	}
 	ctx, cancel := withTimeout(ctx, "--timeout", s.Timeout)
 	defer cancel()
-	return runCommand(ctx, flag, s.tag.Apply(command), s.Dir, in.environ(s.outside, id))
+	return s.runCommand(ctx, flag, s.tag.Apply(command), in.environ(s.outside, id))
 }
 
 var (
@@ -243,6 +261,7 @@ func (s *Deployment) Close() {
 	if s.tag != nil {
 		s.tag.Close()
 	}
+	s.fence.Close()
 	s.project.close()
 	if s.remover != nil {
 		s.remover.Run()

@@ -49,6 +49,8 @@ func main() {
 		must(db.Exec("CREATE TABLE events (id VARCHAR(64) PRIMARY KEY)"))
 		must(db.Exec("CREATE TABLE intents (order_id INT PRIMARY KEY, id TEXT)"))
 		must(db.Exec("INSERT INTO intents VALUES (0, '茶 🍵')")) // needs utf8mb4
+	case has("flush"):
+		must(cache.FlushAll(context.Background()).Result())
 	case has("confirm"): // as the customer's browser does
 		must(0, confirmIntent(context.Background(), os.Getenv("ID"), "visa"))
 	case has("reconcile"):
