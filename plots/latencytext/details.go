@@ -22,7 +22,7 @@ func WriteDetails(w io.Writer, r *latency.Record) error {
 		sections = append(sections,
 			text.Section{Lead: []string{"== " + Conditions(r.Plan, c.Conditions)}},
 			latencies(r.Plan, c, "Acquire latency", latency.SpanAcquire), latencies(r.Plan, c, "WAIT alone", latency.SpanWait),
-			latencies(r.Plan, c, "Job latency", latency.SpanJob), outcomes(c), disturbedRounds(c))
+			latencies(r.Plan, c, "Job latency", latency.SpanJob), outcomes(c))
 	}
 	return text.Write(w, text.Fold(append(sections, code(r), work(r), text.Section{Title: "Not run", Notes: r.Plan.NotRun},
 		text.Section{Title: "Notes", Notes: notes(r)})))

@@ -7,23 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	"lockcost/results/latency"
 	"lockcost/results/latency/analysis"
 	"lockcost/results/resultstest"
 )
-
-// A pause during a snapshot may be the servers' own work, so it is not named as noise.
-func TestDisturbedRounds(t *testing.T) {
-	c := latency.Comparison{Entries: []*latency.Entry{{Rounds: []latency.Round{
-		{Number: 0},
-		{Number: 1, Noise: latency.Noise{DisturbedRatio: 0.5, DriverPauseRatio: 0.25}},
-		{Number: 2, Noise: latency.Noise{DriverPauseRatio: 0.25, Strained: true}},
-	}}}}
-	const want = "[[2 50.0 % This machine held up the load generator for 25.0 % of the time]]"
-	if got := fmt.Sprint(disturbedRounds(c).Rows[1:]); got != want {
-		t.Errorf("got %s, want %s", got, want)
-	}
-}
 
 func TestNotes_WarnOnceForAllPaths(t *testing.T) {
 	r := fourPaths()

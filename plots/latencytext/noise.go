@@ -161,19 +161,3 @@ func howBusy(n latency.Noise) string {
 	}
 	return "This machine held up the load generator for " + units.Percent(n.DriverPauseRatio) + " of the time"
 }
-
-// disturbedRounds lists the rounds of a comparison in which the machine was disturbed, with the main evidence. If paths
-// were measured one after the other, it shows their mean.
-func disturbedRounds(c latency.Comparison) text.Section {
-	rows := [][]string{{"round", "acquires disturbed", "main cause"}}
-	var all []latency.Round
-	for _, e := range c.Entries {
-		all = append(all, e.Rounds...)
-	}
-	for _, rounds := range text.GroupBy(all, func(round latency.Round) int { return round.Number }) {
-		if n := quiet.Mean(rounds); quiet.Disturbance(n) != "" {
-			rows = append(rows, []string{fmt.Sprint(rounds[0].Number + 1), units.Percent(n.DisturbedRatio), howBusy(n)})
-		}
-	}
-	return text.Section{Title: "Noisy rounds", Rows: rows}
-}
