@@ -157,15 +157,15 @@ $(EXAMPLES)/python/.venv/installed: $(EXAMPLES)/python/requirements.txt
 	$(@D)/bin/python -m pip install -q --disable-pip-version-check -r $<
 	@touch $@
 
-# Debian's mirror has the first of these stable suites, and Ubuntu's has the others. No stable suite has the newest
-# servers, so those are pinned builds from conda-forge. A version that cannot be had is skipped, except in CI.
+# Debian 13 stays with Valkey 8.1 and Redis 8.0. No stable suite has the newest servers, so those are pinned builds
+# from conda-forge. A version that cannot be had is skipped, except in CI.
 SERVERS := $${XDG_CACHE_HOME:-$$HOME/.cache}/lockcost/servers
-SUITES  := trixie,questing,resolute
 CONDA    = [ -d "$(SERVERS)/$(1)/bin" ] || micromamba create -q -y -c conda-forge -p "$(SERVERS)/$(1)" $(2)
 
-versions: ## newer Redis and Valkey, in the cache directory; the newest need micromamba
-	@go run ./env/programs/unpack "$(SERVERS)/valkey-8" $(SUITES) valkey-tools valkey-server || [ -z "$$CI" ]
-	@go run ./env/programs/unpack "$(SERVERS)/redis-8" $(SUITES) redis-tools redis-server || [ -z "$$CI" ]
+versions: ## newer Redis and Valkey, in the cache directory; the newest need micromamba (apt on Ubuntu)
+	@sh env/deps.sh /usr/share/keyrings/debian-archive-keyring.gpg=debian-archive-keyring || [ -z "$$CI" ]
+	@go run ./env/programs/unpack "$(SERVERS)/valkey-8" trixie valkey-tools valkey-server || [ -z "$$CI" ]
+	@go run ./env/programs/unpack "$(SERVERS)/redis-8" trixie redis-tools redis-server || [ -z "$$CI" ]
 	@$(call CONDA,valkey-9,valkey-server=9.1.0) || [ -z "$$CI" ]
 	@$(call CONDA,redis-8.8,redis-server=8.8.0) || [ -z "$$CI" ]
 

@@ -2,6 +2,7 @@ package env_test
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -46,7 +47,7 @@ func TestInspect(t *testing.T) {
 
 func TestSyncLedger(t *testing.T) {
 	envtest.Long(t)
-	for kind, service := range map[string]*env.ServerKind{"MariaDB": nil, "PostgreSQL": postgres.Servers} {
+	for kind, service := range map[string]*env.ServerKind{"MariaDB or MySQL": nil, "PostgreSQL": postgres.Servers} {
 		s := processtest.Start(t, env.Spec{NoRedis: true, Ledger: true, LedgerService: service, RelaxedLedger: true})
 		for _, want := range []env.CommitMode{env.CommitNotSynced, env.CommitSynced, env.CommitNotSynced} {
 			wantLedger(t, s, kind, want)
@@ -70,7 +71,7 @@ func TestInspect_StrictPostgresLedger(t *testing.T) {
 func wantLedger(t *testing.T, s *env.Stack, kind string, mode env.CommitMode) (settings map[string]string) {
 	t.Helper()
 	v := envtest.Inspect(t, s)[0]
-	if v.Kind != kind || env.CommitModeOf(v.Settings) != mode {
+	if !slices.Contains(strings.Fields(kind), v.Kind) || env.CommitModeOf(v.Settings) != mode {
 		t.Errorf("got %+v, want %s whose commits are %s", v, kind, mode)
 	}
 	return v.Settings

@@ -19,6 +19,10 @@ concurrency:
 jobs:
   # These have no cache, because they check that a bare machine works.
   newcomer:
+    strategy:
+      fail-fast: false
+      matrix:
+        ledger: [mariadb, mysql]
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     steps:
@@ -27,10 +31,13 @@ jobs:
         with:
           go-version-file: go.mod
           cache: false
+      - if: matrix.ledger == 'mysql'
+        uses: mamba-org/setup-micromamba@v2
+      - run: sudo env "PATH=$PATH" .ci/ledger ${{ matrix.ledger }} >> "$GITHUB_PATH"
       - run: sudo env "PATH=$PATH" .ci/run plots example short
 
   part:
-    name: ${{ matrix.parts }}
+    name: ${{ matrix.parts }} ${{ matrix.ledger }}
     strategy:
       fail-fast: false
       matrix:
@@ -45,6 +52,8 @@ jobs:
           - {parts: servers, cache: long}
           - {parts: containers, cache: long}
           - {parts: timing, cache: long}
+          - {parts: servers, cache: long, ledger: mysql}
+          - {parts: command, cache: long, ledger: mysql}
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     env:
@@ -56,6 +65,7 @@ jobs:
           go-version-file: go.mod
           cache: false # it would keep the runner's caches, and the tests use root's
       - uses: mamba-org/setup-micromamba@v2 # for the newest Redis and Valkey
+      - run: sudo env "PATH=$PATH" .ci/ledger ${{ matrix.ledger || 'mariadb' }} >> "$GITHUB_PATH"
       - id: cache
         uses: actions/cache/restore@v4
         with:
@@ -86,4 +96,5 @@ jobs:
         with:
           go-version-file: go.mod
           cache: false
+      - run: sudo .ci/ledger mariadb
       - run: sudo env "PATH=$PATH" .ci/run portable trixie

@@ -57,7 +57,7 @@ func TestLedger_MySQLClientOptions(t *testing.T) {
 	another := processtest.NewAuthority(t, certExpiry())
 	cert, key := ca.Issue(t, certExpiry())
 	bin := processtest.PublicDir(t)
-	program, err := programs.Share(processtest.Program(t, programs.MySQLServer), bin)
+	program, err := programs.Share(processtest.MariaDB(t), bin)
 	script := fmt.Sprintf("#!/bin/sh\nexec %q \"$@\" --ssl-ca=%q --ssl-cert=%q --ssl-key=%q\n",
 		program, ca.File, cert, key)
 	if err := errors.Join(err, os.WriteFile(filepath.Join(bin, "mariadbd"), []byte(script), 0o755)); err != nil {
@@ -95,10 +95,7 @@ func TestLedger_MySQLClientOptions(t *testing.T) {
 // startLedger starts a MariaDB that needs no password, with an empty database.
 func startLedger(t *testing.T, args ...string) (addr string) {
 	t.Helper()
-	program := processtest.Program(t, programs.MySQLServer)
-	if filepath.Base(program) != "mariadbd" {
-		envtest.Missing(t, "only MariaDB starts without system tables")
-	}
+	program := processtest.MariaDB(t) // MySQL does not start without system tables
 	addr = unusedAddr(t)
 	_, port, _ := net.SplitHostPort(addr)
 	createDatabase := func(dir string) error { return os.Mkdir(filepath.Join(dir, "lockcost"), 0o755) }

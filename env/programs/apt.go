@@ -119,28 +119,18 @@ func (a *apt) update(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// switchSuite replaces the system's sources with the first of the suites that its mirror has.
-func (a *apt) switchSuite(ctx context.Context, suites []string) error {
-	codename := osRelease("VERSION_CODENAME")
-	targets, err := run(ctx, a.command("apt-get", "indextargets", "--no-release-info", "--format", "$(REPO_URI)",
-		"Created-By: Packages", "Component: main", "Release: "+codename))
-	mirror, _, _ := strings.Cut(targets, "\n")
-	if mirror == "" {
-		return errors.Join(fmt.Errorf("apt has no source for the suite %q", codename), err)
-	}
-	key := "/usr/share/keyrings/" + osRelease("ID") + "-archive-keyring.gpg"
+// switchSuite replaces the system's sources with a suite of Debian. On Ubuntu, that takes the package
+// debian-archive-keyring. Its own releases with the same programs leave its mirrors after nine months.
+func (a *apt) switchSuite(ctx context.Context, suite string) error {
+	const source = "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] http://deb.debian.org/debian %s main\n"
 	a.otherSuite = true
-	for _, suite := range suites {
-		// Ubuntu has the servers in universe. Debian has no such component, which causes only a warning.
-		source := fmt.Sprintf("deb [signed-by=%s] %s %s main universe\n", key, mirror, suite)
-		if err := os.WriteFile(filepath.Join(a.dir, "sources.list"), []byte(source), 0o600); err != nil {
-			return err
-		}
-		if err := a.update(ctx); err != nil || a.updateLog == "" {
-			return err
-		}
+	if err := os.WriteFile(filepath.Join(a.dir, "sources.list"), fmt.Appendf(nil, source, suite), 0o600); err != nil {
+		return err
 	}
-	return fmt.Errorf("the mirror has none of the suites %s: %s", enumerate(suites), a.updateLog)
+	if err := a.update(ctx); err != nil || a.updateLog == "" {
+		return err
+	}
+	return errors.New(a.updateLog)
 }
 
 // needed matches the dependencies that a program needs when it is started by hand. These are its libraries, which for

@@ -5,6 +5,9 @@ package programs
 type Package struct {
 	Title                     string // its name in messages
 	APT, Homebrew, DNF, Conda string
+	// Core is what lockcost fetches in place of APT, if that is set. Some releases add a version to these names, so they
+	// are no advice for a user.
+	Core string
 	// Name is the prefix of its directory in the cache. It is "" if lockcost cannot fetch the package.
 	Name string
 }
@@ -23,7 +26,7 @@ var (
 		Homebrew: "redis", DNF: "valkey", Conda: "redis-server",
 	}
 	mariaDB = Package{
-		Title: "MariaDB", Name: "mariadb", APT: "mariadb-server-core mariadb-client-core",
+		Title: "MariaDB", Name: "mariadb", APT: "mariadb-server", Core: "mariadb-server-core mariadb-client-core",
 		Homebrew: "mariadb", DNF: "mariadb-server", Conda: "mysql-server mysql-client",
 	}
 	postgreSQL = Package{

@@ -1,6 +1,7 @@
 package programs
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -96,7 +97,7 @@ func fetch(ctx context.Context, missing []Program, notify func(string)) error {
 	}
 	for _, p := range packages {
 		dir, _ := p.dir()
-		unpack := func(tree string) error { return apt.unpack(ctx, tree, strings.Fields(p.APT)) }
+		unpack := func(tree string) error { return apt.unpack(ctx, tree, strings.Fields(cmp.Or(p.Core, p.APT))) }
 		if err := work.publish(dir, unpack); err != nil {
 			return err
 		}
@@ -104,10 +105,9 @@ func fetch(ctx context.Context, missing []Program, notify func(string)) error {
 	return nil
 }
 
-// UnpackSuite unpacks Debian packages into dir, unless that exists. They come from the first of the suites that the
-// system's mirror has, with their own C library, so the suite may be newer than the system. The programs are in
-// dir/bin.
-func UnpackSuite(ctx context.Context, dir string, suites, packages []string) error {
+// UnpackSuite unpacks packages of a Debian suite into dir, unless that exists. They come with their own C library, so
+// the suite may be newer than the system. The programs are in dir/bin.
+func UnpackSuite(ctx context.Context, dir, suite string, packages []string) error {
 	work, err := openWorkDir(ctx, filepath.Dir(dir), toStderr)
 	if err != nil {
 		return err
@@ -120,7 +120,7 @@ func UnpackSuite(ctx context.Context, dir string, suites, packages []string) err
 	if err != nil {
 		return err
 	}
-	if err := apt.switchSuite(ctx, suites); err != nil {
+	if err := apt.switchSuite(ctx, suite); err != nil {
 		return err
 	}
 	return work.publish(dir, func(tree string) error { return apt.unpack(ctx, tree, packages) })

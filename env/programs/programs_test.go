@@ -42,7 +42,7 @@ func TestFind_Precedence(t *testing.T) {
 
 func TestMissingError_NamesOfThisSystem(t *testing.T) {
 	const (
-		apt   = "`sudo apt-get install --no-remove redis-server redis-tools mariadb-server-core mariadb-client-core`"
+		apt   = "`sudo apt-get install --no-remove redis-server redis-tools mariadb-server`"
 		brew  = "`brew install redis mariadb`"
 		dnf   = "`sudo dnf install valkey mariadb-server`"
 		conda = "`conda install -c conda-forge redis-server mysql-server mysql-client`"

@@ -53,6 +53,12 @@ func Program(t testing.TB, program programs.Finder) string {
 	return path
 }
 
+// MariaDB returns the path of MariaDB's server, for a test that needs it even where MySQL is installed.
+func MariaDB(t testing.TB) string {
+	t.Helper()
+	return Program(t, programs.Program{Names: []string{"mariadbd"}, Package: programs.MySQLServer.Package})
+}
+
 // PublicDir is like t.TempDir, but every user can enter the directory and read it. A server needs that if the test
 // runs as root.
 func PublicDir(t testing.TB) string {

@@ -1,9 +1,9 @@
-// Unpack puts programs of another Debian or Ubuntu suite into DIR/bin, without installing them. It does nothing if DIR
+// Unpack puts programs of a Debian suite into DIR/bin, without installing them. It does nothing if DIR
 // exists. The tests use it, through make versions, to get newer servers than the system has.
 //
 // Usage:
 //
-//	unpack DIR SUITE[,SUITE...] PACKAGE...
+//	unpack DIR SUITE PACKAGE...
 package main
 
 import (
@@ -11,7 +11,6 @@ import (
 	"log"
 	"os"
 	"path/filepath"
-	"strings"
 
 	"lockcost/env/programs"
 )
@@ -19,11 +18,11 @@ import (
 func main() {
 	log.SetFlags(0)
 	if len(os.Args) < 4 {
-		log.Fatal("usage: unpack DIR SUITE[,SUITE...] PACKAGE...")
+		log.Fatal("usage: unpack DIR SUITE PACKAGE...")
 	}
 	dir, err := filepath.Abs(os.Args[1])
 	if err == nil {
-		err = programs.UnpackSuite(context.Background(), dir, strings.Split(os.Args[2], ","), os.Args[3:])
+		err = programs.UnpackSuite(context.Background(), dir, os.Args[2], os.Args[3:])
 	}
 	if err != nil {
 		log.Fatalf("unpacking %s: %v", os.Args[1], err)
