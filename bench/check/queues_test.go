@@ -40,8 +40,9 @@ func TestRun_Celery(t *testing.T) {
 
 // Sidekiq has no port, polls at random times, and may give both jobs to the threads of one instance.
 func TestRun_Sidekiq(t *testing.T) {
-	p := queued(t, "sidekiq/app.rb", "/usr/bin/sidekiq", "no-lock")
+	p := queued(t, "sidekiq", "/usr/bin/sidekiq", "no-lock")
 	const redis = "REDIS_URL=redis://$LOCKCOST_REDIS "
-	p.Start, p.Request = redis+`/usr/bin/sidekiq -r "$APP"`, redis+`/usr/bin/ruby "$APP" $ID`
+	p.Start = redis + `/usr/bin/sidekiq -r "$APP/app.rb" -C "$APP/sidekiq.yml"`
+	p.Request = redis + `/usr/bin/ruby "$APP/app.rb" $ID`
 	expect(t, p, "no-lock/done-twice")
 }

@@ -2,13 +2,6 @@
 require "pg"
 require "sidekiq"
 
-# Every tenth poll also looks for dead processes. That is too rare to be seen while the service is idle, so a check
-# that happens to record it takes it for steps of the request, and has no result for those steps.
-Sidekiq.configure_server do
-  require "sidekiq/api"
-  Sidekiq::ProcessSet.prepend(Module.new { def cleanup = 0 })
-end
-
 class Credit
   include Sidekiq::Worker
 
