@@ -4,22 +4,16 @@ import (
 	"fmt"
 	"slices"
 
+	"lockcost/plots/internal/chart"
 	"lockcost/plots/latencytext"
 	"lockcost/plots/text"
-	"lockcost/results"
 	"lockcost/results/latency"
 	"lockcost/results/latency/analysis"
-	"lockcost/results/stats"
 	"lockcost/results/units"
 )
 
-// label returns the label of a path. One with a pool of its own keeps its name, which says so.
 func (s *runPlotter) label(e *latency.Entry) text.Label {
-	form := s.record.Plan.Form(e.Name())
-	if form.Pool != "" {
-		return text.Label{Name: e.Name()}
-	}
-	return text.LabelOf(e.Name(), form, s.record.Plan.Wait())
+	return latencytext.LabelOf(s.record.Plan, e.Name())
 }
 
 // question returns the title of the first slide, with the rates and the RTT.
@@ -28,44 +22,43 @@ func (s *runPlotter) question(t latency.Table) string {
 	if s.hasJob() && t.Job.JobRate() < t.Acquire.RatePerS {
 		conditions = append(conditions, units.Rate(t.Job.JobRate())+" jobs/s")
 	}
-	if rtt := commonRTT(s.record.Plan, t.Job.Network); rtt != "" {
+	if rtt := latencytext.CommonRTT(s.record.Plan, t.Job.Network); rtt != "" {
 		conditions = append(conditions, rtt)
 	}
 	return "What each remedy costs at " + text.List(conditions, "and")
 }
 
-// commonRTT names a network in a few words, or returns "" if its links differ.
-func commonRTT(plan latency.Plan, n results.Network) string {
-	same := n.ClientRTTNS == n.ReplicaRTTNS && (n.LedgerRTTNS == n.ClientRTTNS || plan.Effect != latency.EffectCharge)
-	if !same || plan.External() || n.ClientRTTNS == 0 {
-		return ""
-	}
-	return fmt.Sprintf("%g ms simulated RTT", float64(n.ClientRTTNS)/1e6)
-}
-
 // footnotes returns the two lines below the first slide. The second slide has the conditions in full.
-func (s *runPlotter) footnotes(t latency.Table) []string {
+func (s *runPlotter) footnotes(t latency.Table, body chart.Rows) []string {
 	r := s.record
-	var state, lines, network string
-	if t.Job.Rounds() >= stats.MinRounds {
-		lines = "Lines: 95 % confidence."
-	}
+	var state, network string
 	if t.Reconnected.Entries != nil {
 		state = "Slow replica (simulated): reconnected before Redis 8.12; always on Valkey 8.1+."
 	}
-	if commonRTT(r.Plan, t.Job.Network) == "" {
+	if latencytext.CommonRTT(r.Plan, t.Job.Network) == "" {
 		network = text.Capitalize(latencytext.Network(r.Plan, t.Job.Network))
 	}
 	return []string{
-		text.JoinNonEmpty(" ", state, lines, latencytext.BriefNoise(r)),
+		text.JoinNonEmpty(" ", state, confidenceNote(body), latencytext.BriefNoise(r)),
 		text.JoinNonEmpty(" · ", network, latencytext.BriefServers(r), latencytext.LinkOf(r).Label),
 	}
+}
+
+// confidenceNote explains the error bars, or returns "" if there are none.
+func confidenceNote(body chart.Rows) string {
+	for _, column := range body.Columns {
+		if slices.ContainsFunc(slices.Concat(column.Cells...), chart.Bar.HasErrorBar) {
+			return "Lines: 95 % confidence."
+		}
+	}
+	return ""
 }
 
 // lessons says what each path gives up that is the cheaper form of another one in the comparison.
 func (s *runPlotter) lessons(c latency.Comparison) (sentences []string) {
 	for _, e := range c.Subjects() {
 		label := s.label(e)
+		label.Usual.Pool = s.record.Plan.Form(e.Name()).Pool
 		usual := func(other *latency.Entry) bool { return s.record.Plan.Form(other.Name()) == label.Usual }
 		if label.Saves != "" && (s.hasJob() || label.Usual.Guard == "") && slices.ContainsFunc(c.Entries, usual) {
 			sentences = append(sentences,

@@ -28,8 +28,8 @@ func (s *runPlotter) cost() []chart.Page {
 		}
 	}
 	first := s.page(s.question(tables[0]), "", body)
-	first.Slide, first.Caption, first.Notes = true, nil, s.footnotes(tables[0])
-	first.Warning = text.JoinNonEmpty(". ", first.Warning, s.overloads(tables[0]))
+	first.Slide, first.Caption, first.Notes = true, nil, s.footnotes(tables[0], body)
+	first.Warning = text.JoinNonEmpty(". ", first.Warning, s.overloads(tables[0]), s.otherMisses(tables[0]))
 
 	var rest chart.Stack
 	for i, t := range tables {
@@ -46,25 +46,22 @@ func (s *runPlotter) cost() []chart.Page {
 }
 
 // overview has the acquire's latency, what each path adds to the job, and what it stops. Without a job it has what each
-// adds to the acquire.
+// adds to the acquire. If the job has an SLO, it has the whole job, since that is what the SLO limits.
 func (s *runPlotter) overview(t latency.Table) chart.Rows {
 	paths := rowPaths(t.Acquire, t.Job)
-	acquire, costs := percentilesOf(t.Acquire, t, latency.SpanAcquire), percentilesOf(t.Job, t, latency.SpanJob)
+	acquire, costs := s.percentilesOf(t.Acquire, t, latency.SpanAcquire), s.percentilesOf(t.Job, t, latency.SpanJob)
 	if !costs[0].measured() {
 		costs = acquire
 	}
 	added := s.added(paths, "Added to the "+string(costs[0].metric), costs)
-	if added.Empty() && costs[0].metric == latency.SpanJob {
-		added = s.column(paths, "Job", series.total, costs)
+	if costs[0].metric == latency.SpanJob && (added.Empty() || s.slos(latency.SpanJob) != nil) {
+		added = s.totals(paths, "Job", costs)
 	}
 	added.Wide = true
-	body := s.rows(paths, s.column(paths, "Acquire", series.total, acquire), added)
+	body := s.rows(paths, s.totals(paths, "Acquire", acquire), added)
 	for i, e := range paths {
-		if costs[0].metric == latency.SpanJob && s.label(e).Stops != "" {
-			body.Question, body.Rows[i].Answer = "Stops a second charge?", s.label(e).Stops
-		}
-		if body.Rows[i].Detail == s.label(e).Code {
-			body.Rows[i].Detail = ""
+		if label := s.label(e); costs[0].metric == latency.SpanJob && label.Stops != "" {
+			body.Question, body.Rows[i].Answer, body.Rows[i].Condition = "Stops a second charge?", label.Stops, label.Unless
 		}
 		if e.Name() == "intent" && costs[0].metric == latency.SpanJob {
 			body.Rows[i].Mark = "recommended"
@@ -76,38 +73,56 @@ func (s *runPlotter) overview(t latency.Table) chart.Rows {
 // details has what each path's code does, and the results that the overview leaves out.
 func (s *runPlotter) details(t latency.Table) chart.Rows {
 	paths, synced := rowPaths(t.Acquire, t.Job), []series{{t.Synced, latency.SpanJob, results.P50, "P50"}}
+	job := s.percentilesOf(t.Job, t, latency.SpanJob)
 	columns := []chart.Column{
-		s.added(paths, "Added to the acquire", percentilesOf(t.Acquire, t, latency.SpanAcquire)),
-		s.column(paths, "Job", series.total, percentilesOf(t.Job, t, latency.SpanJob)),
+		s.added(paths, "Added to the acquire", s.percentilesOf(t.Acquire, t, latency.SpanAcquire)),
+		s.added(paths, "Added to the job", job),
+	}
+	if s.slos(latency.SpanJob) == nil || columns[1].Empty() {
+		columns[1] = s.totals(paths, "Job", job)
 	}
 	if column := s.added(paths, "Added with fsync", synced); !column.Empty() {
 		columns = append(columns, column)
 	} else if synced[0].measured() {
-		columns = append(columns, s.column(paths, "Job with fsync", series.total, synced))
+		columns = append(columns, s.totals(paths, "Job with fsync", synced))
 	}
-	return s.rows(paths, columns...)
+	body := s.rows(paths, columns...)
+	for i, e := range paths {
+		if code := s.label(e).Code; code != "" && (s.hasJob() || e.WaitsForReplicas) {
+			body.Rows[i].Detail += ": " + code
+		}
+	}
+	return body
 }
+
+// namesHeading explains the two names of a row.
+const namesHeading = "Remedy and path"
 
 // rows leaves out the empty columns. If all are empty, one stays to say why.
 func (s *runPlotter) rows(paths []*latency.Entry, columns ...chart.Column) chart.Rows {
-	body := chart.Rows{Columns: slices.DeleteFunc(slices.Clone(columns), chart.Column.Empty)}
+	body := chart.Rows{Heading: namesHeading, Columns: slices.DeleteFunc(slices.Clone(columns), chart.Column.Empty)}
 	if len(body.Columns) == 0 {
 		body.Columns = slices.DeleteFunc(columns, func(c chart.Column) bool { return c.Cells == nil })[:1]
 	}
 	for _, e := range paths {
-		row := chart.Row{Name: e.Path, Detail: optionsOf(*e)}
-		if label := s.label(e); label.Code != "" {
-			row = chart.Row{Name: label.Name, Detail: label.Code}
-			if !s.hasJob() && !e.WaitsForReplicas {
-				row.Detail = "the lock alone; there was no database"
-			}
-		}
-		if e.IsClient() {
-			row.Detail = text.JoinNonEmpty(", ", row.Detail, "includes IPC")
-		}
-		body.Rows = append(body.Rows, row)
+		label := s.label(e)
+		detail := text.JoinNonEmpty(", ", label.Beside(e.Name()), s.scope(e))
+		body.Rows = append(body.Rows, chart.Row{Name: label.Name, Detail: detail})
 	}
 	return body
+}
+
+// scope says what was measured of a path, if that is more or less than its label suggests.
+func (s *runPlotter) scope(e *latency.Entry) string {
+	switch {
+	case e.IsClient():
+		return "includes IPC"
+	case e.Control:
+		return "takes no lock"
+	case !s.hasJob() && s.record.Plan.Form(e.Name()).Guard != "":
+		return "its lock alone"
+	}
+	return ""
 }
 
 // rowPaths returns each path of the comparisons once. It leaves out the controls, unless there is nothing else.
@@ -134,33 +149,45 @@ func (s *runPlotter) added(paths []*latency.Entry, title string, all []series) c
 	return s.column(paths, title, series.added, all)
 }
 
-func (s *runPlotter) column(paths []*latency.Entry, title string, draw func(series, *latency.Entry) chart.Bar,
-	all []series,
-) chart.Column {
+// totals returns a column of latencies, with the lines of the SLOs that limit them.
+func (s *runPlotter) totals(paths []*latency.Entry, title string, all []series) chart.Column {
+	column := s.column(paths, title, s.judged(series.total), all)
+	column.Limits = s.limits(all...)
+	return column
+}
+
+func (s *runPlotter) column(paths []*latency.Entry, title string, draw drawBar, all []series) chart.Column {
 	column := chart.Column{Title: title + " (ms)", Detail: all[0].rate(), Cells: make([][]chart.Bar, len(paths))}
 	for _, v := range all {
-		if rate := v.RateOf(v.metric); rate != all[0].RateOf(v.metric) {
+		if rate := v.RateOf(v.metric); v.tag == slowTag && rate != all[0].RateOf(v.metric) {
 			column.Detail += fmt.Sprintf(" (slow: %s/s)", units.Rate(rate))
 		}
 		for i, row := range paths {
-			if v.tag == slowTag && !row.WaitsForReplicas {
+			if v.slow() && !row.WaitsForReplicas {
 				continue
 			}
-			bar := chart.Bar{Text: "not measured"}
-			if e := v.Find(row.Name()); e != nil && e.Measures(v.metric) {
-				bar = draw(v, e)
-				if v.metric == latency.SpanJob {
-					bar.Note = text.JoinNonEmpty(", ", bar.Note, latencytext.UntimedCalls(s.record.Plan, e.Name()))
-				}
-				if failed := analysis.FailedRatio(*e, v.metric); failed > 0 {
-					bar.Note = text.JoinNonEmpty(", ", bar.Note, units.Percent(failed)+" failed")
-				}
-			} else if v.metric == latency.SpanAcquire && row.Lockless() {
-				bar.Text = "takes no lock"
-			}
-			bar.Tag = v.tag
-			column.Cells[i] = append(column.Cells[i], bar)
+			column.Cells[i] = append(column.Cells[i], s.bar(v, row, draw))
 		}
 	}
 	return column
+}
+
+const notMeasured = "not measured"
+
+// bar draws the path of a row in a series, with what its number leaves out.
+func (s *runPlotter) bar(v series, row *latency.Entry, draw drawBar) chart.Bar {
+	bar := chart.Bar{Text: notMeasured}
+	if e := v.Find(row.Name()); e != nil && e.Measures(v.metric) {
+		bar = draw(v, e)
+		if v.metric == latency.SpanJob {
+			bar.Note = text.JoinNonEmpty(", ", bar.Note, latencytext.UntimedCalls(s.record.Plan, e.Name()))
+		}
+		if failed := analysis.FailedRatio(*e, v.metric); failed > 0 {
+			bar.Note = text.JoinNonEmpty(", ", bar.Note, units.Percent(failed)+" failed")
+		}
+	} else if v.metric == latency.SpanAcquire && row.Lockless() {
+		bar.Text = "takes no lock"
+	}
+	bar.Tag = v.tag
+	return bar
 }

@@ -40,8 +40,9 @@ func (s *runPlotter) distribution(title string, metric latency.SpanName) chart.P
 				continue
 			}
 			end = max(end, highestQuantile(h.Count()))
+			label := s.label(e)
 			line := chart.Line{
-				Name: e.Path, Detail: optionsOf(*e), Warning: warning(*e, metric),
+				Name: label.Name, Detail: label.Beside(e.Name()), Warning: warning(*e, metric),
 				Stroke: styles[e.Name()].stroke(1.7), Points: curveOf(h),
 			}
 			if metric == latency.SpanJob {

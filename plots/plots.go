@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"lockcost/plots/latencytext"
 	"lockcost/results/disk"
 	"lockcost/results/latency"
 	"lockcost/results/safety"
@@ -17,21 +18,23 @@ import (
 
 // Figure is a figure that was saved.
 type Figure struct {
-	// Name is cost, percentiles or wait for a run, safety or timeline for failovers, and rate or lag for a
-	// sweep. Further pages have a number at the end: percentiles-2.
+	// Name is cost, percentiles or wait for a run, compare for several, safety or timeline for failovers, and rate or
+	// lag for a sweep. Further pages have a number at the end: percentiles-2.
 	Name  string   `json:"name"`
 	Title string   `json:"title"`
 	Files []string `json:"files"` // one PNG and one SVG
 	Notes []string `json:"notes"` // what is missing from the figure, and why; also written on it
 }
 
-// Draw draws the figures of a summarized record, and saves them in out, which
+// Draw draws the figures of a summarized record or of latencytext.Runs, and saves them in out, which
 // it creates if necessary. After an error, it returns the figures that it has written.
 func Draw(record any, out string) (drawn []Figure, err error) {
 	var figures []figure
 	switch r := record.(type) {
 	case *latency.Record:
 		figures = runFigures(r)
+	case latencytext.Runs:
+		figures = pages("compare", comparePage(r))
 	case *safety.Failover:
 		figures = failoverFigures(r)
 	case *safety.Drill:

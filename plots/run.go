@@ -55,9 +55,3 @@ func warning(e latency.Entry, metric latency.SpanName) string {
 	}
 	return strings.ToUpper(latencytext.ProblemWord(analysis.ProblemOf(e, metric)))
 }
-
-// optionsOf returns a path's options, in a fixed order.
-func optionsOf(e latency.Entry) string {
-	_, options, _ := strings.Cut(e.Name(), ":")
-	return strings.ReplaceAll(options, ":", ", ")
-}

@@ -6,6 +6,7 @@ import (
 
 	"lockcost/plots/internal/chart"
 	"lockcost/plots/safetytext"
+	"lockcost/plots/text"
 	"lockcost/results/safety"
 )
 
@@ -40,7 +41,8 @@ func safetyPage(r *safety.Failover) chart.Page {
 		grid.Columns = append(grid.Columns, fault.Title)
 	}
 	for _, s := range matrix {
-		row := chart.GridRow{Name: strings.ReplaceAll(s.Path, ":", " ")}
+		label := text.OwnLabel(s.Path)
+		row := chart.GridRow{Name: label.Name, Detail: label.Beside(s.Path)}
 		for _, fault := range faults {
 			row.Cells = append(row.Cells, safetyCell(fault.Cells[s.Path]))
 		}

@@ -3,6 +3,7 @@ package plots
 import (
 	"image/color"
 	"slices"
+	"strings"
 
 	"lockcost/plots/internal/chart"
 	"lockcost/plots/latencytext"
@@ -20,17 +21,33 @@ type series struct {
 	tag    string
 }
 
-// slowTag stands in front of the bars for the second state of the replica.
-const slowTag = "P99 slow"
+// A drawBar returns the bar of one of the paths of a series.
+type drawBar func(series, *latency.Entry) chart.Bar
 
-// percentilesOf returns the P50 and the P99 of a metric, and its P99 in the table's second state if it has one.
-func percentilesOf(c latency.Comparison, t latency.Table, metric latency.SpanName) []series {
-	all := []series{{c, metric, results.P50, "P50"}, {c, metric, results.P99, "P99"}}
-	if slow := (series{t.Reconnected, metric, results.P99, slowTag}); slow.measured() {
-		all = append(all, slow)
+// slowSuffix ends the tags of the bars for the second state of the replica.
+const (
+	slowSuffix = " slow"
+	slowTag    = "P99" + slowSuffix
+)
+
+// percentilesOf returns the P50 and the P99 of a metric, and its P99 in the table's second state if it has one. The
+// percentile of an SLO is added in both states.
+func (s *runPlotter) percentilesOf(c latency.Comparison, t latency.Table, metric latency.SpanName) []series {
+	var first, second []series
+	for _, at := range results.Percentiles {
+		limited := slices.ContainsFunc(s.slos(metric), func(slo latency.SLO) bool { return slo.Percentile == at })
+		if limited || at == results.P50 || at == results.P99 {
+			first = append(first, series{c, metric, at, at.Title()})
+		}
+		if slow := (series{t.Reconnected, metric, at, at.Title() + slowSuffix}); slow.measured() &&
+			(limited || at == results.P99) {
+			second = append(second, slow)
+		}
 	}
-	return all
+	return append(first, second...)
 }
+
+func (v series) slow() bool { return strings.HasSuffix(v.tag, slowSuffix) }
 
 func (v series) measured() bool {
 	return slices.ContainsFunc(v.Entries, func(e *latency.Entry) bool { return e.Measures(v.metric) })
@@ -41,7 +58,7 @@ func (v series) rate() string { return latencytext.Rate(v.Conditions, v.metric) 
 // fill returns the color of a bar, given those for the median and for the tail.
 func (v series) fill(median, tail color.Color) color.Color {
 	switch {
-	case v.tag == slowTag:
+	case v.slow():
 		return chart.Orange
 	case v.at.InTail():
 		return tail

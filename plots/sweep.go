@@ -29,8 +29,12 @@ func newSweepPlotter(s latencytext.Sweep) sweepPlotter {
 
 var symbols = map[latency.SLOOutcome]chart.Symbol{latency.SLOMissed: chart.Cross, latency.SLOInconclusive: chart.Ring}
 
-// symbolNote explains the symbols that occur in some panels, or returns "" if there are none.
-func symbolNote(panels chart.Panels) string {
+var symbolMeanings = map[chart.Symbol]string{
+	chart.Cross: "A cross missed the SLO.", chart.Ring: "A ring was inconclusive.",
+}
+
+// symbolNote explains those of the symbols that occur in some panels, or returns "" if none does.
+func symbolNote(panels chart.Panels, explained ...chart.Symbol) string {
 	drawn := map[chart.Symbol]bool{}
 	for _, panel := range panels {
 		for _, line := range panel.Lines {
@@ -40,11 +44,10 @@ func symbolNote(panels chart.Panels) string {
 		}
 	}
 	var sentences []string
-	if drawn[chart.Cross] {
-		sentences = append(sentences, "A cross missed the SLO.")
-	}
-	if drawn[chart.Ring] {
-		sentences = append(sentences, "A ring was inconclusive.")
+	for _, symbol := range explained {
+		if drawn[symbol] {
+			sentences = append(sentences, symbolMeanings[symbol])
+		}
 	}
 	return strings.Join(sentences, " ")
 }
@@ -57,9 +60,10 @@ func rateNote(s latencytext.Sweep) string {
 func sweepFigures(r *latency.Record) []figure {
 	s := newSweepPlotter(latencytext.Sweep{Record: r})
 	page := func(title, note string, panels chart.Panels) chart.Page {
+		note = text.JoinNonEmpty(" ", symbolNote(panels, chart.Cross, chart.Ring), note, s.FastReplicaNote(), s.Noise())
 		return chart.Page{
 			Title: title, Caption: s.Conditions(),
-			Notes:   []string{text.JoinNonEmpty(" ", symbolNote(panels), note, s.FastReplicaNote(), s.Noise())},
+			Notes:   []string{note},
 			Warning: text.JoinNonEmpty(". ", latencytext.Anomalies(r.Anomalies), interrupted(r.Interrupted)),
 			Body:    panels,
 		}
@@ -72,12 +76,11 @@ func sweepFigures(r *latency.Record) []figure {
 	delayed := func(c latency.Capacity) bool { return c.WaitsForReplicas && c.Lag != nil }
 	if i := slices.IndexFunc(r.Capacity, delayed); i >= 0 {
 		note := fmt.Sprintf("The lag is the RTT between the primary and its replica. The latency includes the acquires that "+
-			"failed. A caller waits up to %s for a connection. * marks a computed value.",
-			units.Lease(r.Plan.OpTimeoutNS+r.Plan.AcquireTimeoutNS))
-		if r.Capacity[i].Shared {
+			"failed. A caller waits up to %s for a connection.", units.Lease(r.Plan.OpTimeoutNS+r.Plan.AcquireTimeoutNS))
+		c := r.Capacity[i]
+		if c.Shared {
 			note += " On a blocked connection, the rollback takes further time."
 		}
-		c := r.Capacity[i]
 		title := s.Name(c) + " is not known to meet the SLO with any replica lag"
 		if lag := latencytext.LagLimit(c); lag != "" {
 			title = fmt.Sprintf("%s met the SLO at %s/s with a replica lag of up to %s",
@@ -95,7 +98,7 @@ func RateSVG(sweep latencytext.Sweep) ([]byte, error) {
 		body = chart.Panels{newSweepPlotter(sweep).ratePanel(series[0])}
 		body[0].MinHeight = 120
 	}
-	note := text.JoinNonEmpty(" ", symbolNote(body), rateNote(sweep))
+	note := text.JoinNonEmpty(" ", symbolNote(body, chart.Cross, chart.Ring), rateNote(sweep))
 	return chart.Page{Body: body, Notes: []string{note}}.SVG()
 }
 
@@ -127,11 +130,7 @@ func latencyPanel(slo latency.SLO, lines []chart.Line, xs []float64, axis func(.
 		}
 	}
 	const overhang = 1.25 // a logarithmic axis has at least this margin
-	limit := float64(slo.LimitNS)
-	lines = append(lines, chart.Line{
-		Name: "SLO: " + chart.Duration(limit), Stroke: chart.Stroke(1.1, chart.Black),
-		Points: []chart.Point{{X: slices.Min(xs) / overhang, Y: limit}, {X: slices.Max(xs) * overhang, Y: limit}},
-	})
+	lines = append(lines, sloLine(float64(slo.LimitNS), slices.Min(xs)/overhang, slices.Max(xs)*overhang))
 	return chart.Panel{
 		Lines: lines, X: axis(xs...), MinHeight: 170,
 		Y: chart.Log(string(slo.Span)+" "+slo.Percentile.Title(), chart.Duration, chart.YValues(lines...)...),
@@ -187,7 +186,9 @@ func (s sweepPlotter) lagPanels(waiting latency.Capacity) chart.Panels {
 		return chart.Log("lag of the replica", chart.Duration, xs...)
 	})
 	if ns := waiting.PoolsRunOutNS; float64(ns) > lag(waiting.Lag[0]) && waiting.Lag[0].RatePerS == s.Plan.Sweep.Peak() {
-		above.Marks = []chart.Mark{{At: float64(ns), Name: "pools run out", Detail: units.MillisDown(ns) + " ms*"}}
+		above.Marks = []chart.Mark{
+			{At: float64(ns), Name: "pools run out", Detail: units.MillisDown(ns) + " ms (computed)"},
+		}
 	}
 	if waiting.WaitTimeoutNS > 0 {
 		above.Marks = append(above.Marks, chart.Mark{At: timeout, Name: "WAIT times out", Detail: chart.Duration(timeout)})

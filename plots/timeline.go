@@ -7,6 +7,7 @@ import (
 	"gonum.org/v1/plot/vg/draw"
 
 	"lockcost/plots/internal/chart"
+	"lockcost/plots/text"
 	"lockcost/results/safety"
 	"lockcost/results/units"
 )
@@ -57,7 +58,7 @@ func withTimelines(r *safety.Failover) (chosen []safety.Scenario) {
 func timelinePanel(s safety.Scenario) chart.Panel {
 	const step = 0.1 // bucket width in seconds
 	panel := chart.Panel{
-		Title: s.PathLabel(), Detail: s.Label(), MinHeight: 62,
+		Title: text.OwnLabel(s.PathLabel()).Name, Detail: s.Label(), MinHeight: 62,
 		Marks: []chart.Mark{{At: 0, Name: "fault", Detail: "0 s"}},
 	}
 	if write := s.Times[safety.FirstWrite]; write.N > 0 {

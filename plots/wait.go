@@ -32,7 +32,8 @@ func (s *runPlotter) wait() chart.Page {
 			". A hollow dot is a lower bound, because over 1 % of the jobs gave up.", panels)
 	// No wait is left out, so of the usual note about noise only the warning applies.
 	page.Notes = text.NonEmpty([]string{
-		latencytext.Problems(s.record), latencytext.Disturbed(s.record), latencytext.IntentNote(s.record),
+		symbolNote(panels, chart.Cross), latencytext.Problems(s.record), latencytext.Disturbed(s.record),
+		latencytext.IntentNote(s.record),
 	})
 	return page
 }
@@ -40,10 +41,12 @@ func (s *runPlotter) wait() chart.Page {
 func (s *runPlotter) waitPanel(network latency.Conditions) chart.Panel {
 	lines := []chart.Line{{Name: "ideal queue", Stroke: chart.Stroke(3, chart.Gray)}}
 	utilizations := []float64{0}
-	add := func(line int, utilization float64, p99 latency.Latency) {
+	add := func(line int, utilization float64, p99 latency.Latency, missed bool) {
 		point := chart.Point{X: utilization, Y: math.NaN()}
 		if p99.LowerBound {
 			point.Symbol = chart.Ring
+		} else if missed {
+			point.Symbol = chart.Cross
 		}
 		if p99.ValueNS > 0 {
 			point.Y = float64(p99.ValueNS)
@@ -54,19 +57,24 @@ func (s *runPlotter) waitPanel(network latency.Conditions) chart.Panel {
 	}
 	styles := stylesOf(s.record.Entries)
 	for _, e := range s.record.Entries {
-		h := e.HotKey
+		h, missed := e.HotKey, s.outcome(&e, latency.SpanAcquire, results.P99) == latency.SLOMissed
 		e.RatePerS = 0
 		if h == nil || e.Conditions != network {
 			continue
 		}
-		i := slices.IndexFunc(lines, func(l chart.Line) bool { return l.Name == e.Name() })
+		label := s.label(&e)
+		line := chart.Line{Name: label.Name, Detail: label.Beside(e.Name()), Stroke: styles[e.Name()].stroke(1.5), Dots: true}
+		i := slices.IndexFunc(lines, func(l chart.Line) bool { return l.Name == line.Name && l.Detail == line.Detail })
 		if i < 0 {
-			i, lines = len(lines), append(lines, chart.Line{Name: e.Name(), Stroke: styles[e.Name()].stroke(1.5), Dots: true})
+			i, lines = len(lines), append(lines, line)
 		}
-		add(i, h.Utilization, h.Wait[results.P99])
+		add(i, h.Utilization, h.Wait[results.P99], missed)
 		if i == 1 {
-			add(0, h.Utilization, h.Ideal[results.P99])
+			add(0, h.Utilization, h.Ideal[results.P99], false)
 		}
+	}
+	for _, limit := range s.limits(series{metric: latency.SpanAcquire, at: results.P99}) {
+		lines = append(lines, sloLine(limit.Value, 0, slices.Max(utilizations)))
 	}
 	percent := func(ratio float64) string { return fmt.Sprintf("%.0f %%", 100*ratio) }
 	title := latencytext.Network(s.record.Plan, network.Network)

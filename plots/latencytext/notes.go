@@ -91,7 +91,7 @@ const legend = "In the summary, +P50 and +P99 are what a path adds to the first 
 func code(r *latency.Record) text.Section {
 	rows := [][]string{{"path", "remedy", "what the code does"}}
 	for _, e := range r.Entries {
-		label := text.LabelOf(e.Name(), r.Plan.Form(e.Name()), r.Plan.Wait())
+		label := LabelOf(r.Plan, e.Name())
 		if label.Code != "" && !slices.ContainsFunc(rows, func(row []string) bool { return row[0] == e.Name() }) {
 			rows = append(rows, []string{e.Name(), label.Name, label.Code})
 		}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"io"
-	"regexp"
 	"slices"
 
 	"lockcost/plots/text"
@@ -34,13 +33,11 @@ func (s Sweep) Form(c latency.Capacity) results.Form {
 	return f
 }
 
-var poolOption = regexp.MustCompile(`:pool=\w+`)
-
 // Remedy returns the label of a path, which leaves out its connections and the arguments of its WAIT.
 func (s Sweep) Remedy(c latency.Capacity) text.Label { return s.label(c, "WAIT") }
 
 func (s Sweep) label(c latency.Capacity, wait string) text.Label {
-	return text.LabelOf(poolOption.ReplaceAllString(c.Name, ""), s.Form(c), wait)
+	return text.LabelOf(c.Name, s.Form(c), wait)
 }
 
 // Name returns what a path is called in a sentence, which names only connections that are not the service's pool.
@@ -58,15 +55,10 @@ func (s Sweep) Label(c latency.Capacity) string {
 
 // connections returns the end of the name of a path whose connections are its own, or decide the cost of its WAIT.
 func (s Sweep) connections(c latency.Capacity) string {
-	switch {
-	case c.WaitTimeoutNS == 0 && s.Form(c).Pool == "":
+	if c.WaitTimeoutNS == 0 && s.Form(c).Pool == "" {
 		return ""
-	case c.Shared:
-		return " (shared connection)"
-	case c.Pool > 0:
-		return fmt.Sprintf(" (pool of %d)", c.Pool)
 	}
-	return " (on a pool)"
+	return text.Connections(poolValue(c.Shared, c.Pool))
 }
 
 // list names some paths in a sentence.

@@ -83,8 +83,8 @@ func rowsOf(matrix []safety.Row, faults []Fault) [][]string {
 }
 
 // Legend explains the texts in the cells of the faults, names the classes that are not among those, and warns of harms
-// that no cell shows.
-func Legend(matrix []safety.Row, faults []Fault) []string {
+// that no cell shows. Any further explanations follow those of the cells.
+func Legend(matrix []safety.Row, faults []Fault, further ...string) []string {
 	cells := strings.Join(slices.Concat(rowsOf(matrix, faults)[1:]...), "\n")
 	var terms []string
 	for _, term := range [][2]string{
@@ -100,11 +100,7 @@ func Legend(matrix []safety.Row, faults []Fault) []string {
 			terms = append(terms, term[1])
 		}
 	}
-	var paths []string
-	for _, s := range matrix {
-		paths = append(paths, s.Path)
-	}
-	legend := text.NonEmpty([]string{strings.Join(terms, " "), text.Forms(paths, false, "WAIT"), untested(matrix, faults)})
+	legend := text.NonEmpty(slices.Concat([]string{strings.Join(terms, " ")}, further, []string{untested(matrix, faults)}))
 	for _, s := range matrix {
 		for _, class := range safety.FaultClasses {
 			if u := s.Cells[class].Unattributed; u != nil {
@@ -126,7 +122,11 @@ func compact(f *safety.Failover) (tables []text.Section) {
 	if len(matrix) == 0 {
 		return nil
 	}
-	legend := Legend(matrix, faults)
+	var paths []string
+	for _, s := range matrix {
+		paths = append(paths, s.Path)
+	}
+	legend := Legend(matrix, faults, text.Forms(paths, false, "WAIT"))
 	if faults == nil {
 		return []text.Section{{Notes: legend}}
 	}

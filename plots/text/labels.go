@@ -1,6 +1,7 @@
 package text
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -12,10 +13,10 @@ import (
 // A Label tells a reader who does not know lockcost's names what the code of a path does.
 type Label struct {
 	Name string // for a row of a table or a figure
-	Code string // the steps of the plain lock, or those by which a remedy differs; "" if Name is the path's own
+	Code string // the steps of the plain lock, or those by which a remedy differs; "" for a less common path
 	// Stops says whether a default path stops a second charge: "yes…", StopsPartly… or "no". A test checks that against
-	// the reference runs.
-	Stops string
+	// the reference runs. Unless names the case in which a path with "yes" does not.
+	Stops, Unless string
 
 	// The next fields are set for the cheaper of two forms of a remedy. Usual is the form that is more common, with
 	// which Saves and GivesUp compare it.
@@ -28,18 +29,83 @@ type Label struct {
 // Phrase returns the name for use in a sentence, where its comma would seem to separate two paths.
 func (l Label) Phrase() string { return l.article + strings.Replace(l.Name, ", then", " then", 1) }
 
+// On returns the label with the path's connections; see Connections.
+func (l Label) On(pool string) Label {
+	l.Name += Connections(pool)
+	return l
+}
+
+// Connections returns the end of a label that names a path's connections. pool is a value of the option of that name,
+// or "" for a pool whose size lockcost has chosen.
+func Connections(pool string) string {
+	switch pool {
+	case "shared":
+		return " (shared connection)"
+	case "":
+		return " (on a pool)"
+	}
+	return " (pool of " + pool + ")"
+}
+
 // StopsPartly begins the Label.Stops of a path that pays again if the lock's holder dies.
 const StopsPartly = "in failovers"
 
 // LabelOf returns the label of the named path, which has the form f. wait is the command with which it waits for
-// replicas, such as "WAIT 1 100". A label leaves out the pool. Less common paths keep their names.
+// replicas, such as "WAIT 1 100". A label leaves out the pool. A less common lock is called by its name.
 func LabelOf(name string, f results.Form, wait string) Label {
+	path, _, _ := strings.Cut(name, ":")
+	var options []string
+	for _, option := range strings.Split(f.Options, ":")[1:] {
+		options = append(options, cmp.Or(optionWords[option], strings.Replace(option, "poll=", "a retry every ", 1)))
+	}
+	f.Pool, f.Options = "", ""
+	label := compose(path, f, wait)
+	if options == nil {
+		return label
+	}
+	// An option changes the code, but not what it stops.
+	return Label{
+		Name: label.Name + " with " + List(options, "and"), Stops: label.Stops, Unless: label.Unless, article: label.article,
+	}
+}
+
+var optionWords = map[string]string{
+	"form=script":     "a script",
+	"release=command": "a release command",
+	"token=ledger":    "tokens from the ledger",
+	"notify=yes":      "notice of a lost lock",
+}
+
+// compose returns the label of a form without options. One that is not in the table is named by its parts.
+func compose(path string, f results.Form, wait string) Label {
+	label, part := tabled(f, wait), ""
+	switch own := results.FormOf(path, false); {
+	case label.Name != "":
+		return label
+	case f.Intent:
+		part, f.Intent, f.ProviderKey = "payment intent", false, false
+	case f.ProviderKey:
+		part, f.ProviderKey = "idempotency key", false
+	case f.Guard != own.Guard:
+		part = cmp.Or(tabled(results.Form{Lock: results.SetNX, Guard: f.Guard}, wait).Name, f.Guard+" guard")
+		f.Guard = own.Guard
+	case f.Wait != own.Wait:
+		return Label{Name: path + " in two round trips"}
+	default:
+		return Label{Name: path}
+	}
+	rest := compose(path, f, wait)
+	return Label{Name: rest.Name + " + " + part, article: rest.article}
+}
+
+// tabled is the table of labels. It returns the zero Label for a form that it lacks.
+func tabled(f results.Form, wait string) Label {
 	setnx := func(wait results.Wait, guard string) results.Form {
 		return results.Form{Lock: results.SetNX, Wait: wait, Guard: guard}
 	}
 	const outage = " only, with an outage"
 	const record = "record the charge only if UPDATE … WHERE NOT paid changes the order"
-	switch f.Pool = ""; f {
+	switch f {
 	case setnx(results.NoWait, ""):
 		return Label{
 			Name: "plain SETNX", Stops: "no",
@@ -89,11 +155,29 @@ func LabelOf(name string, f results.Form, wait string) Label {
 		}
 	case results.FormOf("intent", false):
 		return Label{
-			Name: "conditional UPDATE + payment intent", Stops: "yes, in all tests", article: "the ",
+			Name: "conditional UPDATE + payment intent", article: "the ",
+			Stops: "yes,", Unless: "unless a database failover loses it and the provider forgets its key",
 			Code: "plain lock; read; create an intent and commit its ID; confirm it; record if the order is unpaid",
 		}
 	}
-	return Label{Name: name}
+	return Label{}
+}
+
+// OwnLabel is LabelOf for a path that is known only by its name, which may give it a pool.
+func OwnLabel(name string) Label {
+	f := results.FormOf(name, false)
+	if f.Pool != "" {
+		return LabelOf(name, f, "WAIT").On(f.Pool)
+	}
+	return LabelOf(name, f, "WAIT")
+}
+
+// Beside returns the name of a path, to stand beside its label. It returns "" if the label is that name.
+func (l Label) Beside(name string) string {
+	if l.Name == name {
+		return ""
+	}
+	return name
 }
 
 // IntentWithOrder says how to avoid the cost of the payment intent.

@@ -12,6 +12,7 @@ import (
 	"lockcost/bench/internal/flagvalue"
 	"lockcost/env/spelling"
 	"lockcost/plots"
+	"lockcost/plots/latencytext"
 	"lockcost/plots/page"
 	"lockcost/plots/safetytext"
 	"lockcost/results/assessment"
@@ -30,32 +31,44 @@ type plotFlags struct {
 func newPlot() *cobra.Command {
 	f := &plotFlags{}
 	c := &cobra.Command{
-		Use:   "plot DIR",
+		Use:   "plot DIR...",
 		Short: "Draw the figures of saved results and print their summary",
 		Long: `Plot draws the figures of a results directory as PNG and SVG, and prints its summary. If the
 directory holds a review, it writes the review's page again. Plot needs no servers, and also works
-on a run that is still in progress.`,
+on a run that is still in progress.
+
+Given two to four runs, it draws them in one figure in --out, and prints a table of what has changed
+from the first. Each run is labeled by what differs, such as the server's version, the pool or the RTT.`,
 		Example: `  lockcost plot results/20260131T120000Z
   lockcost plot results/20260131T120000Z --details
-  lockcost plot results/20260131T120000Z --out figures`,
+  lockcost plot results/20260131T120000Z --out figures
+  lockcost plot results/redis-7 results/valkey-9 --out figures`,
 		RunE: f.run,
 	}
 	f.output.flags(c)
 	detailsFlag(c, &f.details)
-	c.Flags().StringVar(&f.out, "out", "", "`directory` for the figures (default DIR)")
+	c.Flags().StringVar(&f.out, "out", "", "`directory` for the figures (default DIR, if there is only one)")
 	flagvalue.Path.Mark(c.Flags(), "out")
 	evidenceFlags(c.Flags(), &f.drill, &f.sweep)
 	return c
 }
 
 func (f *plotFlags) run(c *cobra.Command, args []string) error {
-	if len(args) != 1 {
-		return usage(fmt.Errorf("plot takes one results directory, got %d arguments", len(args)))
+	if len(args) == 0 || len(args) > latencytext.MaxRuns {
+		return usage(fmt.Errorf("plot takes one results directory or up to %d runs, got %d arguments",
+			latencytext.MaxRuns, len(args)))
 	}
-	dir, err := spelling.Path(args[0])
-	if err != nil {
-		return usage(err)
+	dirs := make([]string, len(args))
+	for i, arg := range args {
+		var err error
+		if dirs[i], err = spelling.Path(arg); err != nil {
+			return usage(err)
+		}
 	}
+	if len(dirs) > 1 {
+		return f.compare(c, dirs)
+	}
+	dir := dirs[0]
 	switch {
 	case assessment.Reviews.ExistsIn(dir):
 		return f.writePage(c, dir)
@@ -117,7 +130,12 @@ func plot[R any](c *cobra.Command, f *plotFlags, dir string, kind store.Kind[R],
 	if err != nil {
 		return usage(err)
 	}
-	figures, err := plots.Draw(record, cmp.Or(f.out, dir))
+	return f.draw(c, record, cmp.Or(f.out, dir), func(w io.Writer) error { return write(w, record) })
+}
+
+// draw saves the figures of what plots.Draw takes, and prints their list as JSON or else calls write.
+func (f *plotFlags) draw(c *cobra.Command, record any, out string, write func(io.Writer) error) error {
+	figures, err := plots.Draw(record, out)
 	if err != nil {
 		return err
 	}
@@ -126,5 +144,5 @@ func plot[R any](c *cobra.Command, f *plotFlags, dir string, kind store.Kind[R],
 			f.log(c, "wrote", path)
 		}
 	}
-	return f.print(c, figures, func(w io.Writer) error { return write(w, record) })
+	return f.print(c, figures, write)
 }

@@ -21,14 +21,10 @@ import (
 
 const mainREADME = "../../../README.md"
 
-// readmeName returns what README's first table calls a path.
+// readmeName returns a path's label and its name, for README's first table.
 func readmeName(plan latency.Plan, path string) string {
-	form := plan.Form(path)
-	name := text.LabelOf(path, form, plan.Wait()).Name
-	switch {
-	case form.Guard == results.GuardMarker, form.Guard == results.GuardUnique:
-		return "idempotent " + name
-	case path == recommended:
+	name := latencytext.LabelOf(plan, path).Name + " (`" + path + "`)"
+	if path == recommended {
 		return "**recommended:** " + name
 	}
 	return name

@@ -18,16 +18,36 @@ type Bar struct {
 	Fill       color.Color // nil to draw only the text and the error bar
 	Low, High  float64     // the ends of an error bar, which is drawn if they differ
 	Worst      bool        // draw an arrow that is longer than every bar, instead of a Value
+	Alarm      bool        // the text and the note are red
+	Remark     Remark
 }
 
-func heightOf(bars ...Bar) (height vg.Length) {
-	for _, b := range bars {
-		height += rowFont + 3
-		if b.Note != "" {
-			height += detailFont
-		}
+// A Remark follows the text of a bar, in parentheses.
+type Remark struct {
+	Text   string
+	Strong bool
+}
+
+const remarkGap vg.Length = 6
+
+func (r Remark) layout() (text.Style, string) {
+	switch {
+	case r.Text == "":
+		return textStyle(rowFont, textColor), ""
+	case r.Strong:
+		return bold(textStyle(rowFont, Blue)), "(" + r.Text + ")"
 	}
-	return height
+	return textStyle(detailFont+1, mutedColor), "(" + r.Text + ")"
+}
+
+// HasErrorBar reports whether Low and High are drawn.
+func (b Bar) HasErrorBar() bool { return b.Low != b.High }
+
+func (b Bar) height() vg.Length {
+	if b.Note != "" {
+		return rowFont + 3 + detailFont
+	}
+	return rowFont + 3
 }
 
 func (b Bar) styles() (label, note text.Style) {
@@ -35,14 +55,18 @@ func (b Bar) styles() (label, note text.Style) {
 	if b.Fill != nil || b.Worst {
 		label = bold(textStyle(rowFont, textColor))
 	}
-	if b.Worst {
+	switch {
+	case b.Worst:
 		label.Color, note.Color = color.White, color.White
+	case b.Alarm:
+		note = bold(note)
+		label.Color, note.Color = alarmColor, alarmColor
 	}
 	return label, note
 }
 
 func (b Bar) draw(c draw.Canvas, s barScale, y vg.Length) {
-	switch half, tip := heightOf(b)/2-0.5, s.area.Max.X; {
+	switch half, tip := b.height()/2-0.5, s.area.Max.X; {
 	case b.Worst:
 		c.FillPolygon(Vermillion, []vg.Point{
 			{X: s.x(0), Y: y - half}, {X: tip - 8, Y: y - half}, {X: tip, Y: y},
@@ -51,22 +75,53 @@ func (b Bar) draw(c draw.Canvas, s barScale, y vg.Length) {
 	case b.Fill != nil:
 		fill(c, b.Fill, box(s.x(min(0, b.Value)), y-0.55*rowFont, s.x(max(0, b.Value)), y+0.55*rowFont))
 	}
-	if b.Low != b.High {
-		line := Stroke(0.9, textColor)
-		c.StrokeLine2(line, s.x(b.Low), y, s.x(b.High), y)
-		for _, end := range []float64{b.Low, b.High} {
-			if s.lo <= end && end <= s.hi { // an end that is cut off has no cap
-				c.StrokeLine2(line, s.x(end), y-3, s.x(end), y+3)
-			}
+	if b.HasErrorBar() {
+		b.drawErrorBar(c, s, y)
+	}
+}
+
+// drawErrorBar ends the line with a cap, or with an arrowhead where the interval goes on beyond the axis.
+func (b Bar) drawErrorBar(c draw.Canvas, s barScale, y vg.Length) {
+	line := Stroke(0.9, textColor)
+	c.StrokeLine2(line, s.x(b.Low), y, s.x(b.High), y)
+	for _, end := range []float64{b.Low, b.High} {
+		x, back := s.x(end), vg.Length(6)
+		if end > s.hi {
+			back = -back
+		}
+		if s.lo <= end && end <= s.hi {
+			c.StrokeLine2(line, x, y-3, x, y+3)
+		} else {
+			c.FillPolygon(textColor, []vg.Point{{X: x - back/4, Y: y}, {X: x + back, Y: y - 3}, {X: x + back, Y: y + 3}})
 		}
 	}
+}
+
+// drawTexts writes the text, the remark and the note. Where a limit would cross them, it is covered with the row's background.
+func (b Bar) drawTexts(c draw.Canvas, s barScale, y vg.Length, background color.Color) {
 	label, note := b.styles()
 	x := s.x(max(0, b.Value, b.High)) + 4
+	for _, limit := range s.limits {
+		if at := s.x(limit); !b.Worst && x-2 < at && at < x+b.textWidth()+2 {
+			fill(c, background, box(at-1, y-b.height()/2, at+1, y+b.height()/2))
+		}
+	}
 	if b.Note != "" {
 		y += detailFont / 2
 	}
 	drawTextCentered(c, label, x, y, b.Text)
+	style, remark := b.Remark.layout()
+	drawTextCentered(c, style, x+label.Width(b.Text)+remarkGap, y, remark)
 	drawTextCentered(c, note, x, y-rowFont+1, truncate(note, b.Note, s.area.Max.X-x+1))
+}
+
+func (b Bar) textWidth() vg.Length {
+	label, note := b.styles()
+	width := label.Width(b.Text)
+	if style, remark := b.Remark.layout(); remark != "" {
+		width += remarkGap + style.Width(remark)
+	}
+	return max(width, note.Width(b.Note))
 }
 
 // barScale is the linear axis of a Column.
@@ -74,12 +129,13 @@ type barScale struct {
 	area   vg.Rectangle
 	lo, hi float64
 	length vg.Length // from lo to hi
+	limits []float64
 }
 
 // scaleOf returns the largest scale at which all bars fit into an area with their texts. It cuts error bars off at
-// twice the longest filled bar, so that one wide interval does not shrink the bars to nothing.
-func scaleOf(bars []Bar, area vg.Rectangle) barScale {
-	s, longest := barScale{area: area, length: area.Size().X}, 0.0
+// twice the longest filled bar, so that one wide interval does not shrink the bars to nothing. It includes the limits.
+func scaleOf(bars []Bar, area vg.Rectangle, limits ...float64) barScale {
+	s, longest := barScale{area: area, length: area.Size().X, limits: limits}, 0.0
 	for _, b := range bars {
 		s.lo, s.hi = min(s.lo, b.Value, b.Low), max(s.hi, b.Value, b.High)
 		if b.Fill != nil {
@@ -89,9 +145,11 @@ func scaleOf(bars []Bar, area vg.Rectangle) barScale {
 	if longest > 0 {
 		s.lo, s.hi = max(s.lo, -2*longest), min(s.hi, 2*longest)
 	}
+	for _, limit := range limits {
+		s.hi = max(s.hi, 1.05*limit)
+	}
 	for _, b := range bars {
-		label, note := b.styles()
-		room := max(area.Size().X-max(label.Width(b.Text), note.Width(b.Note))-4, 10)
+		room := max(area.Size().X-b.textWidth()-4, 10)
 		if end := s.x(max(0, b.Value, b.High)) - area.Min.X; end > room {
 			s.length *= room / end
 		}
@@ -111,6 +169,9 @@ func (s barScale) draw(c draw.Canvas) {
 		return
 	}
 	c.StrokeLine2(line, s.x(s.lo), y, s.x(s.hi), y)
+	for _, limit := range s.limits {
+		c.StrokeLine2(limitLine, s.x(limit), y, s.x(limit), s.area.Max.Y)
+	}
 	style := aligned(textStyle(detailFont-1, mutedColor), draw.XCenter)
 	var free vg.Length
 	for _, tick := range linearTicks(milliseconds)(s.lo, s.hi, max(3, int(s.length/40))) {

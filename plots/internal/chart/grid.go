@@ -16,8 +16,8 @@ type Grid struct {
 
 // GridRow is a name and one cell for each column.
 type GridRow struct {
-	Name  string
-	Cells []GridCell
+	Name, Detail string
+	Cells        []GridCell
 }
 
 // GridCell is one cell of a Grid.
@@ -29,7 +29,7 @@ type GridCell struct {
 
 // Sizes of a grid, in points.
 const (
-	gridNames vg.Length = 104
+	gridNames vg.Length = 124
 	gridGap   vg.Length = 2
 	gridFont  vg.Length = 8.5
 )
@@ -47,7 +47,8 @@ func (g Grid) withHeader() []GridRow {
 
 // layout wraps the texts of a row and returns its height.
 func (g Grid) layout(row GridRow) (name textBlock, cells []textBlock, height vg.Length) {
-	name = name.add(bold(textStyle(gridFont+1, textColor)), gridNames-gridGap, row.Name)
+	name = name.add(bold(textStyle(gridFont+1, textColor)), gridNames-gridGap, row.Name).
+		add(textStyle(gridFont, mutedColor), gridNames-gridGap, row.Detail)
 	height = name.height
 	for _, cell := range row.Cells {
 		style := aligned(textStyle(gridFont, textColor), draw.XCenter)

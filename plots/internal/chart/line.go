@@ -75,6 +75,12 @@ func (l Line) textStyles() (name, detail, warning text.Style) {
 	return textStyle(9, textColor), textStyle(8, mutedColor), bold(textStyle(8, Vermillion))
 }
 
+// label breaks the name and the detail into lines. The warning follows the first line of the name.
+func (l Line) label() (names, details []string) {
+	name, detail, warning := l.textStyles()
+	return wrap(name, l.Name, maxLabelWidth-4-warning.Width(l.Warning)), wrap(detail, l.Detail, maxLabelWidth)
+}
+
 // draw draws the line with its disks. Its other symbols are left to drawSymbols.
 func (l Line) draw(c draw.Canvas, p *plot.Plot) {
 	x, y := p.Transforms(&c)

@@ -5,6 +5,7 @@ import (
 
 	"gonum.org/v1/plot"
 	"gonum.org/v1/plot/plotter"
+	"gonum.org/v1/plot/text"
 	"gonum.org/v1/plot/vg"
 	"gonum.org/v1/plot/vg/draw"
 )
@@ -35,8 +36,9 @@ const (
 	panelHead     vg.Length = 20
 	panelMarks    vg.Length = 30 // below the title, if marks have names
 	panelFoot     vg.Length = 22
-	panelTitle    vg.Length = 13 // additional height below an axis that has a title
+	panelTitle    vg.Length = 13 // the height of the title of an axis, or of a further line of a heading
 	nameGap       vg.Length = 12.5
+	nameLine      vg.Length = 10 // each further line of a label
 	nameKey       vg.Length = 38 // from the data to a name
 	maxLabelWidth vg.Length = 200
 )
@@ -51,22 +53,35 @@ func (p Panel) labeledLines() (named []Line) {
 	return named
 }
 
-// gap returns the vertical space that the label of a line needs. That is more if any line has a Detail.
+// gap returns the vertical space that the label of a line needs, which is that of the label with the most lines.
 func (p Panel) gap() vg.Length {
-	if slices.ContainsFunc(p.labeledLines(), func(l Line) bool { return l.Detail != "" }) {
-		return nameGap + 10
+	lines := 1
+	for _, line := range p.labeledLines() {
+		names, details := line.label()
+		lines = max(lines, len(names)+len(details))
 	}
-	return nameGap
+	return nameGap + vg.Length(lines-1)*nameLine
+}
+
+// heading returns the lines of the title. Titles often differ only at their ends, so none is cut off.
+func (p Panel) heading() []string {
+	title, detail := titleStyles()
+	return wrap(title, p.Title, bodyWidth-panelAxis-7-detail.Width(p.Detail))
+}
+
+func titleStyles() (title, detail text.Style) {
+	return bold(textStyle(10.5, textColor)), textStyle(10.5, mutedColor)
 }
 
 func (p Panel) headerHeight() vg.Length {
+	height := panelHead + vg.Length(max(len(p.heading())-1, 0))*panelTitle
 	if slices.ContainsFunc(p.Marks, func(m Mark) bool { return m.Name != "" }) {
 		if p.Title == "" {
 			return panelMarks
 		}
-		return panelHead + panelMarks
+		return height + panelMarks
 	}
-	return panelHead
+	return height
 }
 
 // plotHeight returns the height of the plot area, which must fit all labels.
@@ -117,12 +132,13 @@ func (p Panels) draw(c draw.Canvas) {
 
 // draw draws a panel so that its data fill the area.
 func (p Panel) draw(c draw.Canvas, area vg.Rectangle) {
-	title := bold(textStyle(10.5, textColor))
-	detail := textStyle(10.5, mutedColor)
-	head := area.Max.Y + p.headerHeight() - 13
-	name := truncate(title, p.Title, c.Max.X-area.Min.X-7-detail.Width(p.Detail))
-	drawText(c, title, area.Min.X, head, name)
-	drawText(c, detail, area.Min.X+title.Width(name)+7, head, p.Detail)
+	title, detail := titleStyles()
+	head, end := area.Max.Y+p.headerHeight(), area.Min.X
+	for _, line := range p.heading() {
+		head, end = head-panelTitle, area.Min.X+title.Width(line)
+		drawText(c, title, area.Min.X, head, line)
+	}
+	drawText(c, detail, end+7, min(head, area.Max.Y+p.headerHeight()-panelTitle), p.Detail)
 
 	chart := newPlot(&plotter.Grid{Vertical: gridLine, Horizontal: gridLine})
 	p.X.applyX(&chart.X, area.Size().X)
@@ -179,7 +195,7 @@ func (p Panel) drawLabels(c draw.Canvas, area vg.Rectangle, x, y func(float64) v
 		want[i] = y(line.end().Y)
 	}
 	key := area.Max.X + 14
-	for i, at := range spread(want, p.gap(), area.Min.Y+p.gap()/2-2, area.Max.Y-4) {
+	for i, at := range spread(want, p.gap(), area.Min.Y+max(p.gap()/2-2, p.gap()-2*nameLine), area.Max.Y-4) {
 		line := named[i]
 		if !line.Dots { // beside a few dots, a leader would look like more data
 			c.StrokeLine2(Stroke(0.5, Gray), x(line.end().X)+4, want[i], key-2, at)
@@ -189,9 +205,14 @@ func (p Panel) drawLabels(c draw.Canvas, area vg.Rectangle, x, y func(float64) v
 			line.drawDot(c, vg.Point{X: key + 10, Y: at}, Disk)
 		}
 		name, detail, warning := line.textStyles()
-		text := truncate(name, line.Name, maxLabelWidth-4-warning.Width(line.Warning))
-		drawTextCentered(c, name, key+24, at, text)
-		drawTextCentered(c, warning, key+28+name.Width(text), at, line.Warning)
-		drawTextCentered(c, detail, key+24, at-10, truncate(detail, line.Detail, maxLabelWidth))
+		names, details := line.label()
+		drawTextCentered(c, warning, key+28+name.Width(names[0]), at, line.Warning)
+		for n, s := range slices.Concat(names, details) {
+			style := name
+			if n >= len(names) {
+				style = detail
+			}
+			drawTextCentered(c, style, key+24, at-vg.Length(n)*nameLine, s)
+		}
 	}
 }

@@ -3,13 +3,16 @@ package chart
 import (
 	"image/color"
 	"slices"
+	"strings"
 
 	"gonum.org/v1/plot/vg"
 	"gonum.org/v1/plot/vg/draw"
 )
 
-// Rows is a set of horizontal bar charts side by side, which share the names of their rows.
+// Rows is a set of horizontal bar charts side by side, which share the names of their rows. The nth bars of all
+// cells of a row are at the same height.
 type Rows struct {
+	Heading string // above the names; optional
 	Rows    []Row
 	Columns []Column
 	// Question, unless it is "", heads a last column that has the rows' answers.
@@ -20,7 +23,8 @@ type Rows struct {
 type Row struct {
 	Name, Detail string
 	Mark         string // highlights the row, and stands below its name; optional
-	Answer       string // to Rows.Question
+	// Answer answers Rows.Question. Its Condition is smaller, and below it.
+	Answer, Condition string
 }
 
 // Column is a bar chart with an axis of its own.
@@ -28,6 +32,13 @@ type Column struct {
 	Title, Detail string
 	Cells         [][]Bar // the bars of each row
 	Wide          bool    // it gets half as much room again as the others
+	Limits        []Limit
+}
+
+// A Limit is a vertical line through a Column. Its name stands below the column's title.
+type Limit struct {
+	Name  string
+	Value float64
 }
 
 // Empty reports whether the column has nothing to draw but text.
@@ -44,20 +55,21 @@ var (
 // Sizes of the rows, in points.
 const (
 	maxRowName  vg.Length = 225
-	answerWidth vg.Length = 132
+	answerWidth vg.Length = 142
 	rowGap      vg.Length = 14 // between two columns
 	rowHead     vg.Length = 36
 	rowFoot     vg.Length = 14
 	rowFont     vg.Length = 12
+	limitHeight vg.Length = 13 // of the name of a Limit
 	detailFont  vg.Length = 9.5
 )
 
 func (row Row) name() textBlock {
-	style := bold(textStyle(rowFont, textColor))
-	if style.Width(row.Name) > maxRowName {
-		style.Font.Size = detailFont
+	style, name := bold(textStyle(rowFont, textColor)), []string{row.Name}
+	if i := strings.Index(row.Name, " ("); i >= 0 && style.Width(row.Name) > maxRowName { // the best place for a break
+		name = []string{row.Name[:i], row.Name[i:]}
 	}
-	b := textBlock{}.add(style, maxRowName, row.Name).add(textStyle(detailFont, mutedColor), maxRowName, row.Detail)
+	b := textBlock{}.add(style, maxRowName, name...).add(textStyle(detailFont+1, mutedColor), maxRowName, row.Detail)
 	if row.Mark != "" {
 		b = b.add(bold(textStyle(rowFont, markColor)), maxRowName, row.Mark)
 	}
@@ -69,7 +81,8 @@ func (row Row) answer() textBlock {
 	if row.Mark != "" {
 		style = bold(style)
 	}
-	return textBlock{}.add(style, answerWidth-rowGap, row.Answer)
+	return textBlock{}.add(style, answerWidth-rowGap-4, row.Answer).
+		add(textStyle(detailFont, textColor), answerWidth-rowGap-4, row.Condition)
 }
 
 func (c Column) weight() vg.Length {
@@ -79,32 +92,67 @@ func (c Column) weight() vg.Length {
 	return 1
 }
 
-// rowHeight returns the height that the fullest row needs.
-func (r Rows) rowHeight() (height vg.Length) {
+// A band is the place of a row on the page.
+type band struct {
+	top, height vg.Length
+	bars        []vg.Length // the distance from the top to the middle of each bar
+	color       color.Color
+}
+
+// bands returns the places of the rows, from a top of 0 downwards. Each gets what it needs, and some spare height.
+func (r Rows) bands(spare vg.Length) (all []band, total vg.Length) {
 	for i, row := range r.Rows {
-		height = max(height, row.name().height)
+		var heights []vg.Length
 		for _, column := range r.Columns {
-			height = max(height, heightOf(column.Cells[i]...))
+			for n, b := range column.Cells[i] {
+				if n == len(heights) {
+					heights = append(heights, 0)
+				}
+				heights[n] = max(heights[n], b.height())
+			}
 		}
+		var bars vg.Length
+		for _, height := range heights {
+			bars += height
+		}
+		b := band{top: -total, height: max(bars, row.name().height, row.answer().height) + 6 + spare, color: color.White}
+		if row.Mark != "" {
+			b.color = markBand
+		} else if i%2 == 0 {
+			b.color = bandGray
+		}
+		gap := (b.height - bars) / vg.Length(len(heights)+2)
+		y := 1.5 * gap
+		for _, height := range heights {
+			b.bars, y = append(b.bars, y+height/2), y+height+gap
+		}
+		all, total = append(all, b), total+b.height
 	}
-	return height + 4
+	return all, total
+}
+
+func (r Rows) headHeight() (height vg.Length) {
+	for _, column := range r.Columns {
+		height = max(height, rowHead+vg.Length(len(column.Limits))*limitHeight)
+	}
+	return height
 }
 
 func (r Rows) height() vg.Length {
-	return rowHead + rowFoot + vg.Length(len(r.Rows))*r.rowHeight()
+	_, rows := r.bands(0)
+	return r.headHeight() + rows + rowFoot
 }
 
 // draw stretches the rows to the height of the canvas.
 func (r Rows) draw(c draw.Canvas) {
-	left, top, bottom := c.Min.X, c.Max.Y-rowHead, c.Min.Y+rowFoot
-	height := (top - bottom) / vg.Length(len(r.Rows))
+	left, top, bottom := c.Min.X, c.Max.Y-r.headHeight(), c.Min.Y+rowFoot
+	bands, _ := r.bands((c.Size().Y - r.height()) / vg.Length(len(r.Rows)))
+	heading := textStyle(detailFont+1, mutedColor)
+	drawText(c, heading, c.Min.X+4, top+6, r.Heading)
+	left += heading.Width(r.Heading) + 8
 	for i, row := range r.Rows {
-		name, y := row.name(), top-vg.Length(i)*height
-		if row.Mark != "" {
-			fill(c, markBand, box(c.Min.X, y-height, c.Max.X, y))
-		} else if i%2 == 0 {
-			fill(c, bandGray, box(c.Min.X, y-height, c.Max.X, y))
-		}
+		name, y, height := row.name(), top+bands[i].top, bands[i].height
+		fill(c, bands[i].color, box(c.Min.X, y-height, c.Max.X, y))
 		name.draw(c, c.Min.X+4, y-(height-name.height)/2)
 		left = max(left, c.Min.X+name.width+8)
 	}
@@ -115,7 +163,7 @@ func (r Rows) draw(c draw.Canvas) {
 		textBlock{}.add(bold(textStyle(rowFont+0.5, textColor)), answerWidth-rowGap, r.Question).
 			draw(c, right+rowGap, c.Max.Y-4)
 		for i, row := range r.Rows {
-			row.answer().draw(c, right+rowGap, top-vg.Length(i)*height-(height-row.answer().height)/2)
+			row.answer().draw(c, right+rowGap, top+bands[i].top-(bands[i].height-row.answer().height)/2)
 		}
 	}
 	for _, column := range r.Columns {
@@ -125,31 +173,40 @@ func (r Rows) draw(c draw.Canvas) {
 	for _, column := range r.Columns {
 		width := unit * column.weight()
 		fill(c, color.White, box(left+2, bottom, left+rowGap-4, top+1))
-		column.draw(c, box(left+rowGap, bottom, left+width-2, top))
+		column.drawHead(c, left+rowGap)
+		column.draw(c, box(left+rowGap, bottom, left+width-2, top), bands)
 		left += width
 	}
 }
 
-func (c Column) draw(canvas draw.Canvas, area vg.Rectangle) {
-	muted := textStyle(detailFont, mutedColor)
-	head := canvas.Max.Y - rowHead
-	drawText(canvas, bold(textStyle(rowFont+0.5, textColor)), area.Min.X, head+20, c.Title)
-	drawText(canvas, textStyle(detailFont+1, textColor), area.Min.X, head+6, c.Detail)
-	bars, left := slices.Concat(c.Cells...), area.Min.X
-	for _, b := range bars {
-		area.Min.X = max(area.Min.X, left+muted.Width(b.Tag)+4)
+func (c Column) drawHead(canvas draw.Canvas, left vg.Length) {
+	y := canvas.Max.Y - rowHead + 6
+	drawText(canvas, bold(textStyle(rowFont+0.5, textColor)), left, y+14, c.Title)
+	drawText(canvas, textStyle(detailFont+1, textColor), left, y, c.Detail)
+	for _, limit := range c.Limits {
+		y -= limitHeight
+		canvas.StrokeLine2(limitLine, left+1, y-2, left+1, y+9)
+		drawText(canvas, bold(textStyle(detailFont+1, alarmColor)), left+6, y, limit.Name)
 	}
-	scale := scaleOf(bars, area)
+}
+
+func (c Column) draw(canvas draw.Canvas, area vg.Rectangle, bands []band) {
+	tag, bars, plot := textStyle(detailFont, mutedColor), slices.Concat(c.Cells...), area
+	for _, b := range bars {
+		plot.Min.X = max(plot.Min.X, area.Min.X+tag.Width(b.Tag)+4)
+	}
+	var limits []float64
+	for _, limit := range c.Limits {
+		limits = append(limits, limit.Value)
+	}
+	scale := scaleOf(bars, plot, limits...)
 	scale.draw(canvas)
-	height := area.Size().Y / vg.Length(len(c.Cells))
 	for i, cell := range c.Cells {
-		gap := (height - heightOf(cell...)) / vg.Length(len(cell)+2)
-		y := area.Max.Y - vg.Length(i)*height - 1.5*gap
-		for _, b := range cell {
-			center := y - heightOf(b)/2
-			drawTextCentered(canvas, muted, left, center, b.Tag)
-			b.draw(canvas, scale, center)
-			y -= heightOf(b) + gap
+		for n, b := range cell {
+			y := area.Max.Y + bands[i].top - bands[i].bars[n]
+			drawTextCentered(canvas, tag, area.Min.X, y, b.Tag)
+			b.draw(canvas, scale, y)
+			b.drawTexts(canvas, scale, y, bands[i].color)
 		}
 	}
 }

@@ -31,6 +31,7 @@ var (
 
 	textColor  = color.RGBA{R: 0x1a, G: 0x1a, B: 0x1a, A: 0xff}
 	mutedColor = color.RGBA{R: 0x55, G: 0x55, B: 0x55, A: 0xff}
+	alarmColor = color.RGBA{R: 0xb3, G: 0x1b, B: 0x1b, A: 0xff}
 	gridGray   = color.RGBA{R: 0xe2, G: 0xe2, B: 0xe2, A: 0xff}
 	shadeGray  = color.RGBA{R: 0xe9, G: 0xe9, B: 0xe9, A: 0xff}
 	bandGray   = color.RGBA{R: 0xf5, G: 0xf5, B: 0xf5, A: 0xff}
@@ -42,7 +43,10 @@ func Stroke(width vg.Length, c color.Color, dashes ...vg.Length) draw.LineStyle 
 	return draw.LineStyle{Color: c, Width: width, Dashes: dashes}
 }
 
-var gridLine = Stroke(0.5, gridGray)
+var (
+	gridLine  = Stroke(0.5, gridGray)
+	limitLine = Stroke(1.3, alarmColor, 4, 2)
+)
 
 func sans(size vg.Length) font.Font {
 	return font.Font{Typeface: "Liberation", Variant: "Sans", Size: size}

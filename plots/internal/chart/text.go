@@ -30,7 +30,9 @@ func (b textBlock) add(style text.Style, width vg.Length, paragraphs ...string) 
 			b.width = max(b.width, style.Width(line))
 			b.lines = append(b.lines, textLine{style, line, b.height})
 		}
-		b.height += 1.5
+		if s != "" {
+			b.height += 1.5
+		}
 	}
 	return b
 }

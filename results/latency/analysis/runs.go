@@ -1,0 +1,110 @@
+package analysis
+
+import (
+	"slices"
+
+	"lockcost/results"
+	"lockcost/results/latency"
+	"lockcost/results/stats"
+)
+
+// A Match has the measurements of the same code in several runs, on the first network of each.
+type Match struct {
+	Form results.Form
+	// Reconnected is set for the replica's state after a reconnection. Otherwise it is in the state in which a run begins.
+	Reconnected bool
+	Runs        []Measurement // one for each run
+}
+
+// A Measurement is a path in one run, with the comparisons that have its metrics. Path is nil if the run lacks it.
+type Measurement struct {
+	Path         *latency.Entry
+	Acquire, Job latency.Comparison
+}
+
+// In returns the comparison that has a metric.
+func (m Measurement) In(metric latency.SpanName) latency.Comparison {
+	if metric == latency.SpanJob {
+		return m.Job
+	}
+	return m.Acquire
+}
+
+// Row returns the path's row for a metric, unless that was not measured.
+func (m Measurement) Row(metric latency.SpanName) (_ Row, measured bool) {
+	if m.Path == nil {
+		return Row{}, false
+	}
+	e := m.In(metric).Find(m.Path.Name())
+	return RowOf(m.In(metric), e), e != nil && e.Measures(metric)
+}
+
+// Matches aligns the paths of summarized runs that have entries and no hot keys. It goes by what a path does, since one
+// name can stand for other code on a shared connection. If any run has measured both states of the replica, each path
+// that waits is followed by its Reconnected match.
+func Matches(runs []*latency.Record) (all []Match) {
+	var first []Match
+	for i, r := range runs {
+		t, _ := statesOf(r)
+		for _, e := range t.Job.Entries {
+			form := r.Plan.Form(e.Name())
+			at := slices.IndexFunc(first, func(m Match) bool { return m.Form == form && m.Runs[i].Path == nil })
+			if at < 0 {
+				at, first = len(first), append(first, Match{Form: form, Runs: make([]Measurement, len(runs))})
+			}
+			first[at].Runs[i] = Measurement{e, t.Acquire, t.Job}
+		}
+	}
+	for _, m := range first {
+		second, differs := Match{Form: m.Form, Reconnected: true, Runs: make([]Measurement, len(runs))}, false
+		for i, r := range runs {
+			switch t, stays := statesOf(r); {
+			case m.Runs[i].Path == nil:
+			case t.Reconnected.Entries != nil && m.Runs[i].Path.WaitsForReplicas:
+				second.Runs[i], differs = Measurement{m.Runs[i].Path, t.Reconnected, t.Reconnected}, true
+			case stays:
+				second.Runs[i] = m.Runs[i]
+			}
+		}
+		if all = append(all, m); differs {
+			all = append(all, second)
+		}
+	}
+	return all
+}
+
+// statesOf returns the table of a run's first network. stays reports whether its results also hold after a
+// reconnection, because they are those of a slow replica, or of a server that keeps its replica fast.
+func statesOf(r *latency.Record) (_ latency.Table, stays bool) {
+	t, primary := latency.Tables(r.Entries)[0], r.Environment.Primary()
+	return t, t.Job.ReplicaNagle || !results.StatesOf(primary.Kind, primary.Version).Slow
+}
+
+// A Change is the difference between a result in one run and in another.
+type Change struct {
+	DiffNS int64
+	// Resolved is set if their confidence intervals are apart. The runs are not paired, so nothing finer can be claimed.
+	Resolved bool
+}
+
+// ChangeOf compares the latencies of two cells, or their costs if added is set. It returns nil unless both have an
+// exact value with a confidence interval, and no problem.
+func ChangeOf(from, to Cell, added bool) *Change {
+	estimate := func(c Cell) (int64, *stats.Interval) {
+		switch {
+		case added:
+			return c.Cost.DiffNS, c.Cost.Interval
+		case c.Problem != nil, c.Latency.Bound() != latency.Exact:
+			return 0, nil
+		}
+		return c.Latency.ValueNS, c.Latency.Interval
+	}
+	beforeNS, before := estimate(from)
+	afterNS, after := estimate(to)
+	if before == nil || after == nil {
+		return nil
+	}
+	diff := afterNS - beforeNS
+	apart := after.LowNS > before.HighNS || after.HighNS < before.LowNS
+	return &Change{DiffNS: diff, Resolved: apart && max(diff, -diff) >= latency.ResolutionNS}
+}
