@@ -18,7 +18,7 @@ var runColors = [latencytext.MaxRuns]color.Color{chart.Gray, chart.SkyBlue, char
 
 // comparePage draws several runs in one figure, in which each path has a bar for each run.
 func comparePage(runs latencytext.Runs) chart.Page {
-	body, plotters := chart.Rows{Heading: namesHeading}, withSharedSLOs(runs.Records)
+	body, plotters := chart.Rows{}, withSharedSLOs(runs.Records)
 	for _, m := range runs.Matches {
 		label, names := runs.Label(m)
 		i := slices.IndexFunc(m.Runs, func(run analysis.Measurement) bool { return run.Path != nil })
@@ -34,13 +34,7 @@ func comparePage(runs latencytext.Runs) chart.Page {
 			column.Limits = plotters[0].limits(series{metric: measure.Metric, at: results.P99})
 		}
 		for _, m := range runs.Matches {
-			bars := compareBars(plotters, measure, m)
-			for n := range bars {
-				if i == 0 { // the bars of the other column are at the same heights
-					bars[n].Tag = runs.Tags[n]
-				}
-			}
-			column.Cells = append(column.Cells, bars)
+			column.Cells = append(column.Cells, compareBars(plotters, runs.Tags, measure, m))
 		}
 		body.Columns = append(body.Columns, column)
 	}
@@ -52,7 +46,7 @@ func comparePage(runs latencytext.Runs) chart.Page {
 }
 
 // compareBars returns the bar of each run for one path.
-func compareBars(runs []*runPlotter, measure latencytext.Measure, m analysis.Match) (bars []chart.Bar) {
+func compareBars(runs []*runPlotter, tags []string, measure latencytext.Measure, m analysis.Match) (bars []chart.Bar) {
 	if measure.Metric == latency.SpanJob && !measure.Applies(m) { // the first column has the tags
 		return nil
 	}
@@ -69,6 +63,7 @@ func compareBars(runs []*runPlotter, measure latencytext.Measure, m analysis.Mat
 		if bar.Fill != nil {
 			bar.Fill = runColors[i]
 		}
+		bar.Tag = tags[i]
 		bar.Remark.Text, bar.Remark.Strong = measure.Change(m, i)
 		bars = append(bars, bar)
 	}

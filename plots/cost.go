@@ -89,18 +89,15 @@ func (s *runPlotter) details(t latency.Table) chart.Rows {
 	body := s.rows(paths, columns...)
 	for i, e := range paths {
 		if code := s.label(e).Code; code != "" && (s.hasJob() || e.WaitsForReplicas) {
-			body.Rows[i].Detail += ": " + code
+			body.Rows[i].Detail += " · " + code
 		}
 	}
 	return body
 }
 
-// namesHeading explains the two names of a row.
-const namesHeading = "Remedy and path"
-
 // rows leaves out the empty columns. If all are empty, one stays to say why.
 func (s *runPlotter) rows(paths []*latency.Entry, columns ...chart.Column) chart.Rows {
-	body := chart.Rows{Heading: namesHeading, Columns: slices.DeleteFunc(slices.Clone(columns), chart.Column.Empty)}
+	body := chart.Rows{Columns: slices.DeleteFunc(slices.Clone(columns), chart.Column.Empty)}
 	if len(body.Columns) == 0 {
 		body.Columns = slices.DeleteFunc(columns, func(c chart.Column) bool { return c.Cells == nil })[:1]
 	}

@@ -42,7 +42,8 @@ func outline(body chart.Body) (texts []string) {
 		}
 	case chart.Rows:
 		for _, row := range b.Rows {
-			texts = append(texts, strings.TrimSpace(row.Name+"  "+row.Detail+"  "+row.Mark+"  "+row.Answer))
+			answer := row.Answer + " " + row.Condition
+			texts = append(texts, strings.TrimSpace(row.Name+"  "+row.Detail+"  "+row.Mark+"  "+answer))
 		}
 		for _, column := range b.Columns {
 			texts = append(texts, strings.TrimSpace(column.Title+" "+column.Detail))

@@ -38,7 +38,7 @@ directory holds a review, it writes the review's page again. Plot needs no serve
 on a run that is still in progress.
 
 Given two to four runs, it draws them in one figure in --out, and prints a table of what has changed
-from the first. Each run is labeled by what differs, such as the server's version, the pool or the RTT.`,
+from the first. Each run is labeled by what differs, such as the server, the pool or the RTT.`,
 		Example: `  lockcost plot results/20260131T120000Z
   lockcost plot results/20260131T120000Z --details
   lockcost plot results/20260131T120000Z --out figures

@@ -3,6 +3,7 @@ package main
 import (
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -60,5 +61,42 @@ func TestPlot_KeepsEditedPages(t *testing.T) {
 	plot(other.Name())
 	if read("review.md") == page {
 		t.Error("the page was not replaced")
+	}
+}
+
+func TestPlot_SeveralRuns(t *testing.T) {
+	t.Parallel()
+	fast, slow, out := filepath.Join(t.TempDir(), "fast"), referenceDir+"reconnected", t.TempDir()
+	must(0, os.CopyFS(fast, os.DirFS(referenceDir+"shared")))(t)
+	before := len(must(os.ReadDir(fast))(t))
+
+	status, stdout, stderr := call(t, "plot", fast, slow, "--out", out)
+	resultstest.CheckWidth(t, stdout)
+	if want := regexp.MustCompile(`fast replica +slow replica\n(.*\n)+  setnx-wait .* slower\)\n`); status != exitOK ||
+		!want.MatchString(stdout) {
+		t.Errorf("got status %d and\n%s%s\nwant 0 and a match for %s", status, stdout, stderr, want)
+	}
+	must(os.Stat(filepath.Join(out, "compare.png")))(t)
+
+	for other, want := range map[string]string{
+		referenceDir + "capacity": "holds a sweep", referenceDir + "failover/quick": "holds failover trials",
+		referenceDir + "review": "holds a review", referenceDir + "hot-key": "holds a run with --keys",
+		fast + "/.": "is given twice",
+	} {
+		wantUsageError(t, want, "plot", fast, other, "--out", out)
+	}
+	for _, inside := range []string{fast, filepath.Join(fast, "new", "figures")} {
+		wantUsageError(t, "does not change the run", "plot", slow, fast, "--out", inside)
+	}
+	if after := len(must(os.ReadDir(fast))(t)); after != before {
+		t.Errorf("the run has %d files, and had %d", after, before)
+	}
+}
+
+func TestPlot_RunsOfEarlierFormatsTogether(t *testing.T) {
+	t.Parallel()
+	args := []string{"plot", "--out", t.TempDir(), "testdata/saved/v8", "testdata/saved/v11"}
+	if status, stdout, stderr := call(t, args...); status != exitOK || !strings.Contains(stdout, "  setnx ") {
+		t.Errorf("got status %d and\n%s%s\nwant 0 and a row for setnx", status, stdout, stderr)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"math"
 	"slices"
+	"strings"
 	"testing"
 
 	"gonum.org/v1/plot"
@@ -132,5 +133,28 @@ func TestScaleOf_WideBoundDoesNotShrinkTheBars(t *testing.T) {
 	}
 	if s := scaleOf([]Bar{bound}, area); s.hi != bound.High {
 		t.Errorf("without a bar, the axis ends at %v, want %v", s.hi, bound.High)
+	}
+}
+
+func TestBar_IntervalBeyondTheAxisEndsInAnArrow(t *testing.T) {
+	filledShapes := func(high float64) int {
+		bar := Bar{Text: "2", Value: 2e6, Low: 1e6, High: high, Fill: Blue}
+		svg, err := Page{Body: Rows{Rows: []Row{{}}, Columns: []Column{{Cells: [][]Bar{{bar}}}}}}.SVG()
+		if err != nil {
+			t.Fatal(err)
+		}
+		return bytes.Count(svg, []byte(`Z" style="fill:#1A1A1A"`))
+	}
+	if within, beyond := filledShapes(3e6), filledShapes(76e6); within != 0 || beyond != 1 {
+		t.Errorf("got %d arrows within the axis and %d beyond it, want 0 and 1", within, beyond)
+	}
+}
+
+func TestPanels_CutOffNoText(t *testing.T) {
+	long, axis := strings.Repeat("many words ", 12), Linear("", Number, 2)
+	line := Line{Name: long + "name", Stroke: Stroke(1, Blue), Points: []Point{{X: 1, Y: 1}}}
+	svg, err := Page{Body: Panels{{Title: long + "title", X: axis, Y: axis, Lines: []Line{line}}}}.SVG()
+	if err != nil || !bytes.Contains(svg, []byte("title</text>")) || !bytes.Contains(svg, []byte("name</text>")) {
+		t.Errorf("got the error %v and\n%s\nwant the last words of the title and the name", err, svg)
 	}
 }

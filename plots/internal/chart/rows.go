@@ -10,9 +10,8 @@ import (
 )
 
 // Rows is a set of horizontal bar charts side by side, which share the names of their rows. The nth bars of all
-// cells of a row are at the same height.
+// cells of a row are at the same height, so a column does not repeat the tags of the one before it.
 type Rows struct {
-	Heading string // above the names; optional
 	Rows    []Row
 	Columns []Column
 	// Question, unless it is "", heads a last column that has the rows' answers.
@@ -31,7 +30,7 @@ type Row struct {
 type Column struct {
 	Title, Detail string
 	Cells         [][]Bar // the bars of each row
-	Wide          bool    // it gets half as much room again as the others
+	Wide          bool    // it gets a quarter more room than the others
 	Limits        []Limit
 }
 
@@ -85,9 +84,16 @@ func (row Row) answer() textBlock {
 		add(textStyle(detailFont, textColor), answerWidth-rowGap-4, row.Condition)
 }
 
+// repeats reports whether each cell that has bars has the tags of the same cell of another column.
+func (c Column) repeats(other Column) bool {
+	return slices.EqualFunc(c.Cells, other.Cells, func(own, others []Bar) bool {
+		return own == nil || slices.EqualFunc(own, others, func(a, b Bar) bool { return a.Tag == b.Tag })
+	})
+}
+
 func (c Column) weight() vg.Length {
 	if c.Wide {
-		return 1.5
+		return 1.25
 	}
 	return 1
 }
@@ -147,9 +153,6 @@ func (r Rows) height() vg.Length {
 func (r Rows) draw(c draw.Canvas) {
 	left, top, bottom := c.Min.X, c.Max.Y-r.headHeight(), c.Min.Y+rowFoot
 	bands, _ := r.bands((c.Size().Y - r.height()) / vg.Length(len(r.Rows)))
-	heading := textStyle(detailFont+1, mutedColor)
-	drawText(c, heading, c.Min.X+4, top+6, r.Heading)
-	left += heading.Width(r.Heading) + 8
 	for i, row := range r.Rows {
 		name, y, height := row.name(), top+bands[i].top, bands[i].height
 		fill(c, bands[i].color, box(c.Min.X, y-height, c.Max.X, y))
@@ -170,11 +173,11 @@ func (r Rows) draw(c draw.Canvas) {
 		weights += column.weight()
 	}
 	unit := (right - left) / weights
-	for _, column := range r.Columns {
+	for i, column := range r.Columns {
 		width := unit * column.weight()
 		fill(c, color.White, box(left+2, bottom, left+rowGap-4, top+1))
 		column.drawHead(c, left+rowGap)
-		column.draw(c, box(left+rowGap, bottom, left+width-2, top), bands)
+		column.draw(c, box(left+rowGap, bottom, left+width-2, top), bands, i == 0 || !column.repeats(r.Columns[i-1]))
 		left += width
 	}
 }
@@ -190,10 +193,12 @@ func (c Column) drawHead(canvas draw.Canvas, left vg.Length) {
 	}
 }
 
-func (c Column) draw(canvas draw.Canvas, area vg.Rectangle, bands []band) {
+func (c Column) draw(canvas draw.Canvas, area vg.Rectangle, bands []band, tagged bool) {
 	tag, bars, plot := textStyle(detailFont, mutedColor), slices.Concat(c.Cells...), area
 	for _, b := range bars {
-		plot.Min.X = max(plot.Min.X, area.Min.X+tag.Width(b.Tag)+4)
+		if tagged {
+			plot.Min.X = max(plot.Min.X, area.Min.X+tag.Width(b.Tag)+4)
+		}
 	}
 	var limits []float64
 	for _, limit := range c.Limits {
@@ -204,7 +209,9 @@ func (c Column) draw(canvas draw.Canvas, area vg.Rectangle, bands []band) {
 	for i, cell := range c.Cells {
 		for n, b := range cell {
 			y := area.Max.Y + bands[i].top - bands[i].bars[n]
-			drawTextCentered(canvas, tag, area.Min.X, y, b.Tag)
+			if tagged {
+				drawTextCentered(canvas, tag, area.Min.X, y, b.Tag)
+			}
 			b.draw(canvas, scale, y)
 			b.drawTexts(canvas, scale, y, bands[i].color)
 		}
