@@ -219,7 +219,8 @@ func (s Runs) Notes() []string {
 		notes[0] = "No change is claimed where the confidence intervals overlap. " + notes[0]
 	}
 	if slices.ContainsFunc(s.Matches, func(m analysis.Match) bool { return m.Reconnected }) {
-		notes = append(notes, "A reconnection (simulated) slows the replica of Redis before 8.12. Valkey 8.1+ is always slow.")
+		notes = append(notes,
+			"A reconnection (simulated) slows WAIT on Redis before 8.12. On Valkey 8.1+, WAIT is always that slow.")
 	}
 	return append(notes, s.about(func(r *latency.Record) string {
 		var networks string

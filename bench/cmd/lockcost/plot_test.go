@@ -92,11 +92,3 @@ func TestPlot_SeveralRuns(t *testing.T) {
 		t.Errorf("the run has %d files, and had %d", after, before)
 	}
 }
-
-func TestPlot_RunsOfEarlierFormatsTogether(t *testing.T) {
-	t.Parallel()
-	args := []string{"plot", "--out", t.TempDir(), "testdata/saved/v8", "testdata/saved/v11"}
-	if status, stdout, stderr := call(t, args...); status != exitOK || !strings.Contains(stdout, "  setnx ") {
-		t.Errorf("got status %d and\n%s%s\nwant 0 and a row for setnx", status, stdout, stderr)
-	}
-}

@@ -29,7 +29,7 @@ type GridCell struct {
 
 // Sizes of a grid, in points.
 const (
-	gridNames vg.Length = 124
+	gridNames vg.Length = 104
 	gridGap   vg.Length = 2
 	gridFont  vg.Length = 8.5
 )
@@ -48,7 +48,7 @@ func (g Grid) withHeader() []GridRow {
 // layout wraps the texts of a row and returns its height.
 func (g Grid) layout(row GridRow) (name textBlock, cells []textBlock, height vg.Length) {
 	name = name.add(bold(textStyle(gridFont+1, textColor)), gridNames-gridGap, row.Name).
-		add(textStyle(gridFont, mutedColor), gridNames-gridGap, row.Detail)
+		add(textStyle(gridFont-1, mutedColor), gridNames-gridGap, row.Detail)
 	height = name.height
 	for _, cell := range row.Cells {
 		style := aligned(textStyle(gridFont, textColor), draw.XCenter)

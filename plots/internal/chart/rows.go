@@ -65,7 +65,8 @@ const (
 
 func (row Row) name() textBlock {
 	style, name := bold(textStyle(rowFont, textColor)), []string{row.Name}
-	if i := strings.Index(row.Name, " ("); i >= 0 && style.Width(row.Name) > maxRowName { // the best place for a break
+	if i := strings.Index(row.Name, " ("); i >= 0 && strings.HasSuffix(row.Name, ")") &&
+		style.Width(row.Name) > maxRowName { // keep the words in parentheses together
 		name = []string{row.Name[:i], row.Name[i:]}
 	}
 	b := textBlock{}.add(style, maxRowName, name...).add(textStyle(detailFont+1, mutedColor), maxRowName, row.Detail)
