@@ -52,7 +52,8 @@ func TestCompare(t *testing.T) {
 
 	t.Run("an upgrade is compared in both states of the replica", func(t *testing.T) {
 		body, _, table := compared(t, charge, variant(charge, asValkey))
-		want := regexp.MustCompile(`Redis 7\S+ +Valkey 9.0.0\n(.*\n)+  setnx-wait .* slower\)\n  … after a reconnection[ \d.]+\n`)
+		want := regexp.MustCompile(`Redis 7\S+ +Valkey 9.0.0\n(.*\n)+` +
+			`  setnx-wait .* slower\)\n  … after a reconnection[ \d.]+\n`)
 		if !want.MatchString(table) {
 			t.Errorf("got\n%s\nwant it to match %s", table, want)
 		}

@@ -97,7 +97,7 @@ func (b Bar) drawErrorBar(c draw.Canvas, s barScale, y vg.Length) {
 	}
 }
 
-// drawTexts writes the text, the remark and the note. Where a limit would cross them, it is covered with the row's background.
+// drawTexts writes the text, the remark and the note. It covers a limit that would cross them with the background.
 func (b Bar) drawTexts(c draw.Canvas, s barScale, y vg.Length, background color.Color) {
 	label, note := b.styles()
 	x := s.x(max(0, b.Value, b.High)) + 4

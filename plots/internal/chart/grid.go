@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"image/color"
 
+	"gonum.org/v1/plot/text"
 	"gonum.org/v1/plot/vg"
 	"gonum.org/v1/plot/vg/draw"
 )
@@ -36,6 +37,32 @@ const (
 
 func (g Grid) columnWidth() vg.Length { return (bodyWidth - gridNames) / vg.Length(len(g.Columns)) }
 
+func (g Grid) textWidth() vg.Length { return g.columnWidth() - 4*gridGap }
+
+func (c GridCell) style(size vg.Length) text.Style {
+	style := aligned(textStyle(size, textColor), draw.XCenter)
+	if c.Bold {
+		return bold(style)
+	}
+	return style
+}
+
+// fontSize returns the size of the cells' texts, which is smaller if so many columns would split a word.
+func (g Grid) fontSize() vg.Length {
+	const smallest = 6
+	size := gridFont
+	for _, row := range g.withHeader() {
+		for _, cell := range row.Cells {
+			for _, word := range words(cell.Text) {
+				for size > smallest && cell.style(size).Width(word) > g.textWidth() {
+					size -= 0.5
+				}
+			}
+		}
+	}
+	return size
+}
+
 // withHeader returns the rows below a row of column titles.
 func (g Grid) withHeader() []GridRow {
 	var header GridRow
@@ -50,12 +77,9 @@ func (g Grid) layout(row GridRow) (name textBlock, cells []textBlock, height vg.
 	name = name.add(bold(textStyle(gridFont+1, textColor)), gridNames-gridGap, row.Name).
 		add(textStyle(gridFont-1, mutedColor), gridNames-gridGap, row.Detail)
 	height = name.height
+	size := g.fontSize()
 	for _, cell := range row.Cells {
-		style := aligned(textStyle(gridFont, textColor), draw.XCenter)
-		if cell.Bold {
-			style = bold(style)
-		}
-		b := textBlock{}.add(style, g.columnWidth()-4*gridGap, cell.Text)
+		b := textBlock{}.add(cell.style(size), g.textWidth(), cell.Text)
 		cells = append(cells, b)
 		height = max(height, b.height)
 	}
