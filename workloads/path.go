@@ -172,8 +172,11 @@ func (p Path) Renews() bool {
 // NeedsLedger reports whether the path cannot run without a ledger, because it has no lock
 // service or gets its tokens from the ledger.
 func (p Path) NeedsLedger() bool {
-	return p.Guarded() && p.service == nil || p.value("token") == "ledger"
+	return p.Guarded() && p.service == nil || p.AcquiresInLedger()
 }
+
+// AcquiresInLedger reports whether each acquire commits in the ledger, which issues the path's fencing tokens.
+func (p Path) AcquiresInLedger() bool { return p.value("token") == "ledger" }
 
 // countsInRedis reports whether the path's lock takes its fencing tokens from a counter that lockcost keeps in
 // Redis.
@@ -228,7 +231,7 @@ func (p Path) Commits() int {
 	if p.Guard().commitsFirst {
 		n++
 	}
-	if p.value("token") == "ledger" {
+	if p.AcquiresInLedger() {
 		n++
 	}
 	if p.StoresIntent() {

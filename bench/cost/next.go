@@ -53,11 +53,15 @@ func (p planner) next(entries []latency.Entry, solos rounds.Solos) action {
 
 // roundsLeft returns how many more rounds a comparison needs.
 func (p Plan) roundsLeft(c latency.Comparison) int {
-	if p.Share.Count > 0 || p.Keys > 0 { // all drivers must follow the same plan, and hot keys leave nothing out
+	if !p.addsRounds() {
 		return max(p.Rounds-c.Rounds(), 0)
 	}
 	return quiet.RoundsLeft(c, p.Rounds)
 }
+
+// addsRounds reports whether the run makes up for disturbed rounds. Several drivers must all follow the same plan, and
+// hot keys leave nothing out.
+func (p Plan) addsRounds() bool { return p.Share.Count == 0 && p.Keys == 0 }
 
 // soloDuration returns the measured time of a solo round.
 func (p Plan) soloDuration() time.Duration {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"lockcost/bench/cost/internal/rounds"
+	"lockcost/env/envtest"
 	"lockcost/results"
 	"lockcost/results/latency"
 	"lockcost/results/latency/analysis"
@@ -22,7 +23,7 @@ func testPlanner(t *testing.T, paths ...string) planner {
 	return planner{Plan: plan, ownServers: true, newEntries: func(c latency.Conditions) (entries []latency.Entry) {
 		for _, path := range plan.Measured() {
 			if c.Effect == latency.EffectCharge || !path.NeedsLedger() {
-				entries = append(entries, latency.Entry{Path: path.Name, Control: path.Control, Conditions: c})
+				entries = append(entries, plan.Entry(path, c))
 			}
 		}
 		return entries
@@ -222,5 +223,30 @@ func TestPlanner_RecordsWhyItHalves(t *testing.T) {
 				t.Errorf("got the reason %+v, want %q at twice the rate", got, c.want)
 			}
 		})
+	}
+}
+
+func TestPlanner_MeasuresEveryStateOfAnSLO(t *testing.T) {
+	envtest.Linux(t)
+	ofJob := []latency.SLO{{Span: latency.SpanJob, Percentile: results.P99}}
+	for want, change := range map[string]func(*planner){
+		"both@100":             func(p *planner) { p.Keys, p.Rate, p.JobRate = 10, 100, 100 },
+		"both@100 both@200":    func(p *planner) { p.Keys, p.Utilizations = 1, []float64{0.4, 0.8} },
+		"both@1000":            func(p *planner) { p.LedgerSync = true },
+		"both@1000 synced@250": func(p *planner) { p.LedgerSync, p.SLOs = true, ofJob },
+	} {
+		p := testPlanner(t, "setnx", "setnx-wait")
+		p.BothStates, p.ReplicaRTTs = true, []time.Duration{time.Millisecond}
+		change(&p)
+		var got []string
+		_, _, entries := play(t, p, "", "")
+		for _, e := range entries {
+			if e.ReplicaNagle && e.WaitsForReplicas {
+				got = append(got, describe(e))
+			}
+		}
+		if summarize(got) != want {
+			t.Errorf("got %q after a reconnection, want %q", got, want)
+		}
 	}
 }

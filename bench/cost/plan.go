@@ -9,6 +9,7 @@ package cost
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"math"
 	"slices"
 	"time"
@@ -16,10 +17,13 @@ import (
 	"lockcost/bench/cost/testbed"
 	"lockcost/bench/internal/experiment"
 	"lockcost/bench/load"
+	"lockcost/env/database"
+	"lockcost/env/external"
 	"lockcost/results/latency"
 	"lockcost/results/stats"
 	"lockcost/results/units"
 	"lockcost/workloads"
+	"lockcost/workloads/lock"
 )
 
 // Plan describes a run. Rates are per second.
@@ -30,8 +34,8 @@ type Plan struct {
 	// Utilizations, if set, replaces Rate by one rate for each element. An element is the share of the time for
 	// which the first path should keep each hot key locked.
 	Utilizations []float64
-	// BothStates measures the paths that wait for a distant replica a second time, as if with
-	// ReplicaNagle. It has no effect with hot keys, or if there is no second state: see testbed.Plan.Reconnected.
+	// BothStates measures the paths that wait for a distant replica a second time, as if with ReplicaNagle, if there is
+	// such a state: see testbed.Plan.Reconnected. With synced commits, it does so only to decide an SLO.
 	BothStates bool
 
 	// JobRate, if not 0, is the rate of whole jobs: see latency.Conditions. If it is 0, the ledger gets as many as it has
@@ -45,6 +49,11 @@ type Plan struct {
 
 // DefaultPlan returns the defaults of `lockcost run`, without paths.
 func DefaultPlan() Plan { return Plan{Plan: testbed.DefaultPlan()} }
+
+// hasJobSLO reports whether any SLO is one of the whole job.
+func (p Plan) hasJobSLO() bool {
+	return slices.ContainsFunc(p.SLOs, func(slo latency.SLO) bool { return slo.Span == latency.SpanJob })
+}
 
 // roundSamples is the number of samples that a round needs for a P99.
 const roundSamples = 500
@@ -101,6 +110,32 @@ func (p Plan) checkJobRate() error {
 		experiment.ErrorIf(p.JobRate*p.Duration.Seconds() < 1, "--job-rate %v --duration %v: no job would be scheduled",
 			p.JobRate, p.Duration),
 	)
+}
+
+// CheckJobRateOn checks that the user's ledger would get no more than JobRate. Every arrival takes its lock, so no lock
+// may use that database.
+func (p Plan) CheckJobRateOn(servers external.Backend) error {
+	if p.JobRate == 0 || p.JobRate >= p.Rate {
+		return nil
+	}
+	for _, path := range p.Paths {
+		if path.AcquiresInLedger() || slices.ContainsFunc(path.Services(), func(s *lock.Service) bool {
+			return isLedger(servers.Services[s.ServerKind], servers.Ledger)
+		}) {
+			return fmt.Errorf("--job-rate %v: every acquire of %s uses your database, which would get all %v a second; "+
+				"lower --rate instead, or remove the path", p.JobRate, path.Label(), p.Rate)
+		}
+	}
+	return nil
+}
+
+// isLedger reports whether one of the addresses of a lock service is the server of the ledger.
+func isLedger(addresses []string, ledgerDSN string) bool {
+	ledger, err := database.Parse(ledgerDSN)
+	return err == nil && slices.ContainsFunc(addresses, func(dsn string) bool {
+		service, err := database.Parse(dsn)
+		return err == nil && service.Addr == ledger.Addr
+	})
 }
 
 const (

@@ -132,10 +132,9 @@ func (p planner) diskTooBusy(e latency.Entry) bool {
 // the lock is the bottleneck, that is a result. So is a ledger that lacks the connections that a path holds while it
 // pays, unless that is only the limit of this machine and no SLO of the job is to be decided for the other paths.
 func (p planner) needsFewerJobs(e latency.Entry) bool {
-	ofJob := func(slo latency.SLO) bool { return slo.Span == latency.SpanJob }
 	switch {
 	case p.fixedJobRate, p.Keys > 0, e.Effect != latency.EffectCharge, e.JobRate()/2*p.Duration.Seconds() < 1,
-		e.HeldNS > 0 && (!p.ownServers || slices.ContainsFunc(p.SLOs, ofJob)):
+		e.HeldNS > 0 && (!p.ownServers || p.hasJobSLO()):
 		return false
 	case analysis.Saturated(e):
 		return e.Solo.AcquireVerdict == latency.Valid ||

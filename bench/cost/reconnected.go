@@ -11,7 +11,7 @@ import (
 // Plan.BothStates.
 func (p planner) reconnectedEntries(c latency.Conditions) []latency.Entry {
 	var ok bool
-	if c.Network, ok = p.Reconnected(c.Network); !ok || !p.BothStates || p.Keys > 0 || c.LedgerSync {
+	if c.Network, ok = p.Reconnected(c.Network); !ok || !p.BothStates || c.LedgerSync && !p.hasJobSLO() {
 		return nil
 	}
 	entries := slices.DeleteFunc(p.newEntries(c), func(e latency.Entry) bool { return e.Control })

@@ -3,7 +3,6 @@ package cost
 import (
 	"context"
 	"fmt"
-	"time"
 
 	"lockcost/bench/cost/internal/rounds"
 	"lockcost/bench/cost/testbed"
@@ -12,6 +11,7 @@ import (
 	"lockcost/results/latency"
 	"lockcost/results/store"
 	"lockcost/results/units"
+	"lockcost/workloads"
 )
 
 // Run measures the plan's paths and the control on each network, and saves the record in dir as it goes. It
@@ -33,12 +33,17 @@ func (p Plan) Run(ctx context.Context, stack *env.Stack, dir *store.Dir[latency.
 		Plan: p.Plan, Demands: demands, SLOs: p.SLOs, SoloDuration: p.soloDuration(), Duration: p.duration,
 		Describe: func(t *testbed.Testbed) latency.Plan {
 			stored := p.describe(t.StoredPlan())
+			stored.JobRateGiven = fixedJobRate
+			if previous != nil { // an older record lacks that
+				stored.JobRateGiven = previous.Plan.JobRateGiven
+			}
 			if p.choosesShare && previous != nil {
 				stored.JobRatePerS = previous.Plan.JobRatePerS
 			}
 			return stored
 		},
-		Measure: planner{Plan: p, ownServers: stack.Owned, fixedJobRate: fixedJobRate}.measure,
+		Announcement: func(paths []workloads.Path) string { return p.withPaths(paths).Announcement(stack) },
+		Measure:      planner{Plan: p, ownServers: stack.Owned, fixedJobRate: fixedJobRate}.measure,
 	}.Run(ctx, stack, dir, previous, watch)
 }
 
@@ -54,6 +59,9 @@ func (p planner) measure(ctx context.Context, r *rounds.Runner) (err error) {
 		next := p.next(r.Record.Entries, r.Solos)
 		if r.Record.Entries = next.entries; next.jobRate > 0 && next.jobRate < p.Rate {
 			r.Record.Plan.JobRatePerS = next.jobRate
+		}
+		if next.jobRate > 0 && !p.ownServers && r.Record.Plan.Halved(next.entries[0].Conditions) {
+			r.Watch(experiment.Progress{Announcement: p.withPaths(t.Paths).announceHalved(next.entries[0].JobRate())})
 		}
 		switch {
 		case next.solo != nil:
@@ -82,22 +90,4 @@ func (p Plan) describe(stored latency.Plan) latency.Plan {
 		stored.RatePerS, stored.Workers = 0, p.Workers
 	}
 	return stored
-}
-
-// Announcement says what load the user's servers will get, and for how long if the run needs no further rounds.
-func (p Plan) Announcement(stack *env.Stack) string {
-	var total time.Duration
-	p = p.withJobRate(stack)
-	n, paths := time.Duration(p.Rounds), time.Duration(len(p.Measured()))
-	for _, c := range p.plannedConditions() {
-		overhead, each, schedules := p.Overhead(c), p.duration(latency.Comparison{Conditions: c}), time.Duration(1)
-		for _, path := range p.Measured() {
-			if p.Slice(c, path) > each || p.Keys > 0 { // it cannot take turns
-				schedules = min(schedules+1, paths)
-			}
-		}
-		total += time.Duration(len(p.Paths))*(p.soloDuration()+overhead) + n*(paths*each+schedules*overhead)
-	}
-	low, high := p.rateRange()
-	return rounds.Announcement(low, high, total*time.Duration(max(len(p.Utilizations), 1)), "")
 }

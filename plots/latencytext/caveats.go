@@ -100,7 +100,7 @@ func (s Sweep) whatDecides(step latency.Step) string {
 		return "lockcost's own connections were the limit; a higher --max-connections would decide."
 	case step.Doubt == latency.DoubtHeadroom:
 		return "The test machine was the limit; a sweep of the real servers would decide."
-	case s.Review:
+	case s.Review && step.Doubt != latency.DoubtState:
 		return "A longer test on an idle machine would decide."
 	}
 	return whatDecides(step.SLOCheck)

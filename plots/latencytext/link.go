@@ -73,6 +73,8 @@ func LinkOf(r *latency.Record) Link {
 		return Link{slow, SimulatedNagle(r.Plan)}
 	case !simulatesNoDelay(r):
 		return Link{}
+	case r.Plan.LacksSlowState:
+		return Link{fast, noDelay + "Only Linux can simulate the slow state. " + SlowVersions}
 	case !has.Fast:
 		return Link{"simulated TCP_NODELAY at the replica, which this Valkey lacks",
 			noDelay + "This Valkey never sets that option, so measure its WAIT with --replica-nagle."}

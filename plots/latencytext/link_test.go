@@ -143,6 +143,24 @@ func TestSLO_MustHoldInBothStates(t *testing.T) {
 	}
 }
 
+// With hot keys, a path has a check in each state at each rate.
+func TestSLO_PairsTheStatesOfOneRate(t *testing.T) {
+	r := bothStates(t)
+	r.Plan.Utilizations = []float64{0.5, 0.8}
+	r.SLOChecks = nil
+	for _, rate := range []float64{50, 80} {
+		fast := latency.SLOCheck{Path: "setnx-wait@replica=1ms", RatePerS: rate, Outcome: latency.SLOMet}
+		slow := fast
+		if slow.Path, slow.Reconnected = fast.Path+",nagle", true; rate == 80 {
+			slow.Outcome = latency.SLOMissed
+		}
+		r.SLOChecks = append(r.SLOChecks, fast, slow)
+	}
+	if got := SLOVerdicts(r, latency.SLOMet); len(got) != 1 || !strings.HasSuffix(got[0], "by setnx-wait at 50/s.") {
+		t.Errorf("got %q, want a pass only at 50/s", got)
+	}
+}
+
 func TestSummary_NamesBothRatesOfTheJob(t *testing.T) {
 	r := bothStates(t)
 	r.Plan.JobRatePerS = 250

@@ -65,7 +65,7 @@ func keptUpNote(r *latency.Record) string {
 			return ""
 		case e.Solo.LeftOut:
 			unknown = append(unknown, name)
-		case e.Solo.Whole != nil || analysis.Saturated(e):
+		case analysis.FellShortAlone(e):
 			slow = append(slow, name)
 		case e.Solo.Verdict != latency.Valid:
 			unknown = append(unknown, name)

@@ -95,3 +95,19 @@ func TestSweep_SharedConnectionWithOnlySlowStateNeedsAPool(t *testing.T) {
 		t.Errorf("got %q, want the advice to give WAIT a pool", got)
 	}
 }
+
+func TestSweep_PassesNoWaitWithoutTheSlowState(t *testing.T) {
+	r := resultstest.Sweep()
+	r.Plan.LacksSlowState = true
+	if err := analysis.SummarizeRecord(r); err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range r.SLOChecks {
+		if c.Path == "setnx-wait" && c.Outcome == latency.SLOMet {
+			t.Errorf("got %+v, want no pass", c)
+		}
+	}
+	if got := fmt.Sprint(Sweep{Record: r}.Doubts()); !strings.Contains(got, "It is met with a fast replica") {
+		t.Errorf("got the doubts %s, want the missing state", got)
+	}
+}

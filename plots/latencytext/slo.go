@@ -70,7 +70,8 @@ func bothRates(c latency.SLOCheck) string {
 // otherState returns the check of the same SLO, path and network in the other state of the replica, or nil.
 func otherState(r *latency.Record, c latency.SLOCheck) *latency.SLOCheck {
 	for _, other := range r.SLOChecks {
-		if other.SLO == c.SLO && other.Reconnected != c.Reconnected && withoutState(other) == withoutState(c) {
+		if other.SLO == c.SLO && other.RatePerS == c.RatePerS && other.Reconnected != c.Reconnected &&
+			withoutState(other) == withoutState(c) {
 			return &other
 		}
 	}
@@ -79,7 +80,7 @@ func otherState(r *latency.Record, c latency.SLOCheck) *latency.SLOCheck {
 
 func withoutState(c latency.SLOCheck) string {
 	if c.Reconnected {
-		return strings.TrimSuffix(c.Path, ","+results.NagleSuffix)
+		return strings.Replace(c.Path, ","+results.NagleSuffix, "", 1)
 	}
 	return c.Path
 }
@@ -123,7 +124,7 @@ func jobConditions(r *latency.Record, c latency.SLOCheck) string {
 	twice := func(e latency.Entry) bool {
 		return e.Name() == path && r.Plan.SecondState(e.Network) && e.WaitsForReplicas
 	}
-	if otherState(r, c) == nil && slices.ContainsFunc(r.Entries, twice) { // as with synced commits
+	if otherState(r, c) == nil && slices.ContainsFunc(r.Entries, twice) { // as in stored runs with synced commits
 		conditions = append(conditions, beforeReconnection)
 	}
 	if n := r.Plan.UntimedCalls(path); n > 0 {
@@ -192,6 +193,9 @@ func whatDecides(c latency.SLOCheck) string {
 	case latency.DoubtRate:
 		return fmt.Sprintf("It is met at %s/s; a run on servers that sustain the whole --rate would decide.",
 			units.Rate(c.RatePerS))
+	case latency.DoubtState:
+		return "It is met with a fast replica, but only Linux can simulate a slow one. A run there would decide, or " +
+			"--replica-nagle=false if you use Redis 8.12+."
 	}
 	return ""
 }

@@ -86,6 +86,7 @@ type Plan struct {
 type Load struct {
 	RatePerS      float64 `json:"rate_per_s"`
 	JobRatePerS   float64 `json:"job_rate_per_s,omitempty"`  // see Conditions; as planned, before it is halved
+	JobRateGiven  bool    `json:"job_rate_given,omitempty"`  // the user has chosen JobRatePerS
 	DurationNS    int64   `json:"duration_ns"`               // measured time of each path in a round
 	JobDurationNS int64   `json:"job_duration_ns,omitempty"` // if set, its minimum in rounds that measure only the job
 	WarmupNS      int64   `json:"warmup_ns"`                 // load before the measured window; longer with long RTTs
@@ -139,6 +140,9 @@ func (l Locking) Wait() string { return fmt.Sprintf("WAIT %d %d", l.WaitReplicas
 type Stack struct {
 	Networks   []results.Network `json:"networks"`
 	LedgerSync bool              `json:"ledger_sync,omitempty"` // the first network is repeated with synced commits
+	// LacksSlowState is set if the server's replica can be slow (see results.Network.ReplicaNagle) and the user has not
+	// ruled that out, but this system cannot simulate it.
+	LacksSlowState bool `json:"lacks_slow_state,omitempty"`
 	// ClientDelay says what added the client's RTT: "timer", "proxy", or "" if there is none.
 	ClientDelay string `json:"client_delay,omitempty"`
 	Env         string `json:"env"`

@@ -102,7 +102,8 @@ const (
 	DoubtBacklog  Doubt = "backlog"  // the path did not keep up, so a longer run may be slower
 	DoubtStall    Doubt = "stall"    // it depends on stalls, of which the samples may not have their true share
 	DoubtHeadroom Doubt = "headroom" // jobs queued because the servers share this machine
-	DoubtRate     Doubt = "rate"     // the SLO was met, but with fewer whole jobs than planned
+	DoubtRate     Doubt = "rate"     // the SLO was met, but with fewer whole jobs than were asked for
+	DoubtState    Doubt = "state"    // it was met with a fast replica; see Stack.LacksSlowState
 	DoubtSkipped  Doubt = "skipped"  // see SkippedJob
 )
 

@@ -25,7 +25,7 @@ func Tables(entries []Entry) (tables []Table) {
 		switch {
 		case i < 0:
 			tables = append(tables, Table{Acquire: c, Job: c})
-		case c.Discarded():
+		case c.Discarded(), c.LedgerSync && c.Network != tables[i].Job.Network: // the latter only decides an SLO
 		case c.Network != tables[i].Job.Network:
 			tables[i].Reconnected = c
 		case c.LedgerSync:

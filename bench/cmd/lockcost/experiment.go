@@ -18,7 +18,6 @@ import (
 type latencyPlan interface {
 	Check() error
 	Spec() env.Spec
-	Announcement(*env.Stack) string
 	Run(context.Context, *env.Stack, *store.Dir[latency.Record], *latency.Record, func(experiment.Progress),
 	) (*latency.Record, error)
 }

@@ -43,7 +43,7 @@ func TestRun_StatesOfTheReplica(t *testing.T) {
 		"--paths setnx,combined:token=ledger":                               {"setnx", "combined:token=ledger"},
 		"--paths setnx,setnx-wait --replica-nagle=false":                    nil,
 		"--paths setnx-wait --config " + configFile(t, "replica-nagle: no"): nil,
-		"--paths setnx-wait --keys 50":                                      nil,
+		"--paths setnx-wait --keys 50":                                      {"setnx-wait"},
 	} {
 		dir := filepath.Join(t.TempDir(), "run")
 		summary, _ := callDone(t, strings.Fields("run --replica-rtt 2ms --rate 50 --rounds 1 --duration 300ms "+

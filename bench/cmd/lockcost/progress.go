@@ -40,6 +40,9 @@ func (p *progress) show(now experiment.Progress) {
 	if now.Warning != "" {
 		now.Notice = "Warning: " + now.Warning
 	}
+	if now.Announcement != "" && !p.quiet {
+		now.Notice = now.Announcement
+	}
 	if now.Notice != "" {
 		if p.bar != nil {
 			_ = p.bar.Clear()

@@ -84,7 +84,10 @@ func (f *runFlags) checkExternal(c *cobra.Command) error {
 			name, f.external.named())
 	}
 	f.plan.SkipUnsupported = f.plan.SkipUnsupported || !c.Flags().Changed("paths")
-	return f.plan.AdaptTo(servers)
+	if err := f.plan.AdaptTo(servers); err != nil {
+		return err
+	}
+	return f.plan.CheckJobRateOn(servers)
 }
 
 // start starts the servers that the plan needs, or connects to the user's.
@@ -108,9 +111,6 @@ func (f *runFlags) start(c *cobra.Command, show func(experiment.Progress)) (stac
 	}
 	for _, warning := range f.plan.Warnings(stack) {
 		show(experiment.Progress{Warning: warning})
-	}
-	if !stack.Owned && !f.quiet {
-		show(experiment.Progress{Notice: f.experiment().Announcement(stack)})
 	}
 	return stack, nil
 }

@@ -164,9 +164,18 @@ func TestAddress_Placeholder(t *testing.T) {
 func TestRun_AnnouncesItsLoad(t *testing.T) {
 	_, stderr := callDone(t, "run", "--redis", processtest.Redis(t), "--paths=setnx", "--rate=50", "--rounds=1",
 		"--duration=200ms", "--out", t.TempDir())
-	announcement := regexp.MustCompile(`\AUsing .*\nYour servers will get 50 jobs a second for about \d seconds\.\n`)
+	announcement := regexp.MustCompile(
+		`\AUsing .*\n(checking .*\n)+Your servers will get 50 jobs a second for about \d seconds.*\ncalibrating`)
 	if !announcement.MatchString(stderr) {
-		t.Errorf("got %q, want it to begin with the servers and their load", stderr)
+		t.Errorf("got %q, want the servers, and their load before any is sent", stderr)
+	}
+}
+
+func TestRun_RefusesAJobRateThatItCannotKeep(t *testing.T) {
+	status, _, stderr := call(t, "run", "--redis", processtest.Redis(t), "--ledger", "postgres://u@127.0.0.1:1/shop",
+		"--paths=fencing:token=ledger", "--job-rate=20", "--out", t.TempDir())
+	if status != exitUsage || !strings.Contains(stderr, "every acquire of fencing:token=ledger uses your database") {
+		t.Errorf("got status %d and %q, want a refusal", status, stderr)
 	}
 }
 

@@ -218,7 +218,7 @@ func (p Plan) needsRound(r *latency.Record, c latency.Comparison) bool {
 		return s.Overloaded && s.Bottleneck != latency.BottleneckNoise
 	}
 	decided := func(e latency.Entry, s latency.Step) bool {
-		return s.Outcome == latency.SLOMet || s.Bottleneck != "" && !s.Transient ||
+		return s.Outcome == latency.SLOMet || s.Doubt == latency.DoubtState || s.Bottleneck != "" && !s.Transient ||
 			s.Bottleneck == latency.BottleneckStalls && analysis.TooSlow(e, s.SLOCheck)
 	}
 	planned, extended := p.stepRounds(*c.Entries[0])

@@ -195,8 +195,9 @@ func (p Plan) soloDuration() time.Duration {
 	return max(rounds.SoloDuration(p.Plan), min(2*p.Duration, time.Second))
 }
 
-// Announcement says what load the user's servers will get, and for how long if no path reaches its limit.
-func (p Plan) Announcement(stack *env.Stack) string {
+// announcement says what load the user's servers will get, and for how long if no path reaches its limit.
+func (p Plan) announcement(stack *env.Stack, paths []workloads.Path) string {
+	p.Paths = paths
 	var total time.Duration
 	rates, maxRate := slices.Clone(p.Rates), p.maxRate(stack)
 	for top := slices.Max(rates); top < maxRate; rates = append(rates, top) {
@@ -219,5 +220,8 @@ func (p Plan) Announcement(stack *env.Stack) string {
 			total += n * (p.soloDuration() + time.Duration(p.Rounds)*round + time.Duration(p.Rounds+1)*overhead)
 		}
 	}
-	return rounds.Announcement(p.Rate, maxRate, total, ", or longer if a verdict takes more rounds")
+	all := rounds.Load{
+		LowRate: p.Rate, HighRate: maxRate, Length: total, Caveat: ", or longer if a verdict takes more rounds",
+	}
+	return all.WithPreparation(p.Plan, stack).String()
 }

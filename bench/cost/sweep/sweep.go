@@ -40,6 +40,7 @@ func (p Plan) Run(ctx context.Context, stack *env.Stack, dir *store.Dir[latency.
 	return rounds.Experiment{
 		Plan: p.testbedPlan(), Demands: demands, SoloDuration: p.soloDuration(), Duration: p.stepDuration,
 		Describe: p.describe, Measure: p.climb,
+		Announcement: func(paths []workloads.Path) string { return p.announcement(stack, paths) },
 	}.Run(ctx, stack, dir, previous, watch)
 }
 

@@ -70,13 +70,20 @@ func setProxies(ctx context.Context, stack *env.Stack, n results.Network) error 
 
 // WithStatesOf returns the plan for the states in which the replicas of a stack can be, unless it has chosen one.
 func (p Plan) WithStatesOf(ctx context.Context, stack *env.Stack) Plan {
-	if p.ReplicaNagle || p.OneState || p.checkNagle() != nil {
+	if p.ReplicaNagle || p.OneState || p.checkDistantWait() != nil {
 		return p
 	}
 	client := stack.Redis.Client(stack.Redis.Primary)
 	defer client.Close()
 	info, _ := env.ReadInfo(ctx, client) // an unknown version has both states
-	states := results.StatesOf(env.Product(info))
+	return p.withStates(results.StatesOf(env.Product(info)), p.checkNagle() == nil)
+}
+
+func (p Plan) withStates(states results.ReplicaStates, simulatesNagle bool) Plan {
+	if states.Slow && !simulatesNagle {
+		p.OneState, p.lacksSlowState = true, true
+		return p
+	}
 	p.ReplicaNagle, p.OneState = !states.Fast, states.Fast != states.Slow
 	return p
 }
@@ -91,11 +98,15 @@ func (p Plan) Reconnected(n results.Network) (_ results.Network, ok bool) {
 
 // checkNagle returns why Nagle's algorithm cannot be simulated on the link to the replicas, or nil if it can.
 func (p Plan) checkNagle() error {
+	return cmp.Or(p.checkDistantWait(), env.RequireLinux("--replica-nagle"))
+}
+
+// checkDistantWait returns why the state of that link makes no difference to the plan, or nil if it does.
+func (p Plan) checkDistantWait() error {
 	return cmp.Or(
 		experiment.ErrorIf(!slices.ContainsFunc(p.ReplicaRTTs, func(rtt time.Duration) bool { return rtt > 0 }),
 			"--replica-nagle: requires a simulated distance to the replica, such as --replica-rtt 1ms"),
 		experiment.ErrorIf(!p.MayWait(), "--replica-nagle: no path of --paths waits for replicas, so none depends on it"),
-		env.RequireLinux("--replica-nagle"),
 	)
 }
 

@@ -25,6 +25,21 @@ func rttPlan(t *testing.T) Plan {
 	return plan
 }
 
+func TestPlan_WithoutASimulatedSlowState(t *testing.T) {
+	for states, want := range map[results.ReplicaStates]bool{
+		{Fast: true}: false, {Fast: true, Slow: true}: true, {Slow: true}: true,
+	} {
+		plan := rttPlan(t).withStates(states, false)
+		_, second := plan.Reconnected(plan.Networks()[1])
+		if got := plan.Stored().LacksSlowState; got != want || second || plan.ReplicaNagle {
+			t.Errorf("%+v: got a plan that lacks the slow state: %v, want %v, and only the fast one", states, got, want)
+		}
+		if rttPlan(t).withStates(states, true).Stored().LacksSlowState {
+			t.Errorf("%+v: the plan lacks a state that it can simulate", states)
+		}
+	}
+}
+
 // The client's RTT comes from a timer, unless any path of the plan needs the proxy.
 func TestMeasure_RTTs(t *testing.T) {
 	envtest.Long(t)

@@ -12,6 +12,7 @@ import (
 	"lockcost/bench/cost/internal/job"
 	"lockcost/bench/cost/internal/noise"
 	"lockcost/bench/load"
+	"lockcost/env"
 	"lockcost/env/placement"
 	"lockcost/results"
 	"lockcost/results/hlog"
@@ -30,21 +31,19 @@ const (
 	pacingRate     = 1000 // maximum, per second
 	pacingTrials   = 3    // for each of the two modes, since an unrelated stall can spoil a trial
 	pacingAttempts = 3    // while the machine is disturbed
+	pacingTime     = 2 * pacingTrials * (pacingWarmup + pacingWindow)
 )
 
 // choosePacing decides whether the driver spins (busy-polls) or sleeps between arrivals. Spinning is more
 // accurate if the machine has a CPU to spare, and worse by milliseconds otherwise. In each mode, the driver
 // runs real jobs and times a server that replies after a known delay. It spins unless that gives a clearly
 // larger error.
-func choosePacing(ctx context.Context, s servers) (driver latency.Driver, err error) {
-	conditions := s.plan.Conditions(results.Network{})
-	if len(s.Stack.Pinned) == 1 { // the reference server keeps that CPU busy, so the ledger would only build a backlog
-		conditions.Effect = latency.EffectNone
-	}
-	plan := s.plan.load(Schedule{Conditions: conditions})
-	if s.plan.hasClients() || s.Stack.SharesDriverCPUs() || !load.Spins(plan) {
+func choosePacing(ctx context.Context, s servers, d Demands) (driver latency.Driver, err error) {
+	if s.plan.CalibrationTime(s.Stack) == 0 {
 		return latency.Driver{}, nil
 	}
+	conditions := s.pacingConditions(d)
+	plan := s.plan.load(Schedule{Conditions: conditions})
 	// Spinning suffers more than sleeping from a passing disturbance, which must not decide for the whole run.
 	var watcher noise.Watcher
 	defer watcher.Close()
@@ -56,6 +55,25 @@ func choosePacing(ctx context.Context, s servers) (driver latency.Driver, err er
 		}
 	}
 	return driver, err
+}
+
+// pacingConditions returns the conditions of the jobs that choosePacing runs.
+func (s servers) pacingConditions(d Demands) latency.Conditions {
+	c := s.plan.Conditions(results.Network{})
+	if len(s.Stack.Pinned) == 1 || // the reference server keeps that CPU busy, so the ledger would only build a backlog
+		!s.Stack.Owned && d.PaymentRate < min(s.plan.Rate, pacingRate) { // the user has allowed fewer whole jobs
+		c.Effect = latency.EffectNone
+	}
+	return c
+}
+
+// CalibrationTime returns for how long choosePacing sends load on a quiet machine. It is 0 if the driver cannot spin.
+func (p Plan) CalibrationTime(stack *env.Stack) time.Duration {
+	plan := p.load(Schedule{Conditions: p.Conditions(results.Network{})})
+	if p.hasClients() || stack.SharesDriverCPUs() || !load.Spins(plan) {
+		return 0
+	}
+	return pacingTime
 }
 
 // comparePacing runs the trials of choosePacing once.
@@ -71,7 +89,7 @@ func comparePacing(ctx context.Context, s servers, conditions latency.Conditions
 	plan.Share = load.Share{}
 	plan.Stages = plan.Stages[:1]
 	all := plan
-	all.Warmup, all.Duration = 0, 2*pacingTrials*(pacingWarmup+pacingWindow)
+	all.Warmup, all.Duration = 0, pacingTime
 	baseline, _ := workloads.Find("setnx")
 	if s.Stack.Redis.Primary == "" {
 		baseline, _ = workloads.Find("null")

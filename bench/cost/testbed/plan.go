@@ -53,6 +53,7 @@ type Plan struct {
 	// ReplicaNagle applies to each network that has an RTT to the replicas: see results.Network. OneState says that the
 	// replicas are only ever in the state that ReplicaNagle gives. If neither is set, WithStatesOf decides.
 	ReplicaNagle, OneState bool
+	lacksSlowState         bool // see latency.Stack.LacksSlowState
 
 	Ledger bool // whether there is a ledger; without one, paths only acquire and release
 	// These two are passed to the servers: see env.Spec.

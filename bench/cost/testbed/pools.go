@@ -112,7 +112,7 @@ func (s servers) redisDemand(c latency.Conditions, paths []workloads.Path) workl
 }
 
 func (s servers) ledgerDemand(c latency.Conditions, paths []workloads.Path) workloads.Demand {
-	if !slices.ContainsFunc(paths, workloads.Path.NeedsLedger) { // whose locks may come from the ledger
+	if !slices.ContainsFunc(paths, workloads.Path.AcquiresInLedger) {
 		c.RatePerS = c.JobRate()
 	}
 	active := s.activeInLedger(c, paths)

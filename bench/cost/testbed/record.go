@@ -30,6 +30,7 @@ func (p Plan) Stored() latency.Plan {
 		},
 		Stack: latency.Stack{
 			Durability: string(p.Durability), Networks: p.Networks(), LedgerSync: p.LedgerSync,
+			LacksSlowState: p.lacksSlowState,
 		},
 	}
 	if p.Ledger {
@@ -66,14 +67,20 @@ func (t *Testbed) Entries(c latency.Conditions) (entries []latency.Entry) {
 		if path.NeedsLedger() && c.Effect != latency.EffectCharge || path.Control && c.LedgerSync {
 			continue
 		}
-		entry := toEntry(path, c)
+		entry := t.plan.Entry(path, c)
 		entry.Durability = t.durability(path, c)
-		if c.Effect == latency.EffectCharge && t.plan.holdsConnection(path) {
-			entry.HeldNS = int64(t.plan.Hold)
-		}
 		entries = append(entries, entry)
 	}
 	return entries
+}
+
+// Entry returns as much of a path's entry as is known without the servers.
+func (p Plan) Entry(path workloads.Path, c latency.Conditions) latency.Entry {
+	entry := toEntry(path, c)
+	if c.Effect == latency.EffectCharge && p.holdsConnection(path) {
+		entry.HeldNS = int64(p.Hold)
+	}
+	return entry
 }
 
 // durability returns how many servers have the path's lock when it is granted, and whether the ledger syncs

@@ -59,12 +59,15 @@ type Demands struct {
 	// Connections lists the conditions under which the servers must have the connections for each path.
 	Connections []latency.Conditions
 	// PaymentRate, if not 0, is the rate at which the ledger must have the connections for the payments of at least one
-	// path. SkipJobs moves the other paths from Testbed.Paths to Testbed.SkippedJobs, for good.
+	// path. SkipJobs moves the other paths from Testbed.Paths to Testbed.SkippedJobs, for good. The user's ledger gets no more
+	// jobs than that while the testbed is prepared.
 	PaymentRate float64
 	SkipJobs    bool
 	// RelayInDriver moves the proxy of the replicas off the servers' CPUs and into the driver, if that polls. It must not
 	// be set if the driver's own limit could be mistaken for that of a path.
 	RelayInDriver bool
+	// BeforeLoad, unless it is nil, is called with Testbed.Paths once the servers have passed their checks.
+	BeforeLoad func([]workloads.Path)
 }
 
 // New prepares the stack for the plan. It calls watch before steps that take long.
@@ -141,8 +144,11 @@ func (t *Testbed) prepare(ctx context.Context, d Demands, watch func(step string
 	if err := t.describe(ctx); err != nil {
 		return err
 	}
+	if d.BeforeLoad != nil {
+		d.BeforeLoad(t.Paths)
+	}
 	watch("calibrating the driver")
-	if t.Driver, err = choosePacing(ctx, t.servers); err != nil {
+	if t.Driver, err = choosePacing(ctx, t.servers, d); err != nil {
 		return err
 	}
 	if t.relays = d.RelayInDriver && t.Driver.Spins && t.Stack.Delayer != nil; t.relays {

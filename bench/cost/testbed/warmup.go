@@ -24,7 +24,7 @@ const (
 // in another language. It returns notes for the record.
 func warmUp(ctx context.Context, s servers, paths []workloads.Path,
 	watch func(step string)) (notes []string, err error) {
-	length := min(maxWarmUp, time.Duration(s.plan.Rounds)*(s.plan.WarmupUnder(latency.Conditions{})+s.plan.Duration))
+	length := s.plan.warmUpTime()
 	for _, service := range workloads.Services() {
 		if service.WarmupTarget == "" || !s.Stack.Owned || !s.plan.Uses(service) {
 			continue
@@ -45,10 +45,7 @@ func warmUp(ctx context.Context, s servers, paths []workloads.Path,
 	// Warm up on every network, because a lock library that connects through a proxy runs in a separate
 	// process.
 	for _, network := range s.plan.Networks() {
-		for i, path := range paths {
-			if path.Client() == nil || slices.ContainsFunc(paths[:i], path.SharesClient) {
-				continue
-			}
+		for _, path := range clientsOf(paths) {
 			watch(fmt.Sprintf("warming up %s for %v", path.Label(), length))
 			if err := warmUpPath(ctx, s, path, network, length); err != nil {
 				return nil, err
@@ -61,6 +58,29 @@ func warmUp(ctx context.Context, s servers, paths []workloads.Path,
 	}
 	return append(notes, fmt.Sprintf("The lock clients ran %s and were warmed up for %v. The driver did not spin.",
 		where, length)), nil
+}
+
+// warmUpTime returns for how long each server and each lock client is warmed up.
+func (p Plan) warmUpTime() time.Duration {
+	return min(maxWarmUp, time.Duration(p.Rounds)*(p.WarmupUnder(latency.Conditions{})+p.Duration))
+}
+
+// ClientWarmUpTime returns for how long the lock clients are warmed up in all.
+func (p Plan) ClientWarmUpTime() time.Duration {
+	if p.Share.Count > 0 { // see Testbed.prepare
+		return 0
+	}
+	return time.Duration(len(p.Networks())*len(clientsOf(p.Paths))) * p.warmUpTime()
+}
+
+// clientsOf returns one path for each lock client.
+func clientsOf(paths []workloads.Path) (clients []workloads.Path) {
+	for i, path := range paths {
+		if path.Client() != nil && !slices.ContainsFunc(paths[:i], path.SharesClient) {
+			clients = append(clients, path)
+		}
+	}
+	return clients
 }
 
 // warmUpPath acquires and releases locks as fast as it can.

@@ -9,6 +9,8 @@ type Progress struct {
 	Step string // the current activity
 	// Warning and Notice are sentences that the user must see. If one is set, the other fields are empty.
 	Warning, Notice string
+	// Announcement says what load the user's servers are about to get. If it is set, the other fields are empty too.
+	Announcement string
 
 	Unit        string // what Done and Total count, such as "runs"; "" before the first measurement
 	Done, Total int

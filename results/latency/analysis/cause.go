@@ -10,7 +10,7 @@ import (
 // cause says why a step of a sweep has not met an SLO, and whether that came and went, so that it is no limit of the
 // rate. It names none for a step that was too close to call. The first case that applies wins.
 func (s subject) cause(c latency.SLOCheck) (_ latency.Bottleneck, transient bool) {
-	if c.Outcome == "" || c.Outcome == latency.SLOMet {
+	if c.Outcome == "" || c.Outcome == latency.SLOMet || c.Doubt == latency.DoubtState {
 		return "", false
 	}
 	short := s.shortage(c)

@@ -32,6 +32,11 @@ func Saturated(e latency.Entry) bool {
 		e.Solo.Censored() > 0)
 }
 
+// FellShortAlone reports whether a path on lockcost's own servers did not keep up when it ran alone with only whole jobs.
+func FellShortAlone(e latency.Entry) bool {
+	return e.Solo != nil && !e.LedgerSync && (e.Solo.Whole != nil || Saturated(e))
+}
+
 // DiskTooBusy reports whether a path can keep a ledger that syncs busy for more than half of the time. The latency says
 // little there, because group commit keeps it short even if the disk is never idle.
 func DiskTooBusy(e latency.Entry) bool {

@@ -183,10 +183,19 @@ func (s subject) doubtOfPass(c latency.SLOCheck) latency.Doubt {
 		return latency.DoubtRounds
 	case c.Interval.HighNS > c.SLO.LimitNS:
 		return latency.DoubtInterval
-	case c.Span == latency.SpanJob && s.record.Plan.Halved(s.Conditions):
+	case c.Span == latency.SpanJob && s.belowAskedRate():
 		return latency.DoubtRate
+	case s.record.Plan.LacksSlowState && s.WaitsForReplicas && s.ReplicaRTTNS > 0 && (s.Series == "" || s.atUsersRate()):
+		return latency.DoubtState
 	}
 	return latency.NoDoubt
+}
+
+// belowAskedRate reports whether the subject's whole jobs are fewer than the user has asked for, and cannot stand for
+// those. A share that lockcost has chosen stands for all jobs only if the path has sustained all of them alone.
+func (s subject) belowAskedRate() bool {
+	plan := s.record.Plan
+	return plan.Halved(s.Conditions) || plan.JobRatePerS > 0 && !plan.JobRateGiven && FellShortAlone(s.Entry)
 }
 
 // passDependsOnDriver reports whether a check could fail with the operations that the driver has spoiled.

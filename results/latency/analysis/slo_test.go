@@ -55,6 +55,21 @@ func TestCheckSLOs(t *testing.T) {
 		}
 	}
 	lowerRate := func(r *latency.Record) { r.Entries[0].RatePerS = 500 }
+	// With a share, the solo round has one too if the path has not kept up with only whole jobs.
+	share := func(keptUp, given bool) edit {
+		return func(r *latency.Record) {
+			e := &r.Entries[0]
+			r.Plan.JobRatePerS, r.Plan.JobRateGiven, e.JobRatePerS, e.Solo = 250, given, 250, new(e.Rounds[0])
+			if !keptUp {
+				e.Solo.Whole = new(e.Solo.Counts)
+			}
+		}
+	}
+	onlyFast := func(waits bool) edit {
+		return func(r *latency.Record) {
+			r.Plan.LacksSlowState, r.Entries[0].ReplicaRTTNS, r.Entries[0].WaitsForReplicas = true, 1e6, waits
+		}
+	}
 	const met, missed, open = latency.SLOMet, latency.SLOMissed, latency.SLOInconclusive
 	for _, c := range []struct {
 		name, slo string
@@ -79,6 +94,13 @@ func TestCheckSLOs(t *testing.T) {
 		}}, open, latency.DoubtRounds},
 		{"met at a reduced rate", "job:p99=1s", []edit{lowerRate}, open, latency.DoubtRate},
 		{"missed at a reduced rate", "job:p99=1us", []edit{lowerRate}, missed, ""},
+		{"a share of jobs that the path sustains", "job:p99=1s", []edit{share(true, false)}, met, ""},
+		{"and of more than it sustains", "job:p99=1s", []edit{share(false, false)}, open, latency.DoubtRate},
+		{"but every acquire was measured", "p99=1s", []edit{share(false, false)}, met, ""},
+		{"a share that the user has asked for", "job:p99=1s", []edit{share(false, true)}, met, ""},
+		{"met without the slow state", "p99=1s", []edit{onlyFast(true)}, open, latency.DoubtState},
+		{"missed without it", "p99=1us", []edit{onlyFast(true)}, missed, ""},
+		{"a lock that does not depend on it", "p99=1s", []edit{onlyFast(false)}, met, ""},
 		{"a stall between two rounds", "p99=1s", []edit{rounds(2, func(r *latency.Round) {
 			r.UnloadedNS = []int64{25e9, 1e7}[r.Number]
 		})}, open, latency.DoubtStall},

@@ -28,6 +28,7 @@ type Dataset struct {
 	persistent bool     // a lock library may keep keys for longer than TTL
 
 	tables     *ledger.Tables // nil if no order is charged
+	whole      wholeJobs
 	firstOrder int64
 	orders     int64
 	seeded     int64    // how many of the orders the ledger has
@@ -84,8 +85,10 @@ func (d *Dataset) Key(slot int64) string {
 	return string(strconv.AppendInt(key, slot, 10))
 }
 
-// Order returns the ID of the slot's order.
-func (d *Dataset) Order(slot int64) int64 { return d.firstOrder + d.Plan.Share.Nth(slot) }
+// Order returns the ID of the slot's order. Only the slot of a whole job has one.
+func (d *Dataset) Order(slot int64) int64 {
+	return d.firstOrder + d.whole.among(d.Plan.Share.Nth(slot))
+}
 
 // HasOrders reports whether the jobs charge orders in a ledger.
 func (d *Dataset) HasOrders() bool { return d.tables != nil }
@@ -119,13 +122,13 @@ const (
 	seedBatchDivisor = 10 // a batch has a tenth of the missing orders, because an outage can leave many missing
 )
 
-// arrivalsWithin returns how many of this driver's operations start within t.
-func (d *Dataset) arrivalsWithin(t time.Duration) int64 {
-	return int64(d.Plan.Rate / float64(max(d.Plan.Share.Count, 1)) * t.Seconds())
+// ordersWithin returns how many of this driver's whole jobs start within t.
+func (d *Dataset) ordersWithin(t time.Duration) int64 {
+	return d.whole.among(int64(d.Plan.Rate / float64(max(d.Plan.Share.Count, 1)) * t.Seconds()))
 }
 
 func (d *Dataset) initialOrders() int64 {
-	return min(d.orders, max(minSeedRows, d.arrivalsWithin(seedAhead)))
+	return min(d.orders, max(minSeedRows, d.ordersWithin(seedAhead)))
 }
 
 // Seed writes the accounts and the first orders. It must precede any operation.
@@ -166,8 +169,8 @@ func (d *Dataset) SeedInBackground(ctx context.Context) (stop func()) {
 // nextOrders returns the batch of orders to write now, as an offset from d.firstOrder and a count. It skips
 // orders whose operations have already timed out.
 func (d *Dataset) nextOrders(elapsed time.Duration) (from, n int64) {
-	from = max(d.seeded, d.arrivalsWithin(elapsed-2*d.Plan.Timeout-d.Plan.Hold))
-	missing := d.arrivalsWithin(elapsed+seedAhead) - from
+	from = max(d.seeded, d.ordersWithin(elapsed-2*d.Plan.Timeout-d.Plan.Hold))
+	missing := d.ordersWithin(elapsed+seedAhead) - from
 	return from, min((missing+seedBatchDivisor-1)/seedBatchDivisor, d.orders-from)
 }
 
@@ -186,7 +189,7 @@ func (d *Dataset) Audit(ctx context.Context, done int64) (wrong map[latency.Anom
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), CleanupTimeout+time.Duration(d.orders)*auditPerOrder)
 	defer cancel()
-	skip := load.WarmupSlots(d.Plan)
+	skip := d.whole.among(load.WarmupSlots(d.Plan))
 	found, err := d.tables.Audit(ctx, d.firstOrder+skip, int(d.orders-skip))
 	if err != nil {
 		return nil, err

@@ -6,6 +6,9 @@ import (
 	"time"
 
 	"lockcost/bench/load"
+	"lockcost/env"
+	"lockcost/results/latency"
+	"lockcost/workloads"
 )
 
 func TestDataset_RandomKeys(t *testing.T) {
@@ -36,7 +39,7 @@ func TestDataset_SeedAhead(t *testing.T) {
 		t.Errorf("two-hour run: initialOrders() = %d, want 60000", d.seeded)
 	}
 	for since := time.Duration(0); since < 10*time.Minute; since += seedInterval {
-		arrivals := d.arrivalsWithin(since)
+		arrivals := d.ordersWithin(since)
 		from, n := d.nextOrders(since)
 		if from != d.seeded || n > 101 || from+n < arrivals+58_900 {
 			t.Fatalf("after %v: %d orders from %d on, with %d seeded", since, n, from, d.seeded)
@@ -69,5 +72,34 @@ func TestDataset_DriversDoNotOverlap(t *testing.T) {
 	}
 	if len(keys) != drivers*slots || len(orders) != drivers*slots {
 		t.Errorf("got %d keys and %d orders, want %d of each", len(keys), len(orders), drivers*slots)
+	}
+}
+
+func TestDataset_OrdersOnlyForWholeJobs(t *testing.T) {
+	plan := load.Plan{Rate: 10_000, PartialRatio: 0.99, Seed: 3, Duration: 2 * time.Minute}
+	n := &Namespace{Namespace: workloads.NewNamespace(&env.Stack{}, "", nil)}
+	d := n.Allocate(plan, latency.EffectCharge)
+	var whole int64
+	for slot := range d.Slots {
+		if !load.Whole(plan, slot) {
+			continue
+		}
+		if got := d.Order(slot); got != whole {
+			t.Fatalf("whole job %d has the order %d", whole, got)
+		}
+		whole++
+	}
+	if d.orders != whole || whole < 11_000 || whole > 13_000 {
+		t.Errorf("got %d orders for %d whole jobs, want about 12,000 of each", d.orders, whole)
+	}
+	d.seeded = d.initialOrders()
+	for since := time.Duration(0); since < plan.Duration; since += seedInterval {
+		from, count := d.nextOrders(since)
+		if count > 0 {
+			d.seeded = from + count
+		}
+		if needed := d.ordersWithin(since + seedAhead/2); d.seeded < needed || d.seeded > whole {
+			t.Fatalf("after %v: %d orders are written, want %d to %d", since, d.seeded, needed, whole)
+		}
 	}
 }

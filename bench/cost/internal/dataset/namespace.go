@@ -66,7 +66,8 @@ func (n *Namespace) Allocate(schedule load.Plan, effect latency.Effect) *Dataset
 	}
 	n.datasets = append(n.datasets, d)
 	if effect == latency.EffectCharge {
-		d.tables, d.firstOrder, d.orders = n.Tables, n.nextOrder, d.Slots
+		d.whole = findWholeJobs(schedule, d.Slots)
+		d.tables, d.firstOrder, d.orders = n.Tables, n.nextOrder, d.whole.among(d.Slots)
 		n.nextOrder += d.orders
 	}
 	return d

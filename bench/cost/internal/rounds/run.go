@@ -11,7 +11,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"math"
 	"slices"
 	"time"
 
@@ -22,7 +21,7 @@ import (
 	"lockcost/results/latency"
 	"lockcost/results/latency/analysis"
 	"lockcost/results/store"
-	"lockcost/results/units"
+	"lockcost/workloads"
 )
 
 // An Experiment says what is measured, and for how long.
@@ -33,6 +32,8 @@ type Experiment struct {
 	// SoloDuration is the measured time of a solo round, and Duration that of each path in a round of a comparison.
 	SoloDuration time.Duration
 	Duration     func(latency.Comparison) time.Duration
+	// Announcement says what load the user's servers will get from the paths that they can run.
+	Announcement func([]workloads.Path) string
 	// Describe returns the plan that the record stores.
 	Describe func(*testbed.Testbed) latency.Plan
 	// Measure adds entries to the record and has them measured, until it is complete or ctx ends.
@@ -61,6 +62,11 @@ func (e Experiment) Run(ctx context.Context, stack *env.Stack, dir *store.Dir[la
 ) (record *latency.Record, err error) {
 	if previous != nil {
 		e.Plan.Seed = previous.Plan.Seed
+	}
+	if !stack.Owned {
+		e.Demands.BeforeLoad = func(paths []workloads.Path) {
+			watch(experiment.Progress{Announcement: e.Announcement(paths)})
+		}
 	}
 	t, err := testbed.New(ctx, e.Plan, e.Demands, stack, func(step string) { watch(experiment.Progress{Step: step}) })
 	if err != nil {
@@ -153,18 +159,4 @@ func (r *Runner) Progress(left []int) experiment.Progress {
 	}
 	p.Added = max(0, p.Total-planned)
 	return p
-}
-
-// Announcement returns a sentence that says which rates the user's servers will get, and for about how long. It ends
-// with the caveat.
-func Announcement(low, high float64, total time.Duration, caveat string) string {
-	rate := units.Rate(high)
-	if low < high {
-		rate = units.Rate(low) + " to " + rate
-	}
-	length := units.Count(int(math.Ceil(total.Seconds())), "second")
-	if total > 2*time.Minute {
-		length = units.Count(int(math.Round(total.Minutes())), "minute")
-	}
-	return fmt.Sprintf("Your servers will get %s jobs a second for about %s%s.", rate, length, caveat)
 }
