@@ -59,7 +59,7 @@ func TestCheck_Examples(t *testing.T) {
 }
 
 // The total of an order changes after a decline. That of another changes after a payment that was not recorded.
-// Before that, Stripe refuses a confirmation without a card, and the answer must say why.
+// Before that, Stripe refuses a confirmation without a card, and its reason must not reach the customer.
 func TestCheck_ChangedTotal(t *testing.T) {
 	t.Parallel()
 	envtest.Long(t)
@@ -72,7 +72,7 @@ func TestCheck_ChangedTotal(t *testing.T) {
 		create = `set -e
 			pay() { curl -sS localhost:$PORT/orders/$order/pay -d card=$1; }
 			order=$(curl -sSf -X POST localhost:$PORT/orders)
-			pay '' | grep -q 'without a payment method'
+			pay '' | grep -qxE 'the (payment|request) has failed'
 			pay pm_card_visa | grep -q '^paid'
 			SQL "UPDATE orders SET paid = FALSE, cents = 9900 WHERE id = $order"
 			pay pm_card_visa | grep -q 'total has changed'

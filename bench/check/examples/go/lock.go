@@ -19,7 +19,7 @@ func (s *service) locked(ctx context.Context, key string, f func() error) error 
 		return err
 	}
 	if !acquired {
-		return errors.New("another request has the lock")
+		return refusal("another request has the lock")
 	}
 	defer release.Run(context.WithoutCancel(ctx), s.redis, []string{key}, owner)
 	return f()

@@ -5,6 +5,7 @@ package main
 
 import (
 	"database/sql"
+	"errors"
 	"fmt"
 	"log"
 	"net/http"
@@ -54,12 +55,20 @@ func main() {
 	log.Fatal(http.ListenAndServe("localhost:"+os.Getenv("PORT"), nil))
 }
 
+// A refusal is an error that the customer may read. The text of any other can name an account or a server, or repeat
+// the request, so it is only logged.
+type refusal string
+
+func (r refusal) Error() string { return string(r) }
+
 func handle(pattern string, f func(*http.Request) (any, error)) {
 	http.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
 		result, err := f(r)
 		if err != nil {
 			log.Printf("%s: %v", r.URL, err)
-			http.Error(w, err.Error(), http.StatusServiceUnavailable)
+			answer := refusal("the request has failed")
+			errors.As(err, &answer)
+			http.Error(w, answer.Error(), http.StatusServiceUnavailable)
 			return
 		}
 		fmt.Fprintln(w, result)

@@ -18,7 +18,7 @@ func (s *service) pay(ctx context.Context, id, card string) error {
 			}
 			intent, err := stripe(ctx, "POST", "", "", o.form()+"&confirm=true&payment_method="+card)
 			if intent.Status != "succeeded" {
-				return cmp.Or(err, errors.New("the payment is "+intent.Status))
+				return cmp.Or[error](err, refusal("the payment is "+intent.Status))
 			}
 			return record(ctx, tx, id, intent)
 		})
@@ -41,7 +41,7 @@ func (s *service) payFixed(ctx context.Context, id, card string) error {
 				case intent.Status == "succeeded":
 					return s.transaction(ctx, func(tx *sql.Tx) error { return record(ctx, tx, id, intent) })
 				case intent.Status != "canceled": // in any other status, it may still succeed
-					return errors.New("the payment is " + intent.Status)
+					return refusal("the payment is " + intent.Status)
 				}
 			}
 			if err := s.replaceIntent(ctx, o); err != nil {
@@ -101,7 +101,7 @@ func record(ctx context.Context, tx *sql.Tx, id string, intent paymentIntent) er
 	if err := tx.QueryRowContext(ctx, "SELECT paid FROM orders WHERE id = ?", id).Scan(&paid); err != nil || paid {
 		return err
 	}
-	return errors.New("the total has changed since the payment")
+	return refusal("the total has changed since the payment")
 }
 
 type order struct {

@@ -11,7 +11,7 @@ import (
 )
 
 var (
-	errDeclined = errors.New("the card was declined")
+	errDeclined = refusal("the card was declined")
 	errReplayed = errors.New("the idempotency key repeats an error")
 )
 

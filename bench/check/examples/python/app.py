@@ -65,8 +65,9 @@ def pay(order):
         return (pay_once if FIXED else pay_trusting_the_lock)(order, request.form["card"])
     except stripe.CardError:
         return "the card was declined", 402
-    except stripe.StripeError as error:
-        return f"the payment has failed: {error}", 502
+    except stripe.StripeError as error:  # its text can name the account or repeat the request, so only log it
+        app.logger.error("paying order %d: %s", order, error)
+        return "the payment has failed", 502
     finally:
         try:
             lock.release()

@@ -1,6 +1,8 @@
 package shop;
 
 import com.stripe.exception.StripeException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.http.ResponseEntity;
 import org.springframework.web.bind.annotation.ExceptionHandler;
 import org.springframework.web.bind.annotation.GetMapping;
@@ -11,6 +13,8 @@ import org.springframework.web.bind.annotation.RestController;
 
 @RestController
 class OrderController {
+  private static final Logger log = LoggerFactory.getLogger(OrderController.class);
+
   private final Orders orders;
   private final Checkout checkout;
 
@@ -36,7 +40,8 @@ class OrderController {
 
   @ExceptionHandler
   ResponseEntity<String> paymentFailed(StripeException e) {
-    return ResponseEntity.status(502).body("the payment has failed: " + e.getMessage());
+    log.error("The payment has failed", e); // its text can name the account or repeat the request, so only log it
+    return ResponseEntity.status(502).body("the payment has failed");
   }
 
   @GetMapping("/orders/{id}/charges/count")
