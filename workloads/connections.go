@@ -72,6 +72,16 @@ func (c *connections) connect(ctx context.Context, stack *env.Stack, p Path, ser
 	return nil
 }
 
+// WithStockTimeouts returns the path with a client that awaits each reply as go-redis does by default: for
+// redis.StockReadTimeout, even if the caller's deadline is earlier. It has no effect on Settings.Pools or a lock library.
+//
+// A client that gives up sooner dials again each time. That fills the accept queue of a hung server within seconds, and
+// the dials of all its clients then hang too, until well after a failover.
+func (p Path) WithStockTimeouts() Path {
+	p.stockTimeouts = true
+	return p
+}
+
 // openClients returns the path's client of Redis, or those of the Redlock nodes. Without s.Pools, they are new and have
 // all their connections open.
 func (p Path) openClients(ctx context.Context, stack *env.Stack, service *lock.Service, s Settings,
@@ -82,6 +92,9 @@ func (p Path) openClients(ctx context.Context, stack *env.Stack, service *lock.S
 	config, err := p.redisConfig(stack, s)
 	if err != nil {
 		return nil, err
+	}
+	if p.stockTimeouts {
+		config.ReadTimeout, config.MinReplyTime = max(config.ReadTimeout, redis.StockReadTimeout), redis.StockReadTimeout
 	}
 	clients, err := newClients(stack, service, config)
 	if err != nil {

@@ -34,6 +34,7 @@ type Path struct {
 	renews           bool // it renews its lease while it holds the lock
 	needsFsync       bool // needs appendfsync always
 	tokens           bool // its lock can issue fencing tokens
+	stockTimeouts    bool // see WithStockTimeouts
 	locker           func(lockerDeps) (lock.Locker, error)
 	client           *clients.Client // nil for a built-in locker
 	behavior         *Behavior       // what the client was seen to do; nil until Observe

@@ -161,6 +161,7 @@ func drillTable(d *safety.Drill) text.Section {
 	if len(s.Notes) == 0 {
 		s.Notes = append(s.Notes, "No errors.")
 	}
+	s.Notes = append(s.Notes, text.NonEmpty([]string{clientOutages(d)})...)
 	if d.Unsafe() && d.Plan.Sentinels > 1 && len(d.Paths) > 1 {
 		s.Notes = append(s.Notes, "The counts of the paths also differ by chance, because the Sentinels notify their "+
 			"clients at different times.")
@@ -178,6 +179,24 @@ func drillTable(d *safety.Drill) text.Section {
 		"is orphaned if it was left in Redis without a holder. Orders are charged by the payment provider and recorded "+
 		"in the ledger. P99 is the latency of an acquire. A dash ("+text.Absent+") means not measured.")
 	return s
+}
+
+// clientOutages says how much of the outages is the clients' own, or returns "" if that is unknown.
+func clientOutages(d *safety.Drill) string {
+	const negligible = int64(100 * time.Millisecond) // about the interval at which the primary is observed
+	var slow []string
+	for _, p := range d.Paths {
+		if p.ClientOutageNS == nil {
+			return ""
+		} else if *p.ClientOutageNS > negligible {
+			slow = append(slow, units.Duration(*p.ClientOutageNS)+" for "+p.Path)
+		}
+	}
+	if slow == nil {
+		return "Once the new primary was seen, the clients added at most " + units.Duration(negligible) + " to the outage."
+	}
+	return "Part of the outage is the client's, which had no answer after the new primary was seen: " +
+		text.List(slow, "and") + "."
 }
 
 // atLeast marks a cell as a lower bound.

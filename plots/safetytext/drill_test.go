@@ -12,9 +12,9 @@ import (
 func TestWriteDrill_Golden(t *testing.T) {
 	var out strings.Builder
 	for _, change := range []func(*safety.Drill, *safety.DrillPath){
-		func(*safety.Drill, *safety.DrillPath) {},
+		func(_ *safety.Drill, p *safety.DrillPath) { p.ClientOutageNS = new(int64(1e7)) },
 		func(d *safety.Drill, p *safety.DrillPath) {
-			d.Changes[0].DemotedNS = 26e9
+			d.Changes[0].DemotedNS, p.ClientOutageNS = 26e9, new(int64(3e8))
 			p.Events = map[safety.Event]int64{safety.LostGrant: 9, safety.ChargedTwice: 8, safety.RecordedTwice: 7}
 			p.Errors = map[string]int64{"redis-timeout": 2, "redis-readonly": 30}
 		},

@@ -78,11 +78,15 @@ type DrillPath struct {
 	Errors         map[string]int64 `json:"errors"` // by kind
 	// OutageNS is the longest time without a grant after the trigger. On a cluster it is
 	// that of the worst shard that failed over. It is a lower bound if OutageOpen is set.
-	OutageNS   int64                  `json:"outage_ns"`
-	OutageOpen bool                   `json:"outage_open,omitempty"`
-	Phases     map[Phase]results.Span `json:"phases"`   // latency of granted acquires
-	Timeline   []Bucket               `json:"timeline"` // with the trigger at 0
-	History    string                 `json:"history"`  // file name, relative to the record
+	OutageNS   int64 `json:"outage_ns"`
+	OutageOpen bool  `json:"outage_open,omitempty"`
+	// ClientOutageNS is the part of OutageNS in which a new primary had been seen, but the path's clients had no answer
+	// from it yet. It is a lower bound, because a primary is seen with a delay. It is nil if no new one was seen, and in
+	// older records.
+	ClientOutageNS *int64                 `json:"client_outage_ns,omitempty"`
+	Phases         map[Phase]results.Span `json:"phases"`   // latency of granted acquires
+	Timeline       []Bucket               `json:"timeline"` // with the trigger at 0
+	History        string                 `json:"history"`  // file name, relative to the record
 }
 
 // Phase is a part of a drill: before the trigger, or after the recovery.

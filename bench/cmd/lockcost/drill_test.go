@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -89,6 +90,32 @@ func TestDrill_CrashWithReplicationCut(t *testing.T) {
 		t.Error("no path has an orphaned lock, want some")
 	}
 	checkNoKeys(t, promoted)
+}
+
+// Clients that dial again after each attempt fill the accept queue of a hung primary. Their dials, and those of all other
+// clients, would then hang for seconds after a failover.
+func TestDrill_KeepsItsConnectionsToAHungPrimary(t *testing.T) {
+	envtest.Long(t)
+	t.Parallel()
+	s := processtest.Start(t, env.Spec{})
+	admin := envtest.Client(t, s, s.Redis.Primary)
+	accepted := func() int {
+		return must(strconv.Atoi(admin.InfoMap(t.Context(), "stats").Item("Stats", "total_connections_received")))(t)
+	}
+	d := startDrill(t, "--redis", s.Redis.Primary, "--attempt-timeout=1s", "--wait-timeout=100ms")
+	defer d.interrupt()
+	d.awaitReady()
+	before := accepted()
+	if err := s.Faults.Pause("primary"); err != nil {
+		t.Fatal(err)
+	}
+	time.Sleep(2500 * time.Millisecond)
+	if err := s.Faults.Resume("primary"); err != nil {
+		t.Fatal(err)
+	}
+	if dials := accepted() - before; dials > 10 { // the observer of the primary dials once a second
+		t.Errorf("got %d new connections, want none from the lock clients", dials)
+	}
 }
 
 func TestDrill_SentinelFailover(t *testing.T) {

@@ -98,9 +98,10 @@ func (p Plan) orders() int64 {
 func (p Plan) connections() int { return 8 + int(2*p.Rate*p.WaitTimeout.Seconds()) }
 
 // workers returns how many contests of a path can be in progress during an outage. Some of them hold a lock.
-// The others wait for an acquire to time out, and then for the attempt to undo it.
+// The others wait for an acquire to time out, and then for the attempt to undo it. Those that have a connection
+// wait longer, for its reply.
 func (p Plan) workers() int {
-	return int(p.Rate * (p.Hold + 2*(p.OpTimeout+time.Second)).Seconds())
+	return int(p.Rate*(p.Hold+2*(p.OpTimeout+time.Second)).Seconds()) + 2*p.connections()
 }
 
 // checkOpenFiles makes sure that the drill cannot run out of file descriptors in the middle

@@ -16,6 +16,7 @@ import (
 	"lockcost/results/store"
 	"lockcost/workloads"
 	"lockcost/workloads/lock"
+	"lockcost/workloads/lock/redis"
 	"lockcost/workloads/provider"
 )
 
@@ -52,7 +53,8 @@ func (d *drill) prepare(ctx context.Context, dir *store.Dir[safety.Drill]) (err 
 
 	d.clock.Start = time.Now()
 	r.StartedAt = d.clock.Start.UTC()
-	if d.observer, err = primary.Observe(ctx, d.stack.Redis, d.clock.Start, d.plan.OpTimeout); err != nil {
+	replyTimeout := max(plan.OpTimeout, redis.StockReadTimeout)
+	if d.observer, err = primary.Observe(ctx, d.stack.Redis, d.clock.Start, replyTimeout); err != nil {
 		return err
 	}
 	r.Observable = d.observer.Observable()
@@ -142,8 +144,8 @@ func (d *drill) connect(ctx context.Context) (err error) {
 			}
 		}
 		p.traffic, err = traffic.Open(ctx, traffic.Config{
-			Path: path, Stacks: [2]*env.Stack{d.stack, d.stack}, FirstOrder: p.firstOrder, Orders: orders,
-			Providers: [2]string{d.payments.Addr, d.payments.Addr},
+			Path: path.WithStockTimeouts(), Stacks: [2]*env.Stack{d.stack, d.stack},
+			FirstOrder: p.firstOrder, Orders: orders, Providers: [2]string{d.payments.Addr, d.payments.Addr},
 			Options: client.Options{
 				Settings: d.settings, GuaranteedTTL: cmp.Or(path.Lease(d.plan.TTL), d.plan.TTL), Timeout: d.plan.OpTimeout,
 			},

@@ -17,10 +17,13 @@ import (
 // Defaults for Config.
 const (
 	defaultPoolSize       = 64
-	defaultReadTimeout    = 5 * time.Second
+	defaultReadTimeout    = StockReadTimeout
 	defaultDialTimeout    = 5 * time.Second
 	defaultResolveTimeout = time.Second
 )
+
+// StockReadTimeout is for how long go-redis awaits a reply by default, whatever the deadline of its caller.
+const StockReadTimeout = 5 * time.Second
 
 // bufferBytes is the size of each connection's two buffers. With go-redis's
 // default of 32 KiB, 4096 connections would need 256 MB. No reply here is that

@@ -35,7 +35,7 @@ type Tally struct {
 type sample struct {
 	invokedNS, returnedNS, releasedNS int64
 	shard                             int32
-	granted, lost                     bool
+	granted, answered, lost           bool
 }
 
 // Add checks one finished contest (see traffic.Contests) and counts its outcome. shard is the index of the
@@ -44,7 +44,7 @@ func (t *Tally) Add(contest []history.Op, shard int) {
 	holder := &contest[0]
 	s := sample{
 		invokedNS: holder.Acquire.InvokedNS, returnedNS: holder.Acquire.ReturnedNS,
-		shard: int32(shard), granted: holder.Acquire.Result == history.Granted,
+		shard: int32(shard), granted: holder.Acquire.Result == history.Granted, answered: holder.Answered(),
 	}
 	if t.errors == nil {
 		t.errors = map[string]int64{}
@@ -150,6 +150,9 @@ func (t *Tally) Result(d *safety.Drill, path string) safety.DrillPath {
 			p.OutageNS, p.OutageOpen = ns, open
 		}
 	}
+	if len(d.Changes) > 0 {
+		p.ClientOutageNS = new(t.clientOutage(d, p.OutageNS))
+	}
 	h := history.History{Header: DrillHeader(d, path), Ops: ops}
 	p.Phases = t.phases(h.Header)
 	p.Timeline = h.AddTo(nil, time.Duration(d.BucketNS))
@@ -163,6 +166,29 @@ func (t *Tally) Result(d *safety.Drill, path string) safety.DrillPath {
 		return d.TriggerNS+b.AtNS < d.BucketNS || d.TriggerNS+b.AtNS+d.BucketNS > d.EndNS
 	})
 	return p
+}
+
+// clientOutage returns for how long the clients had no answer from a new primary that was seen during their longest
+// outage. A refusal is an answer, such as that of WAIT if no replica is left.
+func (t *Tally) clientOutage(d *safety.Drill, outageNS int64) (ns int64) {
+	for _, c := range d.Changes {
+		lastGrant, nextGrant, nextAnswer := int64(0), d.EndNS, d.EndNS
+		for _, s := range t.samples {
+			switch {
+			case int(s.shard) != c.Shard:
+			case s.granted && s.returnedNS <= c.SeenNS:
+				lastGrant = max(lastGrant, s.returnedNS)
+			case s.answered && s.returnedNS > c.SeenNS:
+				if nextAnswer = min(nextAnswer, s.returnedNS); s.granted {
+					nextGrant = min(nextGrant, s.returnedNS)
+				}
+			}
+		}
+		if nextGrant-lastGrant >= outageNS {
+			ns = max(ns, nextAnswer-c.SeenNS)
+		}
+	}
+	return min(ns, outageNS)
 }
 
 // phases returns the latency of the grants that were requested before the fault, and of those requested after

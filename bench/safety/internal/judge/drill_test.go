@@ -35,6 +35,31 @@ func TestTally_OnlyFailedShardCounts(t *testing.T) {
 	}
 }
 
+// Redis grants nothing from 200 to 700, and answers again from 500.
+func TestTally_ClientsPartOfTheOutage(t *testing.T) {
+	var tally Tally
+	for ns := int64(0); ns < 1000; ns += 10 {
+		op := attempt(ns, history.Granted)
+		switch op.Acquire.ReturnedNS = ns; {
+		case ns > 200 && ns < 500:
+			op.Acquire.Result = "redis-timeout"
+		case ns >= 500 && ns < 700:
+			op.Acquire.Result = history.Unreplicated
+		default:
+			op.Release = &history.Step{InvokedNS: ns + 5, Result: history.Released}
+		}
+		tally.Add([]history.Op{op}, 0)
+	}
+	for seenNS, want := range map[int64]int64{380: 120, 555: 5, 805: 0} {
+		p := tally.Result(&safety.Drill{
+			TriggerNS: 100, EndNS: 1000, BucketNS: 100, Changes: []results.PrimaryChange{{SeenNS: seenNS}},
+		}, "setnx")
+		if p.OutageNS != 500 || *p.ClientOutageNS != want {
+			t.Errorf("seen at %d: got %d of %d, want %d of 500", seenNS, *p.ClientOutageNS, p.OutageNS, want)
+		}
+	}
+}
+
 func TestDrillInconclusive(t *testing.T) {
 	for name, change := range map[string]func(*safety.Drill){
 		"interrupted":     func(d *safety.Drill) { d.Interrupted = true },
