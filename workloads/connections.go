@@ -73,7 +73,7 @@ func (c *connections) connect(ctx context.Context, stack *env.Stack, p Path, ser
 }
 
 // WithStockTimeouts returns the path with a client that awaits each reply as go-redis does by default: for
-// redis.StockReadTimeout, even if the caller's deadline is earlier. It has no effect on Settings.Pools or a lock library.
+// redis.StockReadTimeout, even if the caller's deadline is earlier. Settings.Pools and lock libraries ignore it.
 //
 // A client that gives up sooner dials again each time. That fills the accept queue of a hung server within seconds, and
 // the dials of all its clients then hang too, until well after a failover.

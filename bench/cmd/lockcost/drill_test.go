@@ -92,7 +92,7 @@ func TestDrill_CrashWithReplicationCut(t *testing.T) {
 	checkNoKeys(t, promoted)
 }
 
-// Clients that dial again after each attempt fill the accept queue of a hung primary. Their dials, and those of all other
+// Clients that dial again after each attempt fill the accept queue of a hung primary. Their dials, and those of other
 // clients, would then hang for seconds after a failover.
 func TestDrill_KeepsItsConnectionsToAHungPrimary(t *testing.T) {
 	envtest.Long(t)

@@ -59,8 +59,8 @@ type Demands struct {
 	// Connections lists the conditions under which the servers must have the connections for each path.
 	Connections []latency.Conditions
 	// PaymentRate, if not 0, is the rate at which the ledger must have the connections for the payments of at least one
-	// path. SkipJobs moves the other paths from Testbed.Paths to Testbed.SkippedJobs, for good. The user's ledger gets no more
-	// jobs than that while the testbed is prepared.
+	// path. SkipJobs moves the other paths from Testbed.Paths to Testbed.SkippedJobs, for good. The user's ledger gets
+	// no more jobs than that while the testbed is prepared.
 	PaymentRate float64
 	SkipJobs    bool
 	// RelayInDriver moves the proxy of the replicas off the servers' CPUs and into the driver, if that polls. It must not

@@ -32,7 +32,7 @@ func Saturated(e latency.Entry) bool {
 		e.Solo.Censored() > 0)
 }
 
-// FellShortAlone reports whether a path on lockcost's own servers did not keep up when it ran alone with only whole jobs.
+// FellShortAlone reports whether a path on lockcost's own servers did not keep up, alone and with only whole jobs.
 func FellShortAlone(e latency.Entry) bool {
 	return e.Solo != nil && !e.LedgerSync && (e.Solo.Whole != nil || Saturated(e))
 }

@@ -6,7 +6,7 @@ import (
 	"lockcost/bench/load"
 )
 
-// wholeJobs numbers the whole jobs among a driver's arrivals, since only those get an order. It is nil if all are whole.
+// wholeJobs numbers the whole jobs among a driver's arrivals, which alone get an order. It is nil if all are whole.
 // The order of a job is looked up while the job is timed, so that takes constant time.
 type wholeJobs []block
 
