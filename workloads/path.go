@@ -34,6 +34,7 @@ type Path struct {
 	renews           bool // it renews its lease while it holds the lock
 	needsFsync       bool // needs appendfsync always
 	tokens           bool // its lock can issue fencing tokens
+	stockTimeouts    bool // see WithStockTimeouts
 	locker           func(lockerDeps) (lock.Locker, error)
 	client           *clients.Client // nil for a built-in locker
 	behavior         *Behavior       // what the client was seen to do; nil until Observe
@@ -172,8 +173,11 @@ func (p Path) Renews() bool {
 // NeedsLedger reports whether the path cannot run without a ledger, because it has no lock
 // service or gets its tokens from the ledger.
 func (p Path) NeedsLedger() bool {
-	return p.Guarded() && p.service == nil || p.value("token") == "ledger"
+	return p.Guarded() && p.service == nil || p.AcquiresInLedger()
 }
+
+// AcquiresInLedger reports whether each acquire commits in the ledger, which issues the path's fencing tokens.
+func (p Path) AcquiresInLedger() bool { return p.value("token") == "ledger" }
 
 // countsInRedis reports whether the path's lock takes its fencing tokens from a counter that lockcost keeps in
 // Redis.
@@ -228,7 +232,7 @@ func (p Path) Commits() int {
 	if p.Guard().commitsFirst {
 		n++
 	}
-	if p.value("token") == "ledger" {
+	if p.AcquiresInLedger() {
 		n++
 	}
 	if p.StoresIntent() {
