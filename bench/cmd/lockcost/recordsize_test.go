@@ -19,3 +19,14 @@ func TestRounds_FitIntoARecord(t *testing.T) {
 		}
 	}
 }
+
+func TestRounds_TheNamedLimitIsAccepted(t *testing.T) {
+	for _, command := range []string{"run", "sweep"} {
+		_, stderr := callInterrupted(t, command, "--rounds", "100000", "--out", t.TempDir())
+		_, limit, _ := strings.Cut(stderr, "use at most ")
+		limit, _, _ = strings.Cut(limit, "\n")
+		if status, stderr := callInterrupted(t, command, "--rounds", limit, "--out", t.TempDir()); status != exitInterrupted {
+			t.Errorf("%s --rounds %s: got status %d and %q, want it to start", command, limit, status, stderr)
+		}
+	}
+}

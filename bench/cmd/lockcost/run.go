@@ -248,7 +248,7 @@ func (f *runFlags) run(c *cobra.Command, _ []string) error {
 		count:     (*latency.Record).Count,
 		write:     func(w io.Writer, r *latency.Record) error { return writeRun(w, r, f.details) },
 		anomalies: func(r *latency.Record) string { return latencytext.Anomalies(r.Anomalies) },
-		gate:      enforceSLOs,
+		gate:      func(r *latency.Record) error { return enforceSLOs(r, c.Flags().Changed("slo")) },
 		problems: func(r *latency.Record) string {
 			if f.sweep { // it overloads the paths on purpose
 				return ""

@@ -51,8 +51,13 @@ func checkSLOs(p *cost.Plan) error {
 }
 
 // enforceSLOs returns an error with status 4 if a path missed an SLO, or else with status 3 if that is inconclusive for
-// any path.
-func enforceSLOs(record *latency.Record) error {
+// any path. A default path that the servers cannot run counts only if the user has given the SLOs, so that a sweep
+// without --slo ends as a run does.
+func enforceSLOs(record *latency.Record, given bool) error {
+	if !given {
+		record = new(*record)
+		record.Plan.NotRun = nil
+	}
 	misses := latencytext.SLOVerdicts(record, latency.SLOMissed)
 	doubts := latencytext.SLOVerdicts(record, latency.SLOInconclusive)
 	if sweep := (latencytext.Sweep{Record: record}); record.Plan.Sweep != nil {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"testing"
 
+	"lockcost/results/assessment"
 	"lockcost/results/latency/analysis"
 	"lockcost/results/latency/runstore"
 )
@@ -23,12 +24,23 @@ func TestEnforceSLOs_ExitStatus(t *testing.T) {
 		record.Plan.NotRun = c.skipped
 		got := exitOK
 		record.SLOChecks = analysis.CheckSLOs(record, must(parseSLOs(c.slos))(t))
-		err := enforceSLOs(record)
+		err := enforceSLOs(record, c.slos != nil)
 		if status, ok := errors.AsType[*statusError](err); ok {
 			got = status.status
 		}
 		if got != c.want {
 			t.Errorf("SLOs %v, skipped %v: got status %d (%v), want %d", c.slos, c.skipped, got, err, c.want)
 		}
+	}
+}
+
+func TestEnforceSLOs_SweepThatSkipsADefaultPath(t *testing.T) {
+	record := must(assessment.Reviews.Load("../../../results/reference/review"))(t).Sweep
+	record.Plan.NotRun = []string{"too few replicas are online"}
+	if err := enforceSLOs(record, false); err != nil {
+		t.Errorf("without --slo: got %v, want the status of a run", err)
+	}
+	if status, ok := errors.AsType[*statusError](enforceSLOs(record, true)); !ok || status.status != exitInconclusive {
+		t.Errorf("with --slo: got %v, want it inconclusive", status)
 	}
 }

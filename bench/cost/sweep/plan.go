@@ -126,7 +126,9 @@ func (p Plan) onOwnPool(path workloads.Path, among []workloads.Path) string {
 
 // Check validates the plan. Its errors name command-line flags.
 func (p Plan) Check() error {
-	if err := cmp.Or(p.CheckSettings(), p.checkSweep()); err != nil {
+	steps := 10 + 2*len(p.Rates) // about as many as the ladders of a path have
+	// The size comes first, because CheckSettings would name the higher limit of a run.
+	if err := cmp.Or(p.CheckSize(steps*len(p.Paths)), p.CheckSettings(), p.checkSweep()); err != nil {
 		return err
 	}
 	return p.testbedPlan().CheckLoad()
@@ -136,9 +138,7 @@ func (p Plan) Check() error {
 func (p Plan) checkSweep() error {
 	const longestStep = 2 * time.Minute
 	peak := slices.Max(p.Rates)
-	steps := 10 + 2*len(p.Rates) // about as many as the ladders of a path have
 	err := cmp.Or(
-		p.CheckSize(steps*len(p.Paths)),
 		experiment.ErrorIf(!(p.Rate > 0 && peak <= load.MaxRate),
 			"--rate: each must be above 0 and at most %d", load.MaxRate),
 		experiment.ErrorIf(p.MaxRate != 0 && !(p.MaxRate >= peak && p.MaxRate <= load.MaxRate),

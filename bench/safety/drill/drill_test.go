@@ -1,7 +1,9 @@
 package drill
 
 import (
+	"context"
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -60,5 +62,32 @@ func TestRun_PlannedFailover(t *testing.T) {
 			t.Errorf("%s: got %d grants and the events %v; want grants, and with a guard no order recorded twice",
 				p.Path, p.Granted, p.Events)
 		}
+	}
+}
+
+func TestRun_SaysWhatItIsWaitingFor(t *testing.T) {
+	envtest.Long(t)
+	t.Parallel()
+	plan := DefaultPlan()
+	path, err := workloads.Find("setnx")
+	if err != nil {
+		t.Fatal(err)
+	}
+	plan.Paths, plan.Trigger, plan.Rate, plan.OpTimeout = []workloads.Path{path}, "true", 25, 5*time.Second
+	plan.Hold, plan.Baseline, plan.Settle, plan.Timeout = time.Second, 2*time.Second, time.Second, time.Minute
+	dir, err := safety.Drills.Create(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer dir.Close()
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	record, err := Run(ctx, plan, processtest.Start(t, env.Spec{}), dir, Output{Progress: func(p experiment.Progress) {
+		if strings.Contains(p.Warning, "Redis has not failed over") {
+			cancel()
+		}
+	}})
+	if err != nil || !record.Interrupted {
+		t.Errorf("got %v, want a warning before the timeout", err)
 	}
 }

@@ -93,10 +93,12 @@ func (d *drill) awaitRecovery(ctx context.Context, t *trigger) (recoveredNS int6
 	since := d.snapshot()
 	reported := map[string]bool{}
 	triggerRunning := t != nil
+	var reminder <-chan time.Time
 	for poll.Sleep(ctx, healthInterval) == nil {
 		running, failed := t.state()
 		if triggerRunning && !running {
 			d.logf("trigger: %v", t) // show the output, since redis-cli without -e exits with 0 after an error reply
+			reminder = time.After(d.plan.Settle)
 		}
 		triggerRunning = running
 
@@ -113,6 +115,9 @@ func (d *drill) awaitRecovery(ctx context.Context, t *trigger) (recoveredNS int6
 		// has succeeded. A lost lock does end the wait, because no later failover could change the verdict.
 		lost := slices.ContainsFunc(now.counts, func(c counts) bool { return c.lost > 0 })
 		over := len(now.changes) > 0 || failed || lost || !d.record.Observable && len(reported) > 0
+		if !over {
+			d.remind(reminder)
+		}
 		recoveredNS = 0
 		if over && d.clock.Since(since.ns) >= d.plan.Settle && granting(since, now) {
 			recoveredNS = since.ns
@@ -122,6 +127,16 @@ func (d *drill) awaitRecovery(ctx context.Context, t *trigger) (recoveredNS int6
 		}
 	}
 	return recoveredNS
+}
+
+// remind says what the drill is waiting for, if that is due. A trigger may have hit another server, or none.
+func (d *drill) remind(due <-chan time.Time) {
+	select {
+	case <-due:
+		d.warnf("Redis has not failed over in the %v since the trigger ended. The drill waits for that, and not for the "+
+			"database, until --timeout %v is over. Ctrl-C ends it, and keeps the results.", d.plan.Settle, d.plan.Timeout)
+	default:
+	}
 }
 
 // granting reports whether every path was granted a lock between two snapshots.
