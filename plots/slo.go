@@ -70,10 +70,8 @@ func (s *runPlotter) judged(draw drawBar) drawBar {
 
 // otherMisses returns a warning about the missed SLOs that have no bar in the overview of a table, or "".
 func (s *runPlotter) otherMisses(t latency.Table) string {
-	rest := *s.record
-	rest.SLOChecks = slices.DeleteFunc(slices.Clone(rest.SLOChecks), func(c latency.SLOCheck) bool {
+	return latencytext.UnmarkedMisses(s.record, func(c latency.SLOCheck) bool {
 		shown := slices.Concat(t.Acquire.Entries, t.Job.Entries, t.Reconnected.Entries)
 		return c.Span == c.SLO.Span && slices.ContainsFunc(shown, func(e *latency.Entry) bool { return e.Label() == c.Path })
 	})
-	return strings.Join(latencytext.SLOVerdicts(&rest, latency.SLOMissed), " ")
 }

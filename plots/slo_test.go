@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"lockcost/plots/internal/chart"
+	"lockcost/plots/latencytext"
 	"lockcost/results/latency"
 	"lockcost/results/latency/analysis"
 )
@@ -85,5 +86,18 @@ func TestWait_HasTheSLO(t *testing.T) {
 	got := checkLayout(t, runFigures(judge(t, load(t, "hot-key"), "p99=50ms"))[0].Page)
 	if !strings.Contains(got, "SLO: 50 ms") || !strings.Contains(got, "A cross missed the SLO.") {
 		t.Errorf("got\n%s\nwant the line of the SLO, and crosses", got)
+	}
+}
+
+func TestFigures_NameTheMissesThatTheyCannotMark(t *testing.T) {
+	t.Parallel()
+	runs := []*latency.Record{judge(t, load(t, "shared"), "p50=1us"), judge(t, load(t, "reconnected"), "p50=1us")}
+	for name, page := range map[string]chart.Page{
+		"wait":    runFigures(judge(t, load(t, "hot-key"), "p50=1us"))[0].Page,
+		"compare": comparePage(latencytext.NewRuns([]string{"a", "b"}, runs)),
+	} {
+		if !strings.Contains(page.Warning, "is missed by") {
+			t.Errorf("%s: got the warning %q, want the missed SLO", name, page.Warning)
+		}
 	}
 }

@@ -10,7 +10,6 @@ import (
 	"lockcost/bench/cost/internal/costtest"
 	"lockcost/bench/internal/experiment"
 	"lockcost/env"
-	"lockcost/env/external"
 	"lockcost/env/process/processtest"
 	"lockcost/results"
 	"lockcost/results/latency"
@@ -63,27 +62,22 @@ func TestAnnouncement_LeavesOutSkippedPaths(t *testing.T) {
 	}
 }
 
-func TestPlan_CheckJobRateOn(t *testing.T) {
-	advisory := costtest.Find(t, "postgres-advisory").Service().ServerKind
+func TestPlan_CheckUsersJobRate(t *testing.T) {
 	for _, c := range []struct {
-		path, postgres string
-		jobRate        float64
-		refused        bool
+		path    string
+		jobRate float64
+		refused bool
 	}{
 		{path: "fencing", jobRate: 20},
 		{path: "row-lock", jobRate: 20},
 		{path: "fencing:token=ledger"},
 		{path: "fencing:token=ledger", jobRate: 200},
 		{path: "fencing:token=ledger", jobRate: 20, refused: true},
-		{path: "postgres-advisory", postgres: "postgres://u@locks/postgres", jobRate: 20},
-		{path: "postgres-advisory", postgres: "postgres://u@orders:5432/postgres", jobRate: 20, refused: true},
+		{path: "postgres-advisory", jobRate: 20, refused: true},
 	} {
 		plan := runPlan(t, c.path)
 		plan.JobRate = c.jobRate
-		err := plan.CheckJobRateOn(external.Backend{
-			Ledger: "postgres://u@orders/shop", Services: map[*env.ServerKind][]string{advisory: {c.postgres}},
-		})
-		if (err != nil) != c.refused {
+		if err := plan.CheckUsersJobRate(); (err != nil) != c.refused {
 			t.Errorf("%+v: got %v", c, err)
 		}
 	}

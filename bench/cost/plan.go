@@ -17,13 +17,12 @@ import (
 	"lockcost/bench/cost/testbed"
 	"lockcost/bench/internal/experiment"
 	"lockcost/bench/load"
-	"lockcost/env/database"
-	"lockcost/env/external"
 	"lockcost/results/latency"
 	"lockcost/results/stats"
 	"lockcost/results/units"
 	"lockcost/workloads"
 	"lockcost/workloads/lock"
+	"lockcost/workloads/lock/postgres"
 )
 
 // Plan describes a run. Rates are per second.
@@ -112,30 +111,21 @@ func (p Plan) checkJobRate() error {
 	)
 }
 
-// CheckJobRateOn checks that the user's ledger would get no more than JobRate. Every arrival takes its lock, so no lock
-// may use that database.
-func (p Plan) CheckJobRateOn(servers external.Backend) error {
+// CheckUsersJobRate checks that the user's databases would get no more than JobRate. Every arrival takes its lock, so no
+// lock may be in one. Two addresses cannot show that they lead to different servers.
+func (p Plan) CheckUsersJobRate() error {
 	if p.JobRate == 0 || p.JobRate >= p.Rate {
 		return nil
 	}
 	for _, path := range p.Paths {
 		if path.AcquiresInLedger() || slices.ContainsFunc(path.Services(), func(s *lock.Service) bool {
-			return isLedger(servers.Services[s.ServerKind], servers.Ledger)
+			return s.ServerKind == postgres.Servers
 		}) {
 			return fmt.Errorf("--job-rate %v: every acquire of %s uses your database, which would get all %v a second; "+
 				"lower --rate instead, or remove the path", p.JobRate, path.Label(), p.Rate)
 		}
 	}
 	return nil
-}
-
-// isLedger reports whether one of the addresses of a lock service is the server of the ledger.
-func isLedger(addresses []string, ledgerDSN string) bool {
-	ledger, err := database.Parse(ledgerDSN)
-	return err == nil && slices.ContainsFunc(addresses, func(dsn string) bool {
-		service, err := database.Parse(dsn)
-		return err == nil && service.Addr == ledger.Addr
-	})
 }
 
 const (

@@ -184,7 +184,7 @@ func (s Runs) about(say func(*latency.Record) string) (all []string) {
 	return all
 }
 
-// Warnings returns what is wrong with the data of each run, and what it lacks.
+// Warnings returns what is wrong with the data of each run, what it lacks, and its misses of SLOs that have no bar.
 func (s Runs) Warnings() []string {
 	return s.about(func(r *latency.Record) string {
 		var wrong, interrupted string
@@ -194,7 +194,8 @@ func (s Runs) Warnings() []string {
 		if r.Interrupted {
 			interrupted = "INTERRUPTED: partial results."
 		}
-		return text.JoinNonEmpty(" ", wrong, interrupted, Withheld(r))
+		return text.JoinNonEmpty(" ", wrong, interrupted, Withheld(r),
+			UnmarkedMisses(r, func(c latency.SLOCheck) bool { return c.SLO.Percentile == results.P99 }))
 	})
 }
 

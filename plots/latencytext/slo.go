@@ -19,6 +19,13 @@ func sloNotes(r *latency.Record) []string {
 		SLOVerdicts(r, latency.SLOMet))
 }
 
+// UnmarkedMisses names the missed SLOs of a record, apart from those that a figure marks. It returns "" if none is left.
+func UnmarkedMisses(r *latency.Record, marked func(latency.SLOCheck) bool) string {
+	rest := *r
+	rest.SLOChecks = slices.DeleteFunc(slices.Clone(r.SLOChecks), marked)
+	return strings.Join(SLOVerdicts(&rest, latency.SLOMissed), " ")
+}
+
 // SLOVerdicts returns a paragraph for each SLO that has the outcome for any path of a record, and for each doubt.
 func SLOVerdicts(r *latency.Record, outcome latency.SLOOutcome) (verdicts []string) {
 	checks := slices.DeleteFunc(slices.Clone(r.SLOChecks), func(c latency.SLOCheck) bool { return c.Outcome != outcome })

@@ -68,6 +68,9 @@ func TestPlot_SeveralRuns(t *testing.T) {
 	t.Parallel()
 	fast, slow, out := filepath.Join(t.TempDir(), "fast"), referenceDir+"reconnected", t.TempDir()
 	must(0, os.CopyFS(fast, os.DirFS(referenceDir+"shared")))(t)
+	link := filepath.Join(t.TempDir(), "link")
+	must(0, os.Mkdir(filepath.Join(fast, "old"), 0o700))(t)
+	must(0, os.Symlink(filepath.Join(fast, "old"), link))(t)
 	before := len(must(os.ReadDir(fast))(t))
 
 	status, stdout, stderr := call(t, "plot", fast, slow, "--out", out)
@@ -85,7 +88,7 @@ func TestPlot_SeveralRuns(t *testing.T) {
 	} {
 		wantUsageError(t, want, "plot", fast, other, "--out", out)
 	}
-	for _, inside := range []string{fast, filepath.Join(fast, "new", "figures")} {
+	for _, inside := range []string{fast, filepath.Join(fast, "new", "figures"), link} {
 		wantUsageError(t, "does not change the run", "plot", slow, fast, "--out", inside)
 	}
 	if after := len(must(os.ReadDir(fast))(t)); after != before {

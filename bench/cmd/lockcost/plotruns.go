@@ -75,10 +75,13 @@ func isWithin(path, dir string) bool {
 	if absolute, err := filepath.Abs(path); err == nil {
 		path = absolute
 	}
-	for ; !sameDirectory(path, dir); path = filepath.Dir(path) {
-		if path == filepath.Dir(path) {
-			return false
+	for {
+		if resolved, err := filepath.EvalSymlinks(path); err == nil {
+			path = resolved
 		}
+		if same := sameDirectory(path, dir); same || path == filepath.Dir(path) {
+			return same
+		}
+		path = filepath.Dir(path)
 	}
-	return true
 }

@@ -87,7 +87,7 @@ func (f *runFlags) checkExternal(c *cobra.Command) error {
 	if err := f.plan.AdaptTo(servers); err != nil {
 		return err
 	}
-	return f.plan.CheckJobRateOn(servers)
+	return f.plan.CheckUsersJobRate()
 }
 
 // start starts the servers that the plan needs, or connects to the user's.

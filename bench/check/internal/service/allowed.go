@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	psnet "github.com/shirou/gopsutil/v4/net"
 )
 
 // This file reads --allow, in which the user names the other servers that the commands may reach.
@@ -22,7 +24,8 @@ const allowAdvice = "name it in --allow, as HOST:PORT"
 type allowance struct {
 	hosts    []string
 	ports    []uint16
-	sockets  []string // or directories of them
+	local    []uint16 // those of the ports that were named for this machine
+	sockets  []string
 	unfenced bool
 }
 
@@ -55,7 +58,10 @@ func (a *allowance) add(entry string) error {
 		return nil
 	case filepath.IsAbs(entry):
 		a.sockets = append(a.sockets, entry)
-		_, err := os.Stat(entry)
+		info, err := os.Stat(entry)
+		if err == nil && info.Mode().Type() != os.ModeSocket {
+			return fmt.Errorf("%s is no socket", entry)
+		}
 		return err
 	}
 	host, number, _ := net.SplitHostPort(entry) // both are empty after an error
@@ -65,6 +71,20 @@ func (a *allowance) add(entry string) error {
 			allPorts)
 	}
 	a.hosts, a.ports = append(a.hosts, host), append(a.ports, port)
+	if thisMachine(host) {
+		a.local = append(a.local, port)
+	}
+	return nil
+}
+
+// checkAgainst returns an error if the port of another host would also open a server of this machine.
+func (a allowance) checkAgainst(listeners []psnet.Addr) error {
+	for _, l := range listeners {
+		if port := uint16(l.Port); thisMachine(l.IP) && slices.Contains(a.ports, port) && !slices.Contains(a.local, port) {
+			return &OutputError{Usage: true, Message: fmt.Sprintf("--allow would also open port %d on this machine, where "+
+				"a server is listening. Stop that server, or allow localhost:%[1]d too", port)}
+		}
+	}
 	return nil
 }
 

@@ -1,23 +1,32 @@
 package service
 
 import (
+	"net"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	psnet "github.com/shirou/gopsutil/v4/net"
 
 	"lockcost/bench/check/internal/fence"
 	"lockcost/bench/check/internal/provider"
 )
 
 func TestDescription_Allowance(t *testing.T) {
-	dir := t.TempDir()
-	d := Description{Allow: []string{"localhost:9200", "search.test:443", "[fd00::7]:5672", dir}}
+	t.Chdir(t.TempDir())
+	listener, err := net.Listen("unix", "socket") // its absolute path may be too long for that
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer listener.Close()
+	socket, _ := filepath.Abs("socket")
+	d := Description{Allow: []string{"localhost:9200", "search.test:443", "[fd00::7]:5672", socket}}
 	got, err := d.allowance(inheritance{passed: []string{"DOCKER_HOST=ssh://me@builder"}}.getenv)
 	want := allowance{
 		hosts: []string{"localhost", "search.test", "fd00::7", "builder"}, ports: []uint16{9200, 443, 5672},
-		sockets: []string{dir},
+		local: []uint16{9200}, sockets: []string{socket},
 	}
 	if diff := cmp.Diff(want, got, cmp.AllowUnexported(want)); diff != "" || err != nil {
 		t.Errorf("%v; -want +got:\n%s", err, diff)
@@ -29,12 +38,26 @@ func TestDescription_Allowance_Refused(t *testing.T) {
 	for entry, want := range map[string]string{
 		"": form, "9200": form, ":9200": form, "search.test": form, "search.test:0": form, "search.test:65536": form,
 		"search.test:http": form, "*.test:80": form, "redis://:secret@cache:6379": form, "tmp/app.sock": form,
-		"/no/such.sock": "no such file", "stripe.com:443": "cannot allow stripe.com", "pay.example:443": "cannot allow",
+		"/no/such.sock": "no such file", "/": "no socket",
+		"stripe.com:443": "cannot allow stripe.com", "pay.example:443": "cannot allow",
 	} {
 		d := Description{Allow: []string{entry}, Provider: provider.Options{Stubs: []string{"pay.example=http://[::1]:9"}}}
 		_, err := d.allowance(inheritance{}.getenv)
 		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "secret") {
 			t.Errorf("%q: got %v, want %q", entry, err, want)
+		}
+	}
+}
+
+func TestAllowance_OpensNoLocalServerUnasked(t *testing.T) {
+	listeners := []psnet.Addr{{IP: "127.0.0.1", Port: 6379}, {IP: "::", Port: 5432}, {IP: "10.0.0.7", Port: 9200}}
+	for entries, refused := range map[string]bool{
+		"cache.test:6379": true, "db.test:5432": true, "cache.test:6379 localhost:6379": false, "cache.test:6380": false,
+		"10.0.0.7:9200": false,
+	} {
+		a, _ := Description{Allow: strings.Fields(entries)}.allowance(inheritance{}.getenv)
+		if err := a.checkAgainst(listeners); (err != nil) != refused {
+			t.Errorf("%s: got %v", entries, err)
 		}
 	}
 }

@@ -35,7 +35,8 @@ func (s *Deployment) raiseFence(ctx context.Context) (lasting []uint16, err erro
 	if s.allowed.unfenced || fence.Supported() == fence.Nothing {
 		return nil, nil
 	}
-	if lasting, err = unusedEphemeralPorts(ctx); err != nil {
+	listeners, err := localListeners(ctx)
+	if err = cmp.Or(err, s.allowed.checkAgainst(listeners)); err != nil {
 		return nil, err
 	}
 	numbers := slices.Concat(s.ownPorts(), s.Provider.StubPorts())
@@ -52,30 +53,33 @@ func (s *Deployment) raiseFence(ctx context.Context) (lasting []uint16, err erro
 			}
 		}
 	}
-	lasting = slices.Concat(lasting, parsePorts(numbers), s.allowed.ports, []uint16{portDNS})
+	lasting = slices.Concat(unusedEphemeralPorts(listeners), parsePorts(numbers), s.allowed.ports, []uint16{portDNS})
 	s.fence, err = fence.New(slices.Concat(lasting, s.inherited.downloadPorts()), sockets)
 	return lasting, err
 }
 
-// unusedEphemeralPorts returns the ports that the kernel may give to a build daemon, or to a part of the service. Those
-// that have a listener already may be a database of the user's.
-func unusedEphemeralPorts(ctx context.Context) (ports []uint16, _ error) {
+func localListeners(ctx context.Context) (listeners []psnet.Addr, _ error) {
 	connections, err := psnet.ConnectionsWithoutUidsWithContext(ctx, "tcp")
 	if err != nil {
 		return nil, fmt.Errorf("listing the servers of this machine: %w", err)
 	}
-	taken := map[int]bool{}
 	for _, c := range connections {
 		if c.Status == "LISTEN" {
-			taken[int(c.Laddr.Port)] = true
+			listeners = append(listeners, c.Laddr)
 		}
 	}
-	for port := firstEphemeralPort; port <= math.MaxUint16; port++ {
-		if !taken[port] {
+	return listeners, nil
+}
+
+// unusedEphemeralPorts returns the ports that the kernel may give to a build daemon, or to a part of the service. Those
+// that have a listener already may be a database of the user's.
+func unusedEphemeralPorts(listeners []psnet.Addr) (ports []uint16) {
+	for port := uint32(firstEphemeralPort); port <= math.MaxUint16; port++ {
+		if !slices.ContainsFunc(listeners, func(l psnet.Addr) bool { return l.Port == port }) {
 			ports = append(ports, uint16(port))
 		}
 	}
-	return ports, nil
+	return ports
 }
 
 func parsePorts(numbers []string) (ports []uint16) {
