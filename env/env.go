@@ -89,7 +89,7 @@ type Faults interface {
 	Resume(node string) error
 	// Terminate asks a node to shut down, as SIGTERM does, and returns at once.
 	Terminate(node string) error
-	// Kill sends SIGKILL and waits for the node to exit.
+	// Kill sends SIGKILL and waits for the node to exit. A ledger first gets its ServerKind.QuitSignal, if it has one.
 	Kill(node string) error
 	// Restart starts a killed node at its old address, with the data on its disk, and waits
 	// until it is ready. The result has the new PID; Stack.Nodes keeps the old one. Ensemble

@@ -111,6 +111,8 @@ type Instance struct {
 	File string // configuration file
 	// Options are added to the command line of a MySQL-family ledger.
 	Options []string
+	// Upstream makes a PostgreSQL ledger a standby of the server at this host:port.
+	Upstream string
 }
 
 // Ensemble is the servers of one service that are started together.

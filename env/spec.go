@@ -17,7 +17,7 @@ type Spec struct {
 	// LedgerService, if not nil, is the PostgreSQL service to run as the ledger instead of
 	// MySQL or MariaDB. The ledger is a separate server from those in Services.
 	LedgerService *ServerKind
-	// LedgerReplica adds an asynchronous replica of a MySQL or MariaDB ledger.
+	// LedgerReplica adds an asynchronous replica of the ledger.
 	LedgerReplica bool
 	// RedlockNodes is the number of additional standalone Redis servers.
 	RedlockNodes int
@@ -97,8 +97,8 @@ func (s Spec) Check() error {
 			return err
 		}
 	}
-	if s.LedgerReplica && (!s.Ledger || s.LedgerService != nil) {
-		return errors.New("only a MySQL or MariaDB ledger can have a replica")
+	if s.LedgerReplica && !s.Ledger {
+		return errors.New("a replica of the ledger needs a ledger")
 	}
 	if s.Delays && s.Network {
 		return errors.New("added RTTs and network faults are mutually exclusive")

@@ -252,11 +252,6 @@ func (r *review) testSafety(ctx context.Context) (err error) {
 	}
 	record := r.record
 	record.Environment = r.matrix.Environment
-	for _, s := range failover.Catalog() {
-		if s.Core && s.Requires != nil && s.Requires(record.Environment) != nil {
-			record.Untestable = append(record.Untestable, s.Class)
-		}
-	}
 	for _, d := range record.Designs() {
 		d.Safety = safety.RowOf(d.Path, r.matrix)
 	}

@@ -35,6 +35,9 @@ func ShareTables(ctx context.Context, dsn, prefix string) (*Tables, error) {
 	return createTables(ctx, dsn, prefix, true)
 }
 
+// ExistingTables returns tables that were created elsewhere. It writes nothing, so the server may be a replica.
+func ExistingTables(dsn, prefix string) (*Tables, error) { return openTables(dsn, prefix, true) }
+
 func openTables(dsn, prefix string, shared bool) (*Tables, error) {
 	s, err := newSchema(dsn, prefix)
 	if err != nil {

@@ -11,9 +11,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
@@ -21,7 +19,6 @@ import (
 	"lockcost/env/database"
 	"lockcost/env/envtest"
 	"lockcost/env/process/processtest"
-	"lockcost/env/programs"
 	"lockcost/results/safety"
 	"lockcost/workloads/lock/postgres"
 )
@@ -63,47 +60,30 @@ func mysqlPair(t *testing.T) ledgerPair {
 // startPostgres starts a server that asks for no password, and returns its data source name.
 func startPostgres(t *testing.T) string {
 	s := processtest.Start(t, env.Spec{NoRedis: true, Ledger: true, LedgerService: postgres.Servers, RelaxedLedger: true})
-	execSQL(t, s.Ledger, "COPY (VALUES ('host all all 127.0.0.1/32 trust'), ('host replication all 127.0.0.1/32 trust')) "+
-		"TO '"+querySQL(t, s.Ledger, "SHOW hba_file")+"'", "SELECT pg_reload_conf()")
-	dsn := "postgres://lockcost@" + addrOf(t, s.Ledger) + "/postgres?sslmode=disable"
+	return withoutPassword(t, s.Ledger)
+}
+
+// withoutPassword makes a PostgreSQL server trust every login, and returns its new data source name.
+func withoutPassword(t *testing.T, dsn string) string {
+	execSQL(t, dsn, "COPY (VALUES ('host all all 127.0.0.1/32 trust'), ('host replication all 127.0.0.1/32 trust')) "+
+		"TO '"+querySQL(t, dsn, "SHOW hba_file")+"'", "SELECT pg_reload_conf()")
+	dsn = "postgres://lockcost@" + addrOf(t, dsn) + "/postgres?sslmode=disable"
 	envtest.Eventually(t, "login without a password", func() error { return env.ExecLedger(t.Context(), dsn) })
 	return dsn
 }
 
-// standbyScript takes the directory of the programs, the data directory, and the primary's port.
-const standbyScript = `set -e
-"$1/pg_basebackup" -D "$2" -h 127.0.0.1 -p "$3" -U lockcost -R -c fast --no-sync
-echo 'host all all 127.0.0.1/32 trust' >"$2/pg_hba.conf"
-exec "$1/postgres" -D "$2" -h 127.0.0.1 -p {port} -k '' -c max_connections=2000 -c fsync=off
-`
-
 func postgresPair(t *testing.T) ledgerPair {
-	primary := startPostgres(t)
-	program := must(programs.Share(processtest.Program(t, programs.PostgresServer), processtest.PublicDir(t)))(t)
-	bin := filepath.Dir(must(filepath.EvalSymlinks(program))(t))
-	data := filepath.Join(sharedDir(t), "data")
-	addr := processtest.Serve(t, "sh", "dash", standbyScript, "server.conf", bin, data, portOf(t, primary))
-	t.Cleanup(func() { // a SIGKILL would leave its shared memory behind
-		first, _, _ := strings.Cut(string(must(os.ReadFile(data+"/postmaster.pid"))(t)), "\n")
-		pid := must(strconv.Atoi(first))(t)
-		_ = syscall.Kill(pid, syscall.SIGQUIT)
-		envtest.Eventually(t, "the standby exits", func() error { return envtest.CheckExited(pid) })
+	s := processtest.Start(t, env.Spec{
+		NoRedis: true, Ledger: true, LedgerService: postgres.Servers, LedgerReplica: true, RelaxedLedger: true,
 	})
-	p := ledgerPair{
-		primary: primary, user: primary, replica: withAddr(t, primary, addr),
+	primary := withoutPassword(t, s.Ledger)
+	return ledgerPair{
+		primary: primary, user: primary, replica: withoutPassword(t, s.LedgerReplica.DSN),
 		demote:     []string{"ALTER SYSTEM SET default_transaction_read_only = on", "SELECT pg_reload_conf()"},
 		disconnect: []string{"ALTER SYSTEM SET primary_conninfo = ''", "SELECT pg_reload_conf()"},
 		promote:    []string{"SELECT pg_promote()"},
+		catchUp:    func() { must(0, s.LedgerReplica.CatchUp(t.Context()))(t) },
 	}
-	envtest.Eventually(t, "the standby answers", func() error { return env.ExecLedger(t.Context(), p.replica) })
-	p.catchUp = func() {
-		// A synchronous commit flushes the earlier ones, and only then are they replicated.
-		execSQL(t, primary, "SET synchronous_commit = on", "BEGIN READ WRITE",
-			"SELECT pg_logical_emit_message(true, 'flush', '')", "COMMIT")
-		lsn := querySQL(t, primary, "SELECT pg_current_wal_flush_lsn()")
-		awaitSQL(t, p.replica, "SELECT pg_last_wal_replay_lsn() >= '"+lsn+"'")
-	}
-	return p
 }
 
 // sharedDir returns a directory with a short name, in which a server can write as another user.

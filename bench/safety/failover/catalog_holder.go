@@ -3,10 +3,8 @@ package failover
 import (
 	"time"
 
-	"lockcost/bench/internal/experiment"
 	"lockcost/bench/safety/internal/client"
 	"lockcost/env"
-	"lockcost/results"
 	"lockcost/results/safety"
 	"lockcost/workloads"
 	"lockcost/workloads/lock"
@@ -93,17 +91,13 @@ func lostWork() []Scenario {
 			Name: "ledger-failover", Class: safety.ClassLedgerFailover, Core: true,
 			Summary: "the ledger is killed, and a replica without its last commits is promoted; " +
 				"half of those orders are requested again",
-			For: allServicesOrNone, Requires: mySQLFamily,
+			For:    allServicesOrNone,
 			Needs:  Needs{Replicas: 1, LedgerReplica: true, NoLoad: true, DownAfter: stableNodeTimeout},
 			Before: []step{disconnectLedgerReplica, holdLocks(client.BeforeWrite), chargeOrders, releaseLocks},
 			Fault:  []step{kill(named("ledger")), promoteLedgerReplica},
 			After:  []step{forgetHalf, takeOver(), awaitHealthy},
 		},
 	}
-}
-
-func mySQLFamily(e results.Environment) error {
-	return experiment.ErrorIf(e.Ledger() == "PostgreSQL", "needs MySQL or MariaDB as the ledger")
 }
 
 // keyLosses are the scenarios in which Redis loses keys without a failover.

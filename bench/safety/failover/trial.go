@@ -134,7 +134,7 @@ func (t *trial) seed(ctx context.Context, common *sharedServers, first int64) (l
 	if err != nil {
 		return ledgers, err
 	}
-	t.tables, err = ledger.ShareTables(ctx, replica.DSN, tablesPrefix)
+	t.tables, err = ledger.ExistingTables(replica.DSN, tablesPrefix)
 	return [2]string{replica.Primary, replica.DSN}, err
 }
 

@@ -42,15 +42,7 @@ func (b *builder) allocateAll() error {
 		b.allocateRedis()
 	}
 	if b.spec.Ledger {
-		inst := env.Instance{Name: "ledger", Options: ledgerOptions(b.spec)}
-		if b.spec.LedgerReplica {
-			inst.Options = append(inst.Options, "--server-id=1", "--log-bin=binlog")
-		}
-		b.ledger = b.allocate(inst, env.KindLedger, b.spec.LedgerService)
-	}
-	if b.spec.LedgerReplica {
-		inst := env.Instance{Name: "ledger-replica", Options: []string{"--server-id=2", "--relay-log=relay"}}
-		b.ledgerReplica = b.allocate(inst, env.KindLedger, nil)
+		b.allocateLedger()
 	}
 	b.redlockNodes = b.allocateN(b.spec.RedlockNodes, "redlock", env.KindRedis, nil)
 	for _, service := range b.spec.Services.Enabled() {

@@ -22,6 +22,19 @@ func ledgerBudget() env.Budget {
 	}
 }
 
+// allocateLedger allocates the ledger and its replica, if it has one. PostgreSQL ignores the options.
+func (b *builder) allocateLedger() {
+	inst := env.Instance{Name: "ledger", Options: ledgerOptions(b.spec)}
+	if b.spec.LedgerReplica {
+		inst.Options = append(inst.Options, "--server-id=1", "--log-bin=binlog")
+	}
+	b.ledger = b.allocate(inst, env.KindLedger, b.spec.LedgerService)
+	if b.spec.LedgerReplica {
+		inst := env.Instance{Name: "ledger-replica", Options: []string{"--server-id=2", "--relay-log=relay"}}
+		b.ledgerReplica = b.allocate(inst, env.KindLedger, b.spec.LedgerService)
+	}
+}
+
 // startLedger starts the ledger, if the stack has one.
 func (b *builder) startLedger(ctx context.Context) error {
 	if b.ledger == nil {
@@ -52,20 +65,33 @@ func (b *builder) startLedger(ctx context.Context) error {
 	if err != nil || b.ledgerReplica == nil {
 		return err
 	}
-	b.replication = &env.LedgerReplica{DSN: dsn(b.ledgerReplica), Primary: b.ledgerDSN}
-	return b.replication.Follow(ctx, loopbackIP, portOf(b.ledger.Addr), database, password)
+	b.replication, err = env.FollowBinlog(ctx, b.ledgerDSN, dsn(b.ledgerReplica), b.ledger.Addr, database, password)
+	return err
 }
 
-func (b *builder) startPostgresLedger(ctx context.Context, password string) error {
+func (b *builder) startPostgresLedger(ctx context.Context, password string) (err error) {
 	service := b.ledger.service
 	settings := env.Ensemble{Secret: password, Durability: b.spec.Durability}
 	if b.spec.RelaxedLedger && settings.Durability == "" {
 		settings.Durability = env.Relaxed
 	}
-	b.ledgerDSN = service.DSN(env.Access{Username: service.User, Password: password}, b.ledger.Addr)
-	b.ledger.ready = func(ctx context.Context) error { return env.ExecLedger(ctx, b.ledgerDSN) }
-	config := func(srv *server) string { return service.Config(srv.Instance, settings) }
-	return b.launchAll(ctx, []*server{b.ledger}, config)
+	dsn := func(srv *server) string {
+		return service.DSN(env.Access{Username: service.User, Password: password}, srv.Addr)
+	}
+	launch := func(srv *server) error {
+		srv.ready = func(ctx context.Context) error { return env.ExecLedger(ctx, dsn(srv)) }
+		return b.launchAll(ctx, []*server{srv}, func(*server) string { return service.Config(srv.Instance, settings) })
+	}
+	b.ledgerDSN = dsn(b.ledger)
+	if err := launch(b.ledger); err != nil || b.ledgerReplica == nil {
+		return err
+	}
+	b.ledgerReplica.Upstream = b.ledger.Addr
+	if err := launch(b.ledgerReplica); err != nil { // it begins with a copy of the running primary
+		return err
+	}
+	b.replication, err = env.AwaitStandby(ctx, b.ledgerDSN, dsn(b.ledgerReplica))
+	return err
 }
 
 // initSQL creates the database and its user, who needs all privileges for fault injection.

@@ -91,7 +91,15 @@ func (s *stack) Close() error {
 func (s *stack) Pause(node string) error     { return s.signal(node, syscall.SIGSTOP) }
 func (s *stack) Resume(node string) error    { return s.signal(node, syscall.SIGCONT) }
 func (s *stack) Terminate(node string) error { return s.signal(node, syscall.SIGTERM) }
-func (s *stack) Kill(node string) error      { return s.withRunning(node, (*server).kill) }
+
+func (s *stack) Kill(node string) error {
+	return s.withRunning(node, func(srv *server) error {
+		if srv.kind == env.KindLedger { // after a failover, no restart would remove its shared memory
+			return srv.stop()
+		}
+		return srv.kill()
+	})
+}
 
 func (s *stack) signal(node string, sig syscall.Signal) error {
 	return s.withRunning(node, func(srv *server) error { return srv.signal(sig) })

@@ -48,10 +48,10 @@ func message(kind, text string) []byte {
 }
 
 // config returns a server's configuration. The script reads the password from
-// its first line.
+// its first line, and makes a standby if it has primary_conninfo.
 func config(v env.Instance, c env.Ensemble) string {
 	_, port, _ := net.SplitHostPort(v.Addr)
-	return strings.Join([]string{
+	lines := []string{
 		"# " + c.Secret,
 		"listen_addresses = '127.0.0.1'",
 		"port = " + port,
@@ -60,7 +60,11 @@ func config(v env.Instance, c env.Ensemble) string {
 		"jit = off", // a fetched server has no LLVM
 		"synchronous_commit = " + strconv.FormatBool(c.Durability != env.Relaxed),
 		"hba_file = '" + v.Dir + "/hba.conf'",
-	}, "\n") + "\n"
+	}
+	if v.Upstream != "" {
+		lines = append(lines, "primary_conninfo = 'postgres://"+user+"@"+v.Upstream+"'")
+	}
+	return strings.Join(lines, "\n") + "\n"
 }
 
 // dsn returns the user's address, or else that of a server that lockcost has started, where addr may be a proxy.

@@ -1,0 +1,123 @@
+package env
+
+import (
+	"cmp"
+	"context"
+	"database/sql"
+	"fmt"
+	"net"
+	"strings"
+)
+
+// binlog is the Replication of MariaDB and MySQL. Its fields are data source names.
+type binlog struct{ primary, replica string }
+
+// replicationSQL holds the replication statements that differ between MariaDB and MySQL.
+type replicationSQL struct{ position, follow, wait string }
+
+var (
+	mariaDBReplication = replicationSQL{
+		position: "SHOW MASTER STATUS",
+		follow: "CHANGE MASTER TO MASTER_HOST='%s', MASTER_PORT=%s, MASTER_USER='%s', MASTER_PASSWORD='%s', " +
+			"MASTER_LOG_FILE='%s', MASTER_LOG_POS=%d, MASTER_USE_GTID=no, MASTER_SSL=0",
+		wait: "SELECT MASTER_POS_WAIT(?, ?, ?)",
+	}
+	mySQLReplication = replicationSQL{
+		position: "SHOW BINARY LOG STATUS",
+		follow: "CHANGE REPLICATION SOURCE TO SOURCE_HOST='%s', SOURCE_PORT=%s, SOURCE_USER='%s', SOURCE_PASSWORD='%s', " +
+			"SOURCE_LOG_FILE='%s', SOURCE_LOG_POS=%d, GET_SOURCE_PUBLIC_KEY=1",
+		wait: "SELECT SOURCE_POS_WAIT(?, ?, ?)",
+	}
+)
+
+// binlogPosition is the end of the primary's binary log.
+type binlogPosition struct {
+	replicationSQL
+	file   string
+	offset int64
+}
+
+func (r binlog) primaryPosition(ctx context.Context) (p binlogPosition, err error) {
+	db, err := OpenLedger(r.primary)
+	if err != nil {
+		return p, err
+	}
+	defer db.Close()
+	var version string
+	if err := db.QueryRowContext(ctx, "SELECT VERSION()").Scan(&version); err != nil {
+		return p, err
+	}
+	p.replicationSQL = mariaDBReplication
+	if !strings.Contains(version, "MariaDB") {
+		p.replicationSQL = mySQLReplication
+	}
+	if strings.HasPrefix(version, "8.0.") || strings.HasPrefix(version, "8.1.") { // MySQL 8.2 has renamed it
+		p.position = mariaDBReplication.position
+	}
+	if err := p.read(ctx, db); err != nil {
+		return p, fmt.Errorf("%s: %w", p.position, err)
+	}
+	return p, nil
+}
+
+// read takes the first two columns of the server's reply. How many follow depends on its version.
+func (p *binlogPosition) read(ctx context.Context, db *Ledger) error {
+	rows, err := db.QueryContext(ctx, p.position)
+	if err != nil {
+		return err
+	}
+	defer rows.Close()
+	names, err := rows.Columns()
+	if err != nil || !rows.Next() {
+		return cmp.Or(err, rows.Err(), sql.ErrNoRows)
+	}
+	columns := []any{&p.file, &p.offset}
+	for len(columns) < len(names) {
+		columns = append(columns, new(any))
+	}
+	return rows.Scan(columns...)
+}
+
+// FollowBinlog makes one MariaDB or MySQL server the replica of another, which it dials at addr. It takes their data
+// source names. The replication starts at the end of the binary log, so both servers must have the same data.
+func FollowBinlog(ctx context.Context, primary, replica, addr, user, password string) (*LedgerReplica, error) {
+	r := binlog{primary, replica}
+	p, err := r.primaryPosition(ctx)
+	if err != nil {
+		return nil, err
+	}
+	host, port, _ := net.SplitHostPort(addr)
+	err = ExecLedger(ctx, replica, fmt.Sprintf(p.follow, host, port, user, password, p.file, p.offset), "START REPLICA")
+	return &LedgerReplica{DSN: replica, Primary: primary, Replication: r}, err
+}
+
+func (r binlog) CatchUp(ctx context.Context) error {
+	p, err := r.primaryPosition(ctx)
+	if err != nil {
+		return err
+	}
+	db, err := OpenLedger(r.replica)
+	if err != nil {
+		return err
+	}
+	defer db.Close()
+	const attempts = 20
+	for range attempts { // each attempt is shorter than the connection's timeout
+		var events sql.NullInt64 // NULL if the replication is stopped, -1 after the timeout
+		if err := db.QueryRowContext(ctx, p.wait, p.file, p.offset, 1).Scan(&events); err != nil {
+			return err
+		}
+		if events.Valid && events.Int64 >= 0 {
+			return nil
+		}
+	}
+	return fmt.Errorf("the ledger's replica did not reach %s:%d", p.file, p.offset)
+}
+
+func (r binlog) Disconnect(ctx context.Context) error {
+	return ExecLedger(ctx, r.replica, "STOP REPLICA IO_THREAD")
+}
+
+func (r binlog) Promote(ctx context.Context) error {
+	return ExecLedger(ctx, r.replica, "STOP REPLICA", "RESET REPLICA ALL")
+}
