@@ -4,29 +4,40 @@ import (
 	"cmp"
 	"context"
 	"database/sql"
+	"errors"
 	"fmt"
 	"net"
 	"strings"
+
+	"lockcost/env/database"
+	"lockcost/env/poll"
 )
 
 // binlog is the Replication of MariaDB and MySQL. Its fields are data source names.
 type binlog struct{ primary, replica string }
 
 // replicationSQL holds the replication statements that differ between MariaDB and MySQL.
-type replicationSQL struct{ position, follow, wait string }
+type replicationSQL struct {
+	position, follow, wait string
+	// source and replica are the prefixes of the variables of semi-synchronous replication, without rpl_semi_sync_.
+	source, replica string
+	plugins         bool // those variables come with plugins of the same names
+}
 
 var (
 	mariaDBReplication = replicationSQL{
 		position: "SHOW MASTER STATUS",
 		follow: "CHANGE MASTER TO MASTER_HOST='%s', MASTER_PORT=%s, MASTER_USER='%s', MASTER_PASSWORD='%s', " +
 			"MASTER_LOG_FILE='%s', MASTER_LOG_POS=%d, MASTER_USE_GTID=no, MASTER_SSL=0",
-		wait: "SELECT MASTER_POS_WAIT(?, ?, ?)",
+		wait:   "SELECT MASTER_POS_WAIT(?, ?, ?)",
+		source: "master", replica: "slave",
 	}
 	mySQLReplication = replicationSQL{
 		position: "SHOW BINARY LOG STATUS",
 		follow: "CHANGE REPLICATION SOURCE TO SOURCE_HOST='%s', SOURCE_PORT=%s, SOURCE_USER='%s', SOURCE_PASSWORD='%s', " +
 			"SOURCE_LOG_FILE='%s', SOURCE_LOG_POS=%d, GET_SOURCE_PUBLIC_KEY=1",
-		wait: "SELECT SOURCE_POS_WAIT(?, ?, ?)",
+		wait:   "SELECT SOURCE_POS_WAIT(?, ?, ?)",
+		source: "source", replica: "replica", plugins: true,
 	}
 )
 
@@ -112,6 +123,75 @@ func (r binlog) CatchUp(ctx context.Context) error {
 		}
 	}
 	return fmt.Errorf("the ledger's replica did not reach %s:%d", p.file, p.offset)
+}
+
+func (r binlog) SetMode(ctx context.Context, mode ReplicaMode) error {
+	p, err := r.primaryPosition(ctx)
+	if err != nil {
+		return err
+	}
+	if p.plugins {
+		err := errors.Join(installSemiSync(ctx, r.primary, p.source), installSemiSync(ctx, r.replica, p.replica))
+		if err != nil {
+			return err
+		}
+	}
+	set := "SET GLOBAL rpl_semi_sync_" + p.source
+	if mode == Asynchronous {
+		return ExecLedger(ctx, r.primary, set+"_enabled = OFF")
+	}
+	timeout, waitPoint := "DEFAULT", "DEFAULT"
+	if mode == StrictlySynchronous {
+		timeout, waitPoint = "4294967295", "AFTER_SYNC" // the longest that MySQL accepts, 49 days
+	}
+	err = ExecLedger(ctx, r.primary, set+"_timeout = "+timeout, set+"_wait_point = "+waitPoint, set+"_enabled = ON")
+	if err != nil {
+		return err
+	}
+	// A replica offers acknowledgments only when it connects.
+	err = ExecLedger(ctx, r.replica, "STOP REPLICA IO_THREAD", "SET GLOBAL rpl_semi_sync_"+p.replica+"_enabled = ON",
+		"START REPLICA IO_THREAD")
+	if err != nil {
+		return err
+	}
+	return poll.Until(ctx, replicaTimeout, func() error {
+		status, err := r.semiSyncStatus(ctx)
+		if err == nil && (status["status"] != "ON" || status["clients"] == "0") {
+			return errors.New("the ledger's replica is not semi-synchronous")
+		}
+		return err
+	})
+}
+
+// installSemiSync installs MySQL's plugin for one side of the replication, unless the server has it.
+func installSemiSync(ctx context.Context, dsn, side string) error {
+	name, installed := "rpl_semi_sync_"+side, false
+	err := queryLedger(ctx, dsn, "SELECT COUNT(*) > 0 FROM mysql.plugin WHERE name = '"+name+"'", &installed)
+	if err != nil || installed {
+		return err
+	}
+	return ExecLedger(ctx, dsn, "INSTALL PLUGIN "+name+" SONAME 'semisync_"+side+".so'")
+}
+
+// semiSyncStatus returns the primary's status variables of semi-synchronous replication, without their prefix.
+func (r binlog) semiSyncStatus(ctx context.Context) (map[string]string, error) {
+	db, err := OpenLedger(r.primary)
+	if err != nil {
+		return nil, err
+	}
+	defer db.Close()
+	all, err := database.QueryMap(ctx, db.DB, "SHOW GLOBAL STATUS LIKE 'Rpl_semi_sync_%'")
+	status := map[string]string{}
+	for name, value := range all {
+		status[strings.TrimPrefix(strings.TrimPrefix(name, "Rpl_semi_sync_master_"), "Rpl_semi_sync_source_")] = value
+	}
+	return status, err
+}
+
+func (r binlog) WaitingCommits(ctx context.Context) (n int, err error) {
+	err = queryLedger(ctx, r.primary,
+		"SELECT COUNT(*) FROM information_schema.processlist WHERE state LIKE 'Waiting for semi-sync ACK%'", &n)
+	return n, err
 }
 
 func (r binlog) Disconnect(ctx context.Context) error {

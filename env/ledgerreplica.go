@@ -18,11 +18,32 @@ type LedgerReplica struct {
 type Replication interface {
 	// CatchUp waits until the replica has applied everything that the primary has committed.
 	CatchUp(ctx context.Context) error
+	// SetMode returns when commits wait for the replica as the mode says. The replica must be connected.
+	SetMode(ctx context.Context, mode ReplicaMode) error
+	// WaitingCommits returns how many commits are waiting for the replica now.
+	WaitingCommits(ctx context.Context) (int, error)
 	// Disconnect makes the replica lag: it receives no more transactions.
 	Disconnect(ctx context.Context) error
 	// Promote makes the replica a primary. Transactions that it has not applied may be lost.
 	Promote(ctx context.Context) error
 }
+
+// ReplicaMode says whether the ledger's commits wait for its replica.
+type ReplicaMode int
+
+// The modes of a replica.
+const (
+	Asynchronous ReplicaMode = iota
+	// Synchronous changes nothing but what turns the wait on: synchronous_standby_names in PostgreSQL, and
+	// semi-synchronous replication in MariaDB and MySQL, which gives up after SemiSyncTimeout.
+	Synchronous
+	// StrictlySynchronous never gives up, and shows a commit to nobody while it waits. PostgreSQL is like that anyway,
+	// and has no setting that keeps a client from canceling the wait.
+	StrictlySynchronous
+)
+
+// SemiSyncTimeout is how long MariaDB and MySQL wait for a replica by default.
+const SemiSyncTimeout = 10 * time.Second
 
 // replicaTimeout bounds each wait for the ledger's replica.
 const replicaTimeout = 20 * time.Second

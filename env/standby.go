@@ -33,6 +33,23 @@ func (s standby) CatchUp(ctx context.Context) error {
 		fmt.Errorf("the ledger's replica did not reach %s", lsn))
 }
 
+func (s standby) SetMode(ctx context.Context, mode ReplicaMode) error {
+	names, commit, state := "SET synchronous_standby_names = '*'", "SET synchronous_commit = on", "sync"
+	if mode == Asynchronous {
+		names, commit, state = "RESET synchronous_standby_names", "RESET synchronous_commit", "async"
+	}
+	if err := ExecLedger(ctx, s.primary, "ALTER SYSTEM "+names, "ALTER SYSTEM "+commit, reloadConfig); err != nil {
+		return err
+	}
+	return awaitLedger(ctx, s.primary, "SELECT count(*) > 0 FROM pg_stat_replication WHERE sync_state = '"+state+"'",
+		fmt.Errorf("the ledger's replica is not in the state %s", state))
+}
+
+func (s standby) WaitingCommits(ctx context.Context) (n int, err error) {
+	err = queryLedger(ctx, s.primary, "SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'SyncRep'", &n)
+	return n, err
+}
+
 func (s standby) Disconnect(ctx context.Context) error {
 	if err := ExecLedger(ctx, s.replica, "ALTER SYSTEM SET primary_conninfo = ''", reloadConfig); err != nil {
 		return err

@@ -76,7 +76,8 @@ func (p Path) open(ctx context.Context, stack *env.Stack, s Settings, session *S
 	if s.Ledger {
 		session.db = s.DB
 		if s.DB == nil {
-			if session.db, err = OpenLedger(ctx, stack, s, ledger.WithRTT(s.LedgerRTT)); err != nil {
+			session.db, err = OpenLedger(ctx, stack, s, ledger.WithRTT(s.LedgerRTT), ledger.WithTimeout(s.LedgerTimeout))
+			if err != nil {
 				return err
 			}
 			session.ownsDB = true

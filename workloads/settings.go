@@ -35,6 +35,8 @@ type Settings struct {
 	LedgerRTT time.Duration // added to each round trip, unless DB is set
 	Provider  string        // host:port of the payment provider; "" if the caller does not use Session.Pay
 	ClaimTTL  time.Duration // TTL of a claim, for guard=claim; 0 for the lock's TTL
+	// LedgerTimeout is the timeout of each statement, unless DB is set: see ledger.WithTimeout.
+	LedgerTimeout time.Duration
 	// Instances is the number of clients that share the load of a path with a pool (see Path.HasPool); 0 means 1. Pool
 	// is the size of each one's pool or SharedPool, unless the path has the option pool=. If it is 0, the size
 	// follows from Demands.

@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"database/sql/driver"
@@ -26,6 +27,7 @@ type DB struct {
 	otherClients bool          // see WithOtherClients
 	filled       bool          // Fill has looked for the connections of leftFree
 	firstLogin   time.Duration // how long it took to open and check the first connection
+	timeout      time.Duration // see WithTimeout
 	noFallback   bool          // see WithoutFallback
 }
 
@@ -34,6 +36,9 @@ type Option func(*DB)
 
 // WithRTT adds rtt to every round trip to the ledger.
 func WithRTT(rtt time.Duration) Option { return func(d *DB) { d.link.rtt = rtt } }
+
+// WithTimeout makes the driver give up on a statement after the timeout. 0 keeps the default, which is ioTimeout.
+func WithTimeout(timeout time.Duration) Option { return func(d *DB) { d.timeout = timeout } }
 
 // WithoutFallback makes Charge fail with ErrTransactionLost if the transaction that Read has left open is gone. By
 // default it charges in a new one, which would hide from a benchmark that the guard has not covered the payment.
@@ -58,7 +63,8 @@ func open(ctx context.Context, s schema, query string, size int, options ...Opti
 	for _, option := range options {
 		option(d)
 	}
-	if d.pool, err = d.address.Open(database.Options{Timeout: ioTimeout, Wrap: d.link.wrap}); err != nil {
+	d.pool, err = d.address.Open(database.Options{Timeout: cmp.Or(d.timeout, ioTimeout), Wrap: d.link.wrap})
+	if err != nil {
 		return nil, err
 	}
 	d.pool.SetMaxOpenConns(size)

@@ -15,7 +15,7 @@ import (
 // Catalog lists every scenario.
 func Catalog() []Scenario {
 	return slices.Concat(
-		crashes(), keyLosses(), isolatedHolders(), slowHolders(), lostWork(),
+		crashes(), keyLosses(), isolatedHolders(), slowHolders(), lostWork(), ledgerFailovers(),
 		onlyOn(env.TopologySentinel, partitions(), plannedFailovers()),
 		onlyOn(env.TopologyCluster, clusterScenarios()),
 		leaderLosses(), nodeLosses(), majorityLosses(),

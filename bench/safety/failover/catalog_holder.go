@@ -87,16 +87,6 @@ func lostWork() []Scenario {
 			Fault:   []step{setProxy(env.RouteState{HoldReplies: true}), resumeJobs, awaitPayments, setProxy(reset)},
 			After:   []step{releaseLocks, takeOver(), awaitHealthy},
 		},
-		{
-			Name: "ledger-failover", Class: safety.ClassLedgerFailover, Core: true,
-			Summary: "the ledger is killed, and a replica without its last commits is promoted; " +
-				"half of those orders are requested again",
-			For:    allServicesOrNone,
-			Needs:  Needs{Replicas: 1, LedgerReplica: true, NoLoad: true, DownAfter: stableNodeTimeout},
-			Before: []step{disconnectLedgerReplica, holdLocks(client.BeforeWrite), chargeOrders, releaseLocks},
-			Fault:  []step{kill(named("ledger")), promoteLedgerReplica},
-			After:  []step{forgetHalf, takeOver(), awaitHealthy},
-		},
 	}
 }
 

@@ -228,6 +228,7 @@ func (c *cell) settings() workloads.Settings {
 	s := c.plan.settings()
 	s.Workers = c.connections()
 	s.TTL, s.ClaimTTL, s.ForceTTL = c.ttl(), c.claimTTL(), c.scenario.Needs.TTL > 0
+	s.LedgerTimeout = c.scenario.Needs.LedgerTimeout
 	if c.service != nil {
 		s.LedgerRTT = time.Duration(c.plan.Service.LedgerRTTNS)
 		s.Demands = map[env.Kind]workloads.Demand{env.KindLedger: {Want: servicePool}}

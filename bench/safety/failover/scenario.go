@@ -99,6 +99,8 @@ type Needs struct {
 	LedgerProxy, ProviderProxy bool
 	// LedgerReplica gives the trial a ledger of its own. The second client uses its replica.
 	LedgerReplica bool
+	// LedgerTimeout is the clients' timeout for a statement; 0 for one that outlasts the scenario.
+	LedgerTimeout time.Duration
 	// NoLoad means that only the scenario's steps ask for locks.
 	NoLoad bool
 	// Pinned makes the first client stay with the original primary, without

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -187,29 +186,6 @@ func requireDelayedCommit(_ context.Context, t *trial) error {
 		}
 	}
 	return inconclusive("no COMMIT of the holder was delayed")
-}
-
-func disconnectLedgerReplica(ctx context.Context, t *trial) error {
-	return t.stack.LedgerReplica.Disconnect(ctx)
-}
-
-// promoteLedgerReplica promotes the ledger's replica, and checks that it lacks the charges that the
-// holder has made.
-func promoteLedgerReplica(ctx context.Context, t *trial) error {
-	if err := errors.Join(t.stack.LedgerReplica.Promote(ctx), t.collect(ctx)); err != nil {
-		return err
-	}
-	if lost := history.LostCharges(t.evidence.Ops, t.evidence.Charges); lost < int64(len(t.takeover.Locked)) {
-		return inconclusive("the failover lost the charges of %d of %d orders", lost, len(t.takeover.Locked))
-	}
-	return nil
-}
-
-// forgetHalf removes half of the holder's orders from those that the second client will request. The holder's
-// jobs have succeeded, so in practice only some orders would be requested again, by a duplicate request.
-func forgetHalf(_ context.Context, t *trial) error {
-	t.takeover.Locked = t.takeover.Locked[len(t.takeover.Locked)/2:]
-	return nil
 }
 
 // evictLocks writes cache entries with a TTL to every Redis primary, as another application

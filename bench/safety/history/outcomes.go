@@ -46,6 +46,11 @@ func (o *Op) Answered() bool {
 	return o.granted() || o.Acquire.Result == Held || o.Acquire.Result == Unreplicated
 }
 
+// Settled reports whether the ledger told the job that its order is paid, by this job or by an earlier one.
+func (o *Op) Settled() bool {
+	return o.Read != nil && o.Read.Result == Paid || o.Charge != nil && o.Charge.Result == Charged
+}
+
 // Refused reports whether the lock client reported a failure of its own accord, for example because no replica
 // acknowledged the lock. It is false if someone else held the lock, or if the trial's timeout ended the attempt.
 func (o *Op) Refused() bool { return !o.granted() && o.Acquire.Result != Held && !o.CutOff }

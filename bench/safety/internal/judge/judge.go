@@ -133,13 +133,13 @@ func withoutCharge(e *Evidence) (orders []int64) {
 	return slices.Compact(orders)
 }
 
-// ToRetry returns the orders that have no charge in the ledger, except those whose last job was told that its charge
-// had succeeded. No client would retry such an order, because none knows that the ledger has lost the charge.
+// ToRetry returns the orders that have no charge in the ledger, except those whose last job was told that they are
+// paid. No client would retry such an order, because none knows that the ledger has lost the charge.
 func ToRetry(e *Evidence) []int64 {
 	acknowledged := map[int64]bool{}
 	for _, op := range e.Ops { // only the order's latest job counts
 		if op.Read != nil {
-			acknowledged[op.Order] = op.Charge != nil && op.Charge.Result == history.Charged
+			acknowledged[op.Order] = op.Settled()
 		}
 	}
 	return slices.DeleteFunc(withoutCharge(e), func(order int64) bool { return acknowledged[order] })

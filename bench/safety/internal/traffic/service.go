@@ -67,7 +67,7 @@ func (t *Traffic) serve(ctx context.Context, s *Imitation, n int64) {
 				op := t.Clients[(n+attempt)%2].Do(jobCtx, t.config.FirstOrder+n, latency)
 				cancel()
 				t.recorder.Add(op)
-				if paid(op) || op.Charge != nil && op.Charge.Result == history.Duplicate {
+				if op.Settled() || op.Charge != nil && op.Charge.Result == history.Duplicate {
 					succeed()
 					return
 				}
