@@ -1,11 +1,16 @@
 package failover
 
 import (
+	"context"
+	"strings"
 	"testing"
 	"time"
 
+	"lockcost/env"
 	"lockcost/env/envtest"
+	"lockcost/env/process/processtest"
 	"lockcost/results/safety"
+	"lockcost/workloads/lock/postgres"
 	"lockcost/workloads/provider"
 )
 
@@ -64,4 +69,54 @@ func TestProviderKey_Expired(t *testing.T) {
 			mustRun(t, newCell(t, trial.scenario, trial.path), common).expect(t, want)
 		})
 	}
+}
+
+// The usual settings of a synchronous replica let a job act on a commit that the replica lacks.
+func TestLedgerFailover_Synchronous(t *testing.T) {
+	envtest.Long(t)
+	t.Parallel()
+	for engine, service := range map[string]*env.ServerKind{"mysql": nil, "postgres": postgres.Servers} {
+		for variant, harmed := range map[string]bool{"sync": some, "sync-strict": none} {
+			t.Run(engine+" "+variant, func(t *testing.T) {
+				t.Parallel()
+				envtest.Weekly(t, "mysql")
+				if service != nil {
+					processtest.Program(t, service.Program)
+				}
+				common := newShared(t, "")
+				common.servers = withLedger{common.servers, service}
+				// The trial mostly waits, so it takes only one slot.
+				o, err := runAttempt(t, newCell(t, "ledger-failover:"+variant, "intent"), common, 1)
+				if err != nil || o.trial.Inconclusive != "" {
+					t.Fatalf("error %v, outcome %+v", err, o)
+				}
+				o.expect(t, events{
+					safety.ChargedTwice: harmed, safety.PaidNotRecorded: harmed, safety.LostCharge: harmed, safety.Stuck: none,
+				})
+			})
+		}
+	}
+}
+
+func TestLedgerFailover_NoCommitWaits(t *testing.T) {
+	envtest.Long(t)
+	envtest.Weekly(t)
+	t.Parallel()
+	c := newCell(t, "ledger-failover:sync-strict", "intent")
+	c.scenario.Before = []step{cutOffSynchronousReplica(env.Asynchronous)}
+	o, err := runAttempt(t, c, newShared(t, ""), 1)
+	if err != nil || !strings.Contains(o.trial.Inconclusive, "no commit waited") {
+		t.Errorf("got %v, %+v; want an inconclusive trial", err, o)
+	}
+}
+
+// withLedger starts each ledger with one engine.
+type withLedger struct {
+	env.Backend
+	service *env.ServerKind
+}
+
+func (b withLedger) Start(ctx context.Context, spec env.Spec) (*env.Stack, error) {
+	spec.LedgerService = b.service
+	return b.Backend.Start(ctx, spec)
 }
