@@ -72,8 +72,8 @@ func setAOF(ctx context.Context, c *redis.Client, on bool) error {
 	})
 }
 
-// SyncLedger turns the fsync on commit on or off, for connections that are opened
-// afterwards. It fails for a ledger that lockcost did not start.
+// SyncLedger turns the fsync on commit on or off, also for open connections. It fails for
+// a ledger that lockcost did not start.
 func SyncLedger(ctx context.Context, s *Stack, sync bool) error {
 	if !s.Owned {
 		return errors.New("lockcost does not reconfigure an external ledger")
@@ -89,7 +89,18 @@ func SyncLedger(ctx context.Context, s *Stack, sync bool) error {
 	if settings["thread_handling"] == "pool-of-threads" {
 		statement += fmt.Sprintf(", GLOBAL thread_pool_size=%d", threads)
 	}
-	return ExecLedger(ctx, s.Ledger, statement)
+	commit, postgres := settings["synchronous_commit"]
+	if !postgres {
+		return ExecLedger(ctx, s.Ledger, statement)
+	}
+	if sync == (commit != "off") { // ALTER SYSTEM waits for the disk
+		return nil
+	}
+	if err := ExecLedger(ctx, s.Ledger, statement, reloadConfig); err != nil {
+		return err
+	}
+	return awaitLedger(ctx, s.Ledger, "SELECT current_setting('synchronous_commit') <> '"+commit+"'",
+		errors.New("the ledger has not reloaded its settings"))
 }
 
 // groupCommitThreads is the size of MariaDB's thread pool while it syncs commits. On one CPU, MariaDB otherwise

@@ -111,8 +111,12 @@ func (v *Server) inspectSentinel(ctx context.Context, s *Stack, n Node) error {
 	return err
 }
 
-func (v *Server) inspectLedger(ctx context.Context, s *Stack, _ Node) error {
-	admin, settings, err := ledgerSettings(ctx, s.Ledger)
+func (v *Server) inspectLedger(ctx context.Context, s *Stack, n Node) error {
+	dsn := s.Ledger
+	if n.Name == LedgerReplicaName {
+		dsn = s.LedgerReplica.DSN
+	}
+	admin, settings, err := ledgerSettings(ctx, dsn)
 	v.Kind, v.Version, v.Settings = admin.product, settings["version"], settings
 	if strings.Contains(v.Version, "MariaDB") {
 		v.Kind = "MariaDB"

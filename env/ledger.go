@@ -15,7 +15,7 @@ type adminSQL struct {
 	// settings is a query for the server's version and for the settings that affect a commit's cost and
 	// durability.
 	settings     string
-	sync, noSync string // turn the fsync on commit on and off, for new connections
+	sync, noSync string // turn the fsync on commit on and off; PostgreSQL must then reload its settings
 }
 
 var ledgerAdmin = map[database.Engine]adminSQL{
@@ -34,8 +34,8 @@ var ledgerAdmin = map[database.Engine]adminSQL{
 			SELECT name, current_setting(name) FROM pg_settings
 			WHERE setting <> '' AND name IN ('fsync', 'synchronous_commit',
 			'synchronous_standby_names', 'wal_sync_method', 'shared_buffers', 'transaction_isolation')`,
-		sync:   "ALTER ROLE CURRENT_USER SET synchronous_commit = on",
-		noSync: "ALTER ROLE CURRENT_USER SET synchronous_commit = off",
+		sync:   "ALTER SYSTEM SET synchronous_commit = on",
+		noSync: "ALTER SYSTEM SET synchronous_commit = off",
 	},
 }
 

@@ -11,6 +11,31 @@ import (
 type LedgerReplica struct {
 	DSN, Primary string // data source names
 	Replication
+
+	waits bool // see WaitFor
+}
+
+// LedgerReplicaName is the name of its Node.
+const LedgerReplicaName = "ledger-replica"
+
+// WaitFor switches between Asynchronous and StrictlySynchronous, for a measurement. It does nothing if that is not a
+// change, and is not safe for concurrent use.
+func (r *LedgerReplica) WaitFor(ctx context.Context, wait bool) error {
+	if wait == r.waits {
+		return nil
+	}
+	mode := Asynchronous
+	if wait {
+		mode = StrictlySynchronous
+	}
+	if err := r.CatchUp(ctx); err != nil { // or the first commits would wait for the backlog too
+		return err
+	}
+	err := r.SetMode(ctx, mode)
+	if err == nil {
+		r.waits = wait
+	}
+	return err
 }
 
 // Replication controls the replication between a ledger and its replica. Each engine has its own: see binlog.go and

@@ -19,6 +19,8 @@ type Spec struct {
 	LedgerService *ServerKind
 	// LedgerReplica adds an asynchronous replica of the ledger.
 	LedgerReplica bool
+	// LedgerReplicaRTT is added between the ledger and that replica. Its proxy is calibrated with Redis.
+	LedgerReplicaRTT time.Duration
 	// RedlockNodes is the number of additional standalone Redis servers.
 	RedlockNodes int
 	Services     Services // lock services other than Redis
@@ -99,6 +101,9 @@ func (s Spec) Check() error {
 	}
 	if s.LedgerReplica && !s.Ledger {
 		return errors.New("a replica of the ledger needs a ledger")
+	}
+	if s.LedgerReplicaRTT > 0 && (!s.LedgerReplica || s.NoRedis) {
+		return errors.New("an RTT to the ledger's replica needs that replica, and Redis")
 	}
 	if s.Delays && s.Network {
 		return errors.New("added RTTs and network faults are mutually exclusive")

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+
+	"lockcost/env/database"
 )
 
 // standby is the Replication of PostgreSQL. Its fields are data source names.
@@ -34,11 +36,12 @@ func (s standby) CatchUp(ctx context.Context) error {
 }
 
 func (s standby) SetMode(ctx context.Context, mode ReplicaMode) error {
-	names, commit, state := "SET synchronous_standby_names = '*'", "SET synchronous_commit = on", "sync"
-	if mode == Asynchronous {
-		names, commit, state = "RESET synchronous_standby_names", "RESET synchronous_commit", "async"
+	settings, state := []string{"ALTER SYSTEM RESET synchronous_standby_names"}, "async"
+	if mode != Asynchronous {
+		settings = []string{"ALTER SYSTEM SET synchronous_standby_names = '*'", ledgerAdmin[database.Postgres].sync}
+		state = "sync"
 	}
-	if err := ExecLedger(ctx, s.primary, "ALTER SYSTEM "+names, "ALTER SYSTEM "+commit, reloadConfig); err != nil {
+	if err := ExecLedger(ctx, s.primary, append(settings, reloadConfig)...); err != nil {
 		return err
 	}
 	return awaitLedger(ctx, s.primary, "SELECT count(*) > 0 FROM pg_stat_replication WHERE sync_state = '"+state+"'",

@@ -23,6 +23,9 @@ func (p Plan) plannedConditions() (all []latency.Conditions) {
 			synced = synced.WithJobRate(min(p.JobRate, latency.MaxSyncedRate))
 		}
 		all = append(all, synced)
+		if synced.LedgerReplicaRTTNS = int64(p.LedgerReplicaRTT); p.LedgerReplicaRTT > 0 {
+			all = append(all, synced)
+		}
 	}
 	return all
 }
@@ -34,6 +37,9 @@ func (p planner) chooseEntries(solos rounds.Solos) (all []latency.Entry, unteste
 		if p.Share.Count > 0 { // all drivers must follow the same plan
 			all = append(all, p.newEntries(c)...)
 			continue
+		}
+		if c.LedgerReplicaRTTNS > 0 { // its price needs the rate that the disk has allowed just before
+			c = c.WithJobRate(all[len(all)-1].JobRate())
 		}
 		rates := []float64{c.RatePerS}
 		if p.Utilizations != nil { // the rates depend on how long the first path holds its lock
@@ -125,7 +131,8 @@ func (p planner) withSolo(e latency.Entry, solos rounds.Solos) latency.Entry {
 // diskTooBusy reports whether the disk of this machine would be better off with half the whole jobs of an entry.
 func (p planner) diskTooBusy(e latency.Entry) bool {
 	const minRate = 25
-	return p.ownServers && p.Keys == 0 && e.JobRate()/2 >= minRate && analysis.DiskTooBusy(e)
+	onlyDisk := e.LedgerReplicaRTTNS == 0 // otherwise the time of a commit does not tell
+	return p.ownServers && p.Keys == 0 && onlyDisk && e.JobRate()/2 >= minRate && analysis.DiskTooBusy(e)
 }
 
 // needsFewerJobs reports whether the solo round of an entry shows that all paths need a lower rate of whole jobs. If

@@ -72,12 +72,15 @@ func NewMeter(s *env.Stack) *Meter {
 		switch {
 		case n.Kind == env.KindRedis && s.Redis.Supports(env.CmdInfo):
 			m.redis[n.Name] = s.Redis.Client(n.Addr)
-		case n.Kind == env.KindLedger && s.Owned:
+		case isLedger(n) && s.Owned:
 			m.ledger, _ = env.OpenLedger(s.Ledger) // without it, the commits are unknown
 		}
 	}
 	return m
 }
+
+// isLedger reports whether a node is the ledger's primary.
+func isLedger(n env.Node) bool { return n.Kind == env.KindLedger && n.Name != env.LedgerReplicaName }
 
 // Read reads all servers concurrently. For a server that does not respond, the result has at most the
 // CPU time, which the kernel reports.
@@ -95,7 +98,7 @@ func (m *Meter) Read(ctx context.Context) Usage {
 			if client := m.redis[n.Name]; client != nil {
 				readRedis(ctx, client, m.owned, set)
 			}
-			if n.Kind == env.KindLedger && m.ledger != nil {
+			if isLedger(n) && m.ledger != nil {
 				if commits, err := m.readCommits(ctx); err == nil {
 					set(Commits, commits)
 				}

@@ -137,12 +137,20 @@ func Conditions(plan latency.Plan, c latency.Conditions) string {
 	}
 	text := rate + ", " + Network(plan, c.Network)
 	if c.LedgerSync {
-		text += ", commits synced"
+		text += ", " + syncedCommits(c)
 	}
 	if c.Repeated {
 		text += ", second attempt"
 	}
 	return text
+}
+
+// syncedCommits says for what the commits of conditions with LedgerSync have waited.
+func syncedCommits(c latency.Conditions) string {
+	if c.LedgerReplicaRTTNS == 0 {
+		return "commits synced"
+	}
+	return "commits synced and waiting for a replica " + units.Lease(c.LedgerReplicaRTTNS) + " away"
 }
 
 // rowName returns the name of a path in a table of a span.

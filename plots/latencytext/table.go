@@ -43,13 +43,19 @@ func summaryTable(r *latency.Record) (lines []string) {
 			heading = text.JoinNonEmpty("; ", heading, missedRTT(c.Subjects()))
 			groups = append(groups, text.RowGroup{Heading: heading, Rows: l.rows(c, c)})
 		}
-		if c := t.Synced; c.Entries != nil {
-			heading := text.JoinNonEmpty(", ", "commits synced", Rate(c.Conditions, latency.SpanJob), BeforeReconnection(t))
-			groups = append(groups, text.RowGroup{Heading: heading, Rows: l.rows(c, c)})
+		for _, c := range []latency.Comparison{t.Synced, t.Replicated} {
+			if c.Entries != nil {
+				heading := text.JoinNonEmpty(", ", syncedCommits(c.Conditions), Rate(c.Conditions, latency.SpanJob),
+					BeforeReconnection(t))
+				groups = append(groups, text.RowGroup{Heading: heading, Rows: l.rows(c, c)})
+			}
 		}
 		table := text.GroupedColumns(l.header(), groups)
 		network := text.JoinNonEmpty(", ", Network(r.Plan, t.Job.Network), BeforeReconnection(t))
 		lines = slices.Concat(lines, text.Wrap("", "  ", network+":"), []string{l.metrics(t, table[0])}, table)
+		if price := replicaPrice(t); price != "" {
+			lines = append(lines, text.Wrap("", "  ", price)...)
+		}
 	}
 	return lines
 }

@@ -69,6 +69,9 @@ func conditionsTag(c latency.Conditions) string {
 	if c.LedgerSync {
 		tag += ";ledger-sync=true"
 	}
+	if c.LedgerReplicaRTTNS > 0 {
+		tag += fmt.Sprintf(";ledger-replica-rtt=%d", c.LedgerReplicaRTTNS)
+	}
 	if c.JobRatePerS > 0 {
 		tag += ";job-rate=" + strconv.FormatFloat(c.JobRatePerS, 'f', -1, 64)
 	}

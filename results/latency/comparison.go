@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"math"
 	"slices"
+	"time"
 
 	"lockcost/results"
 	"lockcost/results/stats"
@@ -20,6 +21,9 @@ type Conditions struct {
 	// LedgerSync is set if the paths were measured a second time on the same network, with a ledger that syncs
 	// each commit to disk. That measurement has its own rate of whole jobs, and reports only their latency.
 	LedgerSync bool `json:"ledger_sync,omitempty"`
+	// LedgerReplicaRTTNS, if not 0, is the distance of a synchronous replica for which the commits waited as well. Such a
+	// measurement repeats the one that has only LedgerSync.
+	LedgerReplicaRTTNS int64 `json:"ledger_replica_rtt_ns,omitempty"`
 	// Repeated is set only in a record from before run/v11, if that has earlier rounds with the same other conditions.
 	Repeated bool `json:"repeated,omitempty"`
 }
@@ -45,14 +49,17 @@ func (c Conditions) RateOf(span SpanName) float64 {
 
 // suffix returns the end of a label, such as @ledger=1ms,synced.
 func (c Conditions) suffix() string {
-	switch network := c.Network.Suffix(); {
+	network, synced := c.Network.Suffix(), "synced"
+	if c.LedgerReplicaRTTNS > 0 {
+		synced += ",ledger-replica=" + time.Duration(c.LedgerReplicaRTTNS).String()
+	}
+	switch {
 	case !c.LedgerSync:
 		return network
 	case network == "":
-		return "@synced"
-	default:
-		return network + ",synced"
+		return "@" + synced
 	}
+	return network + "," + synced
 }
 
 // Comparison is a set of paths that were measured in the same rounds, under the same conditions. Costs and

@@ -9,6 +9,7 @@ type Table struct {
 	// Acquire and Job are the same comparison, unless a Scope says otherwise.
 	Acquire, Job Comparison
 	Synced       Comparison // the job with synced commits; it has no paths if that was not measured
+	Replicated   Comparison // like Synced, with commits that also wait for a replica
 	// Reconnected has the paths that wait for replicas, and the baseline, in the second state of the replica. It has none
 	// if only one state was measured.
 	Reconnected Comparison
@@ -28,6 +29,8 @@ func Tables(entries []Entry) (tables []Table) {
 		case c.Discarded(), c.LedgerSync && c.Network != tables[i].Job.Network: // the latter only decides an SLO
 		case c.Network != tables[i].Job.Network:
 			tables[i].Reconnected = c
+		case c.LedgerReplicaRTTNS > 0:
+			tables[i].Replicated = c
 		case c.LedgerSync:
 			tables[i].Synced = c
 		default:

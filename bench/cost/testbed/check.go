@@ -29,6 +29,7 @@ func (p Plan) CheckSettings() error {
 		experiment.ErrorIf(p.Rounds < 1, "--rounds %d: must be at least 1", p.Rounds),
 		p.CheckSize(p.comparisons()*(len(p.Paths)+1)),
 		experiment.ErrorIf(p.TTL < time.Millisecond, "--ttl %v: must be at least 1ms, the resolution of PX", p.TTL),
+		p.checkLedgerReplica(),
 		experiment.ErrorIf(p.LedgerSync && !p.Ledger, "--ledger-sync: requires a ledger"),
 		experiment.ErrorIf(p.LedgerSync && p.Durability == env.Strict, "--ledger-sync: --durability strict always syncs"),
 		experiment.ErrorIf(p.LedgerSync && !slices.ContainsFunc(p.Paths, isSubject),
@@ -85,7 +86,23 @@ func (p Plan) comparisons() (n int) {
 	if p.LedgerSync {
 		n++
 	}
+	if p.LedgerReplicaRTT > 0 {
+		n++
+	}
 	return n
+}
+
+func (p Plan) checkLedgerReplica() error {
+	const flag = "--ledger-replica-rtt"
+	if p.LedgerReplicaRTT == 0 {
+		return nil
+	}
+	return cmp.Or(
+		experiment.CheckRange(flag, p.LedgerReplicaRTT, minProxyRTT, p.OpTimeout/4), // a job may commit twice
+		experiment.ErrorIf(!p.Ledger, "%s: requires a ledger", flag),
+		experiment.ErrorIf(p.Keys > 0, "%s: not with --keys", flag),
+		experiment.ErrorIf(p.Durability == env.Strict, "%s: not with --durability strict; it turns fsync on itself", flag),
+	)
 }
 
 func (p Plan) checkPathNeeds() error {

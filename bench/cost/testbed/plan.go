@@ -62,6 +62,9 @@ type Plan struct {
 	// LedgerSync measures the first network a second time, with a ledger that syncs each commit to disk. The
 	// rate is lowered so that the disk is not overloaded.
 	LedgerSync bool
+	// LedgerReplicaRTT, if not 0, gives the ledger a replica at that distance, and repeats the measurement of LedgerSync,
+	// which must be set, with commits that wait for it.
+	LedgerReplicaRTT time.Duration
 	// Nodes is how many servers to start for each lock service, by its name.
 	// Services that are missing here have their default number.
 	Nodes map[string]int
@@ -95,6 +98,7 @@ func (p Plan) Spec() env.Spec {
 	// The spec always includes Redis, even if no path locks there, because the ping control needs it.
 	spec := env.Spec{
 		Ledger: p.Ledger, Durability: p.Durability, RelaxedLedger: p.RelaxedLedger,
+		LedgerReplica: p.LedgerReplicaRTT > 0, LedgerReplicaRTT: p.LedgerReplicaRTT,
 		NoSnapshots: true, // Redis is nearly empty, so a snapshot would measure only this machine's disk
 	}
 	proxied := func(n results.Network) bool { return p.proxyRTTs(n) != results.Network{} }

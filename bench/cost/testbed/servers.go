@@ -144,6 +144,11 @@ func (s servers) open(ctx context.Context, c latency.Conditions, paths ...worklo
 	if err := s.configure(ctx, c.Network, paths...); err != nil {
 		return nil, err
 	}
+	if s.plan.LedgerReplicaRTT > 0 {
+		if err := s.Stack.LedgerReplica.WaitFor(ctx, c.LedgerReplicaRTTNS > 0); err != nil {
+			return nil, err
+		}
+	}
 	if s.plan.LedgerSync {
 		if err := env.SyncLedger(ctx, s.Stack, c.LedgerSync); err != nil {
 			return nil, err

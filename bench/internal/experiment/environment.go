@@ -102,6 +102,9 @@ func topology(servers []env.Server) string {
 		switch role := results.RoleOf(s.Name); role {
 		case results.RolePrimary, results.RoleLedger:
 			g.label += " " + string(role)
+			if s.Name == env.LedgerReplicaName {
+				g.label += " replica"
+			}
 		case results.RoleRedlock:
 			g.label = "independent " + g.label
 		case results.RoleReplica, results.RoleSentinel:

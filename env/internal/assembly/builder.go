@@ -24,6 +24,7 @@ type builder struct {
 	ledgerDSN     string
 	ledgerReplica *server // nil if the ledger has no replica
 	replication   *env.LedgerReplica
+	ledgerLink    *delayedLink // nil unless it adds an RTT to ledgerReplica
 	redlockNodes  []*server
 	ensembles     []*ensemble
 	network       *router // nil without network faults

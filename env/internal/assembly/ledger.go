@@ -30,9 +30,29 @@ func (b *builder) allocateLedger() {
 	}
 	b.ledger = b.allocate(inst, env.KindLedger, b.spec.LedgerService)
 	if b.spec.LedgerReplica {
-		inst := env.Instance{Name: "ledger-replica", Options: []string{"--server-id=2", "--relay-log=relay"}}
+		inst := env.Instance{Name: env.LedgerReplicaName, Options: []string{"--server-id=2", "--relay-log=relay"}}
 		b.ledgerReplica = b.allocate(inst, env.KindLedger, b.spec.LedgerService)
 	}
+}
+
+// startLedgerLink starts the proxy through which the ledger's replica reaches its primary, if it needs one. Its first
+// route only serves the calibration, because Redis answers a probe without a login.
+func (b *builder) startLedgerLink(ctx context.Context) error {
+	if b.spec.LedgerReplicaRTT == 0 {
+		return nil
+	}
+	b.ledgerLink = &delayedLink{router: b.newRouter("the ledger's replica", b.spec.Pin)}
+	b.ledgerLink.add("", b.primaries[0])
+	b.ledgerLink.add("", b.ledger)
+	return b.ledgerLink.start(ctx)
+}
+
+// ledgerUpstream returns the address at which the ledger's replica reaches its primary.
+func (b *builder) ledgerUpstream() string {
+	if b.ledgerLink == nil {
+		return b.ledger.Addr
+	}
+	return b.ledgerLink.Address("", b.ledger.Name)
 }
 
 // startLedger starts the ledger, if the stack has one.
@@ -65,7 +85,7 @@ func (b *builder) startLedger(ctx context.Context) error {
 	if err != nil || b.ledgerReplica == nil {
 		return err
 	}
-	b.replication, err = env.FollowBinlog(ctx, b.ledgerDSN, dsn(b.ledgerReplica), b.ledger.Addr, database, password)
+	b.replication, err = env.FollowBinlog(ctx, b.ledgerDSN, dsn(b.ledgerReplica), b.ledgerUpstream(), database, password)
 	return err
 }
 
@@ -86,7 +106,7 @@ func (b *builder) startPostgresLedger(ctx context.Context, password string) (err
 	if err := launch(b.ledger); err != nil || b.ledgerReplica == nil {
 		return err
 	}
-	b.ledgerReplica.Upstream = b.ledger.Addr
+	b.ledgerReplica.Upstream = b.ledgerUpstream()
 	if err := launch(b.ledgerReplica); err != nil { // it begins with a copy of the running primary
 		return err
 	}

@@ -52,6 +52,9 @@ func start(ctx context.Context, spec env.Spec, parent string, newHost func(strin
 	if err := b.startNetwork(ctx); err != nil {
 		return nil, err
 	}
+	if err := b.startLedgerLink(ctx); err != nil {
+		return nil, err
+	}
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
 	b.watch = func(srv *server) { srv.onExit(ctx, fail) }
@@ -71,6 +74,11 @@ func start(ctx context.Context, spec env.Spec, parent string, newHost func(strin
 			return nil, cause // the original failure, not the error of a server whose start was canceled
 		}
 		return nil, err
+	}
+	if b.ledgerLink != nil {
+		if err := b.ledgerLink.set(ctx, spec.LedgerReplicaRTT); err != nil {
+			return nil, err
+		}
 	}
 	return b.describe(), nil
 }

@@ -141,7 +141,7 @@ func CPUTimes(round latency.Round) (lock, primary, ledger float64) {
 	for name, ns := range round.CPUNS {
 		switch results.RoleOf(name) {
 		case results.RoleLedger:
-			ledger = ns
+			ledger += ns // it may have a replica
 		case results.RolePrimary:
 			lock, primary = lock+ns, max(primary, ns)
 		default:

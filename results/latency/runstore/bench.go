@@ -195,5 +195,8 @@ func BenchName(e latency.Entry, metric latency.SpanName) string {
 	if e.LedgerSync {
 		name += "/ledger-sync=true"
 	}
+	if e.LedgerReplicaRTTNS > 0 {
+		name += fmt.Sprintf("/ledger-replica-rtt=%v", time.Duration(e.LedgerReplicaRTTNS))
+	}
 	return name
 }

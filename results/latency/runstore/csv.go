@@ -54,6 +54,9 @@ func csvRow(e analysis.Row, span latency.SpanName, at results.Percentile) []stri
 	if e.LedgerSync { // its network also has rows without synced commits
 		metric += "_synced"
 	}
+	if e.LedgerReplicaRTTNS > 0 {
+		metric += "_replicated"
+	}
 	if e.ReplicaNagle { // a sweep has the same RTTs without it
 		metric += "_nagle"
 	}
