@@ -164,6 +164,9 @@ func (p Plan) Validate() error {
 		experiment.ErrorIf(p.Retries > 0 && p.RetryDelayNS == 0, "--retry-delay 0: for no retries, set --retries 0"),
 		count("crashes-per-year", p.CrashesPerYear), count("planned-failovers-per-year", p.PlannedFailoversPerYear),
 		count("kills-per-year", p.KillsPerYear), count("resets-per-year", p.ResetsPerYear),
+		count("ledger-failovers-per-year", p.LedgerFailoversPerYear), within("ledger-lag", p.LedgerLagNS, 0, maxTime),
+		experiment.ErrorIf(p.LedgerFailoversPerYear > 0 && p.LedgerLagNS == 0,
+			"--ledger-failovers-per-year: needs --ledger-lag"),
 		count("lost-replies-per-million", p.LostRepliesPerMillion),
 		within("replication-lag", p.ReplicationLagNS, 0, maxTime),
 		within("client-rtt", p.ClientRTTNS, 0, maxRTT), within("replica-rtt", p.ReplicaRTTNS, 0, maxRTT),
@@ -178,7 +181,8 @@ func (p Plan) Validate() error {
 	); err != nil {
 		return err
 	}
-	return cmp.Or(p.timing().Validate(), p.matrix(p.Paths).Validate(), p.cost().Check(), p.capacity().Check())
+	return cmp.Or(p.timing().Validate(), p.allFaults().Validate(), p.cost().Check(), p.capacity().Check(),
+		p.ledgerReplica().Check())
 }
 
 // checkHotKeys validates the flags for hot keys. It rejects a load under which jobs would arrive at a key
@@ -265,6 +269,16 @@ func (p Plan) cost() cost.Plan {
 	return c
 }
 
+// ledgerReplica returns the plan for the price of a synchronous replica, in a job with one commit. Only a P50 is
+// needed, and a low rate spares this machine's disk.
+func (p Plan) ledgerReplica() cost.Plan {
+	const rate = 100
+	c := p.run(builtIn("conditional"), rate)
+	c.LedgerSync, c.LedgerReplicaRTT, c.JobRate = true, time.Duration(p.LedgerReplicaRTTNS), rate
+	c.AcquireTimeout, c.Rounds, c.Duration = 0, 3, time.Second
+	return c
+}
+
 // swept returns the paths whose capacity is measured: the remedies, and the service's own way of sending WAIT. The
 // recommended design takes the place of the insert after the payment, which needs what the plain lock does.
 func (p Plan) swept() []workloads.Path {
@@ -329,6 +343,19 @@ func (p Plan) matrix(paths []workloads.Path) failover.Plan {
 	f.Scenarios = slices.DeleteFunc(failover.Core(f.Topology, paths), func(s failover.Scenario) bool {
 		return s.Needs.Replicas > p.Replicas
 	})
+	return f
+}
+
+// allFaults returns the matrix of the service's designs. Those with the lock and all safeguards also get a trial with a
+// synchronous replica of the ledger, which could not save the others.
+func (p Plan) allFaults() failover.Plan {
+	f, sync := p.matrix(p.Paths), failover.StrictReplica()
+	sync.Only = func(path workloads.Path) bool {
+		return path.Service() != nil && path.Guarded() && (path.StoresIntent() || p.DatabaseOnly)
+	}
+	if slices.ContainsFunc(p.Paths, sync.Only) {
+		f.Scenarios = append(f.Scenarios, sync)
+	}
 	return f
 }
 

@@ -30,11 +30,12 @@ const (
 	timingDir    = "timing"
 	costDir      = "cost"
 	hotKeysDir   = "hot-keys"
+	replicaDir   = "ledger-replica"
 )
 
 // Subdirs returns the names of the directories that Run may create beside the record.
 func Subdirs() []string {
-	return []string{sweepDir, screeningDir, matrixDir, timingDir, costDir, hotKeysDir}
+	return []string{sweepDir, screeningDir, matrixDir, timingDir, costDir, hotKeysDir, replicaDir}
 }
 
 // review holds the state of one call of Run.
@@ -68,6 +69,8 @@ var capacityStage = stage{"how much load each remedy can take", 200, 200, (*revi
 
 var hotKeyStage = stage{"waiting for the hot keys", 40, 60, (*review).measureHotKeys}
 
+var replicaStage = stage{"what a synchronous replica costs", 30, 30, (*review).priceReplica}
+
 // Run runs a valid plan on servers that it starts. Each stage saves its measurements in a subdirectory of
 // dir, from which a later call resumes. The returned review is nil if Run fails before the first stage.
 func Run(
@@ -94,6 +97,9 @@ func Run(
 	}
 	if plan.Keys > 0 {
 		stages = append(slices.Clip(stages), hotKeyStage)
+	}
+	if plan.LedgerReplicaRTTNS > 0 { // last, because its disk writes can disturb whatever follows
+		stages = append(slices.Clip(stages), replicaStage)
 	}
 	for i, s := range stages {
 		if err := dir.Save(r.record); err != nil {
@@ -211,6 +217,17 @@ func (r *review) measureHotKeys(ctx context.Context) error {
 	return nil
 }
 
+func (r *review) priceReplica(ctx context.Context) error {
+	plan := r.plan.ledgerReplica()
+	run, err := r.run(ctx, replicaDir, plan)
+	if err != nil {
+		return err
+	}
+	r.record.LedgerReplica = analysis.PriceOfReplica(latency.Tables(run.Entries)[0], plan.Paths[0].Label())
+	r.record.Anomalies = append(r.record.Anomalies, run.Anomalies...)
+	return nil
+}
+
 // measureCapacity comes first, because it is the only stage that needs the driver to have CPUs of its own.
 func (r *review) measureCapacity(ctx context.Context) error {
 	defer placement.Unpin()
@@ -247,13 +264,19 @@ func (r *review) screen(ctx context.Context) error {
 }
 
 func (r *review) testSafety(ctx context.Context) (err error) {
-	if r.matrix, err = r.trials(ctx, matrixDir, r.plan.matrix(r.plan.Paths)); err != nil {
+	if r.matrix, err = r.trials(ctx, matrixDir, r.plan.allFaults()); err != nil {
 		return err
 	}
 	record := r.record
 	record.Environment = r.matrix.Environment
 	for _, d := range record.Designs() {
 		d.Safety = safety.RowOf(d.Path, r.matrix)
+		for _, s := range r.matrix.Scenarios {
+			if s.ID() == failover.StrictReplica().Label() && s.PathLabel() == d.Path {
+				d.SyncReplica = new(safety.CellOf(&s))
+				d.SyncReplica.Tested = s.Conclusive() != nil
+			}
+		}
 	}
 	// No trial lasts until the provider has forgotten a key, so passing them all does not replace the intent.
 	if record.Passes(&record.Today) && !record.AddsIntent() {

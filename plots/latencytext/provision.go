@@ -46,8 +46,7 @@ func (s Sweep) Provision() text.Section {
 		func(n analysis.Needs) float64 { return n.CommitsPerS }, units.Rate)
 	if s.Plan.CallsProvider || s.Review && s.Work == "" ||
 		s.Plan.Effect == latency.EffectCharge && slices.ContainsFunc(s.Capacity, s.storesIntent) {
-		add(qualified(s, "provider calls a second", s.storesIntent),
-			func(n analysis.Needs) float64 { return n.ProviderCallsPerS }, units.Rate)
+		add(s.callsName, func(n analysis.Needs) float64 { return n.ProviderCallsPerS }, units.Rate)
 	}
 	add(qualified(s, "Redis CPU, of one core", func(c latency.Capacity) results.Role { return c.Redis }),
 		func(n analysis.Needs) float64 { return n.RedisCPURatio }, cpu)
@@ -72,6 +71,15 @@ func (s Sweep) jobName(c latency.Capacity) string {
 		return "an intent made in the job"
 	}
 	return s.Name(c)
+}
+
+// callsName names the row of a path's calls to the provider. An intent takes one wherever it is made.
+func (s Sweep) callsName(c latency.Capacity) string {
+	const name = "provider calls a second"
+	if s.Review && s.storesIntent(c) {
+		return name + " with an intent, wherever it is made"
+	}
+	return qualified(s, name, s.storesIntent)(c)
 }
 
 func (s Sweep) storesIntent(c latency.Capacity) bool { return s.Form(c).Intent }

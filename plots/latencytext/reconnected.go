@@ -39,6 +39,15 @@ func (s Sweep) reconnectionAdvice(missed []latency.Capacity) string {
 	return "It is missed by " + s.list(paths) + " " + advice
 }
 
+// beforeReconnection continues a review's cell with the result of a fast replica, on which upgradeAdvice rests. It
+// returns "" if there is none.
+func (s Sweep) beforeReconnection(c latency.Capacity, series latency.Series, rate float64) string {
+	if !s.Review || series != latency.SeriesLock || c.NoDelay.At(rate).RatePerS != rate {
+		return ""
+	}
+	return "; with a fast replica " + stepCell(c.NoDelay, rate, s.SLO(series))
+}
+
 // stateNote explains the states of the replica in a sweep that has simulated the slow one, and is otherwise "".
 func (s Sweep) stateNote() string {
 	const slow = "A slow replica lacks TCP_NODELAY, so Nagle's algorithm holds back its answers to WAIT until the " +

@@ -105,7 +105,7 @@ func (s Sweep) verdicts(series latency.Series) [][]string {
 		for _, rate := range s.Plan.Sweep.RatesPerS {
 			cell, step := stepCell(c.Ladder(series), rate, slo), c.Ladder(series).At(rate)
 			if step.Reconnected && step.RatePerS == rate && step.Outcome == latency.SLOMissed {
-				cell += " (reconnected)"
+				cell += " (reconnected" + s.beforeReconnection(c, series, rate) + ")"
 			}
 			row = append(row, cell)
 		}

@@ -156,11 +156,11 @@ func (r review) traffic() string {
 
 // answers returns the answers that come from the faults.
 func (r review) answers() []text.Section {
-	return []text.Section{
+	return append([]text.Section{
 		{Title: "Can we lose a lock?", Lead: []string{text.JoinNonEmpty(" ", r.canLose(), r.openFaults())}},
 		{Title: "What do we change?", Lead: []string{text.JoinNonEmpty(" ", r.whatToChange(), r.outlastLock())}},
 		{Title: "What does the change cost?", Lead: []string{r.whatItCosts()}},
-	}
+	}, r.databaseFailover()...)
 }
 
 // classes returns the fault classes that can happen to the service.
@@ -204,16 +204,8 @@ func (r review) openFaults() string {
 	return "The trials of " + nouns(open, "and") + " were inconclusive."
 }
 
-// safest returns the design that has both the safeguards and the lock.
-func (r review) safest() *assessment.Design {
-	if r.Changed != nil {
-		return r.Changed
-	}
-	return &r.Today
-}
-
 func (r review) whatToChange() string {
-	best := r.safest()
+	best := r.Safest()
 	switch {
 	case r.Service.NoProviderKeys:
 		return "Unless the provider supports idempotency keys, no design pays exactly once. We can pay at most once if " +

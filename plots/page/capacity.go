@@ -108,17 +108,17 @@ func (r review) code() text.Section {
 
 // lostRecords returns the rows about the faults in which even the safest design can lose the record of a payment.
 func (r review) lostRecords() (rows [][]string) {
-	if r.Service.NoProviderKeys || r.Fails(r.safest()) { // the recommendation is then not that design
+	if r.Service.NoProviderKeys || r.Fails(r.Safest()) { // the recommendation is then not that design
 		return nil
 	}
 	then := "a paid order can turn back to unpaid"
 	if !r.Service.DatabaseOnly {
 		then += ", so we must reconcile with the provider"
 	}
-	if faults := r.safest().Safety.With(safety.PaidNotRecorded); faults != nil {
+	if faults := r.Safest().Safety.With(safety.PaidNotRecorded); faults != nil {
 		rows = append(rows, []string{"in " + nouns(faults, "or"), then})
 	}
-	if slices.Contains(slices.Concat(r.Untestable, r.Untested(r.safest())), safety.ClassLedgerFailover) {
+	if slices.Contains(slices.Concat(r.Untestable, r.Untested(r.Safest())), safety.ClassLedgerFailover) {
 		rows = append(rows, []string{"in a database failover (not tested)", then})
 	}
 	return rows
@@ -128,7 +128,7 @@ var harms = map[safety.Event]string{safety.ChargedTwice: "a second charge", safe
 
 // recommendation says what the trials support. It names every change that the second sheet asks for.
 func (r review) recommendation() string {
-	best := r.safest()
+	best := r.Safest()
 	var first string
 	switch {
 	case r.Service.NoProviderKeys:
@@ -167,7 +167,7 @@ func (r review) furtherChanges() string {
 
 // shortfall warns if the lock or the guard of the safest design has not met the SLO in the sweep, or returns "".
 func (r review) shortfall() string {
-	s, form := r.sweep(), results.Form{Lock: results.SetNX, Guard: r.safest().Guard, Intent: r.safest().Intent}
+	s, form := r.sweep(), results.Form{Lock: results.SetNX, Guard: r.Safest().Guard, Intent: r.Safest().Intent}
 	if form.Intent || form.Guard != results.GuardUnique && form.Guard != results.GuardMarker {
 		form.Guard = results.GuardConditional
 	}

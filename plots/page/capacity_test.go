@@ -133,7 +133,7 @@ func TestSave_FirstSheet(t *testing.T) {
 
 		"It is missed after the replica has reconnected. On Redis 8.12": missAfterReconnection,
 		"All but SETNX then WAIT meet":                                  missAfterReconnection,
-		"| 89 ms missed (reconnected) |":                                missAfterReconnection,
+		"| 89 ms missed (reconnected; with a fast replica ":             missAfterReconnection,
 		"(Redis before 8.12; always on Valkey 8.1+)":                    missAfterReconnection,
 
 		"| on 6 instances | at 1,000/s | at 3,000/s |": func(*assessment.Review) {},

@@ -19,6 +19,7 @@ var causes = map[assessment.Cause]struct{ row, noun, plural string }{
 	},
 	assessment.CausePlannedFailover: {"Redis has a planned failover", "a planned failover of Redis", "planned failovers"},
 	assessment.CauseCrash:           {"Redis crashes", "a crash of Redis", "crashes of Redis"},
+	assessment.CauseLedgerFailover:  {"The database fails over", "a failover of the database", "failovers of the database"},
 	assessment.CauseShortLease:      {"", "", "payments that outlast the TTL"},
 	assessment.CauseReplyLost:       {"", "", "lost replies"},
 }
@@ -31,6 +32,8 @@ func (r review) causeName(cause assessment.Cause) string {
 			r.assumed(setting(s.ReplicationLagNS), "replication-lag"))
 	case cause == assessment.CausePlannedFailover && r.otherClientsMayStay():
 		return causes[cause].row + ", with a client like go-redis"
+	case cause == assessment.CauseLedgerFailover && s.LedgerLagNS > 0:
+		return causes[cause].row + " with its replica " + setting(s.LedgerLagNS) + " behind"
 	case cause == assessment.CauseShortLease:
 		return "Payments of " + r.longestHold() + " outlast the TTL"
 	case cause == assessment.CauseReplyLost && s.LostRepliesPerMillion == 0:
@@ -50,6 +53,9 @@ func (r review) harm(risk assessment.Risk) string {
 	if risk.Unknown {
 		return "inconclusive"
 	}
+	if r.lacksLag(risk) {
+		return "depends on its replica's lag"
+	}
 	return r.counts(risk.Twice.Sum(), risk.Unrecorded.Sum(), "")
 }
 
@@ -66,7 +72,11 @@ func (r review) counts(twice, unrecorded float64, unit string) string {
 		parts = append(parts, amount(twice)+unit+" "+r.twice())
 	}
 	if unrecorded > twice/20 {
-		parts = append(parts, amount(unrecorded)+unit+" paid but not recorded")
+		lost := " paid but not recorded"
+		if r.Service.DatabaseOnly {
+			lost = " not recorded"
+		}
+		parts = append(parts, amount(unrecorded)+unit+lost)
 	}
 	if parts == nil {
 		return "none"
@@ -138,6 +148,9 @@ func (r review) reason(risk assessment.Risk) string {
 		}
 		return lost + "That matters only if an order is requested again after the outage of " + rounded(t.CrashOutageNS) +
 			", while its payment is still in progress."
+	case assessment.CauseLedgerFailover:
+		return "Records that have not reached an asynchronous replica are lost. Their callers were told of a success, and " +
+			"do not retry. Orders that fail during the outage are not counted."
 	case assessment.CauseShortLease:
 		return "If a lock is not renewed, it expires during a slow payment, and a request that arrives then pays again."
 	}

@@ -58,11 +58,15 @@ func (r review) cost() text.Section {
 				"That is an fsync, plus a second one with a synced binary log and a round trip with a synchronous replica.",
 		},
 	}
+	leftOut := 0.0
+	for _, remedy := range r.Costs() {
+		leftOut = max(leftOut, remedy.LeftOutRatio)
+	}
 	if slices.ContainsFunc(r.Costs(), func(remedy *assessment.Remedy) bool { return remedy.Disturbed }) {
 		section.Notes = append(section.Notes, "The test machine stayed busy, so the costs at P99 are probably too high.")
-	} else if plain := r.Remedies[0]; plain.LeftOutRatio > 0.01 {
-		section.Notes = append(section.Notes, "The costs leave out "+units.Percent(plain.LeftOutRatio)+
-			" of the samples, which were taken while the test machine was disturbed.")
+	} else if leftOut > 0.01 {
+		section.Notes = append(section.Notes, "This table has a test of its own, which leaves out up to "+
+			units.Percent(leftOut)+" of a remedy's samples, because the test machine was disturbed.")
 	}
 	inJob, hasIntent := r.remedy(results.FormOf("intent", false))
 	if hasIntent {

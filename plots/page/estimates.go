@@ -37,6 +37,9 @@ func (r review) worst() string {
 		if slices.ContainsFunc(r.Today.Risks, func(risk assessment.Risk) bool { return risk.Unknown }) {
 			return "That is unknown."
 		}
+		if slices.ContainsFunc(r.Today.Risks, r.lacksLag) {
+			return "By our estimate, none of the events that we could count harms an order with our traffic."
+		}
 		return "By our estimate, none of the events below harms an order with our traffic."
 	case 1:
 		subject = "The worst single event is "
@@ -52,10 +55,15 @@ func (r review) unknownRisks() string {
 			unknown = append(unknown, causes[risk.Cause].plural)
 		}
 	}
-	if unknown == nil {
-		return ""
+	lag := ""
+	if slices.ContainsFunc(r.Today.Risks, r.lacksLag) {
+		lag = "A failover of the database is not counted, since we have not given its replica's lag."
 	}
-	return "The trials were inconclusive for " + text.List(unknown, "and") + ", which may do more harm."
+	if unknown == nil {
+		return lag
+	}
+	return text.JoinNonEmpty(" ",
+		"The trials were inconclusive for "+text.List(unknown, "and")+", which may do more harm.", lag)
 }
 
 // decisiveInputs returns, as clauses, the inputs without which an event would do less than half of its harm. If there
@@ -69,6 +77,7 @@ func (r review) decisiveInputs(event assessment.Risk) (clauses []string) {
 		remove func(*safety.Application)
 	}{
 		{lag, func(s *safety.Application) { s.ReplicationLagNS = 0 }},
+		{"the database's replica is " + setting(s.LedgerLagNS) + " behind", func(s *safety.Application) { s.LedgerLagNS = 0 }},
 		{r.slowPayments(), func(s *safety.Application) { s.SlowRatio = 0 }},
 		{duplicates, func(s *safety.Application) { s.DuplicateRatio = 0 }},
 	} {
@@ -120,7 +129,7 @@ func (r review) yearly() string {
 	given, partial := false, false
 	for _, risk := range r.Today.Risks {
 		if risk.PerYear == 0 || risk.Unknown {
-			partial = partial || risk.Orders() > 0 || risk.Unknown
+			partial = partial || risk.Orders() > 0 || risk.Unknown || r.lacksLag(risk)
 			continue
 		}
 		if risk.Orders() > 0 {

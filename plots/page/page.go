@@ -184,9 +184,9 @@ func marked(cell string) template.HTML {
 
 // shade returns the class in page.css for a cell of the capacity, the matrix or the timeline.
 func shade(cell string) string {
+	cell, _, _ = strings.Cut(cell, " (reconnected")
 	switch {
-	case strings.HasPrefix(cell, "**"), cell == latencytext.Overloaded,
-		strings.HasSuffix(strings.TrimSuffix(cell, " (reconnected)"), string(latency.SLOMissed)):
+	case strings.HasPrefix(cell, "**"), cell == latencytext.Overloaded, strings.HasSuffix(cell, string(latency.SLOMissed)):
 		return "bad"
 	case cell == "":
 		return "empty"

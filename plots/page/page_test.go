@@ -247,7 +247,7 @@ func TestSave_WorkOfTheChange(t *testing.T) {
 	got := markdownOf(t, reference(t))
 	for _, want := range []string{
 		`commits a second with .*intent made in the job \| 2,000 \| 6,000 \|`,
-		`calls a second with .*intent made in the job \| 2,000 \| 6,000 \|`,
+		`calls a second with an intent, wherever it is made \| 2,000 \| 6,000 \|`,
 		`intent made in the job \| no \| [^|]* \+ 1 provider call \| [^|]* \+ 1 provider call \| \+1 \| \+1 \| \+1 \|\n`,
 		`1 extra round trip, 1 extra commit and 1 extra call .* at only 250 orders a second`,
 	} {

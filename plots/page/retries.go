@@ -16,7 +16,7 @@ func (r review) lastRequest() time.Duration {
 
 // leftByKill returns how many orders are left unfinished if all instances are killed, even with the safest design.
 func (r review) leftByKill() float64 {
-	best := r.safest()
+	best := r.Safest()
 	lease := time.Duration(best.LeaseNS)
 	switch {
 	case r.Fails(best), r.Service.NoProviderKeys:
@@ -33,7 +33,7 @@ func (r review) retryAdvice() (advice, detail string) {
 	if r.leftByKill() == 0 {
 		return "", ""
 	}
-	s, best, work := r.Service, r.safest(), r.sweep().WorkName()
+	s, best, work := r.Service, r.Safest(), r.sweep().WorkName()
 	retry, slowest, flag := "retry unfinished orders", s.HoldNS, "hold"
 	if s.Retries == 0 || s.InProcessRetries {
 		retry += " from a durable queue"
@@ -54,7 +54,7 @@ func (r review) retryAdvice() (advice, detail string) {
 // outlastLock returns retryAdvice with its reason.
 func (r review) outlastLock() string {
 	advice, detail := r.retryAdvice()
-	advice, best := text.JoinNonEmpty(" ", advice, detail), r.safest()
+	advice, best := text.JoinNonEmpty(" ", advice, detail), r.Safest()
 	reason := "Our retries end after " + r.assumed(setting(int64(r.lastRequest())), "retries")
 	switch {
 	case advice == "":

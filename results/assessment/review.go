@@ -2,6 +2,7 @@
 package assessment
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -34,7 +35,7 @@ type Review struct {
 	Changed *Design `json:"changed,omitempty"`
 	// Unlocked has those safeguards, and no lock. It is nil if the provider has no idempotency keys.
 	Unlocked *Design `json:"unlocked,omitempty"`
-	// Untestable lists the faults that cannot be injected into the service's kind of servers.
+	// Untestable is set only in stored reviews. It lists the faults that could not be injected into their servers.
 	Untestable []safety.FaultClass `json:"untestable,omitempty"`
 
 	Times FailoverTimes `json:"failover_times"` // of today's lock client
@@ -45,6 +46,10 @@ type Review struct {
 	// IntentStored is the job of a service that stores the intent when it creates the order, which is then the
 	// conditional UPDATE alone. It has only a cost, and is nil if that was not measured.
 	IntentStored *Remedy `json:"intent_stored,omitempty"`
+
+	// LedgerReplica is the price of a synchronous replica for a job with one commit. It is nil if the service has no
+	// LedgerReplicaRTTNS, or if the measurement was inconclusive.
+	LedgerReplica *analysis.ReplicaPrice `json:"ledger_replica,omitempty"`
 
 	// Sweep is the record of the remedies' capacity, without its Entries. SweepGiven is set if it was measured apart from
 	// the review, with settings of its own.
@@ -93,6 +98,9 @@ func (r *Review) Costs() (all []*Remedy) {
 	return all
 }
 
+// Safest returns the design that has both the safeguards and the lock.
+func (r *Review) Safest() *Design { return cmp.Or(r.Changed, &r.Today) }
+
 // AddsIntent reports whether the change adds a stored payment intent.
 func (r *Review) AddsIntent() bool { return r.Changed != nil && r.Changed.Intent && !r.Today.Intent }
 
@@ -122,6 +130,12 @@ func (r *Review) Problems() (all []string) {
 	if r.Times.Crashes == 0 || r.Times.PlannedFailovers == 0 {
 		all = append(all, "the duration of a failover could not be measured")
 	}
+	if cell := r.Safest().SyncReplica; cell != nil && !cell.Tested {
+		all = append(all, "the trial of a synchronous replica was inconclusive")
+	}
+	if r.Service.LedgerReplicaRTTNS > 0 && r.LedgerReplica == nil {
+		all = append(all, "the cost of a synchronous replica could not be measured")
+	}
 	if r.HotKeyBusy || slices.ContainsFunc(r.Costs(), func(remedy *Remedy) bool { return remedy.Problem != "" }) {
 		all = append(all, "the measuring machine was too busy for the latencies")
 	}
@@ -149,6 +163,8 @@ type Design struct {
 
 	Safety safety.Row `json:"safety"`
 	Risks  []Risk     `json:"risks"`
+	// SyncReplica is what a failover of the ledger does if its replica is strictly synchronous. It is nil if not tried.
+	SyncReplica *safety.Cell `json:"sync_replica,omitempty"`
 }
 
 // Remedy is what one remedy costs, and whether it stops a second payment.
@@ -174,7 +190,7 @@ func (r *Remedy) SetCost(row analysis.Row) {
 			r.Cost[at] = cost
 		}
 	}
-	r.LeftOutRatio = analysis.LeftOutRatio(e, latency.SpanJob)
+	r.LeftOutRatio = analysis.LeftOutRatio(e, latency.Metrics...)
 	if problem := analysis.ProblemOf(e, latency.SpanJob); problem != nil {
 		r.Problem = problem.Kind
 	}

@@ -12,12 +12,13 @@ import (
 // Cause is something that makes a service charge twice, or leaves a paid order unrecorded.
 type Cause string
 
-// The causes. The first four are events, and the others happen all the time.
+// The causes. The first five are events, and the others happen all the time.
 const (
 	CauseKill            Cause = "kill"  // all instances are killed at once
 	CauseReset           Cause = "reset" // all connections to the provider are reset
 	CausePlannedFailover Cause = "planned-failover"
-	CauseCrash           Cause = "crash" // of the Redis primary, with Application.ReplicationLagNS
+	CauseCrash           Cause = "crash"           // of the Redis primary, with Application.ReplicationLagNS
+	CauseLedgerFailover  Cause = "ledger-failover" // with Application.LedgerLagNS
 	CauseShortLease      Cause = "short-lease"
 	CauseReplyLost       Cause = "reply-lost"
 )
@@ -181,9 +182,9 @@ func RisksOf(s safety.Application, d Design, times FailoverTimes) []Risk {
 		}
 	}
 	if s.DatabaseOnly { // an interrupted job is rolled back
-		return []Risk{m.plannedFailover(), m.crash(), m.shortLease()}
+		return []Risk{m.plannedFailover(), m.crash(), m.ledgerFailover(), m.shortLease()}
 	}
-	return []Risk{m.kill(), m.reset(), m.plannedFailover(), m.crash(), m.shortLease(), m.lostReply()}
+	return []Risk{m.kill(), m.reset(), m.plannedFailover(), m.crash(), m.ledgerFailover(), m.shortLease(), m.lostReply()}
 }
 
 // RisksWithLongerRetries is like RisksOf for a service whose retries come from a durable queue, and outlast its slowest
@@ -313,6 +314,14 @@ func (m riskModel) crash() Risk {
 		last, _ := k.lastAttempt(m.wait, k.payment)
 		r.Twice.add(k.rate, min(lost, last-outage))
 	}
+	return r
+}
+
+// ledgerFailover loses the records that have not reached the replica, whatever the design. Their callers were told of
+// a success, and so do not retry. It has no terms if the lag is unknown.
+func (m riskModel) ledgerFailover() Risk {
+	r := Risk{Cause: CauseLedgerFailover, PerYear: m.LedgerFailoversPerYear}
+	r.Unrecorded.add(m.RatePerS, time.Duration(m.LedgerLagNS))
 	return r
 }
 

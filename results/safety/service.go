@@ -25,6 +25,10 @@ type Application struct {
 	LedgerRTTNS  int64 `json:"ledger_rtt_ns"`
 	// ReplicationLagNS is how far the replica is behind when the primary crashes.
 	ReplicationLagNS int64 `json:"replication_lag_ns"`
+	// LedgerLagNS is how far the ledger's replica is behind when it takes over, and LedgerReplicaRTTNS the distance of a
+	// synchronous one whose price is wanted. Each is 0 if the user has not said.
+	LedgerLagNS        int64 `json:"ledger_lag_ns,omitempty"`
+	LedgerReplicaRTTNS int64 `json:"ledger_replica_rtt_ns,omitempty"`
 
 	TTLNS            int64 `json:"ttl_ns"`
 	AcquireTimeoutNS int64 `json:"acquire_timeout_ns"` // 0 for one attempt
@@ -40,6 +44,7 @@ type Application struct {
 	PlannedFailoversPerYear float64 `json:"planned_failovers_per_year,omitempty"`
 	KillsPerYear            float64 `json:"kills_per_year,omitempty"`  // kills of all instances at once
 	ResetsPerYear           float64 `json:"resets_per_year,omitempty"` // resets of all connections to the provider
+	LedgerFailoversPerYear  float64 `json:"ledger_failovers_per_year,omitempty"`
 	LostRepliesPerMillion   float64 `json:"lost_replies_per_million,omitempty"`
 
 	// Defaults are the names of the flags that the user has not set.

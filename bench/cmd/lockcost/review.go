@@ -97,6 +97,8 @@ func (f *reviewFlags) flags(c *cobra.Command) {
 		set.Float64Var(&p.PlannedFailoversPerYear, "planned-failovers-per-year", 0, "planned failovers of Redis")
 		set.Float64Var(&p.CrashesPerYear, "crashes-per-year", 0, "crashes of the Redis primary")
 		duration(set, &p.ReplicationLagNS, "replication-lag", "how far the replica is behind in such a crash")
+		set.Float64Var(&p.LedgerFailoversPerYear, "ledger-failovers-per-year", 0, "failovers of the database")
+		duration(set, &p.LedgerLagNS, "ledger-lag", "how far the database's replica is behind in such a failover")
 		set.Float64Var(&p.LostRepliesPerMillion, "lost-replies-per-million", 0,
 			"payments whose reply is lost despite the retries of the provider's library")
 	})
@@ -124,6 +126,8 @@ func (f *reviewFlags) flags(c *cobra.Command) {
 			"much as one shard does, and run lockcost failover --topology cluster")
 		downAfterFlag(set, (*time.Duration)(&p.DownAfterNS))
 		nagleFlag(set, &p.ReplicaNagle)
+		duration(set, &p.LedgerReplicaRTTNS, "ledger-replica-rtt",
+			"also measure what a synchronous replica of the database costs at this `RTT`")
 		f.programFlags(set)
 	})
 	replica := c.Flag(string(results.ReplicaRTT))

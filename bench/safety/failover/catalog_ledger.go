@@ -1,12 +1,21 @@
 package failover
 
 import (
+	"slices"
 	"time"
 
 	"lockcost/bench/safety/internal/client"
 	"lockcost/env"
 	"lockcost/results/safety"
 )
+
+const strictVariant = "sync-strict"
+
+// StrictReplica returns the failover of the ledger to a replica that is env.StrictlySynchronous.
+func StrictReplica() Scenario {
+	all := ledgerFailovers()
+	return all[slices.IndexFunc(all, func(s Scenario) bool { return s.Variant == strictVariant })]
+}
 
 // ledgerFailovers are the scenarios in which the ledger's replica is cut off, and later takes over.
 func ledgerFailovers() []Scenario {
@@ -31,7 +40,7 @@ func ledgerFailovers() []Scenario {
 	usual.After = append([]step{expireKeys}, async.After...)
 
 	strict := usual
-	strict.Variant = "sync-strict"
+	strict.Variant = strictVariant
 	strict.Summary = "like sync, but a commit's wait never ends: MariaDB and MySQL have AFTER_SYNC and the longest " +
 		"timeout, and PostgreSQL gets no cancel requests"
 	strict.Needs.LedgerProxy = true
