@@ -19,9 +19,11 @@ var causes = map[assessment.Cause]struct{ row, noun, plural string }{
 	},
 	assessment.CausePlannedFailover: {"Redis has a planned failover", "a planned failover of Redis", "planned failovers"},
 	assessment.CauseCrash:           {"Redis crashes", "a crash of Redis", "crashes of Redis"},
-	assessment.CauseLedgerFailover:  {"The database fails over", "a failover of the database", "failovers of the database"},
-	assessment.CauseShortLease:      {"", "", "payments that outlast the TTL"},
-	assessment.CauseReplyLost:       {"", "", "lost replies"},
+	assessment.CauseLedgerFailover: {
+		"The database fails over", "a failover of the database", "failovers of the database",
+	},
+	assessment.CauseShortLease: {"", "", "payments that outlast the TTL"},
+	assessment.CauseReplyLost:  {"", "", "lost replies"},
 }
 
 func (r review) causeName(cause assessment.Cause) string {

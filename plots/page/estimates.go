@@ -71,13 +71,14 @@ func (r review) unknownRisks() string {
 func (r review) decisiveInputs(event assessment.Risk) (clauses []string) {
 	s := r.Service
 	lag := "the replica is " + r.assumed(setting(s.ReplicationLagNS), "replication-lag") + " behind"
+	ledgerLag := "the database's replica is " + setting(s.LedgerLagNS) + " behind"
 	duplicates := r.assumed(share(s.DuplicateRatio), "duplicates") + " of the orders are requested twice"
 	for _, input := range []struct {
 		clause string
 		remove func(*safety.Application)
 	}{
 		{lag, func(s *safety.Application) { s.ReplicationLagNS = 0 }},
-		{"the database's replica is " + setting(s.LedgerLagNS) + " behind", func(s *safety.Application) { s.LedgerLagNS = 0 }},
+		{ledgerLag, func(s *safety.Application) { s.LedgerLagNS = 0 }},
 		{r.slowPayments(), func(s *safety.Application) { s.SlowRatio = 0 }},
 		{duplicates, func(s *safety.Application) { s.DuplicateRatio = 0 }},
 	} {
