@@ -148,7 +148,7 @@ func TestSave_FirstSheet(t *testing.T) {
 			steps := swept(r, "setnx").Lock
 			steps[0].LeftOutRatio, steps[0].Noise = 0.891, latency.Noise{DisturbedRatio: 0.891, OtherProcessesRatio: 0.1}
 		},
-		"| idempotent:provider-key=yes | not tested |": func(r *assessment.Review) {
+		"| insert after the payment + idempotency key | not tested |": func(r *assessment.Review) {
 			swept(r, "fencing").Name = "idempotent:provider-key=yes"
 		},
 		"for longer than the TTL of 15 s": func(r *assessment.Review) { r.Changed.Renews, r.Changed.LeaseNS = false, 15e9 },
