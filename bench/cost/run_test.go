@@ -270,6 +270,7 @@ func TestRun_LedgerSync(t *testing.T) {
 func TestRun_LedgerReplica(t *testing.T) {
 	t.Parallel()
 	envtest.Long(t)
+	envtest.Weekly(t)
 	const rtt = 100 * time.Millisecond
 	plan := runPlan(t, "setnx")
 	plan.Rate, plan.Rounds, plan.Ledger, plan.LedgerSync, plan.LedgerReplicaRTT = 50, 1, true, true, rtt
