@@ -17,8 +17,10 @@ type Spec struct {
 	// LedgerService, if not nil, is the PostgreSQL service to run as the ledger instead of
 	// MySQL or MariaDB. The ledger is a separate server from those in Services.
 	LedgerService *ServerKind
-	// LedgerReplica adds an asynchronous replica of a MySQL or MariaDB ledger.
+	// LedgerReplica adds an asynchronous replica of the ledger.
 	LedgerReplica bool
+	// LedgerReplicaRTT is added between the ledger and that replica. Its proxy is calibrated with Redis.
+	LedgerReplicaRTT time.Duration
 	// RedlockNodes is the number of additional standalone Redis servers.
 	RedlockNodes int
 	Services     Services // lock services other than Redis
@@ -97,8 +99,11 @@ func (s Spec) Check() error {
 			return err
 		}
 	}
-	if s.LedgerReplica && (!s.Ledger || s.LedgerService != nil) {
-		return errors.New("only a MySQL or MariaDB ledger can have a replica")
+	if s.LedgerReplica && !s.Ledger {
+		return errors.New("a replica of the ledger needs a ledger")
+	}
+	if s.LedgerReplicaRTT > 0 && (!s.LedgerReplica || s.NoRedis) {
+		return errors.New("an RTT to the ledger's replica needs that replica, and Redis")
 	}
 	if s.Delays && s.Network {
 		return errors.New("added RTTs and network faults are mutually exclusive")

@@ -133,7 +133,7 @@ func TestSave_FirstSheet(t *testing.T) {
 
 		"It is missed after the replica has reconnected. On Redis 8.12": missAfterReconnection,
 		"All but SETNX then WAIT meet":                                  missAfterReconnection,
-		"| 89 ms missed (reconnected) |":                                missAfterReconnection,
+		"| 89 ms missed (reconnected; with a fast replica ":             missAfterReconnection,
 		"(Redis before 8.12; always on Valkey 8.1+)":                    missAfterReconnection,
 
 		"| on 6 instances | at 1,000/s | at 3,000/s |": func(*assessment.Review) {},
@@ -148,7 +148,7 @@ func TestSave_FirstSheet(t *testing.T) {
 			steps := swept(r, "setnx").Lock
 			steps[0].LeftOutRatio, steps[0].Noise = 0.891, latency.Noise{DisturbedRatio: 0.891, OtherProcessesRatio: 0.1}
 		},
-		"| idempotent:provider-key=yes | not tested |": func(r *assessment.Review) {
+		"| insert after the payment + idempotency key | not tested |": func(r *assessment.Review) {
 			swept(r, "fencing").Name = "idempotent:provider-key=yes"
 		},
 		"for longer than the TTL of 15 s": func(r *assessment.Review) { r.Changed.Renews, r.Changed.LeaseNS = false, 15e9 },
