@@ -104,7 +104,9 @@ func (n *Namespace) LedgerFailover(ctx context.Context) (incidents []string) {
 	} else if !f.RefusedAt.IsZero() {
 		incidents = append(incidents, "the ledger refused a write at "+at)
 	}
-	if f.From != f.To {
+	if f.Restarted {
+		incidents = append(incidents, "the ledger has restarted, and is now "+f.To)
+	} else if f.From != f.To {
 		for _, writer := range []string{f.From, f.To} {
 			if !slices.Contains(n.writers, writer) {
 				n.writers = append(n.writers, writer)

@@ -60,6 +60,8 @@ func (s Sweep) subject(met, missed []latency.Capacity) string {
 		return "None"
 	case len(s.Capacity) == 1:
 		return s.list(met)
+	case len(missed) == 0 && len(s.Plan.NotRun) > 0:
+		return "All that were run"
 	case len(missed) == 0:
 		return "All of them"
 	case len(missed) < len(met):

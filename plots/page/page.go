@@ -100,6 +100,7 @@ func WriteText(w io.Writer, record *assessment.Review) error {
 
 // Save writes the page of a finished review into dir, as HTMLFile, MarkdownFile and FigureFile. It replaces
 // a page only if that is as lockcost wrote it. It gives any other a free name, and returns those even with an error.
+// If such a page shows another FigureFile, the new figure gets a number.
 func Save(record *assessment.Review, dir string) ([]Kept, error) {
 	r := review{record}
 	figure, err := plots.RateSVG(r.measuredSweep())
@@ -107,10 +108,11 @@ func Save(record *assessment.Review, dir string) ([]Kept, error) {
 		return nil, fmt.Errorf("drawing %s: %w", FigureFile, err)
 	}
 	var html, markdown bytes.Buffer
+	figureFile := figureName(dir, figure)
 	if err := r.writeHTML(&html, figure); err != nil {
 		return nil, fmt.Errorf("writing %s: %w", HTMLFile, err)
 	}
-	if err := r.writeMarkdown(&markdown); err != nil {
+	if err := r.writeMarkdown(&markdown, figureFile); err != nil {
 		return nil, fmt.Errorf("writing %s: %w", MarkdownFile, err)
 	}
 	if err := os.MkdirAll(dir, 0o755); err != nil {
@@ -119,10 +121,10 @@ func Save(record *assessment.Review, dir string) ([]Kept, error) {
 	keptHTML, htmlErr := writePage(filepath.Join(dir, HTMLFile), html.Bytes())
 	keptMarkdown, markdownErr := writePage(filepath.Join(dir, MarkdownFile), markdown.Bytes())
 	return append(keptHTML, keptMarkdown...),
-		errors.Join(htmlErr, markdownErr, disk.WriteFile(filepath.Join(dir, FigureFile), figure))
+		errors.Join(htmlErr, markdownErr, disk.WriteFile(filepath.Join(dir, figureFile), figure))
 }
 
-func (r review) writeMarkdown(w io.Writer) error {
+func (r review) writeMarkdown(w io.Writer, figureFile string) error {
 	for _, sheet := range [][]text.Section{r.firstPage(), append(r.secondPage(), r.chartTable())} {
 		if err := text.Markdown(w, sheet); err != nil {
 			return err
@@ -131,7 +133,7 @@ func (r review) writeMarkdown(w io.Writer) error {
 			return err
 		}
 	}
-	appendix := []text.Section{{Title: appendixTitle, Image: text.Image{File: FigureFile, Description: figureTitle}}}
+	appendix := []text.Section{{Title: appendixTitle, Image: text.Image{File: figureFile, Description: figureTitle}}}
 	for _, s := range r.appendix() {
 		appendix = append(appendix, s.Section)
 	}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"path/filepath"
 
 	"lockcost/results/disk"
 )
@@ -48,4 +49,25 @@ func writePage(path string, body []byte) (kept []Kept, err error) {
 		kept = []Kept{{path, to}}
 	}
 	return kept, disk.WriteFile(path, append(body, seal(body)...))
+}
+
+// figureName returns the name under which a figure replaces none that a kept page in dir shows.
+func figureName(dir string, figure []byte) string {
+	var kept []byte
+	names, _ := fs.Glob(os.DirFS(dir), "*.md") // the pattern is valid
+	for _, name := range names {
+		path := filepath.Join(dir, name)
+		if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
+			continue
+		}
+		if content, _ := disk.ReadResult(path); name != MarkdownFile || !sealed(content) {
+			kept = append(kept, content...)
+		}
+	}
+	for n, name := 2, FigureFile; ; n, name = n+1, fmt.Sprintf("review-%d.svg", n) {
+		old, err := disk.ReadResult(filepath.Join(dir, name))
+		if err != nil || bytes.Equal(old, figure) || !bytes.Contains(kept, []byte("("+name+")")) {
+			return name
+		}
+	}
 }

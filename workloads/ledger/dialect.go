@@ -18,6 +18,7 @@ type dialect struct {
 	insertIgnore string // format of an INSERT that skips existing rows
 	nowMicros    string // the server's clock, in microseconds since 1970
 	serverName   string // identifies the server; its address alone may not be unique
+	uptime       string // in seconds, or NULL if serverName is the same after a restart
 	warmUp       string // format that loads a table into a connection's caches; "" if not needed
 	// mint inserts a row into the table and returns its generated ID.
 	mint func(ctx context.Context, c *sql.Conn, table string) (int64, error)
@@ -36,6 +37,7 @@ var dialects = map[database.Engine]dialect{
 		insertIgnore: "INSERT IGNORE INTO %s",
 		nowMicros:    "TIMESTAMPDIFF(MICROSECOND, '1970-01-01', UTC_TIMESTAMP(6))",
 		serverName:   "CONCAT(@@hostname, ':', @@port, ' (server_id ', @@server_id, ')')",
+		uptime:       "NULL",
 		mint: func(ctx context.Context, c *sql.Conn, table string) (int64, error) {
 			result, err := c.ExecContext(ctx, "INSERT INTO "+table+" () VALUES ()")
 			if err != nil {
@@ -60,6 +62,7 @@ var dialects = map[database.Engine]dialect{
 		nowMicros:    "(extract(epoch FROM now()) * 1000000)::bigint",
 		serverName: `concat(coalesce(host(inet_server_addr()), 'localhost'), ':', current_setting('port'),
 			to_char(pg_postmaster_start_time() AT TIME ZONE 'UTC', '" (started "HH24:MI:SS.MS")"'))`,
+		uptime: "extract(epoch FROM clock_timestamp() - pg_postmaster_start_time())::float8",
 		warmUp: "SELECT * FROM %s ORDER BY 1 LIMIT 1",
 		mint: func(ctx context.Context, c *sql.Conn, table string) (id int64, err error) {
 			err = c.QueryRowContext(ctx, "INSERT INTO "+table+" DEFAULT VALUES RETURNING id").Scan(&id)

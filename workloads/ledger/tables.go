@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+	"time"
 
 	"lockcost/env/database"
 )
@@ -136,19 +137,23 @@ func (t *Tables) Commit(ctx context.Context) error {
 	return t.exec(ctx, "UPDATE "+t.tables.accounts+" SET fence = fence + 1 WHERE id = 0") // see checkReadBack
 }
 
-// findWriter returns the name of the server that takes the writes. It asks for the name in a transaction that has
+// findWriter returns the server that takes the writes. It asks for the name in a transaction that has
 // already written, because no proxy sends such a transaction to a replica.
-func (t *Tables) findWriter(ctx context.Context) (name string, err error) {
+func (t *Tables) findWriter(ctx context.Context) (w writer, err error) {
 	tx, err := t.pool.BeginTx(ctx, nil)
 	if err != nil {
-		return "", err
+		return w, err
 	}
 	defer func() { _ = tx.Rollback() }()
 	if _, err := tx.ExecContext(ctx, "UPDATE "+t.tables.orders+" SET paid = 1 WHERE id = -1"); err != nil {
-		return "", err
+		return w, err
 	}
-	err = tx.QueryRowContext(ctx, "SELECT "+t.dialect.serverName).Scan(&name)
-	return name, err
+	var uptime sql.NullFloat64
+	err = tx.QueryRowContext(ctx, "SELECT "+t.dialect.serverName+", "+t.dialect.uptime).Scan(&w.name, &uptime)
+	if uptime.Valid {
+		w.started = time.Now().Add(-time.Duration(uptime.Float64 * float64(time.Second)))
+	}
+	return w, err
 }
 
 // Watch returns an option for Open. With it, Failover also reports the writes of that DB that the
@@ -162,12 +167,12 @@ func (t *Tables) Failover(ctx context.Context) Failover {
 	ctx, cancel := context.WithTimeout(ctx, failoverTimeout)
 	defer cancel()
 	dropIdle(t.pool)
-	var writer string
+	var current writer
 	_ = t.writer.await(ctx, t.pool, func() (err error) { // the next statement reports a ledger that stays down
-		writer, err = t.findWriter(ctx)
+		current, err = t.findWriter(ctx)
 		return err
 	})
-	return t.writer.take(writer)
+	return t.writer.take(current)
 }
 
 func (t *Tables) exec(ctx context.Context, statement string) error {

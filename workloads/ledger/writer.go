@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"database/sql"
+	"strings"
 	"sync"
 	"time"
 )
@@ -11,6 +12,7 @@ import (
 // Failover is what has happened to the ledger's writer, the server that takes the writes.
 type Failover struct {
 	From, To  string        // the old and the new writer's own names; equal if it has not changed
+	Restarted bool          // they are one server, whose name has changed with its start
 	RefusedAt time.Time     // when it first refused a write or a connection; zero if it never did
 	Refused   time.Duration // how long the refusals lasted
 }
@@ -20,6 +22,8 @@ type writerWatch struct {
 	mu   sync.Mutex
 	seen Failover
 	last time.Time // time of the latest refusal
+	// named is when the writer last told its name.
+	named time.Time
 }
 
 // refused notes that the ledger is read-only or unreachable.
@@ -34,13 +38,24 @@ func (w *writerWatch) refused() {
 	w.seen.RefusedAt, w.last = cmp.Or(w.seen.RefusedAt, now), now
 }
 
-// take returns what was recorded since the last call, and resets the record. writer is the name of the current
-// writer, or "" if that is unknown.
-func (w *writerWatch) take(writer string) Failover {
+// A writer is the server that takes the writes. Its zero value stands for one that is unknown.
+type writer struct {
+	name    string    // its address, followed by details in parentheses
+	started time.Time // by this machine's clock; zero if a restart does not change the name
+}
+
+// take returns what was recorded since the last call, and resets the record.
+func (w *writerWatch) take(current writer) Failover {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	f := w.seen
-	f.To = cmp.Or(writer, f.From)
+	f.To = cmp.Or(current.name, f.From)
+	// A standby can have the same address on another host, but it was running before its promotion.
+	from, _, _ := strings.Cut(f.From, "(")
+	f.Restarted = f.From != f.To && strings.HasPrefix(f.To, from) && current.started.After(w.named)
+	if current.name != "" {
+		w.named = time.Now()
+	}
 	w.seen, w.last = Failover{From: f.To}, time.Time{}
 	return f
 }

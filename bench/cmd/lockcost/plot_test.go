@@ -95,3 +95,20 @@ func TestPlot_SeveralRuns(t *testing.T) {
 		t.Errorf("the run has %d files, and had %d", after, before)
 	}
 }
+
+func TestPlot_AKeptPageKeepsItsFigure(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	read := func(name string) string { return string(must(os.ReadFile(filepath.Join(dir, name)))(t)) }
+	callDone(t, "plot", referenceDir+"review", "--out", dir)
+	figure := read("review.svg")
+	must(0, os.WriteFile(filepath.Join(dir, "review.md"), []byte(read("review.md")+"Our paragraph.\n"), 0o600))(t)
+
+	callDone(t, "plot", referenceDir+"review", "--out", dir, "--sweep", referenceDir+"capacity")
+	if read("review.svg") != figure || !strings.Contains(read("review-kept-1.md"), "(review.svg)") {
+		t.Error("the kept page has lost its figure")
+	}
+	if read("review-2.svg") == figure || !strings.Contains(read("review.md"), "(review-2.svg)") {
+		t.Error("the new page lacks the new figure")
+	}
+}

@@ -91,6 +91,8 @@ With its own servers, it leaves out what other work disturbed, unless LOCKCOST_N
 	group(c, groupStarted, func(set *pflag.FlagSet) {
 		set.BoolVar(&plan.LedgerSync, "ledger-sync", false,
 			"also measure with a ledger that fsyncs every commit, using the first RTTs and as many jobs as the disk sustains")
+		set.DurationVar(&plan.LedgerReplicaRTT, "ledger-replica-rtt", 0,
+			"also measure with commits that wait for a synchronous replica at this `RTT`; implies --ledger-sync")
 	})
 	return c
 }
@@ -146,6 +148,7 @@ func (f *runFlags) check(c *cobra.Command) (err error) {
 	if !c.Flags().Changed("paths") {
 		f.paths = strings.Join(workloads.Remedies(p.Pool), ",")
 	}
+	p.LedgerSync = p.LedgerSync || p.LedgerReplicaRTT != 0
 	p.BothStates, p.OneState = true, c.Flags().Changed("replica-nagle")
 	if p.Keys > 0 {
 		if err := f.hotDefaults(c.Flags().Changed); err != nil {
@@ -256,7 +259,7 @@ func (f *runFlags) run(c *cobra.Command, _ []string) error {
 			if problem := unmeasuredPaths(r); problem != "" && !f.plan.SkipUnsupported { // the user has asked for them
 				return problem
 			}
-			return cmp.Or(latencytext.Problems(r), latencytext.Unsustained(r))
+			return cmp.Or(latencytext.Problems(r), latencytext.Unsustained(r), latencytext.UnpricedReplica(r))
 		},
 	})
 }

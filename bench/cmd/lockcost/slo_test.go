@@ -2,6 +2,7 @@ package main
 
 import (
 	"errors"
+	"strings"
 	"testing"
 
 	"lockcost/results/assessment"
@@ -42,5 +43,9 @@ func TestEnforceSLOs_SweepThatSkipsADefaultPath(t *testing.T) {
 	}
 	if status, ok := errors.AsType[*statusError](enforceSLOs(record, true)); !ok || status.status != exitInconclusive {
 		t.Errorf("with --slo: got %v, want it inconclusive", status)
+	}
+	var summary strings.Builder
+	if err := writeRun(&summary, record, false); err != nil || !strings.Contains(summary.String(), "All that were run") {
+		t.Errorf("got %v, want no claim about all paths:\n%s", err, &summary)
 	}
 }
