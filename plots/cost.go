@@ -63,7 +63,8 @@ func (s *runPlotter) overview(t latency.Table) chart.Rows {
 		if label := s.label(e); costs[0].metric == latency.SpanJob && label.Stops != "" {
 			body.Question, body.Rows[i].Answer, body.Rows[i].Condition = "Stops a second charge?", label.Stops, label.Unless
 		}
-		if e.Name() == "intent" && costs[0].metric == latency.SpanJob {
+		if best := latencytext.Recommended(s.record.Plan, t.Job); best != nil && best.Name() == e.Name() &&
+			costs[0].metric == latency.SpanJob {
 			body.Rows[i].Mark = "recommended"
 		}
 	}

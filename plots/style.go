@@ -38,6 +38,7 @@ var fixedStyles = map[string]style{
 
 	"setnx-then-wait": {chart.Purple, 5},
 	"intent":          {chart.SkyBlue, 2},
+	"order-intent":    {chart.Blue, 4},
 	"insert-first":    {chart.Black, 4},
 }
 

@@ -10,7 +10,8 @@ type Form struct {
 	Wait        Wait
 	Guard       string // the name of the ledger's check, or "" if there is none
 	ProviderKey bool   // the payment, or its intent, has an idempotency key
-	Intent      bool   // the job stores a payment intent, and confirms that
+	Intent      bool   // the job creates and stores a payment intent, and confirms that
+	OrderIntent bool   // the job confirms a payment intent that was stored with the order
 	Pool        string // the value of the option pool, or "" if the path has the service's connections
 	Options     string // the remaining options, each after a colon
 }
@@ -49,6 +50,7 @@ var namedForms = map[string]Form{
 	"idempotent":      {Lock: SetNX, Guard: GuardUnique},
 	"conditional":     {Lock: SetNX, Guard: GuardConditional},
 	"intent":          {Lock: SetNX, Guard: GuardConditional, ProviderKey: true, Intent: true},
+	"order-intent":    {Lock: SetNX, Guard: GuardConditional, ProviderKey: true, OrderIntent: true},
 	"combined":        {Lock: SetNX, Wait: WaitInPipeline, Guard: "token+unique"},
 	"optimistic":      {Guard: GuardVersion},
 	"row-lock":        {Guard: "row-lock"},
@@ -69,7 +71,7 @@ func FormOf(name string, shared bool) Form {
 		case key == "guard", option == "key=marker":
 			f.Guard = value
 		case key == "provider-key":
-			f.ProviderKey, f.Intent = value != "no", value == "intent"
+			f.ProviderKey, f.Intent, f.OrderIntent = value != "no", value == "intent", value == "order-intent"
 		case key == "pool":
 			f.Pool = value
 		case key == "round-trips":
@@ -93,4 +95,12 @@ func (f Form) ProviderCalls() int {
 		return 2
 	}
 	return 1
+}
+
+// CallsPerOrder is ProviderCalls together with the call that is made when the order is created.
+func (f Form) CallsPerOrder() int {
+	if f.OrderIntent {
+		return 2
+	}
+	return f.ProviderCalls()
 }

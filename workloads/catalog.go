@@ -26,14 +26,17 @@ func Catalog() []Path {
 	key := option{
 		name: "key", values: []string{"charge", "marker"}, help: "the unique key is on the charge, or on a marker row",
 	}
-	intent := providerKeyOption
-	intent.values = []string{"intent"}
+	withIntent := func(form string) Path {
+		intent := providerKeyOption
+		intent.values = []string{form}
+		return pair(form, setnx, "conditional", releaseOption, poolOption, pollOption, intent).withPayment()
+	}
 	return append(all,
 		pair("fencing", setnx, "token", tokenOption(), releaseOption, poolOption, pollOption),
 		pair("insert-first", setnx, "marker", releaseOption, poolOption, pollOption),
 		pair("idempotent", setnx, "unique", key, releaseOption, poolOption, pollOption),
 		pair("conditional", setnx, "conditional", releaseOption, poolOption, pollOption),
-		pair("intent", setnx, "conditional", releaseOption, poolOption, pollOption, intent).withPayment(),
+		withIntent(intentInJob), withIntent(intentWithOrder),
 		pair("combined", find("setnx-wait"), "token+unique",
 			tokenOption(), roundTripsOption, releaseOption, poolOption, pollOption),
 		pair("optimistic", none, "version"),
@@ -195,7 +198,8 @@ func Find(spec string, custom ...clients.Client) (Path, error) {
 	if !p.named && !p.Control {
 		p.options = append(p.options, guardOption(), tokenOption())
 	}
-	if !p.Control && !p.StoresIntent() {
+	choosesKey := !p.Control && !p.ConfirmsIntent()
+	if choosesKey {
 		p.options = append(p.options, providerKeyOption)
 	}
 	if rest != "" {
@@ -212,7 +216,7 @@ func Find(spec string, custom ...clients.Client) (Path, error) {
 	case p.chosen["guard"] != "":
 		p.setGuard(p.chosen["guard"])
 	}
-	if p.chosen[providerKeyOption.name] != "" && name != "intent" {
+	if p.chosen[providerKeyOption.name] != "" && choosesKey {
 		p = p.withPayment()
 	}
 	return p, cmp.Or(p.checkTokens(), p.checkIntent())
@@ -223,6 +227,8 @@ func (p Path) withPayment() Path {
 	switch {
 	case p.StoresIntent():
 		p.Summary += "; the job creates a payment intent with an idempotency key, stores it, and confirms the stored one"
+	case p.ConfirmsIntent():
+		p.Summary += "; the job confirms a payment intent that was stored with the order"
 	case p.SendsProviderKey():
 		p.Summary += "; the payment has an idempotency key"
 	}

@@ -81,8 +81,8 @@ func (p *Path) set(setting string) error {
 	switch {
 	case name == "guard" && p.named && p.lock != "":
 		rest := ""
-		if p.StoresIntent() {
-			rest = ":provider-key=intent"
+		if p.ConfirmsIntent() {
+			rest = ":provider-key=" + p.value(providerKeyOption.name)
 		}
 		return fmt.Errorf("path %s is %s:guard=%s%s: for another guard, write %[2]s:%[5]s%[4]s",
 			p.Name, p.lock, p.guard.Name, rest, setting)

@@ -12,20 +12,28 @@ import (
 
 // providerKeyOption says what keeps the provider from paying an order twice.
 var providerKeyOption = option{
-	name: "provider-key", values: []string{"no", "yes", "intent"},
-	help: "send the payment provider an idempotency key, or create a payment intent with it and store that",
+	name: "provider-key", values: []string{"no", "yes", intentInJob, intentWithOrder},
+	help: "send the payment provider an idempotency key, or pay through an intent that the job or the order has stored",
 }
+
+// The two forms of a payment intent. Each is also the name of a path.
+const intentInJob, intentWithOrder = "intent", "order-intent"
 
 // SendsProviderKey reports whether the path sends the provider an idempotency key, for its payment or its intent.
 func (p Path) SendsProviderKey() bool {
-	return p.value(providerKeyOption.name) == "yes" || p.StoresIntent()
+	return p.value(providerKeyOption.name) == "yes" || p.ConfirmsIntent()
 }
 
-// StoresIntent reports whether the path pays through a payment intent that it has stored with the order.
-func (p Path) StoresIntent() bool { return p.value(providerKeyOption.name) == "intent" }
+// ConfirmsIntent reports whether the path pays through a stored payment intent, whoever has stored it.
+func (p Path) ConfirmsIntent() bool {
+	return p.StoresIntent() || p.value(providerKeyOption.name) == intentWithOrder
+}
+
+// StoresIntent reports whether the job itself creates and stores that intent.
+func (p Path) StoresIntent() bool { return p.value(providerKeyOption.name) == intentInJob }
 
 func (p Path) checkIntent() error {
-	if p.StoresIntent() && p.guard.HoldsTransaction {
+	if p.ConfirmsIntent() && p.guard.HoldsTransaction {
 		return fmt.Errorf("path %s: an intent is committed before the payment, but this guard keeps its transaction "+
 			"open until after it: choose another guard, such as conditional", p.Label())
 	}

@@ -86,6 +86,8 @@ func (p Path) open(ctx context.Context, stack *env.Stack, s Settings, session *S
 		session.Guard = p.Guard().open(session.db, s)
 		if p.StoresIntent() {
 			session.Guard, session.Intents = ledger.ReadingIntents(session.Guard), intents{session.db, session.provider}
+		} else if p.ConfirmsIntent() {
+			session.Guard = ledger.ReadingOrderIntents(session.Guard, provider.OrderIntentPrefix)
 		}
 	}
 	if p.client != nil {

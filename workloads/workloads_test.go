@@ -86,6 +86,7 @@ func TestPath_Needs(t *testing.T) {
 		"idempotent":               {},
 		"conditional":              {},
 		"intent":                   {},
+		"order-intent":             {},
 		"optimistic":               {NoRedis: true, Ledger: true},
 		"row-lock":                 {NoRedis: true, Ledger: true},
 		"combined":                 {Replicas: 2},

@@ -66,8 +66,8 @@ func DefaultPlan() Plan {
 
 // Designs returns the labels of up to three paths to test. The first is what the service uses today, with its value
 // of the option provider-key. The second keeps that lock and adds the safeguards, which are a check in the database
-// and, unless s.DatabaseOnly is set, a payment intent that is created with an idempotency key. It is left out if it
-// equals the first. The third is the optimistic path, which takes no lock, and pays in the same way.
+// and, unless s.DatabaseOnly is set, a payment intent that is stored with the order, or else as it is today. It is left
+// out if it equals the first. The third is the optimistic path, which takes no lock, and pays in the same way.
 //
 // The choice does not depend on the traffic. If the provider has no idempotency keys, no safeguard stops a
 // second payment, so only the first path is returned.
@@ -84,12 +84,14 @@ func Designs(lock, guard, providerKey string, s safety.Application) []string {
 	if s.NoProviderKeys {
 		return []string{label(lock, guard, "no")}
 	}
-	today, key := label(lock, guard, providerKey), "intent"
+	today, key := label(lock, guard, providerKey), intentStored
 	if s.DatabaseOnly {
 		key = "no"
+	} else if providerKey == intentInJob {
+		key = intentInJob
 	}
 	// These already reject a second record, but an intent cannot be committed within the marker's transaction.
-	if guard != results.GuardUnique && (guard != results.GuardMarker || key == "intent") {
+	if guard != results.GuardUnique && (guard != results.GuardMarker || key != "no") {
 		guard = results.GuardConditional
 	}
 	return slices.Compact([]string{today, label(lock, guard, key), label("optimistic", "none", key)})
@@ -97,22 +99,33 @@ func Designs(lock, guard, providerKey string, s safety.Application) []string {
 
 func (p Plan) advisesIntent() bool { return !p.DatabaseOnly && !p.NoProviderKeys }
 
-// intentStored is the path whose job costs what that of intent does if the order already has its intent.
-const intentStored = "conditional"
+// The two forms of the payment intent, as paths and as values of provider-key. A review recommends the second.
+const intentInJob, intentStored = "intent", "order-intent"
 
 // recommendable returns the labels of the two paths that a review may recommend, with a plain lock and without any.
 func (p Plan) recommendable() (locked, unlocked string) {
 	if !p.advisesIntent() {
 		return "conditional", "optimistic"
 	}
-	return "intent", "optimistic:provider-key=intent"
+	return intentStored, "optimistic:provider-key=" + intentStored
 }
 
 // remedies returns the paths whose costs are compared, beginning with a plain lock. They do not use the
 // service's lock library, because the latency that a remedy adds does not depend on it.
 func (p Plan) remedies() []workloads.Path {
 	locked, unlocked := p.recommendable()
+	if p.advisesIntent() { // the record has the other form apart
+		locked = intentInJob
+	}
 	return builtIn(append(withoutIntent(workloads.Remedies(0)), "setnx:guard=claim", locked, unlocked)...)
+}
+
+// costed returns the paths of assessment.Review.Costs.
+func (p Plan) costed() []workloads.Path {
+	if p.advisesIntent() {
+		return append(p.remedies(), builtIn(intentStored)...)
+	}
+	return p.remedies()
 }
 
 // withoutIntent leaves out the payment intent, which not every service can use: see recommendable.
@@ -259,11 +272,7 @@ func (p Plan) run(paths []workloads.Path, rate float64) cost.Plan {
 // queues on this machine, which say nothing about the service.
 func (p Plan) cost() cost.Plan {
 	const rate = 500
-	paths := p.remedies()
-	if p.advisesIntent() {
-		paths = append(paths, builtIn(intentStored)...)
-	}
-	c := p.run(paths, rate)
+	c := p.run(p.costed(), rate)
 	c.AcquireTimeout, c.Rounds = 0, p.Rounds // nobody waits: every order has its own lock
 	c.Duration = 600 * time.Millisecond
 	return c
@@ -351,7 +360,7 @@ func (p Plan) matrix(paths []workloads.Path) failover.Plan {
 func (p Plan) allFaults() failover.Plan {
 	f, sync := p.matrix(p.Paths), failover.StrictReplica()
 	sync.Only = func(path workloads.Path) bool {
-		return path.Service() != nil && path.Guarded() && (path.StoresIntent() || p.DatabaseOnly)
+		return path.Service() != nil && path.Guarded() && (path.ConfirmsIntent() || p.DatabaseOnly)
 	}
 	if slices.ContainsFunc(p.Paths, sync.Only) {
 		f.Scenarios = append(f.Scenarios, sync)
@@ -362,7 +371,7 @@ func (p Plan) allFaults() failover.Plan {
 // screening returns the plan for testing the remedies against a few short faults, which show whether each stops a
 // second payment.
 func (p Plan) screening() failover.Plan {
-	f := p.matrix(p.remedies())
+	f := p.matrix(p.costed())
 	f.Scenarios = slices.DeleteFunc(f.Scenarios, func(s failover.Scenario) bool {
 		return !slices.Contains(assessment.ScreenedFaults, s.Class)
 	})

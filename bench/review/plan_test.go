@@ -10,29 +10,29 @@ import (
 )
 
 func TestDesigns(t *testing.T) {
-	const unlocked = "optimistic:provider-key=intent"
+	const unlocked = "optimistic:provider-key=order-intent"
 	var payment safety.Application
 	for name, c := range map[string]struct{ got, want []string }{
 		"payment": {Designs("redisson", "none", "no", payment), []string{
-			"redisson", "redisson:guard=conditional:provider-key=intent", unlocked,
+			"redisson", "redisson:guard=conditional:provider-key=order-intent", unlocked,
 		}},
 		"database": {Designs("setnx", "none", "no", safety.Application{DatabaseOnly: true}), []string{
 			"setnx", "setnx:guard=conditional", "optimistic",
 		}},
 		"guarded today": {Designs("spring", "unique", "no", payment), []string{
-			"spring:guard=unique", "spring:guard=unique:provider-key=intent", unlocked,
+			"spring:guard=unique", "spring:guard=unique:provider-key=order-intent", unlocked,
 		}},
 		"insert before the payment": {Designs("setnx", "marker", "no", payment), []string{
-			"setnx:guard=marker", "setnx:guard=conditional:provider-key=intent", unlocked,
+			"setnx:guard=marker", "setnx:guard=conditional:provider-key=order-intent", unlocked,
 		}},
 		"tokens from the ledger": {Designs("spring", "token:token=ledger", "no", payment), []string{
-			"spring:guard=token:token=ledger", "spring:guard=conditional:provider-key=intent", unlocked,
+			"spring:guard=token:token=ledger", "spring:guard=conditional:provider-key=order-intent", unlocked,
 		}},
 		"safe today": {Designs("spring", "conditional", "intent", payment), []string{
-			"spring:guard=conditional:provider-key=intent", unlocked,
+			"spring:guard=conditional:provider-key=intent", "optimistic:provider-key=intent",
 		}},
 		"a key without an intent": {Designs("setnx", "conditional", "yes", payment), []string{
-			"setnx:guard=conditional:provider-key=yes", "setnx:guard=conditional:provider-key=intent", unlocked,
+			"setnx:guard=conditional:provider-key=yes", "setnx:guard=conditional:provider-key=order-intent", unlocked,
 		}},
 		"no keys": {Designs("setnx", "none", "no", safety.Application{NoProviderKeys: true}), []string{"setnx"}},
 	} {
@@ -43,7 +43,7 @@ func TestDesigns(t *testing.T) {
 }
 
 func TestPlan_SweepHasTheServicesForm(t *testing.T) {
-	const rest = " fencing insert-first intent"
+	const rest = " fencing insert-first order-intent"
 	for _, c := range []struct {
 		lock string
 		pool int
@@ -80,7 +80,7 @@ func TestPlan_CostsMatchTheRecord(t *testing.T) {
 			recorded = append(recorded, remedy.Path)
 		}
 		if !slices.Equal(measured, recorded) || slices.Contains(measured, "intent") == databaseOnly ||
-			!slices.Contains(measured, "conditional") || p.cost().Check() != nil {
+			slices.Contains(measured, "order-intent") == databaseOnly || p.cost().Check() != nil {
 			t.Errorf("database only %v: measures %q (%v), and records %q", databaseOnly, measured, p.cost().Check(), recorded)
 		}
 	}

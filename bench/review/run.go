@@ -123,7 +123,7 @@ func newRecord(plan Plan) *assessment.Review {
 	}
 	design := func(path workloads.Path) *assessment.Design {
 		return &assessment.Design{
-			Path: path.Label(), Guard: path.Guard().Name, ProviderKey: path.SendsProviderKey(), Intent: path.StoresIntent(),
+			Path: path.Label(), Guard: path.Guard().Name, ProviderKey: path.SendsProviderKey(), Intent: path.ConfirmsIntent(),
 			Locks: path.Service() != nil, Renews: path.Renews(), LeaseNS: int64(path.Lease(time.Duration(plan.TTLNS))),
 		}
 	}
@@ -257,8 +257,8 @@ func (r *review) screen(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	for i, remedy := range r.record.Remedies {
-		r.record.Remedies[i].Safety = safety.RowOf(remedy.Path, f)
+	for _, remedy := range r.record.Costs() {
+		remedy.Safety = safety.RowOf(remedy.Path, f)
 	}
 	return nil
 }

@@ -17,7 +17,7 @@ func answer(r *latency.Record) string {
 		return ""
 	}
 	c := tables[0].Job
-	e := c.Find("intent")
+	e := Recommended(r.Plan, c)
 	if e == nil {
 		return ""
 	}
@@ -26,8 +26,12 @@ func answer(r *latency.Record) string {
 		return ""
 	}
 	added := text.JoinNonEmpty(" ", Cost(cost), UntimedCalls(r.Plan, e.Name()))
-	return fmt.Sprintf("The recommended payment intent (intent) stops a second charge even if the lock's holder dies, "+
-		"and adds %s to the job's P99%s.", added, networkPhrase(r, c.Network))
+	form := "Stored with the order (order-intent), it adds %s to the job's P99%s."
+	if e.Name() == "intent" {
+		form = "Unless stored with the order, it adds %s to the job's P99%s."
+	}
+	return "The recommended payment intent stops a second charge even if the lock's holder dies. " +
+		fmt.Sprintf(form, added, networkPhrase(r, c.Network))
 }
 
 // networkPhrase tells a network from the others of a record in few words, which begin with a space. It returns "" if

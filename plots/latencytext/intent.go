@@ -24,6 +24,15 @@ func WithUntimedCalls(plan latency.Plan, name, label string) string {
 	return label
 }
 
+// Recommended returns the path of a comparison that has the recommended design, or nil. That is order-intent. If the
+// calls to the provider take no time, intent can stand for it, because it then differs only by a commit.
+func Recommended(plan latency.Plan, c latency.Comparison) *latency.Entry {
+	if e := c.Find("order-intent"); e != nil || plan.HoldNS > 0 {
+		return e
+	}
+	return c.Find("intent")
+}
+
 // IntentNote says whether the cost of a payment intent includes its call, and how to avoid that cost. It returns "" if
 // no job has stored one.
 func IntentNote(r *latency.Record) string {

@@ -45,7 +45,7 @@ func (s Sweep) Provision() text.Section {
 	add(qualified(s, "commits a second", func(c latency.Capacity) int { return c.Commits }),
 		func(n analysis.Needs) float64 { return n.CommitsPerS }, units.Rate)
 	if s.Plan.CallsProvider || s.Review && s.Work == "" ||
-		s.Plan.Effect == latency.EffectCharge && slices.ContainsFunc(s.Capacity, s.storesIntent) {
+		s.Plan.Effect == latency.EffectCharge && slices.ContainsFunc(s.Capacity, s.hasIntent) {
 		add(s.callsName, func(n analysis.Needs) float64 { return n.ProviderCallsPerS }, units.Rate)
 	}
 	add(qualified(s, "Redis CPU, of one core", func(c latency.Capacity) results.Role { return c.Redis }),
@@ -65,7 +65,7 @@ func (s Sweep) poolCell(size float64) string {
 	return fmt.Sprintf("%s (%s each)", units.Int(int64(size)*int64(s.Plan.Instances)), units.Int(int64(size)))
 }
 
-// jobName is Name, except that a review, which advises storing the intent with the order, names the measured form.
+// jobName is Name, except that it tells an intent that is made in the job from the one that a review advises.
 func (s Sweep) jobName(c latency.Capacity) string {
 	if s.Review && s.storesIntent(c) {
 		return "an intent made in the job"
@@ -76,11 +76,13 @@ func (s Sweep) jobName(c latency.Capacity) string {
 // callsName names the row of a path's calls to the provider. An intent takes one wherever it is made.
 func (s Sweep) callsName(c latency.Capacity) string {
 	const name = "provider calls a second"
-	if s.Review && s.storesIntent(c) {
+	if s.hasIntent(c) && (s.Review || len(s.where(s.hasIntent)) > 1) {
 		return name + " with an intent, wherever it is made"
 	}
-	return qualified(s, name, s.storesIntent)(c)
+	return qualified(s, name, s.hasIntent)(c)
 }
+
+func (s Sweep) hasIntent(c latency.Capacity) bool { return s.storesIntent(c) || s.Form(c).OrderIntent }
 
 func (s Sweep) storesIntent(c latency.Capacity) bool { return s.Form(c).Intent }
 

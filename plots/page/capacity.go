@@ -84,18 +84,11 @@ func (r review) capacity() []text.Section {
 // askForLimit stands above the provider's calls a second, which no test can compare with that limit.
 const askForLimit = "We must ask for the provider's rate limit."
 
-// intentCode is the job of the advised form of the intent. It names the other form, which the tables are for.
-const intentCode = "plain lock; read; confirm the stored intent; if it has succeeded, record with UPDATE … WHERE NOT " +
-	"paid. The tables include making the intent"
-
 // code returns a table that says what the code of each remedy on the first sheet does.
 func (r review) code() text.Section {
 	s, rows := r.sweep(), [][]string{{"remedy", "what the code does"}}
 	for _, c := range s.Capacity {
 		label := s.Remedy(c)
-		if label.Code != "" && s.Form(c).Intent {
-			label.Code = intentCode
-		}
 		if label.Code != "" && !slices.ContainsFunc(rows, func(row []string) bool { return row[0] == label.Name }) {
 			rows = append(rows, []string{label.Name, label.Code})
 		}
@@ -165,15 +158,22 @@ func (r review) furtherChanges() string {
 	return ""
 }
 
+// orderIntent is the form of the path order-intent, as swept takes it.
+var orderIntent = results.Form{Lock: results.SetNX, Guard: results.GuardConditional, OrderIntent: true}
+
 // shortfall warns if the lock or the guard of the safest design has not met the SLO in the sweep, or returns "".
 func (r review) shortfall() string {
 	s, form := r.sweep(), results.Form{Lock: results.SetNX, Guard: r.Safest().Guard, Intent: r.Safest().Intent}
 	if form.Intent || form.Guard != results.GuardUnique && form.Guard != results.GuardMarker {
 		form.Guard = results.GuardConditional
 	}
+	guarded := r.swept(form)
+	if stored := r.swept(orderIntent); form.Intent && stored.Name != "" && !results.FormOf(r.Safest().Path, false).Intent {
+		guarded = stored
+	}
 	paths := []latency.Capacity{r.sweptLock()}
 	if slices.Contains(s.Series(), latency.SeriesJob) { // a guard has no part in the lock alone
-		paths = append(paths, r.swept(form))
+		paths = append(paths, guarded)
 	}
 	if predicate := s.Shortfall(paths); predicate != "" {
 		return "This design " + predicate + "."
@@ -181,7 +181,7 @@ func (r review) shortfall() string {
 	if s.Plan.Sweep.Peak() < r.Service.RatePerS {
 		return "The tables below are for less than our rate."
 	}
-	if r.intentUntested() || form.Intent && r.swept(form).Name == "" {
+	if r.intentUntested() || form.Intent && cmp.Or(guarded.Name, r.swept(orderIntent).Name) == "" {
 		return "The tables below lack the payment intent, and its second commit for each order."
 	}
 	return ""
@@ -194,7 +194,7 @@ func (r review) ownLock() results.Form { return r.Sweep.Plan.Form(r.Service.Path
 func (r review) sweptLock() latency.Capacity {
 	plain := results.Form{Lock: results.SetNX}
 	today := r.Sweep.Plan.Form(r.Service.Path)
-	today.ProviderKey, today.Intent = false, false
+	today.ProviderKey, today.Intent, today.OrderIntent = false, false, false
 	switch own := r.swept(today, r.ownLock()); {
 	case own.Name != "", r.ownLock() != plain && r.library() == "":
 		return own
@@ -202,7 +202,7 @@ func (r review) sweptLock() latency.Capacity {
 		return r.sweptWait()
 	}
 	return latency.Capacity{Lock: r.swept(plain, results.Form{Lock: results.SetNX, Guard: results.GuardConditional},
-		results.Form{Lock: results.SetNX, Guard: results.GuardConditional, Intent: true},
+		results.Form{Lock: results.SetNX, Guard: results.GuardConditional, Intent: true}, orderIntent,
 		results.Form{Lock: results.SetNX, Guard: results.GuardMarker},
 		results.Form{Lock: results.SetNX, Guard: results.GuardUnique}).Lock} // they all take the plain lock
 }

@@ -16,9 +16,12 @@ import (
 // formOf says what a remedy does. Unlike those of the sweep, these paths always have a pool.
 func formOf(remedy assessment.Remedy) results.Form { return results.FormOf(remedy.Path, false) }
 
-// remedy returns the one of r.Remedies that has a form, whatever its pool.
+// remedy returns the tested remedy that has a form, whatever its pool.
 func (r review) remedy(f results.Form) (_ assessment.Remedy, found bool) {
 	f.Pool = ""
+	if stored := r.IntentStored; stored != nil && f.OrderIntent && formOf(*stored) == f {
+		return *stored, true
+	}
 	for _, remedy := range r.Remedies {
 		if formOf(remedy) == f {
 			return remedy, true
@@ -27,11 +30,11 @@ func (r review) remedy(f results.Form) (_ assessment.Remedy, found bool) {
 	return assessment.Remedy{}, false
 }
 
-// remedyName returns what the table of costs calls a remedy. If that has an intent, origin says where it comes from.
-func (r review) remedyName(remedy assessment.Remedy, origin string) string {
-	form, where := formOf(remedy), ""
-	if !form.Intent {
-		origin = ""
+// remedyName returns what the table of costs calls a remedy.
+func (r review) remedyName(remedy assessment.Remedy) string {
+	form, origin, where := formOf(remedy), "", ""
+	if form.Intent {
+		origin = " made in the job"
 	}
 	switch {
 	case form.Lock == "":
@@ -74,32 +77,32 @@ func (r review) cost() text.Section {
 	} else if r.intentUntested() {
 		section.Notes = append(section.Notes, "No row includes a payment intent.")
 	}
-	if r.IntentStored != nil {
-		section.Notes = append(section.Notes, "Storing the intent when the order is created moves its call to that time. "+
-			"That row has the cost of the conditional UPDATE alone, and the trials of an intent that is made in the job.")
+	rows := slices.Clone(r.Remedies[1:])
+	if i := slices.IndexFunc(rows, func(row assessment.Remedy) bool { return row.Path == inJob.Path }); i >= 0 &&
+		r.IntentStored != nil {
+		stored, note := *r.IntentStored, "An intent that is stored with the order takes its call when the order is created."
+		if !formOf(stored).OrderIntent {
+			stored.Path, stored.Safety = "order-intent", inJob.Safety
+			note += " That row has the cost of the conditional UPDATE alone, and the trials of an intent made in the job."
+		}
+		rows, section.Notes = slices.Insert(rows, i, stored), append(section.Notes, note)
 	}
-	add := func(name, verdict string, remedy assessment.Remedy) {
-		extra, untimed := r.extraWork(remedy), ""
+	for _, remedy := range rows {
+		name, extra, untimed := r.remedyName(remedy), r.extraWork(remedy), ""
 		if extra.calls > 0 && r.conclusive(remedy) {
 			untimed = " + " + units.Count(int(extra.calls), "provider call")
 		}
 		row := []string{
-			name, verdict, r.difference(remedy, results.P50) + untimed, r.difference(remedy, results.P99) + untimed,
-			signed(extra.roundTrips), signed(extra.commits),
+			name, r.verdict(remedy), r.difference(remedy, results.P50) + untimed,
+			r.difference(remedy, results.P99) + untimed, signed(extra.roundTrips), signed(extra.commits),
 		}
-		if hasIntent {
-			row = append(row, signed(extra.calls))
+		if form := formOf(remedy); hasIntent {
+			row = append(row, signed(extra.calls+float64(form.CallsPerOrder()-form.ProviderCalls())))
 		}
 		section.Rows = append(section.Rows, row)
 		if remedy.Problem != "" {
 			section.Notes = append(section.Notes, name+": "+string(remedy.Problem)+".")
 		}
-	}
-	for _, remedy := range r.Remedies[1:] {
-		if remedy.Path == inJob.Path && r.IntentStored != nil {
-			add(r.remedyName(inJob, " stored when the order is created"), r.verdict(inJob), *r.IntentStored)
-		}
-		add(r.remedyName(remedy, " made in the job"), r.verdict(remedy), remedy)
 	}
 	return section
 }

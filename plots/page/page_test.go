@@ -279,11 +279,11 @@ func TestSave_BothFormsOfTheIntent(t *testing.T) {
 	}{
 		{func(*assessment.Review) {}, []string{
 			"is created, the job takes no extra round trip or commit, and adds 0.250 ms", estimate,
-			"intent stored when the order is created | no | 0.250 ms | 0.250 ms | 0 | 0 | 0 |",
+			"intent stored with the order | no | 0.250 ms | 0.250 ms | 0 | 0 | +1 |",
 			"and, besides that call, adds 1.50 ms", "ask for the provider's rate limit",
 		}, "is one more call"},
 		{func(r *assessment.Review) { r.IntentStored = nil }, []string{"which was not measured alone", estimate},
-			"intent stored when the order is created |"},
+			"intent stored with the order |"},
 		{func(r *assessment.Review) { r.Service.HoldNS = 0 }, []string{"besides that call"}, "in all at P50"},
 		{func(r *assessment.Review) { r.IntentStored.Problem = "saturated" }, []string{
 			"no extra round trip or commit; its latency is inconclusive", "Part of this review is inconclusive",

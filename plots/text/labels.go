@@ -84,6 +84,8 @@ func compose(path string, f results.Form, wait string) Label {
 		return label
 	case f.Intent:
 		part, f.Intent, f.ProviderKey = "payment intent", false, false
+	case f.OrderIntent:
+		part, f.OrderIntent, f.ProviderKey = orderIntent, false, false
 	case f.ProviderKey:
 		part, f.ProviderKey = "idempotency key", false
 	case f.Guard != own.Guard:
@@ -97,6 +99,8 @@ func compose(path string, f results.Form, wait string) Label {
 	rest := compose(path, f, wait)
 	return Label{Name: rest.Name + " + " + part, article: rest.article}
 }
+
+const orderIntent = "intent stored with the order"
 
 // tabled is the table of labels. It returns the zero Label for a form that it lacks.
 func tabled(f results.Form, wait string) Label {
@@ -159,6 +163,12 @@ func tabled(f results.Form, wait string) Label {
 			Stops: "yes,", Unless: "unless a database failover loses the intent and the provider forgets its key",
 			Code: "plain lock; read; create an intent and commit its ID; confirm it; record if the order is unpaid",
 		}
+	case results.FormOf("order-intent", false):
+		return Label{
+			Name: "conditional UPDATE + " + orderIntent, article: "the ",
+			Stops: "yes,", Unless: "unless a database failover loses the order",
+			Code: "plain lock; read; confirm the order's intent; if it has succeeded, " + record,
+		}
 	}
 	return Label{}
 }
@@ -180,8 +190,8 @@ func (l Label) Beside(name string) string {
 	return name
 }
 
-// IntentWithOrder says how to avoid the cost of the payment intent.
-const IntentWithOrder = "An intent that is stored with the order costs the job nothing."
+// IntentWithOrder names the form of the payment intent that we recommend.
+const IntentWithOrder = "We recommend storing it with the order (order-intent), which spares the job that call and a commit."
 
 // Forms returns a sentence that says which form of a remedy each of the named paths is, or "" if none is a remedy that
 // can be written in two ways. The other arguments are those of results.FormOf and LabelOf.

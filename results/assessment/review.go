@@ -43,8 +43,8 @@ type Review struct {
 	// Remedies begins with a plain lock, to which the costs of the others are relative.
 	Remedies     []Remedy `json:"remedies"`
 	CostRatePerS float64  `json:"cost_rate_per_s"` // rate at which Remedies were measured
-	// IntentStored is the job of a service that stores the intent when it creates the order, which is then the
-	// conditional UPDATE alone. It has only a cost, and is nil if that was not measured.
+	// IntentStored is the job of a service that stores the intent when it creates the order, or nil if that was not
+	// measured. Some stored reviews have the cost of the conditional UPDATE alone in its place, without any trials.
 	IntentStored *Remedy `json:"intent_stored,omitempty"`
 
 	// LedgerReplica is the price of a synchronous replica for a job with one commit. It is nil if the service has no
@@ -156,7 +156,7 @@ type Design struct {
 	Path        string `json:"path"`
 	Guard       string `json:"guard"`
 	ProviderKey bool   `json:"provider_key"`
-	Intent      bool   `json:"intent,omitempty"` // whether it stores a payment intent
+	Intent      bool   `json:"intent,omitempty"` // whether it pays through a stored payment intent
 	Locks       bool   `json:"locks"`
 	Renews      bool   `json:"renews"`   // whether the client renews its lease
 	LeaseNS     int64  `json:"lease_ns"` // as its client sets it; 0 if its locks never expire

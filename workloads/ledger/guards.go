@@ -18,8 +18,8 @@ type guard struct {
 	marker bool // Charge first inserts a marker row
 	unique bool // the charge goes into the table with a unique key on the order
 
-	intent  bool  // see ReadingIntents
-	account int64 // see OnAccount; 0 for none
+	intent  string // the SQL expression for it, or "": see ReadingIntents
+	account int64  // see OnAccount; 0 for none
 }
 
 // Plain returns the guard that does nothing: after a double grant, both holders read the
@@ -96,9 +96,9 @@ func (g guard) selectRow(ctx context.Context, c *sql.Conn, o *Order, locking str
 		row := d.queryRow(ctx, c, "SELECT spent FROM "+d.tables.accounts+" WHERE id = ?"+locking, g.account)
 		return orderError(row.Scan(&o.spent))
 	}
-	if g.intent {
+	if g.intent != "" {
 		var intent sql.NullString
-		row := d.queryRow(ctx, c, "SELECT paid, version, intent FROM "+d.tables.orders+" WHERE id = ?"+locking, o.ID)
+		row := d.queryRow(ctx, c, "SELECT paid, version, "+g.intent+" FROM "+d.tables.orders+" WHERE id = ?"+locking, o.ID)
 		err := row.Scan(&o.Paid, &o.version, &intent)
 		o.Intent = intent.String
 		return orderError(err)

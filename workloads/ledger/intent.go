@@ -8,13 +8,20 @@ import (
 
 // ReadingIntents returns a copy of g whose Read also sets Order.Intent, with the same statement. It panics if g keeps
 // a transaction open while the job pays, because an intent has to be committed before that.
-func ReadingIntents(g Guard) Guard {
+func ReadingIntents(g Guard) Guard { return reading(g, "intent") }
+
+// ReadingOrderIntents is like ReadingIntents for orders that were created together with their intents. Each intent's
+// ID is a constant prefix and the ID of the order. It is thus lost only with the order, and takes no room in the rows
+// that the other paths share.
+func ReadingOrderIntents(g Guard, prefix string) Guard { return reading(g, "CONCAT('"+prefix+"', id)") }
+
+func reading(g Guard, intent string) Guard {
 	switch g := g.(type) {
 	case guard:
-		g.intent = true
+		g.intent = intent
 		return g
 	case claimGuard:
-		g.intent = true
+		g.intent = intent
 		return g
 	}
 	panic(fmt.Sprintf("ledger: ReadingIntents has no case for %T", g))

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"net/http"
 	"strconv"
+	"strings"
 	"time"
 )
 
@@ -57,12 +58,26 @@ func (in *intent) status(now time.Duration) string {
 func (s *service) getIntent(w http.ResponseWriter, r *http.Request) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	in := s.intents[r.PathValue("id")]
+	in := s.findIntent(r.PathValue("id"))
 	if in == nil {
 		http.NotFound(w, r)
 		return
 	}
 	_ = json.NewEncoder(w).Encode(intentReply{in.id, in.status(time.Since(s.start))})
+}
+
+// OrderIntentPrefix and the ID of an order name the intent that was created together with that order.
+const OrderIntentPrefix = "pi_order_"
+
+// findIntent returns the intent with an ID, or nil. That of an order has always existed, but takes no memory until it is
+// used. The caller must hold s.mu.
+func (s *service) findIntent(id string) *intent {
+	if number, ofOrder := strings.CutPrefix(id, OrderIntentPrefix); ofOrder && s.intents[id] == nil {
+		if order, err := strconv.ParseInt(number, 10, 64); err == nil {
+			s.intents[id] = &intent{id: id, order: order}
+		}
+	}
+	return s.intents[id]
 }
 
 // intentFor returns a new intent, unless its key is known.
@@ -101,7 +116,7 @@ func (s *service) confirm(w http.ResponseWriter, r *http.Request) {
 func (s *service) chargeIntent(id string, latency time.Duration) (_ intentReply, done time.Duration, code int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	now, in := time.Since(s.start), s.intents[id]
+	now, in := time.Since(s.start), s.findIntent(id)
 	switch {
 	case in == nil:
 		return intentReply{}, 0, http.StatusNotFound

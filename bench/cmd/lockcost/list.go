@@ -34,8 +34,9 @@ scenarios that "lockcost failover --scenario" accepts.
 
 Options follow the name of a path, as in setnx:guard=conditional. Every lock accepts guard=NAME.
 With provider-key=yes, a path sends an idempotency key to the payment provider, and with
-provider-key=intent it pays through a stored payment intent. A guard that checks fencing tokens gets
-them from the lock, unless the token option names another source: ledger, etcd or zookeeper.
+provider-key=intent or order-intent it pays through a stored payment intent. A guard that checks
+fencing tokens gets them from the lock, unless the token option names another source: ledger, etcd
+or zookeeper.
 
 The scenarios marked as core are those needed for the table of what each fault can do.`,
 		Example: `  lockcost list paths

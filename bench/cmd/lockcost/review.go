@@ -104,9 +104,9 @@ func (f *reviewFlags) flags(c *cobra.Command) {
 	})
 	group(c, groupLock, func(set *pflag.FlagSet) {
 		set.StringVar(&f.providerKey, "provider-key", "no",
-			"`whether` the service sends the provider an idempotency key: yes, no, intent if it also stores a payment "+
-				"intent, or unsupported if the provider takes none")
-		oneOf(set, "provider-key", "yes", "no", "intent", "unsupported")
+			"`whether` the service sends the provider an idempotency key: yes, no, intent or order-intent if its job or "+
+				"its order also stores a payment intent, or unsupported if the provider takes none")
+		oneOf(set, "provider-key", "yes", "no", "intent", "order-intent", "unsupported")
 		set.BoolVar(&p.InProcessRetries, "in-process-retries", false,
 			"an instance retries by itself after a failure, as with Spring Retry; otherwise a queue or a caller does")
 		acquireTimeoutFlag(set, (*time.Duration)(&p.AcquireTimeoutNS))

@@ -147,6 +147,9 @@ func (f *runFlags) check(c *cobra.Command) (err error) {
 	p := f.plan
 	if !c.Flags().Changed("paths") {
 		f.paths = strings.Join(workloads.Remedies(p.Pool), ",")
+		if p.Hold > 0 && f.ledgerEngine != noLedger { // the two forms of the intent then differ by a whole call
+			f.paths += ",order-intent"
+		}
 	}
 	p.LedgerSync = p.LedgerSync || p.LedgerReplicaRTT != 0
 	p.BothStates, p.OneState = true, c.Flags().Changed("replica-nagle")

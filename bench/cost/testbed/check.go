@@ -215,7 +215,7 @@ func (p Plan) checkNetworks() error {
 func (p Plan) Warnings(stack *env.Stack) []string {
 	var unguarded []string
 	for _, path := range p.Paths {
-		if (path.Guarded() || path.StoresIntent()) && !p.Ledger {
+		if (path.Guarded() || path.ConfirmsIntent()) && !p.Ledger {
 			unguarded = append(unguarded, path.Label())
 		}
 	}

@@ -32,7 +32,7 @@ func TestFormOf_MatchesCatalog(t *testing.T) {
 			got := results.FormOf(path.Label(), pool == workloads.SharedPool)
 			if lockless := path.Service() == nil && !path.Control; (got.Lock == "") != lockless || got.Wait != wait ||
 				cmp.Or(got.Guard, "none") != path.Guard().Name || got.ProviderKey != path.SendsProviderKey() ||
-				got.Intent != path.StoresIntent() {
+				got.Intent != path.StoresIntent() || (got.Intent || got.OrderIntent) != path.ConfirmsIntent() {
 				t.Errorf("%s with the pool %d: got %+v, which is not what the path does", path.Label(), pool, got)
 			}
 		}

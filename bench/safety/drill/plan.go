@@ -84,7 +84,7 @@ func (p Plan) CheckPath(path workloads.Path) error {
 			"a drill tests only locks on a replicated Redis"),
 		experiment.ErrorIf(path.Guard().HoldsTransaction && p.Ledger,
 			"its guard would keep a transaction open for each of the locks that a drill holds"),
-		experiment.ErrorIf((path.NeedsLedger() || path.StoresIntent()) && !p.Ledger, "needs --ledger"),
+		experiment.ErrorIf((path.NeedsLedger() || path.ConfirmsIntent()) && !p.Ledger, "needs --ledger"),
 	)
 }
 

@@ -47,7 +47,7 @@ func TestRemedies_ChargedTwice(t *testing.T) {
 }
 
 // A key protects only a retry that comes before the provider has forgotten it. A stored intent protects any retry,
-// unless a failover of the ledger has lost it.
+// unless a failover of the ledger has lost it, which one that is as old as its order survives.
 func TestProviderKey_Expired(t *testing.T) {
 	envtest.Long(t)
 	for trial, want := range map[trialSpec]events{
@@ -56,6 +56,9 @@ func TestProviderKey_Expired(t *testing.T) {
 		{"reply-lost", "intent"}:      unharmed,
 		{"eviction", "intent"}:        unharmed,
 		{"ledger-failover", "intent"}: chargedTwiceOnly,
+
+		{"holder-killed", "order-intent"}:   unharmed,
+		{"ledger-failover", "order-intent"}: {safety.ChargedTwice: none, safety.PaidNotRecorded: some},
 	} {
 		t.Run(trial.scenario+" "+trial.path, func(t *testing.T) {
 			t.Parallel()

@@ -177,7 +177,8 @@ func NeedsAt(c latency.Capacity, plan latency.Plan, ratePerS float64) Needs {
 	}
 	return Needs{
 		LockPool: c.LockPool.Size, LedgerPool: c.LedgerPool.Size, HeldLedgerPool: c.HeldLedgerPool.Size,
-		CommitsPerS: share * c.CommitsPerS, ProviderCallsPerS: calls * ratePerS, RedisCPURatio: c.RedisCPURatio,
+		CommitsPerS: share * c.CommitsPerS, RedisCPURatio: c.RedisCPURatio,
+		ProviderCallsPerS: float64(plan.Form(c.Name).CallsPerOrder()) * ratePerS,
 	}
 }
 
