@@ -65,7 +65,9 @@ func (s *runPlotter) overview(t latency.Table) chart.Rows {
 		}
 		if best := latencytext.Recommended(s.record.Plan, t.Job); best != nil && best.Name() == e.Name() &&
 			costs[0].metric == latency.SpanJob {
-			body.Rows[i].Mark = "recommended"
+			if body.Rows[i].Mark = "recommended"; s.record.Plan.Form(e.Name()).Intent {
+				body.Rows[i].Mark += ", best as order-intent"
+			}
 		}
 	}
 	return body
@@ -119,6 +121,8 @@ func (s *runPlotter) scope(e *latency.Entry) string {
 		return "takes no lock"
 	case !s.hasJob() && s.record.Plan.Form(e.Name()).Guard != "":
 		return "its lock alone"
+	case s.record.Plan.Form(e.Name()).OrderIntent:
+		return "+ 1 provider call when ordering"
 	}
 	return ""
 }

@@ -144,7 +144,7 @@ func TestCost_AnswersThreeQuestions(t *testing.T) {
 			t.Errorf("%s, %s: got %q, want %q", row.Name, c.tag, bar.Text, want)
 		}
 		best := c.name == "intent"
-		if (row.Mark == "recommended") != best || strings.HasPrefix(row.Answer, "yes") != best ||
+		if (row.Mark == "recommended, best as order-intent") != best || strings.HasPrefix(row.Answer, "yes") != best ||
 			(bar.Note == "+ 1 provider call") != best {
 			t.Errorf("got %+v and %+v, want only the intent recommended, safe and with a further call", row, bar)
 		}
