@@ -53,7 +53,7 @@ func safetyPage(r *safety.Failover) chart.Page {
 	if legend := safetytext.Legend(matrix, faults); len(legend) > 0 {
 		page.Notes = []string{strings.Join(legend, " ")}
 	}
-	page.Notes = append(page.Notes, outside...)
+	page.Notes = append(page.Notes, text.NonEmpty(append(outside, safetytext.SyncNote(r)))...)
 	return page
 }
 

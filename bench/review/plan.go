@@ -302,6 +302,9 @@ func (p Plan) swept() []workloads.Path {
 		names = slices.Insert(names, 1, results.PathName(p.Paths[0].Name, options))
 	}
 	recommended, _ := p.recommendable()
+	if p.Paths[0].StoresIntent() { // the service keeps this form, which needs more
+		recommended = intentInJob
+	}
 	return builtIn(append(names, recommended)...)
 }
 

@@ -67,6 +67,14 @@ func TestPlan_SweepHasTheServicesForm(t *testing.T) {
 	}
 }
 
+func TestPlan_SweepsTheIntentThatTheServiceKeeps(t *testing.T) {
+	p := DefaultPlan()
+	p.Paths = builtIn("redlock:guard=conditional:provider-key=intent")
+	if swept := p.swept(); swept[len(swept)-1].Label() != "intent" {
+		t.Errorf("got %s, want the intent that is made in the job", swept[len(swept)-1].Label())
+	}
+}
+
 // measureCost relies on this order, and a service that is not advised an intent must not wait for its measurement.
 func TestPlan_CostsMatchTheRecord(t *testing.T) {
 	for _, databaseOnly := range []bool{false, true} {

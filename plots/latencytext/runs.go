@@ -165,7 +165,7 @@ func (v Measure) quote(m analysis.Match, i int) string {
 		value += ", " + units.Percent(analysis.FailedRatio(*row.Entry, v.Metric)) + " failed"
 	}
 	if words, resolved := v.Change(m, i); resolved {
-		value += " (" + strings.Replace(words, " ms", "", 1) + ")"
+		value += " (" + words + ")"
 	}
 	return value
 }
@@ -219,7 +219,8 @@ func (s Runs) Notes() []string {
 	if s.hasIntervals() {
 		notes[0] = "No change is claimed where the confidence intervals overlap. " + notes[0]
 	}
-	if slices.ContainsFunc(s.Matches, func(m analysis.Match) bool { return m.Reconnected }) {
+	if slices.ContainsFunc(s.Matches, func(m analysis.Match) bool { return m.Reconnected }) ||
+		slices.ContainsFunc(s.names, func(name string) bool { return strings.Contains(name, "slow replica") }) {
 		notes = append(notes,
 			"A reconnection (simulated) slows WAIT on Redis before 8.12. On Valkey 8.1+, WAIT is always that slow.")
 	}

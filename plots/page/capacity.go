@@ -181,7 +181,7 @@ func (r review) shortfall() string {
 	if s.Plan.Sweep.Peak() < r.Service.RatePerS {
 		return "The tables below are for less than our rate."
 	}
-	if r.intentUntested() || form.Intent && cmp.Or(guarded.Name, r.swept(orderIntent).Name) == "" {
+	if r.intentUntested() || form.Intent && guarded.Name == "" {
 		return "The tables below lack the payment intent, and its second commit for each order."
 	}
 	return ""

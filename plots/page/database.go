@@ -11,10 +11,10 @@ import (
 )
 
 // databaseFailover says what prevents the harm of a failover of the database, and what that costs. It returns nil if
-// the review has not tried a synchronous replica.
+// the review has neither tried nor priced a synchronous replica.
 func (r review) databaseFailover() []text.Section {
 	cell := r.Safest().SyncReplica
-	if cell == nil {
+	if cell == nil && r.LedgerReplica == nil {
 		return nil
 	}
 	condition := "it waits AFTER_SYNC and its timeout is raised from 10 s to the maximum"
@@ -23,6 +23,8 @@ func (r review) databaseFailover() []text.Section {
 	}
 	remedy := "A synchronous replica prevents the harm, but only if " + condition + "."
 	switch {
+	case cell == nil:
+		remedy = "A synchronous replica is the likely remedy, but it was not tried with this design."
 	case !cell.Tested:
 		remedy = "A synchronous replica is the likely remedy, but its trial was inconclusive."
 	case slices.ContainsFunc(append(r.Service.Harms(), safety.PaidNotRecorded, safety.Stuck), cell.Has):

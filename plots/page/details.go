@@ -38,9 +38,10 @@ func (r review) change() text.Section {
 		return s
 	}
 	s.Lead = []string{
-		"Take steps 1 and 2 when the order is created, and steps 3 to 5 under the lock. A job that finds no intent " +
-			"begins with step 1. This is “How to charge once” in lockcost's bench/check/README.md, which has the " +
-			"settings for Stripe, and examples. This review's trials had no declines, canceled intents or changed totals.",
+		"Take step 1 before the order is inserted, and step 2 in that transaction. Take steps 3 to 5 under the lock. " +
+			"A job that finds no intent begins with step 1. This is “How to charge once” in lockcost's " +
+			"bench/check/README.md, which has the settings for Stripe, and examples. " +
+			"This review's trials had no declines, canceled intents or changed totals.",
 		"1. Create a payment intent without confirming it, with the order's ID in its metadata. Make its idempotency " +
 			"key of the order's ID, the total, the intent that it replaces, if any, and a number that starts at 0 in each " +
 			"request. Raise that number only after an error that the provider has stored under the key. After any other " +

@@ -82,7 +82,19 @@ func outsideMatrix(f *safety.Failover) text.Section {
 	for _, fault := range Unclassified(f) {
 		section.Notes = append(section.Notes, fault.Sentence(safety.Matrix(f)))
 	}
+	section.Notes = append(section.Notes, text.NonEmpty([]string{SyncNote(f)})...)
 	return section
+}
+
+// SyncNote says what the results with a synchronous replica of the ledger leave out, or returns "" if there are none.
+func SyncNote(f *safety.Failover) string {
+	for _, s := range f.Scenarios {
+		if strings.HasPrefix(s.ID(), "ledger-failover:sync") {
+			return "Only in the variants with a synchronous replica does the provider also forget its keys. " +
+				"With sync-strict, no commit succeeds while that replica is away."
+		}
+	}
+	return ""
 }
 
 // FailoverHeadline names the trials and the topology of the safety matrix.

@@ -191,7 +191,7 @@ func (l Label) Beside(name string) string {
 }
 
 // IntentWithOrder names the form of the payment intent that we recommend.
-const IntentWithOrder = "We recommend storing it with the order (order-intent), which spares the job that call and a commit."
+const IntentWithOrder = "We recommend storing it with the order (order-intent), which makes that call beforehand."
 
 // Forms returns a sentence that says which form of a remedy each of the named paths is, or "" if none is a remedy that
 // can be written in two ways. The other arguments are those of results.FormOf and LabelOf.

@@ -43,7 +43,7 @@ Every trial starts fresh servers. Failover never connects to yours, even if LOCK
   lockcost failover --out DIR --trials 3   # add trials to earlier results
 
   # only the table of what each fault can do, for the recommended path
-  lockcost failover --paths intent --scenario core --untimed --quick
+  lockcost failover --paths order-intent --scenario core --untimed --quick
 
   # the outage after a crash, with your load and settings
   lockcost failover --scenario crash-steady --rate 200 --hold 40ms --replicas 2 --down-after 5s`,

@@ -1,6 +1,8 @@
 package analysis
 
 import (
+	"math"
+
 	"lockcost/results"
 	"lockcost/results/latency"
 )
@@ -17,7 +19,7 @@ type ReplicaPrice struct {
 func (p ReplicaPrice) AddedNS() int64 { return p.SyncNS - p.AsyncNS }
 
 // PriceOfReplica returns the price for the path with the given Name. It returns nil unless both P50s are exact, and for
-// the same rate. A commit waits for at least one RTT, so it also does if the disk's changes have hidden much of that.
+// the same rate. Each commit waits for at least one RTT, so it also does if the disk's changes have hidden much of that.
 func PriceOfReplica(t latency.Table, name string) *ReplicaPrice {
 	p50 := func(c latency.Comparison) int64 {
 		e := c.Find(name)
@@ -31,7 +33,14 @@ func PriceOfReplica(t latency.Table, name string) *ReplicaPrice {
 		return 0
 	}
 	p := ReplicaPrice{RTTNS: t.Replicated.LedgerReplicaRTTNS, AsyncNS: p50(t.Synced), SyncNS: p50(t.Replicated)}
-	if p.AsyncNS == 0 || 10*p.AddedNS() < 9*p.RTTNS || t.Synced.JobRate() != t.Replicated.JobRate() {
+	if p.AsyncNS == 0 || t.Synced.JobRate() != t.Replicated.JobRate() {
+		return nil
+	}
+	commits := 1.0
+	if n := WorkOf(*t.Synced.Find(name)).Commits; n != nil {
+		commits = max(math.Round(*n), 1)
+	}
+	if float64(p.AddedNS()) < 0.9*commits*float64(p.RTTNS) {
 		return nil
 	}
 	return &p

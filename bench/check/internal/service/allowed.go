@@ -33,9 +33,9 @@ var hostName = regexp.MustCompile(`^\w[\w.-]*$`)
 
 // allowance parses Allow. The commands reach the providers only through lockcost, so those cannot be allowed.
 func (d Description) allowance(getenv func(string) string) (a allowance, _ error) {
-	for _, entry := range d.Allow {
+	for i, entry := range d.Allow {
 		if err := a.add(entry); err != nil {
-			return a, fmt.Errorf("--allow: %w", err)
+			return a, fmt.Errorf("--allow, item %d: %w", i+1, err)
 		}
 	}
 	if engine := remoteEngine(getenv); engine != "" {
