@@ -30,9 +30,10 @@ func (s *runPlotter) wait() chart.Page {
 		"The ideal queue is FIFO with instant hand-over, and has the arrivals and hold times of "+
 			latencytext.BaselineName(s.record)+
 			". A hollow dot is a lower bound, because over 1 % of the jobs gave up.", panels)
-	page.Warning = text.JoinNonEmpty(". ", page.Warning, latencytext.UnmarkedMisses(s.record, func(c latency.SLOCheck) bool {
+	marked := func(c latency.SLOCheck) bool {
 		return c.SLO.Span == latency.SpanAcquire && c.SLO.Percentile == results.P99
-	}))
+	}
+	page.Warning = text.JoinNonEmpty(". ", page.Warning, latencytext.UnmarkedMisses(s.record, marked))
 	// No wait is left out, so of the usual note about noise only the warning applies.
 	page.Notes = text.NonEmpty([]string{
 		symbolNote(panels, chart.Cross), latencytext.Problems(s.record), latencytext.Disturbed(s.record),

@@ -111,8 +111,8 @@ func (p Plan) checkJobRate() error {
 	)
 }
 
-// CheckUsersJobRate checks that the user's databases would get no more than JobRate. Every arrival takes its lock, so no
-// lock may be in one. Two addresses cannot show that they lead to different servers.
+// CheckUsersJobRate checks that the user's databases would get no more than JobRate. Every arrival takes its lock, so
+// no lock may be in one. Two addresses cannot show that they lead to different servers.
 func (p Plan) CheckUsersJobRate() error {
 	if p.JobRate == 0 || p.JobRate >= p.Rate {
 		return nil

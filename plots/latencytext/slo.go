@@ -19,7 +19,7 @@ func sloNotes(r *latency.Record) []string {
 		SLOVerdicts(r, latency.SLOMet))
 }
 
-// UnmarkedMisses names the missed SLOs of a record, apart from those that a figure marks. It returns "" if none is left.
+// UnmarkedMisses names the missed SLOs of a record, apart from those that a figure marks. It may return "".
 func UnmarkedMisses(r *latency.Record, marked func(latency.SLOCheck) bool) string {
 	rest := *r
 	rest.SLOChecks = slices.DeleteFunc(slices.Clone(r.SLOChecks), marked)

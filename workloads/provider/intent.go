@@ -69,8 +69,8 @@ func (s *service) getIntent(w http.ResponseWriter, r *http.Request) {
 // OrderIntentPrefix and the ID of an order name the intent that was created together with that order.
 const OrderIntentPrefix = "pi_order_"
 
-// findIntent returns the intent with an ID, or nil. That of an order has always existed, but takes no memory until it is
-// used. The caller must hold s.mu.
+// findIntent returns the intent with an ID, or nil. That of an order has always existed, but takes no memory until it
+// is used. The caller must hold s.mu.
 func (s *service) findIntent(id string) *intent {
 	if number, ofOrder := strings.CutPrefix(id, OrderIntentPrefix); ofOrder && s.intents[id] == nil {
 		if order, err := strconv.ParseInt(number, 10, 64); err == nil {

@@ -19,7 +19,7 @@ type ReplicaPrice struct {
 func (p ReplicaPrice) AddedNS() int64 { return p.SyncNS - p.AsyncNS }
 
 // PriceOfReplica returns the price for the path with the given Name. It returns nil unless both P50s are exact, and for
-// the same rate. Each commit waits for at least one RTT, so it also does if the disk's changes have hidden much of that.
+// the same rate. Each commit waits for at least one RTT, so it also does if the disk's changes hide much of that.
 func PriceOfReplica(t latency.Table, name string) *ReplicaPrice {
 	p50 := func(c latency.Comparison) int64 {
 		e := c.Find(name)

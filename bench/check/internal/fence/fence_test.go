@@ -51,7 +51,8 @@ func expectReach(t *testing.T, f *Fence, a net.Addr, want bool) {
 }
 
 func TestFence_Ports(t *testing.T) {
-	open, early, closed := listen(t, "tcp", "127.0.0.1:0"), listen(t, "tcp", "127.0.0.1:0"), listen(t, "tcp", "127.0.0.1:0")
+	const local = "127.0.0.1:0"
+	open, early, closed := listen(t, "tcp", local), listen(t, "tcp", local), listen(t, "tcp", local)
 	f := start(t, Ports, []uint16{port(open), port(early)})
 	expectReach(t, f, early, true)
 	expectReach(t, f, closed, false)

@@ -38,7 +38,8 @@ func restrictSockets(open []string) error {
 			rules = append(rules, landlock.PathAccess(ll.AccessFSResolveUnix, path))
 		}
 	}
-	return restrictThread(landlock.Config{HandledAccessFS: ll.AccessFSResolveUnix, Scoped: ll.ScopeAbstractUnixSocket}, rules)
+	sockets := landlock.Config{HandledAccessFS: ll.AccessFSResolveUnix, Scoped: ll.ScopeAbstractUnixSocket}
+	return restrictThread(sockets, rules)
 }
 
 // restrictThread restricts only the calling thread. Config.Restrict would restrict lockcost's proxies too.

@@ -98,8 +98,9 @@ var downloadVariables = strings.Fields(`HTTP_PROXY HTTPS_PROXY http_proxy https_
 // downloadPorts returns the ports from which the setup command may download.
 func (in inheritance) downloadPorts() []uint16 {
 	var numbers []string
+	separates := func(r rune) bool { return strings.ContainsRune(",| ", r) }
 	for _, name := range downloadVariables {
-		for address := range strings.FieldsFuncSeq(in.getenv(name), func(r rune) bool { return strings.ContainsRune(",| ", r) }) {
+		for address := range strings.FieldsFuncSeq(in.getenv(name), separates) {
 			if !strings.Contains(address, "://") { // a proxy needs no scheme
 				address = "//" + address
 			}
@@ -127,7 +128,8 @@ func (s *Deployment) engines(ctx context.Context) (engines []*url.URL) {
 	inspect := exec.CommandContext(ctx, "docker", "context", "inspect", "--format", "{{.Endpoints.docker.Host}}")
 	inspect.Env = s.inherited.passed
 	current, _ := inspect.Output() // Docker may be missing
-	for _, address := range []string{s.inherited.getenv("DOCKER_HOST"), s.inherited.getenv("CONTAINER_HOST"), string(current)} {
+	getenv := s.inherited.getenv
+	for _, address := range []string{getenv("DOCKER_HOST"), getenv("CONTAINER_HOST"), string(current)} {
 		if u, err := url.Parse(strings.TrimSpace(address)); err == nil && u.Scheme != "" {
 			engines = append(engines, u)
 		}
