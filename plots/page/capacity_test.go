@@ -71,7 +71,7 @@ func TestShortfall_IsThatOfTheServicesForm(t *testing.T) {
 		{"redisson", true, ""},
 		{"ours", true, "This design is not known to meet the SLO."},
 	} {
-		r := reference(t)
+		r := stored(t)
 		if r.Service.Path = c.lock; !c.library {
 			useLock(r, c.lock)
 		}
@@ -241,7 +241,7 @@ func TestSave_FirstSheetOmits(t *testing.T) {
 // The page provisions for the service's payment time, but must not claim that the sweep's jobs took it.
 func TestSave_SweptJobNamesItsUntimedCall(t *testing.T) {
 	for hold, want := range map[int64]bool{0: true, 40e6: false} {
-		r := reference(t)
+		r := stored(t)
 		plan := &r.Sweep.Plan
 		plan.Env, plan.CallsProvider, plan.HoldNS, r.SweepGiven = results.ExternalEnv, false, hold, true
 		plan.Sweep.SLOs = append(plan.Sweep.SLOs, latency.SLO{Span: latency.SpanJob, Percentile: results.P99, LimitNS: 1e9})
@@ -254,7 +254,7 @@ func TestSave_SweptJobNamesItsUntimedCall(t *testing.T) {
 }
 
 func TestSave_LimitsAndTheirScope(t *testing.T) {
-	r := reference(t)
+	r := stored(t)
 	resultstest.SetLimits(r.Sweep)
 	swept(r, "setnx").Lock[0].LeftOutRatio = 0.1
 	got := firstSheet(t, r)

@@ -23,6 +23,17 @@ func reference(t *testing.T) *assessment.Review {
 	return resultstest.Reference[assessment.Review](t, "review/review.json")
 }
 
+// stored returns a review for tests to vary, whose numbers do not change with the reference. Its sweep and its trials
+// have the intent that is made in the job.
+func stored(t *testing.T) *assessment.Review {
+	t.Helper()
+	r, err := assessment.Reviews.Load("testdata/intent-in-job")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return r
+}
+
 func read(t *testing.T, dir, name string) string {
 	t.Helper()
 	content, err := os.ReadFile(filepath.Join(dir, name))
@@ -46,6 +57,14 @@ func TestSave_Reference(t *testing.T) {
 	if got != read(t, referenceDir, MarkdownFile) {
 		t.Errorf("the reference page is outdated; run: lockcost plot results/reference/review")
 	}
+	for _, want := range []string{
+		"intent stored with the order | yes |", "with an intent, wherever it is made | 2,000 | 6,000 |",
+		"intent stored with the order | no |", "intent made in the job | no |", "A synchronous replica prevents the harm",
+	} {
+		if !strings.Contains(got, want) {
+			t.Errorf("the reference page lacks %q", want)
+		}
+	}
 	checkLength(t, firstSheet(t, reference(t)))
 	prose, _, _ := strings.Cut(got, "## How it was measured")
 	if term := regexp.MustCompile(`(?i)\b(paths?|ledger|guards?|driver)\b`).FindString(prose); term != "" {
@@ -62,7 +81,7 @@ func shortLease(r *assessment.Review, retries int) {
 // changed returns the reference after a change, with the risks that follow from it.
 func changed(t *testing.T, change func(*assessment.Review)) *assessment.Review {
 	t.Helper()
-	r := reference(t)
+	r := stored(t)
 	change(r)
 	for _, d := range r.Designs() {
 		d.Risks = assessment.RisksOf(r.Service, *d, r.Times)
@@ -244,7 +263,7 @@ func TestAlarms_RestOnNoDefault(t *testing.T) {
 }
 
 func TestSave_WorkOfTheChange(t *testing.T) {
-	got := markdownOf(t, reference(t))
+	got := markdownOf(t, stored(t))
 	for _, want := range []string{
 		`commits a second with .*intent made in the job \| 2,000 \| 6,000 \|`,
 		`calls a second with an intent, wherever it is made \| 2,000 \| 6,000 \|`,
@@ -309,7 +328,7 @@ func TestSave_BothFormsOfTheIntent(t *testing.T) {
 // The change includes the longer retries, which finish the orders of the killed instances.
 func TestSave_HarmAfterTheChange(t *testing.T) {
 	const want = "| A deploy or a fault kills all instances | 52 paid but not recorded | none |"
-	if got := markdownOf(t, reference(t)); !strings.Contains(got, want) {
+	if got := markdownOf(t, stored(t)); !strings.Contains(got, want) {
 		t.Errorf("got\n%s\nwant it to contain %q", got, want)
 	}
 }
@@ -341,7 +360,7 @@ func TestSave_ReviewThatMeasuredNoIntent(t *testing.T) {
 }
 
 func TestCost_RoundTripsOfEachForm(t *testing.T) {
-	r := review{reference(t)}
+	r := review{stored(t)}
 	for name, want := range map[string]float64{"setnx-then-wait": 2, "setnx-wait": 1, "insert-first": 1, "idempotent": 0} {
 		remedy, found := r.remedy(results.FormOf(name, false))
 		if got := r.extraWork(remedy).roundTrips; !found || got != want {
@@ -358,7 +377,7 @@ func TestSum_CanBeRepeated(t *testing.T) {
 }
 
 func TestCharts_OneScale(t *testing.T) {
-	charts := review{reference(t)}.charts()
+	charts := review{stored(t)}.charts()
 	if event, daily := charts[0].Bars[1], charts[1].Bars[1]; event.Twice >= daily.Twice {
 		t.Errorf("got %+v and %+v, want a longer bar for more harm", event, daily)
 	}
