@@ -85,7 +85,7 @@ CAPACITY_FLAGS ?= --rate 1000,2000 --instances 6 --pool 10 --hold 40ms --client-
 	--slo p99=10ms
 
 # With a missed SLO, the exit status is 4. The figures are drawn first.
-capacity: build ## limits and needs of each path, with figures (5 min; CAPACITY_FLAGS='--config service.yaml')
+capacity: build ## limits and needs of each path, with figures (6 min; CAPACITY_FLAGS='--config service.yaml')
 	$(BIN) sweep --env process --out $(RUN) $(CAPACITY_FLAGS) $(if $(QUICK),--duration 200ms); status=$$?; \
 		case $$status in 0|3|4) $(BIN) plot $(RUN) --out $(PLOTS) > /dev/null || exit;; esac; \
 		(exit $$status) $(OR_INCONCLUSIVE)
@@ -163,7 +163,7 @@ SERVERS := $${XDG_CACHE_HOME:-$$HOME/.cache}/lockcost/servers
 CONDA    = [ -d "$(SERVERS)/$(1)/bin" ] || micromamba create -q -y -c conda-forge -p "$(SERVERS)/$(1)" $(2)
 
 versions: ## newer Redis and Valkey, in the cache directory; the newest need micromamba (apt on Ubuntu)
-	@sh env/deps.sh /usr/share/keyrings/debian-archive-keyring.gpg=debian-archive-keyring || [ -z "$$CI" ]
+	@sh env/programs/unpack/deps.sh || [ -z "$$CI" ]
 	@go run ./env/programs/unpack "$(SERVERS)/valkey-8" trixie valkey-tools valkey-server || [ -z "$$CI" ]
 	@go run ./env/programs/unpack "$(SERVERS)/redis-8" trixie redis-tools redis-server || [ -z "$$CI" ]
 	@$(call CONDA,valkey-9,valkey-server=9.1.0) || [ -z "$$CI" ]

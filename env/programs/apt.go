@@ -119,20 +119,6 @@ func (a *apt) update(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// switchSuite replaces the system's sources with a suite of Debian. On Ubuntu, that takes the package
-// debian-archive-keyring. Its own releases with the same programs leave its mirrors after nine months.
-func (a *apt) switchSuite(ctx context.Context, suite string) error {
-	const source = "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] http://deb.debian.org/debian %s main\n"
-	a.otherSuite = true
-	if err := os.WriteFile(filepath.Join(a.dir, "sources.list"), fmt.Appendf(nil, source, suite), 0o600); err != nil {
-		return err
-	}
-	if err := a.update(ctx); err != nil || a.updateLog == "" {
-		return err
-	}
-	return errors.New(a.updateLog)
-}
-
 // needed matches the dependencies that a program needs when it is started by hand. These are its libraries, which for
 // Redis 6.0 include two of Lua, and for PostgreSQL the packages of the present version. The others add users, services
 // and configuration files.

@@ -105,27 +105,6 @@ func fetch(ctx context.Context, missing []Program, notify func(string)) error {
 	return nil
 }
 
-// UnpackSuite unpacks packages of a Debian suite into dir, unless that exists. They come with their own C library, so
-// the suite may be newer than the system. The programs are in dir/bin.
-func UnpackSuite(ctx context.Context, dir, suite string, packages []string) error {
-	work, err := openWorkDir(ctx, filepath.Dir(dir), toStderr)
-	if err != nil {
-		return err
-	}
-	defer work.close()
-	if exists(dir) {
-		return nil
-	}
-	apt, err := newAPT(ctx, work.path)
-	if err != nil {
-		return err
-	}
-	if err := apt.switchSuite(ctx, suite); err != nil {
-		return err
-	}
-	return work.publish(dir, func(tree string) error { return apt.unpack(ctx, tree, packages) })
-}
-
 // workDir holds everything that is unfinished. Only one process at a time has it.
 type workDir struct {
 	path string
