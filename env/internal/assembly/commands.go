@@ -16,6 +16,9 @@ import (
 
 const (
 	probeTimeout = 500 * time.Millisecond
+	// commandDialTimeout is long, because a command is not repeated as a probe is, and a busy machine can take seconds
+	// to connect. A server that has died refuses at once.
+	commandDialTimeout = 20 * time.Second
 	// masterName is the Sentinels' name for the primary.
 	masterName = "mymaster"
 )
@@ -130,7 +133,9 @@ func (srv *server) replicate(ctx context.Context, addr string) error {
 
 // do sends one command and discards the reply.
 func (srv *server) do(ctx context.Context, args ...any) error {
-	c := redis.NewClient(env.Redis{}.Options(srv.Addr))
+	o := env.Redis{}.Options(srv.Addr)
+	o.DialTimeout = commandDialTimeout
+	c := redis.NewClient(o)
 	defer c.Close()
 	if err := c.Do(ctx, args...).Err(); err != nil {
 		return fmt.Errorf("%s on %s: %v: %w", srv.Name, srv.Addr, args, err)
