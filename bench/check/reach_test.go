@@ -100,8 +100,12 @@ func TestRun_DownloadsEndWithSetup(t *testing.T) {
 
 func needFence(t *testing.T, level fence.Level) {
 	t.Helper()
-	if fence.Supported() < level {
-		t.Skip("this kernel's Landlock cannot block that")
+	envtest.Linux(t)
+	switch has := fence.Supported(); {
+	case has == fence.Nothing:
+		envtest.Missing(t, "this system has no Landlock that blocks ports")
+	case has < level: // GitHub's runners have such a kernel, and no package can replace it
+		t.Skip("this kernel's Landlock blocks only ports")
 	}
 }
 

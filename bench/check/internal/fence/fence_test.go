@@ -9,12 +9,18 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"lockcost/env/envtest"
 )
 
 func start(t *testing.T, needs Level, ports []uint16, paths ...string) *Fence {
 	t.Helper()
-	if Supported() < needs {
-		t.Skip("this kernel's Landlock cannot block that")
+	envtest.Linux(t)
+	switch has := Supported(); {
+	case has == Nothing:
+		envtest.Missing(t, "this system has no Landlock that blocks ports")
+	case has < needs: // GitHub's runners have such a kernel, and no package can replace it
+		t.Skip("this kernel's Landlock blocks only ports")
 	}
 	f, err := New(ports, paths)
 	if err != nil {
