@@ -34,8 +34,8 @@ func (p Path) StoresIntent() bool { return p.value(providerKeyOption.name) == in
 
 func (p Path) checkIntent() error {
 	if p.ConfirmsIntent() && p.guard.HoldsTransaction {
-		return fmt.Errorf("path %s: an intent is committed before the payment, but this guard keeps its transaction "+
-			"open until after it: choose another guard, such as conditional", p.Label())
+		return fmt.Errorf("path %s: this guard keeps its transaction open during the payment, and cannot be "+
+			"combined with an intent: choose another guard, such as conditional", p.Label())
 	}
 	return nil
 }

@@ -40,9 +40,14 @@ func (s *Deployment) environ(variables map[string]string, p project) []string {
 	all := s.shared()
 	all["PATH"] = cmp.Or(all["PATH"], s.path)
 	for name := range all {
-		if _, reserved := variables[name]; reserved {
-			s.fail(&OutputError{Message: "$LOCKCOST_ENV_FILE sets " + name + ", which lockcost sets itself", Usage: true})
+		if _, reserved := variables[name]; !reserved {
+			continue
 		}
+		message := "$LOCKCOST_ENV_FILE sets " + name + ", which lockcost sets itself"
+		if strings.EqualFold(name, "NO_PROXY") {
+			message += "; name those hosts in --allow"
+		}
+		s.fail(&OutputError{Message: message, Usage: true})
 	}
 	maps.Copy(all, variables)
 	all["LOCKCOST_ENV_FILE"] = filepath.Join(s.private, sharedFile)
