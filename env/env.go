@@ -104,6 +104,19 @@ type Backend interface {
 	Start(ctx context.Context, spec Spec) (*Stack, error)
 }
 
+// WithLedger returns a backend that starts every stack with this Spec.LedgerService.
+func WithLedger(b Backend, service *ServerKind) Backend { return ledgerBackend{b, service} }
+
+type ledgerBackend struct {
+	backend Backend
+	service *ServerKind
+}
+
+func (b ledgerBackend) Start(ctx context.Context, spec Spec) (*Stack, error) {
+	spec.LedgerService = b.service
+	return b.backend.Start(ctx, spec)
+}
+
 // SharesDriverCPUs reports whether a server may use the driver's CPUs: it runs on this
 // machine and is not pinned.
 func (s *Stack) SharesDriverCPUs() bool {

@@ -15,13 +15,13 @@ func TestPlan_PartialIsDrawnAtRandom(t *testing.T) {
 	p, other := Plan{PartialRatio: 0.75, Seed: 7}, Plan{PartialRatio: 0.75, Seed: 8}
 	var whole, adjacent, inBoth float64
 	for slot := range int64(slots) {
-		if p.partial(slot) {
+		if p.Partial(slot) {
 			continue
 		}
-		if whole++; !p.partial(slot + 1) {
+		if whole++; !p.Partial(slot + 1) {
 			adjacent++
 		}
-		if !other.partial(slot) {
+		if !other.Partial(slot) {
 			inBoth++
 		}
 	}
@@ -45,7 +45,7 @@ func TestRun_PartialCountsOnlyForTheAcquire(t *testing.T) {
 	})
 	var whole, failed int64
 	for slot := range r.Offered {
-		if !p.partial(slot) {
+		if !p.Partial(slot) {
 			whole, failed = whole+1, failed+1-slot%2
 		}
 	}

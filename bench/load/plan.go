@@ -82,8 +82,8 @@ type Plan struct {
 // ownRate is this driver's part of the rate.
 func (p Plan) ownRate() float64 { return p.Rate / float64(p.Share.stride()) }
 
-// partial reports whether the operation of a slot is drawn to be partial.
-func (p *Plan) partial(slot int64) bool {
+// Partial reports whether the operation of a slot is drawn to be partial.
+func (p *Plan) Partial(slot int64) bool {
 	var random rand.PCG
 	random.Seed(^p.Seed, uint64(slot)) // the plain seed and the slot choose a hot key
 	return float64(random.Uint64()>>11)/(1<<53) < p.PartialRatio

@@ -97,7 +97,7 @@ func (w *worker) claim() (s sample, ok bool) {
 	d := w.driver
 	if !d.stopped.Load() {
 		s.slot, s.intended, ok = d.schedule.next()
-		s.job, s.partial = w.rotation.job(s.intended), d.plan.partial(s.slot)
+		s.job, s.partial = w.rotation.job(s.intended), d.plan.Partial(s.slot)
 	}
 	s.started = d.clock.Now()
 	if ok && s.started >= s.intended {

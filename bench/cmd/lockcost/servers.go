@@ -2,7 +2,6 @@ package main
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"maps"
 	"slices"
@@ -172,11 +171,11 @@ func (s *serverFlags) backend(show func(experiment.Progress)) env.Backend {
 	if s.env != envContainer {
 		p := s.processes
 		p.Notify = func(sentence string) { show(experiment.Progress{Notice: sentence}) }
-		return ledgerBackend{p, ledgerEngines[s.ledgerEngine]}
+		return env.WithLedger(p, ledgerEngines[s.ledgerEngine])
 	}
 	p := s.containers
 	p.Progress = func(step string) { show(experiment.Progress{Step: step}) }
-	return ledgerBackend{p, ledgerEngines[s.ledgerEngine]}
+	return env.WithLedger(p, ledgerEngines[s.ledgerEngine])
 }
 
 // ledgerEngines maps the values of --ledger-engine that start a server to env.Spec.LedgerService.
@@ -184,14 +183,3 @@ var ledgerEngines = map[string]*env.ServerKind{"mysql": nil, "postgres": postgre
 
 // noLedger is the value of --ledger-engine that measures the locks alone.
 const noLedger = "none"
-
-// ledgerBackend starts every ledger with the chosen engine.
-type ledgerBackend struct {
-	env.Backend
-	service *env.ServerKind
-}
-
-func (p ledgerBackend) Start(ctx context.Context, spec env.Spec) (*env.Stack, error) {
-	spec.LedgerService = p.service
-	return p.Backend.Start(ctx, spec)
-}

@@ -1,7 +1,6 @@
 package failover
 
 import (
-	"context"
 	"strings"
 	"testing"
 	"time"
@@ -87,7 +86,7 @@ func TestLedgerFailover_Synchronous(t *testing.T) {
 					processtest.Program(t, service.Program)
 				}
 				common := newShared(t, "")
-				common.servers = withLedger{common.servers, service}
+				common.servers = env.WithLedger(common.servers, service)
 				// The trial mostly waits, so it takes only one slot.
 				o, err := runAttempt(t, newCell(t, "ledger-failover:"+variant, "intent"), common, 1)
 				if err != nil || o.trial.Inconclusive != "" {
@@ -111,15 +110,4 @@ func TestLedgerFailover_NoCommitWaits(t *testing.T) {
 	if err != nil || !strings.Contains(o.trial.Inconclusive, "no commit waited") {
 		t.Errorf("got %v, %+v; want an inconclusive trial", err, o)
 	}
-}
-
-// withLedger starts each ledger with one engine.
-type withLedger struct {
-	env.Backend
-	service *env.ServerKind
-}
-
-func (b withLedger) Start(ctx context.Context, spec env.Spec) (*env.Stack, error) {
-	spec.LedgerService = b.service
-	return b.Backend.Start(ctx, spec)
 }

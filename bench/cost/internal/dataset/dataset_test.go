@@ -81,7 +81,7 @@ func TestDataset_OrdersOnlyForWholeJobs(t *testing.T) {
 	d := n.Allocate(plan, latency.EffectCharge)
 	var whole int64
 	for slot := range d.Slots {
-		if !load.Whole(plan, slot) {
+		if plan.Partial(slot) {
 			continue
 		}
 		if got := d.Order(slot); got != whole {

@@ -24,7 +24,7 @@ func findWholeJobs(p load.Plan, arrivals int64) wholeJobs {
 	}
 	blocks := make(wholeJobs, arrivals/blockSize+2) // the last is empty, and stands for all that follow
 	for i := range arrivals {
-		if load.Whole(p, p.Share.Slot(i)) {
+		if !p.Partial(p.Share.Slot(i)) {
 			blocks[i/blockSize].whole |= 1 << (i % blockSize)
 		}
 	}
