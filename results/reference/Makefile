@@ -13,7 +13,7 @@ charge: ## the cost of the seven default paths, as with make plots LONG=1 (6 min
 	$(MEASURE) charge run --env process --client-rtt 1ms --replica-rtt 1ms --ledger-rtt 1ms --ledger-sync \
 		--rounds 16 --duration 1s,job=600ms
 
-capacity: ## the limits and needs of the seven default paths, as with make capacity (5 min)
+capacity: ## the limits and needs of the default paths and order-intent, as with make capacity (6 min)
 	$(MEASURE) capacity sweep --env process --rate 1000,2000 --instances 6 --pool 10 --hold 40ms \
 		--client-rtt 500us --replica-rtt 1.5ms --slo p99=10ms
 
