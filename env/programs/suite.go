@@ -61,11 +61,13 @@ func (a *apt) debianMirror(ctx context.Context) (string, error) {
 		}
 		return "", errors.Join(errors.New("this system needs debootstrap to find a mirror of Debian"), err)
 	}
-	codename := osRelease("VERSION_CODENAME")
-	targets, err := run(ctx, a.command("apt-get", "indextargets", "--no-release-info", "--format", "$(REPO_URI)",
-		"Created-By: Packages", "Component: main", "Release: "+codename))
+	if err := a.update(ctx); err != nil { // only its release file tells Debian's archive from a vendor's
+		return "", err
+	}
+	targets, err := run(ctx, a.command("apt-get", "indextargets", "--format", "$(REPO_URI)",
+		"Created-By: Packages", "Origin: Debian", "Label: Debian"))
 	if mirror, _, _ := strings.Cut(targets, "\n"); mirror != "" {
 		return mirror, nil
 	}
-	return "", errors.Join(fmt.Errorf("apt has no source for the suite %q", codename), err)
+	return "", errors.Join(fmt.Errorf("apt reaches no mirror of Debian. %s", a.updateLog), err)
 }
