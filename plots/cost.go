@@ -60,6 +60,7 @@ func (s *runPlotter) overview(t latency.Table) chart.Rows {
 	added.Wide = true
 	body := s.rows(paths, s.totals(paths, "Acquire", acquire), added)
 	for i, e := range paths {
+		body.Rows[i].Answer = "see lockcost failover" // a blank would be read as a no
 		if label := s.label(e); costs[0].metric == latency.SpanJob && label.Stops != "" {
 			body.Question, body.Rows[i].Answer, body.Rows[i].Condition = "Stops a second charge?", label.Stops, label.Unless
 		}

@@ -222,7 +222,7 @@ func (s Runs) Notes() []string {
 	if slices.ContainsFunc(s.Matches, func(m analysis.Match) bool { return m.Reconnected }) ||
 		slices.ContainsFunc(s.names, func(name string) bool { return strings.Contains(name, "slow replica") }) {
 		notes = append(notes,
-			"A reconnection (simulated) slows WAIT on Redis before 8.12. On Valkey 8.1+, WAIT is always that slow.")
+			"A reconnection (simulated) slows WAIT on Redis before 8.12. On Valkey 8.1+, that simulated state is permanent.")
 	}
 	return append(notes, s.about(func(r *latency.Record) string {
 		var networks string
