@@ -162,7 +162,7 @@ $(EXAMPLES)/python/.venv/installed: $(EXAMPLES)/python/requirements.txt
 SERVERS := $${XDG_CACHE_HOME:-$$HOME/.cache}/lockcost/servers
 CONDA    = [ -d "$(SERVERS)/$(1)/bin" ] || micromamba create -q -y -c conda-forge -p "$(SERVERS)/$(1)" $(2)
 
-versions: ## newer Redis and Valkey, in the cache directory; the newest need micromamba (apt on Ubuntu)
+versions: ## newer Redis and Valkey, in the cache directory (apt on Ubuntu); the newest need micromamba
 	@sh env/programs/unpack/deps.sh || [ -z "$$CI" ]
 	@go run ./env/programs/unpack "$(SERVERS)/valkey-8" trixie valkey-tools valkey-server || [ -z "$$CI" ]
 	@go run ./env/programs/unpack "$(SERVERS)/redis-8" trixie redis-tools redis-server || [ -z "$$CI" ]
@@ -219,7 +219,7 @@ clean: ## remove bin and the built examples; results and figures stay
 PARTS := $(addprefix test-,command check faults libraries servers containers race timing)
 .PHONY: $(PARTS) test-weekly
 
-##@ The long tests, which all install what they need with apt
+##@ The long tests, which all install their apt packages
 
 test-all: $(PARTS) ## all of these parts, one after the other; .ci/run is faster
 test-command: deps test-deps clients ## the commands from end to end
@@ -230,7 +230,7 @@ test-servers: deps test-deps test-image ## starting and finding servers, the res
 test-containers: test-image ## the container backend, the image and the compose file
 test-race: deps test-deps ## the locks, the ledger, check and the failovers under the race detector
 test-timing: deps test-deps clients ## the tests that compare times, which need an idle machine
-test-weekly: deps test-deps clients check-deps test-image ## of all these, only the tests that CI runs once a week
+test-weekly: deps test-deps clients check-deps test-image ## of all these, only the tests that CI runs once a week (1 h)
 
 $(PARTS) test-weekly: servers
 	@.ci/test $(@:test-%=%) $(TEST_FLAGS)

@@ -188,16 +188,23 @@ func TestREADME_SharedConnections(t *testing.T) {
 		shared := acquire.Find("setnx-then-wait:pool=shared")
 		return shared.Summary[latency.SpanAcquire][results.P99].ValueNS
 	}
-	checkREADMESays(t, fmt.Sprintf("its P99 was %s ms, and in the order of %.0f ms after", units.Millis(p99("shared"), 2),
+	checkREADMESays(t, fmt.Sprintf("its P99 was %s ms, and in the order of %.0f ms with", units.Millis(p99("shared"), 2),
 		math.Pow(10, math.Round(math.Log10(float64(p99("reconnected"))/1e6)))))
 }
 
-func TestREADME_ConnectionsOfTheInsert(t *testing.T) {
+func TestREADME_HeldConnections(t *testing.T) {
 	record := resultstest.Reference[latency.Record](t, "capacity/run.json")
-	pools := map[string]int{}
-	for _, c := range record.Capacity {
-		pools[c.Name] = c.LedgerPool.Size
+	var usual, held int
+	for _, c := range record.Capacity { // as in the summary, whose rows have the most that any of their paths needs
+		if c.HoldsTransaction {
+			held = max(held, c.LedgerPool.Size)
+			continue
+		}
+		usual = max(usual, c.LedgerPool.Size)
+		if !record.Plan.Form(c.Name).Intent {
+			held = max(held, c.HeldLedgerPool.Size)
+		}
 	}
-	more := (pools["insert-first"] - pools["setnx"]) * record.Plan.Instances
-	checkREADMESays(t, fmt.Sprintf("needs %d more database connections there than the plain lock", more))
+	n := record.Plan.Instances
+	checkREADMESays(t, fmt.Sprintf("advises %d database connections, but %d if they are held", n*usual, n*held))
 }

@@ -11,7 +11,7 @@ import (
 // the jobs, and the functions in this file say whether that has left it enough room.
 
 // MaxServersBusy is the share of their CPUs' time up to which lockcost's servers leave the job's P99 to the remedy.
-// bench/METHOD.md has the measurement. Their queue hardly moves the median.
+// Their queue hardly moves the median.
 const MaxServersBusy = 0.4
 
 // ServersBusy returns the share of their CPUs' time, 0 to 1, that lockcost's servers used in a typical round of a path.
