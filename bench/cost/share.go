@@ -21,9 +21,10 @@ const (
 )
 
 // The servers should use about 30 % of their CPU time. These limits leave a margin around usualShare, so that the runs
-// on one machine mostly agree.
+// on one machine mostly agree. They apply to a typical path. WAIT with a slow replica needs a fifth to a third more,
+// and must stay below analysis.MaxServersBusy too.
 const (
-	maxBusyUpToUsual  = 1.0 / 3
+	maxBusyUpToUsual  = 0.3
 	maxBusyAboveUsual = 0.2
 )
 

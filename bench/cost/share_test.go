@@ -39,7 +39,8 @@ func TestShareFor(t *testing.T) {
 	}{
 		"MariaDB on one CPU":    {1000, 0.12, 0.27, 250},
 		"while it is fast":      {1000, 0.09, 0.21, 250},
-		"while it is slow":      {1000, 0.19, 0.44, 250},
+		"while it is slow":      {1000, 0.18, 0.40, 250},
+		"too slow for WAIT":     {1000, 0.20, 0.42, 125},
 		"MySQL on one CPU":      {1000, 0.15, 0.65, 125},
 		"MariaDB on three":      {1000, 0.04, 0.09, 1000},
 		"MySQL on three":        {1000, 0.04, 0.20, 500},
